@@ -6,7 +6,7 @@ namespace Ordo.Replication;
 /// <summary>The options of a member, used by both the server and the simulator.</summary>
 public sealed record MemberOptions
 {
-    public const long DefaultMaxWorkInFlight = 25_000_000;
+    public const long DefaultMaxWorkInFlight = 17_500_000;
 
     /// <summary>About 10 milliseconds, which is well below the interval between heartbeats.</summary>
     public const long DefaultMaxWorkPerStep = 10_000_000;
@@ -30,7 +30,7 @@ public sealed record MemberOptions
 
     /// <summary>
     /// The window for the commands that this member has proposed but not yet applied, in the units of
-    /// <see cref="CommandWork"/>. The default holds 5,000 simple commands, or three messages of 1 MB.
+    /// <see cref="CommandWork"/>. The default holds 3,500 simple commands, or two messages of 1 MB.
     /// </summary>
     public long MaxWorkInFlight { get; init; } = DefaultMaxWorkInFlight;
 

@@ -35,7 +35,7 @@ internal static class ServerProcess
     {
         // Keep threads for the event loop and for network I/O, even while every worker runs an expensive request.
         ThreadPool.GetMinThreads(out var workerThreads, out var ioThreads);
-        ThreadPool.SetMinThreads(Math.Max(workerThreads, FairScheduler.DefaultMaxWorkers + 2), ioThreads);
+        ThreadPool.SetMinThreads(Math.Max(workerThreads, FairScheduler.DefaultMaxWorkers + 3), ioThreads);
 
         // ServeAsync flushes the loggers before it returns, so the failure is the last line that the process prints.
         var failure = await ServeAsync(options, onListening, stop);

@@ -32,8 +32,8 @@ internal sealed class AdmissionControl
         _priorityMemory = new FairPool(poolBytes / 8);
         WatchMemory = new FairPool(Math.Max(heapBytes / 16, MinPoolBytes / 4));
         Anonymous = new Flow(_scheduler, new FairPool(MinPoolBytes / 4));
-        Logins = new Flow(_scheduler, Anonymous.Memory) { Allowance = null };
-        HealthChecks = new Flow(_scheduler, new FairPool(MinPoolBytes / 4)) { Allowance = null };
+        Logins = new Flow(_scheduler, Anonymous.Memory) { CanBeThrottled = false };
+        HealthChecks = new Flow(_scheduler, new FairPool(MinPoolBytes / 4)) { CanBeThrottled = false };
     }
 
     public static OperationError BusyError { get; } =

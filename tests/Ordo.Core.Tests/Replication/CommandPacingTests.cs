@@ -100,7 +100,7 @@ public sealed class CommandPacingTests
 
         _cluster.RunUntil(() =>
         {
-            Assert.InRange(leader.LogBackend.Status.LastIndex - leader.AppliedIndex, 0, 3);
+            Assert.InRange(leader.LogBackend.Status.LastIndex - leader.AppliedIndex, 0, 2);
             return changes[^1].Result is not null;
         });
     }

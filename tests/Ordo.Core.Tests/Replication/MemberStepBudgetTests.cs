@@ -14,9 +14,13 @@ public sealed class MemberStepBudgetTests
     [Fact]
     public void Small_commands_on_large_nodes_are_spread_over_several_steps()
     {
-        var paths = Enumerable.Range(0, 20).Select(i => $"/{i}").ToList();
-        var creations = paths.ConvertAll(path => Submit(new CreateNode(path, new byte[TreeRules.MaxDataBytes])));
-        _cluster.RunUntil(() => creations[^1].Result is not null);
+        var paths = Enumerable.Range(0, 15).Select(i => $"/{i}").ToList();
+        foreach (var path in paths)
+        {
+            var creation = Submit(new CreateNode(path, new byte[TreeRules.MaxDataBytes]));
+            _cluster.RunUntil(() => creation.Result is not null);
+        }
+
         var changes = paths.ConvertAll(path => Submit(new DeleteNode(path)));
 
         _cluster.RunUntil(() => changes[0].Result is not null);

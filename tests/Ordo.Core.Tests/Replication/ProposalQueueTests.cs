@@ -57,11 +57,11 @@ public sealed class ProposalQueueTests
     [Fact]
     public void One_user_has_thousands_of_cheap_commands_in_flight()
     {
-        Flood(_light.TokenPrincipal, NextId, count: 4096);
+        Flood(_light.TokenPrincipal, NextId, count: 3000);
 
         Propose();
 
-        Assert.Equal(4096, _log.Count);
+        Assert.Equal(3000, _log.Count);
     }
 
     [Fact]

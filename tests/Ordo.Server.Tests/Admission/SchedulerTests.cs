@@ -42,14 +42,27 @@ public sealed class SchedulerTests
 
         _scheduler.OnStepEnded(TimeSpan.FromSeconds(1));
         var throttled = RunAsync(_heavy, "heavy", costMs: 1);
-        for (var i = 0; i < 30; i++)
+        for (var i = 0; i < 10; i++)
         {
             await RunAsync(_light, "light", costMs: 5);
         }
 
         Assert.DoesNotContain("heavy", _order);
-        _clock.Advance(TimeSpan.FromMilliseconds(100));
+        _clock.Advance(TimeSpan.FromMilliseconds(160));
         await throttled;
+    }
+
+    [Fact]
+    public async Task Only_light_flows_run_while_all_workers_are_occupied()
+    {
+        var scheduler = new FairScheduler(maxWorkers: 0, _clock) { HasSpareWorker = true };
+        var heavy = new Flow(scheduler, new FairPool(1));
+        heavy.Allowance.Spend(TimeSpan.FromSeconds(1), _clock.GetInstant());
+
+        _ = RunAsync(heavy, "heavy", costMs: 0);
+        await RunAsync(new Flow(scheduler, new FairPool(1)), "light", costMs: 0);
+
+        Assert.Equal(["light"], _order);
     }
 
     [Fact]

@@ -36,9 +36,11 @@ internal sealed partial class ConnectionAdmission
         ProxyInput = CreateUserInput();
 
         // The new connections of all users pass through these flows, so throttling them would delay everyone.
-        _accepts = new InputFlow(new Flow(scheduler, AnonymousMemory) { Allowance = null });
-        BurstInput = new InputFlow(new Flow(scheduler, AnonymousMemory) { Allowance = null });
-        NewInput = new InputFlow(new Flow(scheduler, AnonymousMemory) { Allowance = null });
+        _accepts = new InputFlow(new Flow(scheduler, AnonymousMemory) { CanBeThrottled = false });
+        NewInput = new InputFlow(new Flow(scheduler, AnonymousMemory) { CanBeThrottled = false });
+
+        // This flow needs as much time as a user, who has three: for input, ordinary calls and priority calls.
+        BurstInput = new InputFlow(new Flow(scheduler, AnonymousMemory) { CanBeThrottled = false, Weight = 3 });
     }
 
     /// <summary>Returns the number of slots. It shrinks when more members start in this process.</summary>

@@ -20,7 +20,8 @@ internal readonly record struct EtcdBatchId(MemberId Member, ulong Incarnation, 
     /// Parses the key of a batch. Returns null if the key is malformed or its hash does not match the value.
     /// </summary>
     public static EtcdBatchId? TryParse(EtcdKeyValue batch) =>
-        batch.RelativeKey.Split('/', '-') is ["log", var memberText, var incarnationText, var numberText, var hash]
+        batch.RelativeKey.Split('/', '-') is ["log", var memberText, var incarnationText, var numberText, _, var hash]
+        && GetValueLength(batch.RelativeKey) == batch.Value.Length
         && hash == ComputeValueHash(batch.Value)
         && byte.TryParse(memberText, NumberStyles.None, provider: null, out var id)
         && ulong.TryParse(incarnationText, NumberStyles.AllowHexSpecifier, provider: null, out var incarnation)
@@ -28,10 +29,16 @@ internal readonly record struct EtcdBatchId(MemberId Member, ulong Incarnation, 
             ? new EtcdBatchId(new MemberId(id), incarnation, first)
             : null;
 
+    /// <summary>Returns the length of a batch's value, as its key states it, or null if the key is malformed.</summary>
+    public static int? GetValueLength(string key) =>
+        key.Split('-') is [_, _, var text, _] && int.TryParse(text, NumberStyles.None, provider: null, out var length)
+            ? length
+            : null;
+
     public bool IsAfter(EtcdBatchId other) =>
         (Incarnation, FirstCommandNumber).CompareTo((other.Incarnation, other.FirstCommandNumber)) > 0;
 
-    public string ToKey(ReadOnlyMemory<byte> value) => $"{this}-{ComputeValueHash(value)}";
+    public string ToKey(ReadOnlyMemory<byte> value) => $"{this}-{value.Length}-{ComputeValueHash(value)}";
 
     public override string ToString() => $"{LogKeyPrefix}{Member.Value}/{Incarnation:x16}-{FirstCommandNumber:x16}";
 

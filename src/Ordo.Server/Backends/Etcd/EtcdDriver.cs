@@ -260,7 +260,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
         var (lastRevision, pendingKey) = _sequencer.Query(log =>
             (log.LastBatchRevision, log.StoredUndeliveredBatchKey)
         );
-        var result = await _keyStore.ReadAsync("floor", "lost");
+        var result = await _keyStore.ReadAsync(new[] { "floor", "lost", pendingKey }.OfType<string>());
         _enrollment.ThrowIfDataLossReported(result);
         if (lastRevision < result.LogStartRevision)
         {
@@ -278,22 +278,17 @@ internal sealed class EtcdDriver : ILogBackendDriver
             return null;
         }
 
-        if (await ReadLogAsync(lastRevision, result.Revision) is not { } batches)
+        try
+        {
+            var hasPendingBatch = pendingKey is null || result[pendingKey]?.CreateRevision >= lastRevision;
+            return hasPendingBatch && await TryDeliverLogAsync(lastRevision, result.Revision, OnHistoryVerified)
+                ? result.Revision
+                : throw await _enrollment.PublishEtcdRollbackAsync();
+        }
+        catch (RpcException failure) when (IsCompacted(failure))
         {
             return null;
         }
-
-        if (
-            !_sequencer.Query(log => log.MatchesLastBatch(batches.FirstOrDefault()))
-            || (pendingKey is not null && !batches.Exists(batch => batch.RelativeKey == pendingKey))
-        )
-        {
-            throw await _enrollment.PublishEtcdRollbackAsync();
-        }
-
-        OnHistoryVerified();
-        await DeliverBatchesToMemberAsync(batches);
-        return result.Revision;
     }
 
     private void OnHistoryVerified()
@@ -313,37 +308,48 @@ internal sealed class EtcdDriver : ILogBackendDriver
     {
         var lastRevision = _sequencer.Query(log => log.LastBatchRevision);
         var result = await _keyStore.ReadAsync("floor");
-        if (
-            lastRevision >= result.LogStartRevision
-            && await ReadLogAsync(lastRevision, result.Revision) is { } batches
-            && _sequencer.Query(log => log.MatchesLastBatch(batches.FirstOrDefault()))
-        )
+        try
         {
-            await DeliverBatchesToMemberAsync(batches);
+            if (lastRevision >= result.LogStartRevision)
+            {
+                await TryDeliverLogAsync(lastRevision, result.Revision);
+            }
+        }
+        catch (RpcException failure) when (IsCompacted(failure))
+        {
+            // The member keeps the batches that it has received so far.
         }
     }
 
     /// <summary>
-    /// Reads the log as it was at the etcd revision <paramref name="revision"/>. Returns the batches created at
-    /// revision <paramref name="from"/> or later, oldest first. Returns null if etcd has compacted
-    /// <paramref name="revision"/>.
+    /// Delivers the log as it was at <paramref name="revision"/>, starting with the member's last batch. Returns false
+    /// and delivers nothing if etcd has lost that batch.
     /// </summary>
-    private async Task<List<EtcdKeyValue>?> ReadLogAsync(long from, long revision)
+    /// <param name="onVerified">Runs before the delivery, once the last batch has been found.</param>
+    private async Task<bool> TryDeliverLogAsync(long lastRevision, long revision, Action? onVerified = null)
     {
-        try
+        var keys = _keyStore.ListLogKeysAsync(revision).SelectMany(page => page);
+        await using var groups = EtcdLogReader
+            .ReadAsync(lastRevision, keys, range => _keyStore.ReadRangeAsync(range, revision))
+            .GetAsyncEnumerator();
+        var hasGroup = await groups.MoveNextAsync();
+        var first = hasGroup ? groups.Current.FirstOrDefault() : null;
+        if (!_sequencer.Query(log => log.MatchesLastBatch(first)))
         {
-            return await _keyStore
-                .ReadLogPagesAsync(revision)
-                .SelectMany(page => page)
-                .Where(batch => batch.CreateRevision >= from)
-                .OrderBy(batch => batch.CreateRevision)
-                .ToListAsync();
+            return false;
         }
-        catch (RpcException failure) when (failure.StatusCode == StatusCode.OutOfRange)
+
+        onVerified?.Invoke();
+        for (; hasGroup; hasGroup = await groups.MoveNextAsync())
         {
-            return null;
+            await DeliverBatchesToMemberAsync(groups.Current);
         }
+
+        return true;
     }
+
+    /// <summary>Returns whether etcd no longer has the revision that a read has asked for.</summary>
+    private static bool IsCompacted(RpcException failure) => failure.StatusCode == StatusCode.OutOfRange;
 
     /// <summary>
     /// Delivers batches to the member, and pauses while its inbox holds too many entries. This limits memory use,

@@ -39,7 +39,7 @@ internal sealed class EtcdLogTrimmer(PrefixedEtcdStore keys, LogBackendContext c
             return;
         }
 
-        await foreach (var page in keys.ReadLogPagesAsync(revision: 0))
+        await foreach (var page in keys.ListLogKeysAsync(revision: 0))
         {
             for (var from = page.FindIndex(IsTrimmable); from >= 0; )
             {

@@ -290,7 +290,7 @@ internal sealed class EtcdSequencer
         {
             ranges.Add(new EtcdKeyRange(from, lastKey[..(lastKey.LastIndexOf('/') + 1)]));
 
-            // The full key is "{lastKey}-{hash}". Since '.' sorts after '-', the next range starts after that key.
+            // The full key is "{lastKey}-{length}-{hash}". Since '.' sorts after '-', the next range starts after it.
             from = $"{lastKey}.";
         }
 

@@ -45,13 +45,21 @@ internal sealed class PrefixedEtcdStore(EtcdConnection etcd, string prefix)
         );
     }
 
-    /// <summary>Reads the log in pages, in key order. Revision 0 selects the current revision.</summary>
+    /// <summary>Reads a range with its values, as it was at a revision.</summary>
+    public async Task<IEnumerable<EtcdKeyValue>> ReadRangeAsync(EtcdKeyRange range, long revision)
+    {
+        var request = CreateRangeOp(range, keysOnly: false).RequestRange;
+        request.Revision = revision;
+        return (await ReadPageAsync(request)).Kvs.Select(ToEtcdKeyValue);
+    }
+
+    /// <summary>Lists the log in pages, in key order and without values. Revision 0 selects the current one.</summary>
     /// <remarks>
     /// The caller must sort and filter by create revision. If etcd did that, it would load the whole log for each page.
-    /// Values are always fetched, because etcd loads them even for a keys-only request. The number of keys per page
-    /// adapts, so that a page holds about <see cref="TargetPageBytes"/> bytes.
+    /// etcd loads values even for a keys-only request. The number of keys per page therefore adapts, so that it usually
+    /// loads about <see cref="TargetPageBytes"/> bytes.
     /// </remarks>
-    public async IAsyncEnumerable<List<EtcdKeyValue>> ReadLogPagesAsync(long revision)
+    public async IAsyncEnumerable<List<EtcdKeyValue>> ListLogKeysAsync(long revision)
     {
         var log = EtcdKeyRange.ForKeyOrPrefix(EtcdBatchId.LogKeyPrefix);
         var request = new RangeRequest
@@ -60,14 +68,13 @@ internal sealed class PrefixedEtcdStore(EtcdConnection etcd, string prefix)
             RangeEnd = ToFullKey(log.End),
             Revision = revision,
             Limit = MinPageKeys,
+            KeysOnly = true,
         };
         while (true)
         {
-            var page = await etcd.CallWithRetryAsync(
-                (server, call) => new KV.KVClient(server).RangeAsync(request, call),
-                PageReadTimeout
-            );
-            yield return [.. page.Kvs.Select(ToEtcdKeyValue)];
+            var page = await ReadPageAsync(request);
+            var batches = page.Kvs.Select(ToEtcdKeyValue).ToList();
+            yield return batches;
             if (!page.More)
             {
                 yield break;
@@ -75,7 +82,7 @@ internal sealed class PrefixedEtcdStore(EtcdConnection etcd, string prefix)
 
             request.Key = ByteString.CopyFrom([.. page.Kvs[^1].Key.Span, 0]);
             request.Limit = Math.Clamp(
-                request.Limit * TargetPageBytes / page.CalculateSize(),
+                request.Limit * TargetPageBytes / batches.Sum(EtcdLogReader.EstimateBytes),
                 MinPageKeys,
                 Math.Min(2 * request.Limit, MaxPageKeys)
             );
@@ -92,6 +99,7 @@ internal sealed class PrefixedEtcdStore(EtcdConnection etcd, string prefix)
                 RangeEnd = ToFullKey(EtcdKeyRange.ForKeyOrPrefix(EtcdBatchId.LogKeyPrefix).End),
                 StartRevision = revision,
                 Filters = { WatchFilter.NoDelete },
+                Fragment = true,
             },
         };
 
@@ -163,6 +171,9 @@ internal sealed class PrefixedEtcdStore(EtcdConnection etcd, string prefix)
 
     public EtcdKeyValue ToEtcdKeyValue(KeyValue key) =>
         new(key.Key.ToStringUtf8()[prefix.Length..], key.CreateRevision, key.ModRevision, key.Value.Memory, key.Lease);
+
+    private Task<RangeResponse> ReadPageAsync(RangeRequest request) =>
+        etcd.CallWithRetryAsync((server, call) => new KV.KVClient(server).RangeAsync(request, call), PageReadTimeout);
 
     private RequestOp CreateRangeOp(EtcdKeyRange range, bool keysOnly) =>
         new()

@@ -50,6 +50,12 @@ internal sealed class FairScheduler(int maxWorkers, TimeProvider clock) : IThrea
     /// <summary>The most threads that work for clients at once.</summary>
     public static int DefaultMaxWorkers { get; } = Math.Max(Environment.ProcessorCount, 2);
 
+    /// <summary>
+    /// Whether one more worker may run for flows that are within their allowance. An item cannot be interrupted, so
+    /// those flows would otherwise wait for an expensive item before each of their turns.
+    /// </summary>
+    public bool HasSpareWorker { get; init; }
+
     public static bool IsInTurn => _extraTime is not null;
 
     /// <summary>
@@ -85,7 +91,7 @@ internal sealed class FairScheduler(int maxWorkers, TimeProvider clock) : IThrea
                 Activate(flow);
             }
 
-            if (!TryAddWorker())
+            if (!TryAddWorker(flow))
             {
                 return;
             }
@@ -115,8 +121,8 @@ internal sealed class FairScheduler(int maxWorkers, TimeProvider clock) : IThrea
             usedTime += itemTime;
             lock (_lock)
             {
-                flow.VirtualTime += itemTime;
-                flow.Allowance?.Spend(itemTime, endedAt);
+                flow.VirtualTime += itemTime / flow.Weight;
+                flow.Allowance.Spend(itemTime, endedAt);
             }
         }
 
@@ -128,7 +134,7 @@ internal sealed class FairScheduler(int maxWorkers, TimeProvider clock) : IThrea
     {
         lock (_lock)
         {
-            while (_waitingFlows.TryDequeue(out var flow, out var queuedTime))
+            while (TakeNextFlow(now) is var (flow, queuedTime))
             {
                 if (queuedTime < flow.VirtualTime)
                 {
@@ -137,13 +143,14 @@ internal sealed class FairScheduler(int maxWorkers, TimeProvider clock) : IThrea
                     continue;
                 }
 
-                if (now < _throttlesUntil && flow.Allowance?.IsExceeded(now) == true)
+                if (now < _throttlesUntil && flow.CanBeThrottled && flow.Allowance.IsExceeded(now))
                 {
                     _ = RetryLaterAsync(flow);
                     continue;
                 }
 
-                _virtualTime = queuedTime;
+                // The spare worker serves flows out of order, which must not advance the time of the others.
+                _virtualTime = _workerCount > maxWorkers ? _virtualTime : queuedTime;
                 var (callback, state) = flow.Items.Dequeue();
                 if (flow.Items.Count > 0)
                 {
@@ -158,13 +165,32 @@ internal sealed class FairScheduler(int maxWorkers, TimeProvider clock) : IThrea
         }
     }
 
+    private (Flow Flow, TimeSpan QueuedTime)? TakeNextFlow(Instant now)
+    {
+        if (_workerCount <= maxWorkers)
+        {
+            return _waitingFlows.TryDequeue(out var flow, out var queuedTime) ? (flow, queuedTime) : null;
+        }
+
+        (Flow Flow, TimeSpan QueuedTime)? first = null;
+        foreach (var (flow, queuedTime) in _waitingFlows.UnorderedItems)
+        {
+            if (!flow.Allowance.IsExceeded(now) && (first is null || queuedTime < first.Value.QueuedTime))
+            {
+                first = (flow, queuedTime);
+            }
+        }
+
+        return first is var (taken, _) && _waitingFlows.Remove(taken, out _, out _) ? first : null;
+    }
+
     private async Task RetryLaterAsync(Flow flow)
     {
         await Task.Delay(ThrottledRetryInterval, clock).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         lock (_lock)
         {
             Activate(flow);
-            if (TryAddWorker())
+            if (TryAddWorker(flow))
             {
                 ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
             }
@@ -178,9 +204,14 @@ internal sealed class FairScheduler(int maxWorkers, TimeProvider clock) : IThrea
         _waitingFlows.Enqueue(flow, flow.VirtualTime);
     }
 
-    private bool TryAddWorker()
+    private bool TryAddWorker(Flow flow)
     {
-        if (_workerCount == maxWorkers || _waitingFlows.Count == 0)
+        var getsSpareWorker =
+            HasSpareWorker
+            && _workerCount == maxWorkers
+            && flow.Items.Count == 1
+            && !flow.Allowance.IsExceeded(clock.GetInstant());
+        if ((_workerCount >= maxWorkers && !getsSpareWorker) || _waitingFlows.Count == 0)
         {
             return false;
         }

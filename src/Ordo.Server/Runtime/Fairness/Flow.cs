@@ -20,8 +20,14 @@ internal sealed class Flow(FairScheduler scheduler, FairPool memory) : Synchroni
     /// <summary>Grows with the time that the flow uses. Only the scheduler uses it, under its lock.</summary>
     public TimeSpan VirtualTime { get; set; }
 
-    /// <summary>Null if the flow is never throttled. Only the scheduler uses it, under its lock.</summary>
-    public CpuAllowance? Allowance { get; init; } = new();
+    /// <summary>How many shares of CPU time the flow gets.</summary>
+    public int Weight { get; init; } = 1;
+
+    /// <summary>False for a flow on which all users depend, such as the one for TLS handshakes.</summary>
+    public bool CanBeThrottled { get; init; } = true;
+
+    /// <summary>Only the scheduler uses it, under its lock.</summary>
+    public CpuAllowance Allowance { get; } = new();
 
     /// <summary>Opens an empty reservation of memory, which counts against this flow's share.</summary>
     public FairPool.Reservation OpenReservation() => memory.Open(this);
