@@ -27,6 +27,9 @@ internal sealed class LogSpace
     /// <summary>How much of the usage each report keeps. At one report a second, usage halves in 12 minutes.</summary>
     private const double DecayPerReport = 0.999;
 
+    /// <summary>etcd takes one batch of about 1 MB from a member at a time. More would only delay others.</summary>
+    private const long MaxUsefulBytesInFlight = 1_800_000;
+
     private readonly Dictionary<CommandSource, long> _usedBytesBySource = [];
     private long _capacityBytes;
     private int _memberCount;
@@ -44,7 +47,8 @@ internal sealed class LogSpace
         );
 
     /// <summary>How many bytes each member may have in flight without risk that together they fill the log.</summary>
-    public long MaxBytesInFlight => IsLimited ? (long)(GetFreeBytes(after: 0) / (4 * _memberCount)) : int.MaxValue;
+    public long MaxBytesInFlight =>
+        IsLimited ? (long)Math.Min(GetFreeBytes(after: 0) / (4 * _memberCount), MaxUsefulBytesInFlight) : int.MaxValue;
 
     /// <summary>Whether more than half of the space is used, and a snapshot would release a good part of it.</summary>
     public bool ShouldSaveSnapshot(long bytesSinceSnapshot) =>

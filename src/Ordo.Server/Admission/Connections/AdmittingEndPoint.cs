@@ -34,6 +34,10 @@ internal sealed class AdmittingEndPoint(IPAddress address, int port, ConnectionA
             sockets.MaxReadBufferSize = port.SocketBufferBytes;
             sockets.MaxWriteBufferSize = port.SocketBufferBytes;
 
+            // A client whose connection does not fit in the backlog retries only after a second. This is Linux's
+            // default limit, and eight times Kestrel's default.
+            sockets.Backlog = 4096;
+
             // Let each idle connection keep a 4 KiB read buffer. By default, Kestrel allocates the buffer only after
             // data has arrived, which costs an extra system call for each message.
             sockets.WaitForDataBeforeAllocatingBuffer = false;
