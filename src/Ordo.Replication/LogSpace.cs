@@ -27,7 +27,7 @@ internal sealed class LogSpace
     /// <summary>How much of the usage each report keeps. At one report a second, usage halves in 12 minutes.</summary>
     private const double DecayPerReport = 0.999;
 
-    /// <summary>etcd takes one batch of about 1 MB from a member at a time. More would only delay others.</summary>
+    /// <summary>A member puts only one batch of about 1 MB into etcd at a time, so two would just queue.</summary>
     private const long MaxUsefulBytesInFlight = 1_800_000;
 
     private readonly Dictionary<CommandSource, long> _usedBytesBySource = [];

@@ -34,8 +34,8 @@ internal sealed class AdmittingEndPoint(IPAddress address, int port, ConnectionA
             sockets.MaxReadBufferSize = port.SocketBufferBytes;
             sockets.MaxWriteBufferSize = port.SocketBufferBytes;
 
-            // A client whose connection does not fit in the backlog retries only after a second. This is Linux's
-            // default limit, and eight times Kestrel's default.
+            // A client whose connection does not fit in the backlog retries only after a second. The value is the
+            // largest that Linux allows by default.
             sockets.Backlog = 4096;
 
             // Let each idle connection keep a 4 KiB read buffer. By default, Kestrel allocates the buffer only after

@@ -39,7 +39,7 @@ internal sealed partial class ConnectionAdmission
         _accepts = new InputFlow(new Flow(scheduler, AnonymousMemory) { CanBeThrottled = false });
         NewInput = new InputFlow(new Flow(scheduler, AnonymousMemory) { CanBeThrottled = false });
 
-        // This flow needs as much time as a user, who has three: for input, ordinary calls and priority calls.
+        // A user has three flows: input, ordinary calls and priority calls. This weight matches their total.
         BurstInput = new InputFlow(new Flow(scheduler, AnonymousMemory) { CanBeThrottled = false, Weight = 3 });
     }
 

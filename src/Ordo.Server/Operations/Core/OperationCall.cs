@@ -220,7 +220,7 @@ internal sealed class OperationCall(OperationHost host, Caller caller, DateTime 
     public long GetReplyBytes(object reply) => CallMemory.CopiesPerMessage * MeasureReply((IMessage)reply);
 
     /// <summary>Reserves memory for a reply. Returns false if the caller has used up its share.</summary>
-    /// <remarks>It also rejects a large reply to an abandoned call, which would be encoded for nobody.</remarks>
+    /// <remarks>It also rejects a large reply to an abandoned call, which saves encoding it.</remarks>
     public bool TryHoldReply(object reply)
     {
         if (Memory is null)

@@ -47,7 +47,7 @@ internal sealed class FairScheduler(int maxWorkers, TimeProvider clock) : IThrea
     private int _workerCount;
     private Instant _throttlesUntil = Instant.DistantPast;
 
-    /// <summary>The most threads that work for clients at once.</summary>
+    /// <summary>The most threads that work for clients at once, apart from the spare worker.</summary>
     public static int DefaultMaxWorkers { get; } = Math.Max(Environment.ProcessorCount, 2);
 
     /// <summary>
