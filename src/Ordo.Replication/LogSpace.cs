@@ -27,7 +27,7 @@ internal sealed class LogSpace
     /// <summary>How much of the usage each report keeps. At one report a second, usage halves in 12 minutes.</summary>
     private const double DecayPerReport = 0.999;
 
-    /// <summary>A member puts only one batch of about 1 MB into etcd at a time, so two would just queue.</summary>
+    /// <summary>Less than two batches of 1 MB. A member puts one into etcd at a time, and more would queue.</summary>
     private const long MaxUsefulBytesInFlight = 1_800_000;
 
     private readonly Dictionary<CommandSource, long> _usedBytesBySource = [];
@@ -47,6 +47,7 @@ internal sealed class LogSpace
         );
 
     /// <summary>How many bytes each member may have in flight without risk that together they fill the log.</summary>
+    /// <remarks>If the space is limited, this is also at most <see cref="MaxUsefulBytesInFlight"/>.</remarks>
     public long MaxBytesInFlight =>
         IsLimited ? (long)Math.Min(GetFreeBytes(after: 0) / (4 * _memberCount), MaxUsefulBytesInFlight) : int.MaxValue;
 

@@ -30,7 +30,8 @@ public sealed record MemberOptions
 
     /// <summary>
     /// The window for the commands that this member has proposed but not yet applied, in the units of
-    /// <see cref="CommandWork"/>. The default holds 3,500 simple commands, or two messages of 1 MB.
+    /// <see cref="CommandWork"/>. The default holds 3,500 simple commands, or two messages of 1 MB. On etcd,
+    /// <see cref="LogSpace"/> narrows the window.
     /// </summary>
     public long MaxWorkInFlight { get; init; } = DefaultMaxWorkInFlight;
 

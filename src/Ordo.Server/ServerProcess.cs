@@ -33,7 +33,7 @@ internal static class ServerProcess
         CancellationToken stop
     )
     {
-        // Keep threads for the event loop and for network I/O, even while every worker runs an expensive request.
+        // Keep threads for the event loop, network I/O and the spare worker, even while all other workers are busy.
         ThreadPool.GetMinThreads(out var workerThreads, out var ioThreads);
         ThreadPool.SetMinThreads(Math.Max(workerThreads, FairScheduler.DefaultMaxWorkers + 3), ioThreads);
 

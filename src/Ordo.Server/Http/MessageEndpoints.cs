@@ -284,7 +284,7 @@ internal sealed record MessageResponse(
     private static int CountUnprintableBytes(ReadOnlySpan<byte> data)
     {
         var (first, last) = (new Vector<byte>((byte)' '), new Vector<byte>((byte)'~'));
-        var count = data.Length % Vector<byte>.Count; // The few bytes after the last vector are not examined.
+        var count = data.Length % Vector<byte>.Count; // The few bytes after the last vector count as unprintable.
         foreach (var bytes in MemoryMarshal.Cast<byte, Vector<byte>>(data))
         {
             count += Vector.CountWhereAllBitsSet(Vector.LessThan(bytes, first) | Vector.GreaterThan(bytes, last));

@@ -37,6 +37,7 @@ internal sealed class Subscription(SubscribeRequest request, OperationCall call)
         {
             if (!call.TryHoldReply(frame.Value))
             {
+                cancellation.ThrowIfCancellationRequested();
                 frame = await ReadAgainWhenMemoryIsFreeAsync(frame.Value, cancellation);
                 continue;
             }

@@ -55,14 +55,19 @@ public sealed class SchedulerTests
     [Fact]
     public async Task Only_light_flows_run_while_all_workers_are_occupied()
     {
-        var scheduler = new FairScheduler(maxWorkers: 0, _clock) { HasSpareWorker = true };
+        var scheduler = new FairScheduler(maxWorkers: 1, _clock) { HasSpareWorker = true };
         var heavy = new Flow(scheduler, new FairPool(1));
-        heavy.Allowance.Spend(TimeSpan.FromSeconds(1), _clock.GetInstant());
+        using var lightHasRun = new ManualResetEventSlim();
+        var cancellation = TestContext.Current.CancellationToken;
 
-        _ = RunAsync(heavy, "heavy", costMs: 0);
-        await RunAsync(new Flow(scheduler, new FairPool(1)), "light", costMs: 0);
+        // The test occupies the only regular worker until the spare worker has run the light item.
+        await heavy.WaitForTurn();
+        var waiting = RunAsync(heavy, "heavy", costMs: 0);
+        scheduler.Enqueue(new Flow(scheduler, new FairPool(1)), _ => lightHasRun.Set(), state: null);
+        lightHasRun.Wait(cancellation);
 
-        Assert.Equal(["light"], _order);
+        Assert.Empty(_order);
+        await waiting;
     }
 
     [Fact]

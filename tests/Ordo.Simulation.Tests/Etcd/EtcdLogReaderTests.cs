@@ -1,3 +1,4 @@
+using Grpc.Core;
 using Ordo.Primitives;
 
 namespace Ordo.Server.Backends.Etcd.Tests;
@@ -41,6 +42,16 @@ public sealed class EtcdLogReaderTests
             heldBytes += batches.Sum(batch => batch.Value.Length);
             return Task.FromResult<IEnumerable<EtcdKeyValue>>(batches);
         }
+    }
+
+    [Fact]
+    public async Task No_batch_is_delivered_past_one_that_has_disappeared_since_the_listing()
+    {
+        EtcdKeyValue[] log = [CreateBatch(3, default), CreateBatch(6, default)];
+
+        var groups = EtcdLogReader.ReadAsync(1, log.ToAsyncEnumerable(), _ => Task.FromResult(log.Skip(1)));
+
+        await Assert.ThrowsAsync<RpcException>(() => groups.FirstAsync(TestContext.Current.CancellationToken).AsTask());
     }
 
     /// <summary>Three members take turns. A few batches are delayed puts of an earlier incarnation.</summary>

@@ -33,7 +33,9 @@ internal sealed partial class ConnectionAdmission
         _logThrottle = new LogThrottle(clock);
         UserMemory = new FairPool(Math.Max(heapBytes / 5, MinUserMemoryBytes));
         AnonymousInput = new InputFlow(new Flow(scheduler, AnonymousMemory));
-        ProxyInput = CreateUserInput();
+
+        // Many users may share a proxy's connections.
+        ProxyInput = new InputFlow(new Flow(scheduler, UserMemory) { CanBeThrottled = false });
 
         // The new connections of all users pass through these flows, so throttling them would delay everyone.
         _accepts = new InputFlow(new Flow(scheduler, AnonymousMemory) { CanBeThrottled = false });

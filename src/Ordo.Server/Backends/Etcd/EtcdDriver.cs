@@ -281,11 +281,14 @@ internal sealed class EtcdDriver : ILogBackendDriver
         try
         {
             var hasPendingBatch = pendingKey is null || result[pendingKey]?.CreateRevision >= lastRevision;
-            return hasPendingBatch && await TryDeliverLogAsync(lastRevision, result.Revision, OnHistoryVerified)
-                ? result.Revision
-                : throw await _enrollment.PublishEtcdRollbackAsync();
+            if (hasPendingBatch && await TryDeliverLogAsync(lastRevision, result.Revision, OnHistoryVerified))
+            {
+                return result.Revision;
+            }
+
+            throw await _enrollment.PublishEtcdRollbackAsync();
         }
-        catch (RpcException failure) when (IsCompacted(failure))
+        catch (RpcException failure) when (IsRevisionMissing(failure))
         {
             return null;
         }
@@ -306,18 +309,23 @@ internal sealed class EtcdDriver : ILogBackendDriver
     /// </summary>
     private async Task SalvageLogAfterDataLossAsync()
     {
-        var lastRevision = _sequencer.Query(log => log.LastBatchRevision);
-        var result = await _keyStore.ReadAsync("floor");
-        try
+        while (true)
         {
-            if (lastRevision >= result.LogStartRevision)
+            var lastRevision = _sequencer.Query(log => log.LastBatchRevision);
+            var result = await _keyStore.ReadAsync("floor");
+            try
             {
-                await TryDeliverLogAsync(lastRevision, result.Revision);
+                if (lastRevision >= result.LogStartRevision)
+                {
+                    await TryDeliverLogAsync(lastRevision, result.Revision);
+                }
+
+                return;
             }
-        }
-        catch (RpcException failure) when (IsCompacted(failure))
-        {
-            // The member keeps the batches that it has received so far.
+            catch (RpcException failure) when (IsRevisionMissing(failure))
+            {
+                // Continue at the current revision.
+            }
         }
     }
 
@@ -333,7 +341,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
             .ReadAsync(lastRevision, keys, range => _keyStore.ReadRangeAsync(range, revision))
             .GetAsyncEnumerator();
         var hasGroup = await groups.MoveNextAsync();
-        var first = hasGroup ? groups.Current.FirstOrDefault() : null;
+        var first = hasGroup ? groups.Current[0] : null;
         if (!_sequencer.Query(log => log.MatchesLastBatch(first)))
         {
             return false;
@@ -349,7 +357,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
     }
 
     /// <summary>Returns whether etcd no longer has the revision that a read has asked for.</summary>
-    private static bool IsCompacted(RpcException failure) => failure.StatusCode == StatusCode.OutOfRange;
+    private static bool IsRevisionMissing(RpcException failure) => failure.StatusCode == StatusCode.OutOfRange;
 
     /// <summary>
     /// Delivers batches to the member, and pauses while its inbox holds too many entries. This limits memory use,

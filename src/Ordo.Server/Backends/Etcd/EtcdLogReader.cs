@@ -1,3 +1,5 @@
+using Grpc.Core;
+
 namespace Ordo.Server.Backends.Etcd;
 
 /// <summary>Reads the log in the order of its create revisions, with little memory however large the log is.</summary>
@@ -20,6 +22,7 @@ internal static class EtcdLogReader
     /// <summary>Returns the batches that were created at a revision or later, in groups that are never empty.</summary>
     /// <param name="keys">All keys of the log, in key order.</param>
     /// <param name="readRange">Reads values at the same revision at which the keys were listed.</param>
+    /// <exception cref="RpcException">The status is <c>OutOfRange</c> if etcd no longer has that revision.</exception>
     public static async IAsyncEnumerable<List<EtcdKeyValue>> ReadAsync(
         long from,
         IAsyncEnumerable<EtcdKeyValue> keys,
@@ -30,7 +33,14 @@ internal static class EtcdLogReader
         var loaded = new PriorityQueue<EtcdKeyValue, long>();
         for (var i = 0; i < ranges.Count; i++)
         {
-            loaded.EnqueueRange((await readRange(ranges[i].Keys)).Select(batch => (batch, batch.CreateRevision)));
+            List<EtcdKeyValue> batches = [.. await readRange(ranges[i].Keys)];
+            if (!ranges[i].Matches(batches))
+            {
+                // etcd was restored from a backup, and has reached the same revision again with another history.
+                throw new RpcException(new Status(StatusCode.OutOfRange, "The log changed while it was being read."));
+            }
+
+            loaded.EnqueueRange(batches.Select(batch => (batch, batch.CreateRevision)));
             var oldestUnloaded = i + 1 < ranges.Count ? ranges[i + 1].OldestRevision : long.MaxValue;
             List<EtcdKeyValue> group = [];
             while (loaded.TryPeek(out _, out var revision) && revision <= oldestUnloaded)
@@ -70,6 +80,8 @@ internal static class EtcdLogReader
     private sealed class BatchRange(string firstKey)
     {
         private string _lastKey = "";
+        private int _count;
+        private long _revisionSum;
 
         public EtcdKeyRange Keys => new(firstKey, EtcdKeyRange.GetSuccessorKey(_lastKey));
 
@@ -77,9 +89,14 @@ internal static class EtcdLogReader
 
         public long Bytes { get; private set; }
 
+        public bool Matches(List<EtcdKeyValue> batches) =>
+            batches.Count == _count && batches.Sum(batch => batch.CreateRevision) == _revisionSum;
+
         public void Add(EtcdKeyValue batch)
         {
             _lastKey = batch.RelativeKey;
+            _count++;
+            _revisionSum += batch.CreateRevision;
             OldestRevision = Math.Min(OldestRevision, batch.CreateRevision);
             Bytes += EstimateBytes(batch);
         }

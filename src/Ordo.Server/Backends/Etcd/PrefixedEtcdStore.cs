@@ -99,6 +99,8 @@ internal sealed class PrefixedEtcdStore(EtcdConnection etcd, string prefix)
                 RangeEnd = ToFullKey(EtcdKeyRange.ForKeyOrPrefix(EtcdBatchId.LogKeyPrefix).End),
                 StartRevision = revision,
                 Filters = { WatchFilter.NoDelete },
+
+                // Fragments need no reassembly, because each revision holds only one batch.
                 Fragment = true,
             },
         };

@@ -2,7 +2,7 @@ using Ordo.Primitives;
 
 namespace Ordo.Server.Runtime;
 
-/// <summary>Distinguishes light flows from busy ones. A light flow uses at most a tenth of one thread.</summary>
+/// <summary>Distinguishes light flows from busy ones. A flow earns a tenth of one thread's time.</summary>
 /// <remarks>This is a token bucket, stored as the time at which its balance is zero.</remarks>
 internal sealed class CpuAllowance
 {

@@ -45,6 +45,7 @@ internal sealed class FairScheduler(int maxWorkers, TimeProvider clock) : IThrea
     /// <summary>The virtual time of the flow that was served last.</summary>
     private TimeSpan _virtualTime;
     private int _workerCount;
+    private bool _isSpareWorkerRunning;
     private Instant _throttlesUntil = Instant.DistantPast;
 
     /// <summary>The most threads that work for clients at once, apart from the spare worker.</summary>
@@ -83,6 +84,7 @@ internal sealed class FairScheduler(int maxWorkers, TimeProvider clock) : IThrea
 
     public void Enqueue(Flow flow, SendOrPostCallback callback, object? state)
     {
+        IThreadPoolWorkItem? worker;
         lock (_lock)
         {
             flow.Items.Enqueue((callback, state));
@@ -91,22 +93,32 @@ internal sealed class FairScheduler(int maxWorkers, TimeProvider clock) : IThrea
                 Activate(flow);
             }
 
-            if (!TryAddWorker(flow))
-            {
-                return;
-            }
+            worker = TryAddWorker(flow);
         }
 
-        ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        Start(worker);
     }
 
-    void IThreadPoolWorkItem.Execute()
+    void IThreadPoolWorkItem.Execute() => Work(this);
+
+    private static void Start(IThreadPoolWorkItem? worker)
+    {
+        if (worker is not null)
+        {
+            ThreadPool.UnsafeQueueUserWorkItem(worker, preferLocal: false);
+        }
+    }
+
+    /// <summary>An item is charged only when it ends, so a flow with a running item may have used any time.</summary>
+    private static bool IsLight(Flow flow, Instant now) => flow.RunningCount == 0 && !flow.Allowance.IsExceeded(now);
+
+    private void Work(IThreadPoolWorkItem worker)
     {
         var usedTime = TimeSpan.Zero;
         while (usedTime < TimeSlice)
         {
             var startedAt = clock.GetInstant();
-            if (DequeueOrRetire(startedAt) is not var (flow, callback, state))
+            if (DequeueOrRetire(worker is SpareWorker, startedAt) is not var (flow, callback, state))
             {
                 return;
             }
@@ -121,20 +133,21 @@ internal sealed class FairScheduler(int maxWorkers, TimeProvider clock) : IThrea
             usedTime += itemTime;
             lock (_lock)
             {
+                flow.RunningCount--;
                 flow.VirtualTime += itemTime / flow.Weight;
                 flow.Allowance.Spend(itemTime, endedAt);
             }
         }
 
-        ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        Start(worker);
     }
 
     /// <summary>Returns the next item. If there is none, the calling worker no longer counts and must end.</summary>
-    private (Flow Flow, SendOrPostCallback Callback, object? State)? DequeueOrRetire(Instant now)
+    private (Flow Flow, SendOrPostCallback Callback, object? State)? DequeueOrRetire(bool isSpare, Instant now)
     {
         lock (_lock)
         {
-            while (TakeNextFlow(now) is var (flow, queuedTime))
+            while (DequeueFlow(isSpare, now) is var (flow, queuedTime))
             {
                 if (queuedTime < flow.VirtualTime)
                 {
@@ -150,7 +163,8 @@ internal sealed class FairScheduler(int maxWorkers, TimeProvider clock) : IThrea
                 }
 
                 // The spare worker serves flows out of order, which must not advance the time of the others.
-                _virtualTime = _workerCount > maxWorkers ? _virtualTime : queuedTime;
+                _virtualTime = isSpare ? _virtualTime : queuedTime;
+                flow.RunningCount++;
                 var (callback, state) = flow.Items.Dequeue();
                 if (flow.Items.Count > 0)
                 {
@@ -160,14 +174,22 @@ internal sealed class FairScheduler(int maxWorkers, TimeProvider clock) : IThrea
                 return (flow, callback, state);
             }
 
-            _workerCount--;
+            if (isSpare)
+            {
+                _isSpareWorkerRunning = false;
+            }
+            else
+            {
+                _workerCount--;
+            }
+
             return null;
         }
     }
 
-    private (Flow Flow, TimeSpan QueuedTime)? TakeNextFlow(Instant now)
+    private (Flow Flow, TimeSpan QueuedTime)? DequeueFlow(bool isSpare, Instant now)
     {
-        if (_workerCount <= maxWorkers)
+        if (!isSpare)
         {
             return _waitingFlows.TryDequeue(out var flow, out var queuedTime) ? (flow, queuedTime) : null;
         }
@@ -175,7 +197,7 @@ internal sealed class FairScheduler(int maxWorkers, TimeProvider clock) : IThrea
         (Flow Flow, TimeSpan QueuedTime)? first = null;
         foreach (var (flow, queuedTime) in _waitingFlows.UnorderedItems)
         {
-            if (!flow.Allowance.IsExceeded(now) && (first is null || queuedTime < first.Value.QueuedTime))
+            if (IsLight(flow, now) && (first is null || queuedTime < first.Value.QueuedTime))
             {
                 first = (flow, queuedTime);
             }
@@ -190,10 +212,7 @@ internal sealed class FairScheduler(int maxWorkers, TimeProvider clock) : IThrea
         lock (_lock)
         {
             Activate(flow);
-            if (TryAddWorker(flow))
-            {
-                ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
-            }
+            Start(TryAddWorker(flow));
         }
     }
 
@@ -204,19 +223,31 @@ internal sealed class FairScheduler(int maxWorkers, TimeProvider clock) : IThrea
         _waitingFlows.Enqueue(flow, flow.VirtualTime);
     }
 
-    private bool TryAddWorker(Flow flow)
+    /// <summary>Returns a worker that the caller must start, or null if none is needed or allowed.</summary>
+    private IThreadPoolWorkItem? TryAddWorker(Flow flow)
     {
-        var getsSpareWorker =
-            HasSpareWorker
-            && _workerCount == maxWorkers
-            && flow.Items.Count == 1
-            && !flow.Allowance.IsExceeded(clock.GetInstant());
-        if ((_workerCount >= maxWorkers && !getsSpareWorker) || _waitingFlows.Count == 0)
+        if (_waitingFlows.Count == 0)
         {
-            return false;
+            return null;
         }
 
-        _workerCount++;
-        return true;
+        if (_workerCount < maxWorkers)
+        {
+            _workerCount++;
+            return this;
+        }
+
+        if (HasSpareWorker && !_isSpareWorkerRunning && flow.Items.Count == 1 && IsLight(flow, clock.GetInstant()))
+        {
+            _isSpareWorkerRunning = true;
+            return new SpareWorker(this);
+        }
+
+        return null;
+    }
+
+    private sealed class SpareWorker(FairScheduler scheduler) : IThreadPoolWorkItem
+    {
+        public void Execute() => scheduler.Work(this);
     }
 }

@@ -20,6 +20,9 @@ internal sealed class Flow(FairScheduler scheduler, FairPool memory) : Synchroni
     /// <summary>Grows with the time that the flow uses. Only the scheduler uses it, under its lock.</summary>
     public TimeSpan VirtualTime { get; set; }
 
+    /// <summary>How many of the flow's items are running. Only the scheduler uses it, under its lock.</summary>
+    public int RunningCount { get; set; }
+
     /// <summary>How many shares of CPU time the flow gets.</summary>
     public int Weight { get; init; } = 1;
 
