@@ -154,7 +154,7 @@ public sealed class ConnectionAdmissionTests
         var connection = _admission.Admit(new FakeConnection { RemoteEndPoint = new IPEndPoint(address, port: 1) });
         connection.AssignTo(caller ?? CreateAnonymousCaller());
         await Eventually.TrueAsync("the evicted connections have closed", () =>
-            !_admission.AnonymousSlots.IsEvicting && !_admission.UserSlots.IsEvicting
+            _admission.AnonymousSlots.Evicting + _admission.UserSlots.Evicting == 0
         );
         return connection;
     }

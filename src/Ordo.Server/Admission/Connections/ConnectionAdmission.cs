@@ -16,6 +16,9 @@ internal sealed partial class ConnectionAdmission
     private const long MinUserMemoryBytes = 40L * 1024 * 1024;
     private const long AnonymousMemoryBytes = 16L * 1024 * 1024;
 
+    /// <summary>Waiting for each evicted socket to close would let a flood overflow the listen backlog.</summary>
+    private const int MaxClosingSockets = 16;
+
     /// <summary>The estimated time that Kestrel needs to set up and close a connection.</summary>
     private static readonly TimeSpan AcceptCost = TimeSpan.FromMicroseconds(200);
 
@@ -82,7 +85,7 @@ internal sealed partial class ConnectionAdmission
     public async ValueTask<ConnectionContext?> AcceptAsync(IConnectionListener listener, CancellationToken cancellation)
     {
         // The work that closes evicted sockets is already queued. Outrunning it would exhaust the file descriptors.
-        while (AnonymousSlots.IsEvicting || UserSlots.IsEvicting)
+        while (AnonymousSlots.Evicting + UserSlots.Evicting > Math.Min(MaxClosingSockets, AnonymousSlots.Capacity / 4))
         {
             await Task.Yield();
         }

@@ -34,8 +34,8 @@ internal sealed class FairPool(long capacity)
     /// <summary>Whether the newest of equally large reservations is evicted first, instead of the oldest.</summary>
     public bool EvictsNewest { get; init; }
 
-    /// <summary>Whether an evicted holder has yet to end.</summary>
-    public bool IsEvicting => Volatile.Read(ref _evicted) > 0;
+    /// <summary>The amount held by evicted holders that have yet to end.</summary>
+    public long Evicting => Volatile.Read(ref _evicted);
 
     public long Held => Volatile.Read(ref _held);
 
@@ -83,8 +83,13 @@ internal sealed class FairPool(long capacity)
     private Reservation FindLargest()
     {
         var largest = _accountsByOwner.Values.MaxBy(account => (account.Held - account.Evicted, -account.Number))!;
-        var candidates = EvictsNewest ? largest.Reservations.Reverse() : largest.Reservations;
-        return candidates.MaxBy(reservation => reservation.IsEvicted ? 0 : reservation.Size)!;
+        var candidates = (EvictsNewest ? largest.Reservations.Reverse() : largest.Reservations).Where(reservation =>
+            !reservation.IsEvicted
+        );
+
+        // Connection slots all have the same size, so a flood of connections needs no full scan.
+        return candidates.FirstOrDefault(reservation => reservation.Size == largest.PeakReservationSize)
+            ?? candidates.MaxBy(reservation => reservation.Size)!;
     }
 
     internal sealed class Account(object owner, long number)
@@ -99,6 +104,8 @@ internal sealed class FairPool(long capacity)
         public long Held { get; set; }
 
         public long Evicted { get; set; }
+
+        public long PeakReservationSize { get; set; }
     }
 
     /// <summary>What one call or connection holds. Disposing of it releases everything.</summary>
@@ -213,6 +220,7 @@ internal sealed class FairPool(long capacity)
             }
 
             Size += change;
+            _account.PeakReservationSize = Math.Max(_account.PeakReservationSize, Size);
             _account.Held += change;
             _pool._held += change;
             if (IsEvicted)
