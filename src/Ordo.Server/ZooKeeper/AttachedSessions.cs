@@ -4,7 +4,11 @@ using Ordo.StateMachine;
 
 namespace Ordo.Server.ZooKeeper;
 
-/// <summary>The sessions that are connected to this member. It disconnects those that have ended or moved.</summary>
+/// <summary>The sessions that are connected to this member. It disconnects those that have ended.</summary>
+/// <remarks>
+/// As in ZooKeeper, a connection stays open when its session moves to another member. Its client would otherwise
+/// reconnect at once and take the session back. The state machine rejects the writes of such a connection.
+/// </remarks>
 internal sealed class AttachedSessions : IStateListener
 {
     private readonly ConcurrentDictionary<ulong, ZooKeeperSession> _sessionsById = [];
@@ -14,8 +18,20 @@ internal sealed class AttachedSessions : IStateListener
     public List<ZooKeeperSession> ToList() => [.. _sessionsById.Values];
 
     /// <summary>Adds a session, unless it has ended or moved already. Call this method on the event loop.</summary>
-    public bool TryAdd(ZooKeeperSession session, IStateView state) =>
-        IsAttached(session, state) && _sessionsById.TryAdd(session.Id, session);
+    public bool TryAdd(ZooKeeperSession session, IStateView state)
+    {
+        if (FindLease(session, state)?.LastWrite.ConnectionId != session.ConnectionId)
+        {
+            return false;
+        }
+
+        if (_sessionsById.TryGetValue(session.Id, out var previous))
+        {
+            Disconnect(previous, "The session has moved to another connection.");
+        }
+
+        return _sessionsById.TryAdd(session.Id, session);
+    }
 
     public void Remove(ZooKeeperSession session) => _sessionsById.TryRemove(KeyValuePair.Create(session.Id, session));
 
@@ -31,20 +47,22 @@ internal sealed class AttachedSessions : IStateListener
                     Disconnect(session, "The member has installed a snapshot.");
                 }
             }
-            else if (
-                events[i] is LeaseChanged changed
-                && _sessionsById.TryGetValue(changed.LeaseId, out var session)
-                && !IsAttached(session, state)
-            )
+            else if (events[i] is LeaseChanged changed && _sessionsById.TryGetValue(changed.LeaseId, out var session))
             {
-                Disconnect(session, "The session has ended, or has moved to another connection.");
+                if (FindLease(session, state) is { } lease)
+                {
+                    session.OnLeaseChanged(lease);
+                }
+                else
+                {
+                    Disconnect(session, "The session has ended.");
+                }
             }
         }
     }
 
-    private static bool IsAttached(ZooKeeperSession session, IStateView state) =>
-        state.Leases.Find(session.Id) is { IsRevoked: false } lease
-        && lease.LastWrite.ConnectionId == session.ConnectionId;
+    private static LeaseState? FindLease(ZooKeeperSession session, IStateView state) =>
+        state.Leases.Find(session.Id) is { IsRevoked: false } lease ? lease : null;
 
     private void Disconnect(ZooKeeperSession session, string reason)
     {

@@ -3,8 +3,13 @@ using Ordo.Server.Runtime;
 namespace Ordo.Server.ZooKeeper;
 
 /// <summary>Serves a client between the handshake and its token. Nothing here touches the log or the tree.</summary>
-internal sealed class Login(ZooKeeperSession session, PacketTransport transport, Flow anonymous)
+/// <remarks>
+/// After a reconnect, some libraries send their queued requests before their credentials. The requests of a resumed
+/// session are therefore deferred briefly. If the token follows, they are executed as if they had arrived after it.
+/// </remarks>
+internal sealed class Login(ZooKeeperSession session, PacketTransport transport, Flow anonymous, TimeProvider clock)
 {
+    /// <summary>Limits each packet, and the bodies of all deferred requests together.</summary>
     private const int MaxPacketBytes = 16 * 1024;
 
     /// <summary>Limits the work for a client, and the replies that it can leave unread.</summary>
@@ -12,6 +17,11 @@ internal sealed class Login(ZooKeeperSession session, PacketTransport transport,
 
     /// <summary>The memory for each byte of an auth request: the packet, its strings, and their parts.</summary>
     private const int MemoryPerAuthByte = 5;
+
+    /// <summary>Deferred requests are denied when the client has sent nothing more for this long.</summary>
+    private static readonly TimeSpan MaxPauseBeforeToken = TimeSpan.FromMilliseconds(500);
+
+    private readonly List<(RequestHeader Header, byte[] Body)> _deferred = [];
 
     private ZooKeeperClient Client => session.Client;
 
@@ -23,16 +33,34 @@ internal sealed class Login(ZooKeeperSession session, PacketTransport transport,
         for (var count = 0; count < MaxRequests; count++)
         {
             await anonymous.WaitForTurn();
-            var header = await transport.ReadHeaderAsync(MaxPacketBytes);
+            var header = await ReadHeaderAsync();
+            if (header.Type != OpCode.Auth && session.IsResumed)
+            {
+                await DeferAsync(header);
+                continue;
+            }
+
             Client.Statistics.OnRequest();
-            var error = header.Type == OpCode.Auth ? await AuthenticateAsync(header) : await DenyAsync(header);
+            if (header.Type != OpCode.Auth)
+            {
+                await transport.SkipAsync(header.BodyBytes);
+                await DenyAsync(header);
+                continue;
+            }
+
+            var error = await AuthenticateAsync(header);
             if (error == ZooKeeperError.Ok && Client.Access is not null)
             {
+                foreach (var request in Enumerable.Reverse(_deferred))
+                {
+                    transport.PushBack(request.Header, request.Body);
+                }
+
                 return header.Xid;
             }
 
             await ReplyAsync(header.Xid, error);
-            if (error == ZooKeeperError.AuthFailed || header.Type == OpCode.CloseSession)
+            if (error == ZooKeeperError.AuthFailed)
             {
                 break;
             }
@@ -48,6 +76,48 @@ internal sealed class Login(ZooKeeperSession session, PacketTransport transport,
         await transport.FlushAsync();
     }
 
+    /// <summary>Waits for the next request, and denies the deferred ones if it does not arrive soon.</summary>
+    private async Task<RequestHeader> ReadHeaderAsync()
+    {
+        var header = transport.ReadHeaderAsync(MaxPacketBytes).AsTask();
+        if (_deferred.Count == 0)
+        {
+            return await header;
+        }
+
+        try
+        {
+            return await header.WaitAsync(MaxPauseBeforeToken, clock);
+        }
+        catch (TimeoutException)
+        {
+            foreach (var request in _deferred)
+            {
+                Client.Statistics.OnRequest();
+                await DenyAsync(request.Header);
+            }
+
+            _deferred.Clear();
+            return await header;
+        }
+    }
+
+    private async Task DeferAsync(RequestHeader header)
+    {
+        // Client libraries ignore an error in the reply to a ping, and would rely on a session that is running out.
+        if (header.Type == OpCode.Ping)
+        {
+            throw new DisconnectException("The client has sent a ping before its credentials.");
+        }
+
+        if (_deferred.Sum(request => request.Body.Length) + header.BodyBytes > MaxPacketBytes)
+        {
+            throw new DisconnectException($"The client has sent over {MaxPacketBytes} bytes before its credentials.");
+        }
+
+        _deferred.Add((header, await transport.ReadAsync(header.BodyBytes)));
+    }
+
     private async Task<ZooKeeperError> AuthenticateAsync(RequestHeader header)
     {
         // A flood cannot lock out real clients, because the pool evicts the largest and oldest requests.
@@ -57,16 +127,18 @@ internal sealed class Login(ZooKeeperSession session, PacketTransport transport,
         return await Client.AuthenticateAsync(request) ? ZooKeeperError.Ok : ZooKeeperError.AuthFailed;
     }
 
-    private async Task<ZooKeeperError> DenyAsync(RequestHeader header)
+    private async Task DenyAsync(RequestHeader header)
     {
-        // Client libraries ignore an error from these requests. The client would wait for events that never come, or
-        // rely on ephemeral nodes whose session is running out.
-        if (header.Type is OpCode.SetWatches or OpCode.SetWatches2 || (header.Type == OpCode.Ping && session.IsResumed))
+        // Client libraries ignore an error from these requests, so the client would wait for events that never come.
+        if (header.Type is OpCode.SetWatches or OpCode.SetWatches2)
         {
             throw new DisconnectException($"The client has sent the request {header.Type} before its credentials.");
         }
 
-        await transport.SkipAsync(header.BodyBytes);
-        return ZooKeeperError.NoAuth;
+        await ReplyAsync(header.Xid, ZooKeeperError.NoAuth);
+        if (header.Type == OpCode.CloseSession)
+        {
+            throw new DisconnectException("The client has closed its session without sending credentials.");
+        }
     }
 }

@@ -27,7 +27,7 @@ internal sealed class PacketTransport(IDuplexPipe pipe, CancellationToken closed
     private readonly Stream _input = pipe.Input.AsStream(leaveOpen: true);
     private readonly byte[] _readAhead = new byte[ReadAheadBytes];
 
-    /// <summary>The part of <see cref="_readAhead"/> that has not been consumed.</summary>
+    /// <summary>Input that has not been consumed. It is usually a part of <see cref="_readAhead"/>.</summary>
     private Memory<byte> _unread;
     private int _unflushedBytes;
 
@@ -69,6 +69,16 @@ internal sealed class PacketTransport(IDuplexPipe pipe, CancellationToken closed
         }
 
         return bytes;
+    }
+
+    /// <summary>Puts a request back in front of the input, so that it is the next one to be read.</summary>
+    public void PushBack(RequestHeader header, byte[] body)
+    {
+        var start = new JuteWriter();
+        start.WriteInt32(RequestHeaderBytes + body.Length);
+        start.WriteInt32(header.Xid);
+        start.WriteInt32((int)header.Type);
+        _unread = (byte[])[.. start.Written.Span, .. body, .. _unread.Span];
     }
 
     /// <summary>Discards input as it arrives.</summary>

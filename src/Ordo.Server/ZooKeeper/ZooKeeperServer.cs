@@ -177,7 +177,7 @@ internal sealed partial class ZooKeeperServer : IDisposable
         session.EnsureId();
         abandoned.Restart(session.LoginTimeout);
         await transport.SendConnectReplyAsync(request.CreateReply(session).Written);
-        var login = new Login(session, transport, _services.Admission.Logins);
+        var login = new Login(session, transport, _services.Admission.Logins, _services.Host.Clock);
         var xid = await login.WaitForTokenAsync();
         await _services.Admission.GetPriorityFlow(client.Caller).WaitForTurn();
         await OnAuthenticatedAsync(session);

@@ -38,6 +38,9 @@ internal sealed class ZooKeeperSession(
     private ConnectionWrite _lastWrite;
     private volatile bool _hasRequestSinceRenewal;
 
+    /// <summary>If true, a reply would make the client trust its session for longer than the lease lasts.</summary>
+    private volatile bool _isLeaseShortened;
+
     /// <summary>The timestamp at which the last successful renewal was submitted.</summary>
     private long _renewedAt;
 
@@ -120,6 +123,8 @@ internal sealed class ZooKeeperSession(
         }
     }
 
+    public void OnLeaseChanged(LeaseState lease) => _isLeaseShortened = lease.TtlMs < timeout.TotalMilliseconds;
+
     /// <summary>Records that a request has arrived, which keeps the session alive.</summary>
     public void RecordRequest() => _hasRequestSinceRenewal = true;
 
@@ -128,6 +133,11 @@ internal sealed class ZooKeeperSession(
     public async ValueTask EnsureRenewedAsync()
     {
         _ = client.GetAccess();
+        if (_isLeaseShortened)
+        {
+            throw new DisconnectException("The session has moved to a connection with a shorter timeout.");
+        }
+
         if (services.Host.Clock.GetElapsedTime(Volatile.Read(ref _renewedAt)) > timeout / 4 && !await RenewAsync())
         {
             throw new DisconnectException("The session has ended.");

@@ -113,11 +113,32 @@ public sealed class ZooKeeperUserTests
         await app.SucceedsAsync(Create("/app/mine", mode: CreateMode.Ephemeral));
 
         var thief = await member.ConnectAsync(app.ResumeRequest);
-        await thief.FailsAsync(ZkError.NoAuth, GetData("/app/mine"));
+        var denial = await member.Clock.RunUntilAsync(thief.SendAsync(GetData("/app/mine")));
+        Assert.Equal(ZkError.NoAuth, denial.Error);
         await Assert.ThrowsAsync<IOException>(() => thief.SendAsync(Auth("digest", "other:token-of-other")));
 
         var resumed = await member.ConnectAsAsync("app", app.ResumeRequest);
         Assert.Equal(["/app/mine"], (await resumed.SucceedsAsync(GetEphemerals("/"))).Names);
+    }
+
+    [Fact]
+    public async Task Requests_that_precede_the_token_of_a_resumed_session_run_in_order_and_only_for_its_owner()
+    {
+        await using var member = await StartWithUsersAsync();
+        var app = await member.ConnectAsAsync("app");
+
+        var thief = await member.ConnectAsync(app.ResumeRequest, ping: false);
+        await Assert.ThrowsAsync<IOException>(() =>
+            thief.SucceedsAsync(Create("/app/a"), Auth("digest", "root:token-of-root"))
+        );
+
+        var resumed = await member.ConnectAsync(app.ResumeRequest, ping: false);
+        await resumed.SucceedsAsync(
+            Create("/app/a"),
+            Create("/app/a/b"),
+            Auth("digest", "app:token-of-app"),
+            Delete("/app/a/b")
+        );
     }
 
     [Fact]

@@ -127,6 +127,27 @@ public sealed class ClusterTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task First_handle_stays_connected_until_a_second_handle_closes_the_session()
+    {
+        await using var first = await ConnectAsync(Follower);
+        await using var second = await ConnectAsync(OtherFollower, first.ResumeRequest);
+        await first.SucceedsAsync(Sync(), Ping(), Exists("/"));
+
+        await second.SucceedsAsync(CloseSession());
+
+        await first.ClosesAsync();
+    }
+
+    [Fact]
+    public async Task First_handle_gets_no_more_replies_once_a_second_handle_has_shortened_the_timeout()
+    {
+        await using var first = await ConnectAsync(Follower, new ConnectRequest { TimeoutMs = 40_000 });
+        await using var second = await ConnectAsync(OtherFollower, first.ResumeRequest with { TimeoutMs = 30_000 });
+
+        await Assert.ThrowsAsync<IOException>(() => first.SucceedsAsync(Sync(), Exists("/")));
+    }
+
+    [Fact]
     public async Task Restarted_member_resumes_a_session_and_reports_the_missed_change()
     {
         await using var client = await ConnectAsync(Follower);
