@@ -33,7 +33,11 @@ internal sealed class PaymentHandler(IReplica<Revenue> revenue) : ITopicMessageH
     }
 }
 
-[JsonSourceGenerationOptions(IncludeFields = true, UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow)]
+[JsonSourceGenerationOptions(
+    IncludeFields = true,
+    UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
+    UseStringEnumConverter = true
+)]
 [JsonSerializable(typeof(Payment))]
 [JsonSerializable(typeof(Revenue))]
 internal sealed partial class AppJson : JsonSerializerContext;

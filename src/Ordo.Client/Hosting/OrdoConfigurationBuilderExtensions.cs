@@ -10,8 +10,8 @@ public static class OrdoConfigurationBuilderExtensions
     /// <summary>Adds the nodes below a path as settings, and reloads them whenever they change.</summary>
     /// <remarks>
     /// With the path <c>/shop</c>, the node <c>/shop/Mail/Host</c> becomes the key <c>Mail:Host</c>. Its data is the
-    /// value, in UTF-8. Each reload replaces all settings with an atomic read of the subtree, which can have up to
-    /// 3 MiB and 12,000 nodes.
+    /// value, in UTF-8, without a byte order mark and one final newline. Each reload replaces all settings with an
+    /// atomic read of the subtree, which can have up to 3 MiB and 12,000 nodes.
     /// During an outage, the last settings stay in effect. A failed reload is retried, and is written to the
     /// client's log.
     /// </remarks>

@@ -142,9 +142,24 @@ internal sealed partial class TreeConfigurationProvider(
         foreach (var node in nodes.Skip(1).Where(node => !node.Data.IsEmpty || node.Metadata.ChildCount == 0))
         {
             var names = node.Path[path.Length..].Split('/', StringSplitOptions.RemoveEmptyEntries);
-            settings[ConfigurationPath.Combine(names)] = Encoding.UTF8.GetString(node.Data.Span);
+            settings[ConfigurationPath.Combine(names)] = DecodeValue(node.Data);
         }
 
         return settings;
+    }
+
+    /// <summary>
+    /// Decodes data as <c>AddKeyPerFile</c> decodes a file, without a byte order mark and one final newline. Both LF
+    /// and CRLF count as a newline, because applications on different operating systems share the tree.
+    /// </summary>
+    private static string DecodeValue(ReadOnlyMemory<byte> data)
+    {
+        using var reader = new StreamReader(new MemoryStream(data.ToArray()), Encoding.UTF8);
+        return reader.ReadToEnd() switch
+        {
+            [.. var line, '\r', '\n'] => line,
+            [.. var line, '\n'] => line,
+            var text => text,
+        };
     }
 }

@@ -30,7 +30,8 @@ internal abstract class CommandDispatcher<TState>
             typeof(TState),
             .. stateInterface.GetGenericArguments(),
         ]);
-        return (CommandDispatcher<TState>)Activator.CreateInstance(type, options)!;
+        var commandOptions = JsonContracts.CreateCommandOptions(stateInterface.GenericTypeArguments[0], options);
+        return (CommandDispatcher<TState>)Activator.CreateInstance(type, commandOptions)!;
     }
 
     /// <summary>Creates a dispatcher that uses no reflection.</summary>
@@ -73,8 +74,29 @@ internal abstract class CommandDispatcher<TState>
 
     private abstract class TypedDispatcher<TCommand, TResult> : CommandDispatcher<TState>
     {
+        public override object? DeserializeCommand(ReadOnlySpan<byte> json)
+        {
+            try
+            {
+                var command = ReadCommand(json);
+                JsonLossDetector.ThrowIfLost(json, SerializeCommand(command, typeof(TCommand)));
+                return command;
+            }
+            catch (Exception failure) when (failure is JsonException or NotSupportedException)
+            {
+                var path = (failure as JsonException)?.Path?.TrimStart('$');
+                throw new JsonException(
+                    $"{typeof(TCommand).Name}{path} cannot be read. {failure.Message} Declare the members and derived "
+                        + "types that the command was submitted with, and give new parameters a default value.",
+                    failure
+                );
+            }
+        }
+
         public override object? Apply(TState state, object? command) =>
             ((IReplicatedState<TCommand, TResult>)state).Apply((TCommand)command!);
+
+        protected abstract object? ReadCommand(ReadOnlySpan<byte> json);
     }
 
     [RequiresUnreferencedCode(ReplicaFactory.ReflectionWarning)]
@@ -82,7 +104,7 @@ internal abstract class CommandDispatcher<TState>
     private sealed class ReflectionDispatcher<TCommand, TResult>(JsonSerializerOptions options)
         : TypedDispatcher<TCommand, TResult>
     {
-        public override object? DeserializeCommand(ReadOnlySpan<byte> json) =>
+        protected override object? ReadCommand(ReadOnlySpan<byte> json) =>
             JsonSerializer.Deserialize<TCommand>(json, options);
 
         public override IValueSerializer CreateResultSerializer() =>
@@ -92,7 +114,7 @@ internal abstract class CommandDispatcher<TState>
             JsonSerializer.SerializeToUtf8Bytes(command, declaredType, options);
 
         protected override string? FindDifference(object command, byte[] json) =>
-            ObjectGraphComparer.FindCommandDifference(command, DeserializeCommand(json));
+            ObjectGraphComparer.FindCommandDifference(command, ReadCommand(json));
     }
 
     private sealed class TypeInfoDispatcher<TCommand, TResult>(
@@ -100,7 +122,7 @@ internal abstract class CommandDispatcher<TState>
         JsonTypeInfo<TResult> resultType
     ) : TypedDispatcher<TCommand, TResult>
     {
-        public override object? DeserializeCommand(ReadOnlySpan<byte> json) =>
+        protected override object? ReadCommand(ReadOnlySpan<byte> json) =>
             JsonSerializer.Deserialize(json, commandType);
 
         public override IValueSerializer CreateResultSerializer() => new JsonValueSerializer(resultType);
@@ -109,7 +131,7 @@ internal abstract class CommandDispatcher<TState>
             JsonSerializer.SerializeToUtf8Bytes(command, commandType);
 
         protected override string? FindDifference(object command, byte[] json) =>
-            json.SequenceEqual(SerializeCommand(DeserializeCommand(json), typeof(TCommand)))
+            json.SequenceEqual(SerializeCommand(ReadCommand(json), typeof(TCommand)))
                 ? null
                 : "the copy has different JSON";
     }

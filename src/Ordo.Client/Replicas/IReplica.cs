@@ -7,9 +7,9 @@ namespace Ordo.Client;
 /// An application's state that is replicated by applying the same commands in the same order in every process.
 /// </summary>
 /// <remarks>
-/// <see cref="Apply"/> must be deterministic, so it must not use a clock, random numbers or I/O. To reject a command,
-/// return a result that says so. An exception stops every replica at that command, until you deploy a fix or skip the
-/// command with <see cref="ITopic.SkipAsync"/>.
+/// <see cref="Apply"/> must be deterministic, so it must not use a clock, random numbers, I/O, the current culture or
+/// the local time zone. To reject a command, return a result that says so. An exception stops every replica at that
+/// command, until you deploy a fix or skip the command with <see cref="ITopic.SkipAsync"/>.
 /// </remarks>
 /// <typeparam name="TCommand">The type of the commands, which are serialized as JSON.</typeparam>
 /// <typeparam name="TResult">The type of the result that the submitter of a command receives.</typeparam>
@@ -181,8 +181,8 @@ public static class ReplicaExtensions
     /// <param name="cancellationToken">Ends the wait for the current state.</param>
     /// <returns>The replica, which keeps up with the topic until it is disposed.</returns>
     /// <exception cref="ArgumentException">
-    /// An option is outside its limits, the state cannot be saved, or it does not implement
-    /// <see cref="IReplicatedState{TCommand, TResult}"/> exactly once.
+    /// An option is outside its limits, a comparer depends on the culture, the state cannot be saved, or it does not
+    /// implement <see cref="IReplicatedState{TCommand, TResult}"/> exactly once.
     /// </exception>
     /// <exception cref="OrdoRejectedException">Access was denied, or the stored state cannot be loaded.</exception>
     /// <exception cref="OrdoUnavailableException">No member responded in time.</exception>
@@ -247,8 +247,8 @@ public static class ReplicaExtensions
     /// <param name="cancellationToken">Ends the wait for the current state.</param>
     /// <returns>The replica, which keeps up with the topic until it is disposed.</returns>
     /// <exception cref="ArgumentException">
-    /// An option is outside its limits, a new state cannot be saved, or the JSON settings omit fields or allow unmapped
-    /// members.
+    /// An option is outside its limits, a new state cannot be saved, or the JSON settings omit fields, allow unmapped
+    /// members or write enums as numbers.
     /// </exception>
     /// <exception cref="OrdoRejectedException">Access was denied, or the stored state cannot be loaded.</exception>
     /// <exception cref="OrdoUnavailableException">No member responded in time.</exception>

@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
 namespace Ordo.Client;
@@ -36,31 +35,14 @@ internal static class ReplicaFactory
         ArgumentNullException.ThrowIfNull(serializer);
         ArgumentNullException.ThrowIfNull(commandType);
         ArgumentNullException.ThrowIfNull(resultType);
-        ThrowIfLossy(commandType, nameof(commandType));
-        ThrowIfLossy(resultType, nameof(resultType));
+        var commandContract = JsonContracts.Prepare(commandType, nameof(commandType));
+        var resultContract = JsonContracts.Prepare(resultType, nameof(resultType));
         return (topic, options) =>
             new Replica<TState>(
                 topic,
                 options,
-                CommandDispatcher<TState>.Create(commandType, resultType),
+                CommandDispatcher<TState>.Create(commandContract, resultContract),
                 CheckpointCodec<TState>.CreateWithoutReflection(serializer)
             );
-    }
-
-    /// <summary>
-    /// Rejects the defaults of System.Text.Json, which drop data in ways that a round trip cannot reveal. They write a
-    /// tuple as an empty object, and they let an old replica ignore a new property of a command and diverge.
-    /// </summary>
-    private static void ThrowIfLossy(JsonTypeInfo type, string parameterName)
-    {
-        if (type.Options is not { IncludeFields: true, UnmappedMemberHandling: JsonUnmappedMemberHandling.Disallow })
-        {
-            throw new ArgumentException(
-                $"The JSON settings for {type.Type.Name} can silently lose data. In the [JsonSourceGenerationOptions] "
-                    + "of your JsonSerializerContext, set IncludeFields = true and "
-                    + "UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow.",
-                parameterName
-            );
-        }
     }
 }

@@ -9,8 +9,9 @@ namespace Ordo.Client;
 public sealed record ReplicaOptions
 {
     /// <summary>
-    /// The options for serializing commands as JSON. By default, public fields are included and an unknown JSON
-    /// property is an error. These options do not affect how the state is saved.
+    /// The options for serializing commands as JSON. By default, public fields are included, and a constructor
+    /// parameter without a default value is required. With any options, an unknown JSON property is an error, and enums
+    /// are written by name. These options do not affect how the state is saved.
     /// </summary>
     /// <remarks>
     /// All replicas must be able to read every command. Upgrade all of them before you submit a new kind of command.
@@ -19,6 +20,8 @@ public sealed record ReplicaOptions
         new(JsonSerializerDefaults.Web)
         {
             IncludeFields = true,
+            NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals,
+            RespectRequiredConstructorParameters = true,
             UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
         };
 

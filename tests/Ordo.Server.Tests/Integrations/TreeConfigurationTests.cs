@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Primitives;
 using Ordo.Client;
@@ -80,6 +81,27 @@ public sealed class TreeConfigurationTests : IAsyncLifetime
         _configuration.AddOrdoTree(_member.Client, "/new", optional: true);
         await Tree.CreateAsync("/new/Mail/Host", Utf8("late"), WithParents, Cancellation);
         await WaitForHostAsync("late");
+    }
+
+    [Fact]
+    public async Task A_value_loses_its_byte_order_mark_and_one_final_newline()
+    {
+        (byte[] Data, string Value)[] cases =
+        [
+            ([.. "smtp1\n"u8], "smtp1"),
+            ([.. "\uFEFF587\r\n"u8], "587"),
+            ([.. " a\nb \n\n"u8], " a\nb \n"),
+            ([.. "\n"u8], ""),
+            (Encoding.Unicode.GetBytes("\uFEFFé\n"), "é"),
+        ];
+        foreach (var (index, (data, _)) in cases.Index())
+        {
+            await Tree.CreateAsync($"/values/{index}", data, WithParents, Cancellation);
+        }
+
+        _configuration.AddOrdoTree(_member.Client, "/values");
+
+        Assert.Equal(cases.Select(row => row.Value), _configuration.GetChildren().Select(setting => setting.Value));
     }
 
     private IDisposable OnReload(Action callback) =>

@@ -20,6 +20,9 @@ internal sealed record CollectionShape
 {
     public required Type ItemType { get; init; }
 
+    /// <summary>What determines the order of the items. A collection can load only items of the same order.</summary>
+    public CollectionOrder Order { get; init; }
+
     /// <summary>
     /// The types of the values that <see cref="CreateEmptyCollection"/> needs: comparers, or an array's lengths.
     /// </summary>
@@ -170,6 +173,7 @@ internal sealed record CollectionShape
                 comparer => new(comparer)
             ) with
             {
+                Order = CollectionOrder.Insertion,
                 CreateItemLookupByKey = null,
             },
             [typeof(SortedDictionary<TKey, TValue>)] = ForSortedMap<SortedDictionary<TKey, TValue>>(
@@ -229,6 +233,7 @@ internal sealed record CollectionShape
                 Comparer<TPriority>.Default
             ) with
         {
+            Order = CollectionOrder.Heap,
             GetItems = queue => ((PriorityQueue<T, TPriority>)queue).UnorderedItems,
         };
 
@@ -273,7 +278,11 @@ internal sealed record CollectionShape
         Func<IComparer<TKey>?, TCollection> create
     )
         where TCollection : ICollection<T> =>
-        ForSetOrDictionary<TCollection, T>().WithComparer(getComparer, create, (IComparer<TKey>)Comparer<TKey>.Default);
+        ForSetOrDictionary<TCollection, T>()
+            .WithComparer(getComparer, create, (IComparer<TKey>)Comparer<TKey>.Default) with
+        {
+            Order = CollectionOrder.Sorted,
+        };
 
     private static CollectionShape ForHashed<TCollection, T, TKey>(
         Func<TCollection, IEqualityComparer<TKey>> getComparer,
@@ -284,6 +293,7 @@ internal sealed record CollectionShape
         ForSetOrDictionary<TCollection, T>()
             .WithComparer(getComparer, create, (IEqualityComparer<TKey>)EqualityComparer<TKey>.Default) with
         {
+            Order = CollectionOrder.Hashed,
             CreateItemLookupByKey = collection =>
             {
                 var byKey = ((TCollection)collection).ToLookup(getKey, getComparer((TCollection)collection));
@@ -333,9 +343,20 @@ internal sealed record CollectionShape
     private CollectionShape WithReversedItems<T>() =>
         this with
         {
+            Order = CollectionOrder.Stack,
             GetItems = stack => ((IEnumerable<T>)stack).Reverse(),
         };
 
     private static object? NullIfDefault(object comparer, object defaultComparer) =>
         comparer.Equals(defaultComparer) ? null : comparer;
+}
+
+/// <summary>What determines the order of a collection's items. Checkpoints contain these names.</summary>
+internal enum CollectionOrder
+{
+    Insertion,
+    Stack,
+    Hashed,
+    Sorted,
+    Heap,
 }

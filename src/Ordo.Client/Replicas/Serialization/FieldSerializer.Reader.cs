@@ -10,6 +10,16 @@ internal sealed partial class FieldSerializer
     [RequiresDynamicCode(ReplicaFactory.ReflectionWarning)]
     private sealed class ObjectGraphReader(FieldSerializer serializer)
     {
+        private const string TypeRemedy =
+            "Declare the member with the type that it had when it was saved. To change a type, add a new member and "
+            + "move the data with a command.";
+
+        private const string ComparerRemedy =
+            "Use the comparer and the order of keys with which it was saved, and compare strings ordinally. To change "
+            + "them, add a new member and move the data with a command.";
+
+        private const string NameRemedy = "Declare it under that name, in the same namespace and class.";
+
         // Double the depth limit, because each nested object can need two levels of JSON: the object and the array of
         // its items.
         private static readonly JsonDocumentOptions DocumentOptions = new() { MaxDepth = (2 * MaxDepth) + 4 };
@@ -41,14 +51,54 @@ internal sealed partial class FieldSerializer
         {
             if (json.ValueKind == JsonValueKind.Null)
             {
-                return null;
+                var isNullable = !declaredType.IsValueType || Nullable.GetUnderlyingType(declaredType) is not null;
+                return isNullable
+                    ? null
+                    : throw CreateDeserializationException(owner, "the saved value is null", TypeRemedy);
             }
 
             if (json.ValueKind != JsonValueKind.Object)
             {
-                return ReadScalar(json, TypeShape.ForType(declaredType), owner);
+                var declared = TypeShape.ForType(declaredType);
+                return declared is { IsScalar: true, HasReferenceIdentity: false }
+                    ? ReadScalar(json, declared, owner)
+                    : throw CreateWrongTypeException(owner, declaredType);
             }
 
+            if (ReadReference(json, owner) is { } shared)
+            {
+                return declaredType.IsInstanceOfType(shared)
+                    ? shared
+                    : throw CreateWrongTypeException(owner, declaredType);
+            }
+
+            var shape = ReadTypeShape(json, declaredType, owner);
+            if (shape.IsScalar)
+            {
+                var hasIdentity = json.TryGetProperty(IdPropertyName, out _);
+                return
+                    json.TryGetProperty(ValuePropertyName, out var content) && hasIdentity == shape.HasReferenceIdentity
+                    ? RegisterObjectId(json, ReadScalar(content, shape, owner)!)
+                    : throw CreateWrongTypeException(owner, shape.Type);
+            }
+
+            if (shape.CollectionShape is { } collection)
+            {
+                return ReadCollection(json, collection, owner);
+            }
+
+            var value = RegisterObjectId(json, shape.CreateInstance());
+            if (!json.TryGetProperty(DeferredPropertyName, out _))
+            {
+                ReadFields(json, value, shape, owner);
+            }
+
+            return value;
+        }
+
+        /// <summary>Returns the existing object that the JSON refers to, or null if it is not a reference.</summary>
+        private object? ReadReference(JsonElement json, StateField? owner)
+        {
             if (json.TryGetProperty(ReferencePropertyName, out var reference))
             {
                 return _objectsById.GetValueOrDefault(reference.GetInt32())
@@ -64,25 +114,12 @@ internal sealed partial class FieldSerializer
                 return serializer._staticInstancesByName.GetValueOrDefault(name.GetString()!)
                     ?? throw CreateDeserializationException(
                         owner,
-                        $"the checkpoint refers to the static field {name}, which does not exist"
+                        $"the checkpoint refers to the static field {name}, which does not exist",
+                        NameRemedy
                     );
             }
 
-            var shape = ReadTypeShape(json, declaredType, owner);
-            if (shape.IsScalar)
-            {
-                var content = json.TryGetProperty(ValuePropertyName, out var found) ? found : json;
-                return RegisterObjectId(json, ReadScalar(content, shape, owner)!);
-            }
-
-            if (shape.CollectionShape is { } collection)
-            {
-                return ReadCollection(json, collection, owner);
-            }
-
-            var value = RegisterObjectId(json, shape.CreateInstance());
-            ReadFields(json, value, shape, owner);
-            return value;
+            return null;
         }
 
         private TypeShape ReadTypeShape(JsonElement json, Type declaredType, StateField? owner)
@@ -108,7 +145,8 @@ internal sealed partial class FieldSerializer
                 type = found
                     ?? throw CreateDeserializationException(
                         owner,
-                        $"the type {name[..Math.Min(name.Length, MaxTypeNameLength)]} is unknown"
+                        $"the type {name[..Math.Min(name.Length, MaxTypeNameLength)]} is unknown",
+                        NameRemedy
                     );
             }
 
@@ -118,7 +156,8 @@ internal sealed partial class FieldSerializer
                 ? shape
                 : throw CreateDeserializationException(
                     owner,
-                    $"the checkpoint contains a value of type {type}, which is not allowed for this field"
+                    $"the checkpoint contains a value of type {type}, which is not allowed for this field",
+                    TypeRemedy
                 );
         }
 
@@ -126,14 +165,15 @@ internal sealed partial class FieldSerializer
         {
             try
             {
-                return shape.IsScalar ? ScalarSerializer.Read(json, shape.Type) : throw new JsonException();
+                return ScalarSerializer.Read(json, shape.Type);
             }
-            catch (Exception failure) when (failure is JsonException or FormatException)
+            catch (JsonException failure) when (shape.Type.IsEnum && json.ValueKind == JsonValueKind.String)
             {
-                throw CreateDeserializationException(
-                    owner,
-                    $"the saved value is not of type {TypeShape.FormatTypeName(shape.Type)}"
-                );
+                throw CreateDeserializationException(owner, "the saved value does not fit the enum", failure.Message);
+            }
+            catch (Exception failure) when (failure is JsonException or FormatException or KeyNotFoundException)
+            {
+                throw CreateWrongTypeException(owner, shape.Type);
             }
         }
 
@@ -141,19 +181,18 @@ internal sealed partial class FieldSerializer
         {
             if (!json.TryGetProperty(ItemsPropertyName, out var savedItems))
             {
-                throw CreateDeserializationException(owner, "the saved value is not a collection");
+                throw CreateDeserializationException(owner, "the saved value is not a collection", TypeRemedy);
             }
 
-            var arguments = new object?[collection.ConstructorArgumentTypes.Length];
-            if (json.TryGetProperty(ConstructorArgumentsPropertyName, out var savedArguments))
+            var savedOrder = json.TryGetProperty(OrderPropertyName, out var order)
+                ? order.GetString()
+                : nameof(CollectionOrder.Insertion);
+            if (savedOrder != collection.Order.ToString())
             {
-                arguments =
-                [
-                    .. collection.ConstructorArgumentTypes.Select(
-                        (type, index) => ReadValue(savedArguments[index], type, owner)
-                    ),
-                ];
+                throw CreateDeserializationException(owner, "it was saved as another kind of collection", TypeRemedy);
             }
+
+            var arguments = ReadConstructorArguments(json, collection, savedItems.GetArrayLength(), owner);
 
             // Check an array's declared length before allocating the array. Otherwise, a small corrupt or malicious
             // checkpoint could make this process allocate gigabytes.
@@ -161,8 +200,8 @@ internal sealed partial class FieldSerializer
             {
                 throw CreateDeserializationException(
                     owner,
-                    "the checkpoint is corrupt, because the saved length of the array differs from the "
-                        + "number of saved items"
+                    "the saved length of the array differs from the number of saved items",
+                    TypeRemedy
                 );
             }
 
@@ -180,29 +219,135 @@ internal sealed partial class FieldSerializer
 
             if (collection is { UsesComparer: true, IsImmutable: false })
             {
-                _deferredCollectionFills.Add(() => collection.AddItems(value, items));
+                _deferredCollectionFills.Add(() => Fill(value, collection, items, owner));
                 return value;
             }
 
-            return RegisterObjectId(json, collection.AddItems(value, items));
+            return RegisterObjectId(json, Fill(value, collection, items, owner));
+        }
+
+        private object?[] ReadConstructorArguments(
+            JsonElement json,
+            CollectionShape collection,
+            int itemCount,
+            StateField? owner
+        )
+        {
+            var types = collection.ConstructorArgumentTypes;
+            if (!json.TryGetProperty(ConstructorArgumentsPropertyName, out var saved))
+            {
+                var isListReadAsArray = types is [var only] && only == typeof(int);
+                return isListReadAsArray ? [itemCount] : new object?[types.Length];
+            }
+
+            var savedCount = saved.GetArrayLength();
+            var isArrayReadAsList = types.Length == 0 && savedCount == 1 && saved[0].ValueKind == JsonValueKind.Number;
+            if (savedCount != types.Length && !isArrayReadAsList)
+            {
+                throw CreateDeserializationException(owner, "it was saved as another kind of collection", TypeRemedy);
+            }
+
+            return [.. types.Select((type, index) => ReadValue(saved[index], type, owner))];
+        }
+
+        /// <summary>Adds the items, and verifies that the comparer has neither merged nor reordered them.</summary>
+        private object Fill(object empty, CollectionShape collection, List<object?> items, StateField? owner)
+        {
+            object filled;
+            try
+            {
+                filled = collection.AddItems(empty, items);
+            }
+            catch (Exception failure) when (failure is ArgumentException or InvalidOperationException)
+            {
+                throw CreateDeserializationException(owner, $"a key was rejected ({failure.Message})", ComparerRemedy);
+            }
+
+            var restored = collection.GetItems(filled).Cast<object?>();
+            var isIntact =
+                collection.Order == CollectionOrder.Sorted
+                    ? restored.SequenceEqual(items)
+                    : restored.Count() == items.Count;
+            return isIntact
+                ? filled
+                : throw CreateDeserializationException(owner, "its keys now compare differently", ComparerRemedy);
         }
 
         private void ReadFields(JsonElement json, object value, TypeShape shape, StateField? owner)
         {
+            var restoredCount = 0;
             foreach (var property in json.EnumerateObject())
             {
                 if (shape.FindField(property.Name) is { } field)
                 {
-                    field.FieldInfo.SetValue(
-                        value,
-                        ReadValue(property.Value, field.FieldInfo.FieldType, field.GetFieldForErrorMessage(owner))
+                    var fieldValue = ReadValue(
+                        property.Value,
+                        field.FieldInfo.FieldType,
+                        field.GetFieldForErrorMessage(owner)
                     );
+                    if (
+                        shape.DiffersFromInitialComparer(field, fieldValue)
+                        && !json.TryGetProperty(ReplacedComparerPrefix + field.SerializedName, out _)
+                    )
+                    {
+                        throw CreateDeserializationException(field, "its comparer has changed", ComparerRemedy);
+                    }
+
+                    field.FieldInfo.SetValue(value, fieldValue);
+                    restoredCount++;
                 }
-                else if (property.Name is not (IdPropertyName or ReferencePropertyName or TypePropertyName))
+                else if (!IsObjectMetadata(property.Name))
+                {
+                    DiscardExcludedField(property, shape, owner);
+                }
+            }
+
+            if (restoredCount < shape.SerializedFields.Length)
+            {
+                InitializeNewFields(json, value, shape, owner);
+            }
+        }
+
+        private static bool IsObjectMetadata(string name) =>
+            name is IdPropertyName or ReferencePropertyName or TypePropertyName
+            || name.StartsWith(ReplacedComparerPrefix, StringComparison.Ordinal);
+
+        /// <summary>Discards a saved value, which is allowed only if its field is now <c>[NonSerialized]</c>.</summary>
+        private void DiscardExcludedField(JsonProperty property, TypeShape shape, StateField? owner)
+        {
+            if (property.Name.StartsWith('$') || TypeShape.IsFrameworkType(shape.Type))
+            {
+                throw CreateWrongTypeException(owner, shape.Type);
+            }
+
+            var field = shape.FindExcludedField(property.Name)
+                ?? throw CreateDeserializationException(
+                    owner,
+                    $"{TypeShape.FormatTypeName(shape.Type)} has no field or property {property.Name}",
+                    "Declare exactly one under that name, or run the version that saved the checkpoint. To discard "
+                        + "the data, declare the field and mark it [NonSerialized]."
+                );
+
+            // Other fields may refer to objects within the value.
+            ReadValue(property.Value, field.FieldType, new StateField(field, property.Name));
+        }
+
+        private void InitializeNewFields(JsonElement json, object value, TypeShape shape, StateField? owner)
+        {
+            if (TypeShape.IsFrameworkType(shape.Type))
+            {
+                throw CreateWrongTypeException(owner, shape.Type);
+            }
+
+            foreach (var field in shape.SerializedFields)
+            {
+                if (!json.TryGetProperty(field.SerializedName, out _) && !shape.TryInitializeField(value, field))
                 {
                     throw CreateDeserializationException(
-                        owner,
-                        $"{TypeShape.FormatTypeName(shape.Type)} has no field or property {property.Name}"
+                        field,
+                        "it is not in the checkpoint, and its initial value is unknown",
+                        "Give its constructor parameter the same name and a default value, or add a parameterless "
+                            + $"constructor to {TypeShape.FormatTypeName(shape.Type)}."
                     );
                 }
             }
@@ -218,7 +363,17 @@ internal sealed partial class FieldSerializer
             return value;
         }
 
-        private JsonException CreateDeserializationException(StateField? owner, string reason) =>
-            new($"{owner?.ToString() ?? TypeShape.FormatTypeName(serializer._rootType)} cannot be restored: {reason}.");
+        private JsonException CreateWrongTypeException(StateField? owner, Type type) =>
+            CreateDeserializationException(
+                owner,
+                $"the type {TypeShape.FormatTypeName(type)} cannot hold the saved value",
+                TypeRemedy
+            );
+
+        private JsonException CreateDeserializationException(StateField? owner, string reason, string? remedy = null)
+        {
+            var member = owner?.ToString() ?? TypeShape.FormatTypeName(serializer._rootType);
+            return new($"{member} cannot be restored: {reason}. {remedy}".TrimEnd());
+        }
     }
 }

@@ -155,6 +155,7 @@ internal sealed partial class FieldSerializer
             }
             else if (shape.HasReferenceIdentity && depth >= MaxInlineDepth)
             {
+                json.WriteBoolean(DeferredPropertyName, value: true);
                 _deferredObjects.Enqueue((value, owner));
             }
             else
@@ -165,6 +166,11 @@ internal sealed partial class FieldSerializer
 
         private void WriteCollection(object value, CollectionShape collection, StateField? owner, int depth)
         {
+            if (collection.Order != CollectionOrder.Insertion)
+            {
+                json.WriteString(OrderPropertyName, collection.Order.ToString());
+            }
+
             var arguments = collection.GetConstructorArguments(value);
             if (arguments.Any(argument => argument is not null))
             {
@@ -190,13 +196,14 @@ internal sealed partial class FieldSerializer
         {
             foreach (var field in shape.SerializedFields)
             {
+                var fieldValue = field.FieldInfo.GetValue(value);
+                if (shape.DiffersFromInitialComparer(field, fieldValue))
+                {
+                    json.WriteBoolean(ReplacedComparerPrefix + field.SerializedName, value: true);
+                }
+
                 json.WritePropertyName(field.SerializedName);
-                WriteValue(
-                    field.FieldInfo.GetValue(value),
-                    field.FieldInfo.FieldType,
-                    field.GetFieldForErrorMessage(owner),
-                    depth + 1
-                );
+                WriteValue(fieldValue, field.FieldInfo.FieldType, field.GetFieldForErrorMessage(owner), depth + 1);
             }
         }
 
@@ -205,6 +212,12 @@ internal sealed partial class FieldSerializer
             try
             {
                 ScalarSerializer.Write(json, value, shape.Type);
+            }
+            catch (NotSupportedException) when (value is StringComparer)
+            {
+                throw CultureDependence.CreateException(
+                    owner?.ToString() ?? TypeShape.FormatTypeName(serializer._rootType)
+                );
             }
             catch (NotSupportedException)
             {

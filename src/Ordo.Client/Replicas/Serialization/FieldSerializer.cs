@@ -23,6 +23,14 @@ internal sealed partial class FieldSerializer : IValueSerializer
     private const string ValuePropertyName = "$value";
     private const string ConstructorArgumentsPropertyName = "$arguments";
     private const string ItemsPropertyName = "$items";
+    private const string OrderPropertyName = "$order";
+    private const string DeferredPropertyName = "$deferred";
+
+    /// <summary>
+    /// Marks a field to which the application has assigned a collection with another comparer than the initial one.
+    /// Without this mark, such a difference means that the field's initializer has changed.
+    /// </summary>
+    private const string ReplacedComparerPrefix = "$replacedComparer:";
 
     /// <summary>
     /// Limits how deeply objects are nested in the JSON. At this depth or deeper, an object's fields are written

@@ -26,6 +26,7 @@ internal sealed class ObjectGraphComparer
 
     /// <summary>Compares states, including runtime types, comparers and which mutable objects are shared.</summary>
     /// <returns>Text for an error message that names the differing field, or null if the states are equal.</returns>
+    /// <exception cref="NotSupportedException">A comparer depends on the culture.</exception>
     public static string? FindStateDifference(object original, object? copy) =>
         new ObjectGraphComparer(isCommand: false).FindDifference(original, copy);
 
@@ -53,6 +54,11 @@ internal sealed class ObjectGraphComparer
 
     private void CompareOrEnqueue(object? original, object? copy, StateField? owner)
     {
+        if (!_isComparingCommands && original is not null)
+        {
+            ThrowIfCultureDependent(original, owner);
+        }
+
         if (ReferenceEquals(original, copy) || (_isComparingCommands && copy is JsonElement or JsonNode))
         {
             return;
@@ -69,6 +75,18 @@ internal sealed class ObjectGraphComparer
         else if (!ScalarSerializer.AreEqual(original, copy))
         {
             RecordFirstDifference(owner, "has a different value");
+        }
+    }
+
+    private static void ThrowIfCultureDependent(object value, StateField? owner)
+    {
+        var type = value.GetType();
+        if (
+            TypeShape.ForType(type).CollectionShape is { UsesComparer: true } collection
+            && CultureDependence.Affects(type, collection.GetConstructorArguments(value)[0])
+        )
+        {
+            throw CultureDependence.CreateException(owner?.ToString() ?? TypeShape.FormatTypeName(type));
         }
     }
 

@@ -18,8 +18,6 @@ internal static class ScalarSerializer
     {
         [nameof(StringComparer.Ordinal)] = StringComparer.Ordinal,
         [nameof(StringComparer.OrdinalIgnoreCase)] = StringComparer.OrdinalIgnoreCase,
-        [nameof(StringComparer.InvariantCulture)] = StringComparer.InvariantCulture,
-        [nameof(StringComparer.InvariantCultureIgnoreCase)] = StringComparer.InvariantCultureIgnoreCase,
     };
 
     private static readonly JsonSerializerOptions JsonOptions = new()
@@ -28,17 +26,21 @@ internal static class ScalarSerializer
         Converters =
         {
             new LosslessStringConverter(),
-            new TextConverter<char>(value => value.ToString(), char.Parse),
-            new TextConverter<DateTime>(FormatDateTime, ParseDateTime),
-            new TextConverter<BigInteger>(
+            new DelegateConverter<char>(value => value.ToString(), char.Parse),
+            new EnumNameConverter(),
+            new DateTimeConverter(),
+            new DateTimeOffsetConverter(),
+            new DelegateConverter<BigInteger>(
                 value => value.ToString(CultureInfo.InvariantCulture),
                 text => BigInteger.Parse(text, CultureInfo.InvariantCulture)
             ),
-            new TextConverter<JsonElement>(FormatJsonElement, text => text == "" ? default : JsonElement.Parse(text)),
-            new TextConverter<StringBuilder>(value => value.ToString(), text => new StringBuilder(text)),
-            new TextConverter<StringComparer>(FormatStringComparer, name => StringComparersByName[name]),
-            new TextConverter<ReferenceEqualityComparer>(_ => "", _ => ReferenceEqualityComparer.Instance),
-            new TextConverter<Lock>(_ => "", _ => new Lock()),
+            new DelegateConverter<JsonElement>(FormatJsonElement, text =>
+                text == "" ? default : JsonElement.Parse(text)
+            ),
+            new DelegateConverter<StringBuilder>(value => value.ToString(), text => new StringBuilder(text)),
+            new DelegateConverter<StringComparer>(FormatStringComparer, name => StringComparersByName[name]),
+            new DelegateConverter<ReferenceEqualityComparer>(_ => "", _ => ReferenceEqualityComparer.Instance),
+            new DelegateConverter<Lock>(_ => "", _ => new Lock()),
         },
     };
 
@@ -59,7 +61,18 @@ internal static class ScalarSerializer
     public static void Write(Utf8JsonWriter writer, object value, Type type) =>
         JsonSerializer.Serialize(writer, value, type, JsonOptions);
 
-    public static object? Read(JsonElement json, Type type) => json.Deserialize(type, JsonOptions);
+    /// <exception cref="JsonException">The type cannot hold the saved value.</exception>
+    public static object? Read(JsonElement json, Type type)
+    {
+        var value = json.Deserialize(type, JsonOptions);
+        var mayBeRounded = value is Half or float or double or decimal;
+        if (mayBeRounded && !JsonElement.DeepEquals(json, JsonSerializer.SerializeToElement(value, type, JsonOptions)))
+        {
+            throw new JsonException($"The number {json} would be rounded.");
+        }
+
+        return value;
+    }
 
     /// <summary>Compares two scalars, including details that their own <c>Equals</c> ignores.</summary>
     public static bool AreEqual(object left, object right) =>
@@ -76,28 +89,16 @@ internal static class ScalarSerializer
             _ => left.Equals(right),
         };
 
-    // Write the time and its DateTimeKind separately. With the default JSON format, the reading process would convert a
-    // local time to its own time zone, so replicas in different time zones would diverge.
-    private static string FormatDateTime(DateTime value) =>
-        string.Create(CultureInfo.InvariantCulture, $"{new DateTime(value.Ticks):O} {value.Kind}");
-
-    private static DateTime ParseDateTime(string text)
-    {
-        var parts = text.Split(' ');
-        var time = DateTime.ParseExact(parts[0], "O", CultureInfo.InvariantCulture);
-        return DateTime.SpecifyKind(time, Enum.Parse<DateTimeKind>(parts[1]));
-    }
-
     private static string FormatJsonElement(JsonElement value) =>
         value.ValueKind == JsonValueKind.Undefined ? "" : value.GetRawText();
 
     private static string FormatStringComparer(StringComparer comparer) =>
         StringComparersByName.FirstOrDefault(known => known.Value.Equals(comparer)).Key
-        ?? throw new NotSupportedException("Only the ordinal and invariant string comparers are supported.");
+        ?? throw new NotSupportedException("Only the ordinal string comparers are supported.");
 
     [RequiresUnreferencedCode(ReplicaFactory.ReflectionWarning)]
     [RequiresDynamicCode(ReplicaFactory.ReflectionWarning)]
-    private sealed class TextConverter<T>(Func<T, string> format, Func<string, T> parse) : JsonConverter<T>
+    private sealed class DelegateConverter<T>(Func<T, string> format, Func<string, T> parse) : JsonConverter<T>
     {
         public override T Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
             parse(JsonSerializer.Deserialize<string>(ref reader, options)!);

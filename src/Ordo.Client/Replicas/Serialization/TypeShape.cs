@@ -35,7 +35,12 @@ internal sealed class TypeShape
     ];
 
     private readonly Dictionary<string, StateField> _fieldsByName = [];
+    private readonly List<FieldInfo> _savedFields = [];
+    private readonly Dictionary<string, FieldInfo> _excludedFieldsByName = [];
     private readonly ConstructorInfo? _parameterlessConstructor;
+
+    /// <summary>An instance as its constructor leaves it. It is created on first use and never changed.</summary>
+    private object? _initialInstance;
 
     private TypeShape(Type type)
     {
@@ -70,7 +75,8 @@ internal sealed class TypeShape
                 CollectionShape is not null && declaringType != type ? "it derives from a collection" : reason;
         }
 
-        SerializedFields = [.. _fieldsByName.Values];
+        SerializedFields = [.. _savedFields.GroupBy(StateField.GetNameInSourceCode).SelectMany(NameFields)];
+        _fieldsByName = SerializedFields.ToDictionary(field => field.SerializedName);
     }
 
     public Type Type { get; }
@@ -120,6 +126,9 @@ internal sealed class TypeShape
 
     public StateField? FindField(string name) => _fieldsByName.GetValueOrDefault(name);
 
+    /// <summary>Finds a field that is marked <c>[NonSerialized]</c>.</summary>
+    public FieldInfo? FindExcludedField(string name) => _excludedFieldsByName.GetValueOrDefault(name);
+
     /// <summary>
     /// Creates an instance for deserialization. The parameterless constructor runs if there is one. A field that is
     /// missing from the checkpoint therefore keeps its initial value.
@@ -127,17 +136,87 @@ internal sealed class TypeShape
     public object CreateInstance() =>
         _parameterlessConstructor?.Invoke(null) ?? RuntimeHelpers.GetUninitializedObject(Type);
 
+    /// <summary>
+    /// Gives a field that is missing from a checkpoint its initial value. Returns false if that value is unknown,
+    /// because the type has neither a parameterless constructor nor an optional parameter for the field.
+    /// </summary>
+    public bool TryInitializeField(object instance, StateField field)
+    {
+        if (_parameterlessConstructor is not null)
+        {
+            return true;
+        }
+
+        var fieldType = field.FieldInfo.FieldType;
+        var parameter = Type.GetConstructors(DeclaredMemberFlags | BindingFlags.Instance)
+            .SelectMany(constructor => constructor.GetParameters())
+            .FirstOrDefault(candidate =>
+                candidate.Name == field.SerializedName && candidate.ParameterType == fieldType
+            );
+        if (parameter is not { HasDefaultValue: true })
+        {
+            return false;
+        }
+
+        // Reflection reports the default value of a nullable enum as a number.
+        var value = parameter.DefaultValue;
+        if (value is not null && Nullable.GetUnderlyingType(fieldType) is { IsEnum: true } enumType)
+        {
+            value = Enum.ToObject(enumType, value);
+        }
+
+        field.FieldInfo.SetValue(instance, value);
+        return true;
+    }
+
+    /// <summary>Whether a value is a collection with another comparer than the field's initial value has.</summary>
+    public bool DiffersFromInitialComparer(StateField field, object? value)
+    {
+        if (_parameterlessConstructor is null || IdentifyComparer(value) is not { } comparer)
+        {
+            return false;
+        }
+
+        _initialInstance ??= CreateInstance();
+        return IdentifyComparer(field.FieldInfo.GetValue(_initialInstance)) is { } initial && !initial.Equals(comparer);
+    }
+
+    /// <summary>Returns equal objects for collections with the same kind of comparer, and null without one.</summary>
+    private static object? IdentifyComparer(object? value)
+    {
+        if (value is null || ForType(value.GetType()).CollectionShape is not { UsesComparer: true } collection)
+        {
+            return null;
+        }
+
+        // The default equality of strings is ordinal, so naming that comparer changes nothing.
+        var comparer = collection.GetConstructorArguments(value)[0] ?? StringComparer.Ordinal;
+        return ForType(comparer.GetType()).IsScalar ? comparer : comparer.GetType();
+    }
+
+    /// <summary>
+    /// Qualifies all fields that share a name. If one kept the plain name, a new field could receive the saved value of
+    /// the field that it hides.
+    /// </summary>
+    private static IEnumerable<StateField> NameFields(IGrouping<string, FieldInfo> fields)
+    {
+        var isShared = fields.Skip(1).Any();
+        return fields.Select(field => new StateField(
+            field,
+            isShared ? $"{field.DeclaringType!.Name}.{field.Name}" : fields.Key
+        ));
+    }
+
     /// <summary>Adds the fields that one class of the hierarchy declares.</summary>
     /// <returns>The reason why the fields cannot be saved, or null if they can.</returns>
     private string? AddAndValidateDeclaredFields(Type declaringType)
     {
         var allFields = declaringType.GetFields(DeclaredMemberFlags | BindingFlags.Instance);
         var savedFields = allFields.Where(field => !field.IsDefined(typeof(NonSerializedAttribute))).ToList();
-        foreach (var field in savedFields)
+        _savedFields.AddRange(savedFields);
+        foreach (var field in allFields.Except(savedFields))
         {
-            var name = StateField.GetNameInSourceCode(field);
-            name = _fieldsByName.ContainsKey(name) ? $"{declaringType.Name}.{field.Name}" : name;
-            _fieldsByName.Add(name, new StateField(field, name));
+            _excludedFieldsByName.TryAdd(StateField.GetNameInSourceCode(field), field);
         }
 
         if (IsFrameworkType(declaringType))
