@@ -21,6 +21,17 @@ public sealed class DemoCommandTests
     }
 
     [Fact]
+    public async Task Notices_the_exits_of_members_although_the_caller_has_disabled_SIGCHLD()
+    {
+        var result = await TestChildProcess.RunAsync(
+            Path.GetTempPath(),
+            "env",
+            ["--ignore-signal=CHLD", "--block-signal=CHLD", Repository.OrdoExecutablePath, .. ShortRunArguments]
+        );
+        result.AssertSuccess();
+    }
+
+    [Fact]
     [Part(TestPart.Variants)]
     public async Task Reports_results_as_JSON()
     {

@@ -55,7 +55,7 @@ internal static class LockCliCommand
             limit,
             value,
         };
-        command.SetAction(async parsed =>
+        command.SetAction(parsed =>
         {
             var arguments = GetCommandLine(parsed, commandLine);
             var defaults = new LockOptions();
@@ -65,13 +65,25 @@ internal static class LockCliCommand
                 Limit = (int)(parsed.GetValue(limit) ?? defaults.Limit),
                 Value = parsed.GetValue(value) ?? $"{Environment.MachineName}:{Environment.ProcessId}",
             };
-            using var client = await parsed.ConnectAsync();
-            using var signals = new SignalForwarder();
-            var ordoLock = client.Lock(parsed.GetRequiredValue(name), options);
-            var runner = new LockedCommandRunner(ordoLock, options.Ttl, signals);
-            return await runner.RunAsync(arguments, shouldWait: !parsed.GetValue(noWait));
+            return Run(parsed, parsed.GetRequiredValue(name), options, arguments, shouldWait: !parsed.GetValue(noWait));
         });
         return command;
+    }
+
+    /// <remarks>This method is synchronous, because <see cref="SignalForwarder"/> needs the main thread.</remarks>
+    private static int Run(ParseResult parsed, string name, LockOptions options, string[] commandLine, bool shouldWait)
+    {
+        StandardError.BypassConsole();
+        if (ProcessTree.CanAdoptUnrelatedProcesses)
+        {
+            return SignalForwarder.Run(ProcessTree.RerunInChildAsync);
+        }
+
+        using var client = parsed.ConnectAsync().GetAwaiter().GetResult();
+        var ordoLock = client.Lock(name, options);
+        return SignalForwarder.Run(signals =>
+            new LockedCommandRunner(ordoLock, options.Ttl, signals).RunAsync(commandLine, shouldWait)
+        );
     }
 
     /// <summary>

@@ -41,8 +41,9 @@ internal sealed class LockedCommandRunner(ILock ordoLock, TimeSpan ttl, SignalFo
             [FenceVariable] = held.Fence.ToString(),
         };
         using var tree = ProcessTree.Start(commandLine, variables);
-        signals.ForwardTo(tree);
-        await tree.RootExitTask.WaitAsync(held.Lost).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        signals.ForwardTo(tree.Root);
+        Task exitOrLoss = tree.Root.ExitTask.WaitAsync(held.Lost);
+        await exitOrLoss.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         // Report a loss even if the command has already exited, because its last part may have run without the lock.
         if (!held.IsHeld)
@@ -58,12 +59,13 @@ internal sealed class LockedCommandRunner(ILock ordoLock, TimeSpan ttl, SignalFo
         }
 
         // A shell that is terminated by a signal leaves its children running. They must not outlive the lock.
-        if (signals.FirstSignalTask.IsCompleted || tree.ExitCode > ChildExit.SignalExitCodeBase)
+        var exit = await tree.Root.ExitTask;
+        if (signals.FirstSignalTask.IsCompleted || exit.WasSignaled)
         {
             await tree.StopAsync(ttl * GraceFraction);
         }
 
-        return tree.ExitCode;
+        return exit.Code;
     }
 
     private async Task<IHeldLock?> AcquireUnlessSignaledAsync(bool shouldWait)

@@ -11,6 +11,7 @@ public static class CommandRunner
     /// <summary>Runs a program. An expected failure becomes one line on standard error and an exit code.</summary>
     public static int ReportFailures(Func<int> runProgram)
     {
+        InheritedState.Initialize();
         StandardOutput.InstallAsConsoleOut();
         try
         {

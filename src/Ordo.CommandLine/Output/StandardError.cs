@@ -5,6 +5,25 @@ namespace Ordo.CommandLine;
 /// <summary>Writes single lines to standard error, prefixed with the program name.</summary>
 public static class StandardError
 {
+    private const int FileDescriptor = 2;
+
+    /// <summary>
+    /// Replaces <see cref="Console.Error"/> with a writer that leaves the terminal alone. On Unix, the default writer
+    /// switches the mode of the cursor keys, which affects other programs on the same terminal.
+    /// </summary>
+    public static void BypassConsole()
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            return;
+        }
+
+        // If the caller has closed standard error, the runtime reuses its number and sets the close-on-exec flag.
+        var isInherited = Libc.Fcntl(FileDescriptor, Libc.GetDescriptorFlags) == 0;
+        var stream = isInherited ? new StandardOutputStream(FileDescriptor) : Stream.Null;
+        Console.SetError(new StreamWriter(stream) { AutoFlush = true });
+    }
+
     public static void WriteLine(string line)
     {
         try

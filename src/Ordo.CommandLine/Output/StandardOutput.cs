@@ -39,14 +39,13 @@ public static class StandardOutput
         };
 }
 
-/// <summary>Writes to the file descriptor of standard output at its current offset.</summary>
+/// <summary>Writes to the file descriptor of standard output or standard error at its current offset.</summary>
 /// <remarks>
 /// This class does not use <see cref="FileStream"/>, which tracks its own offset. With separate offsets, two commands
 /// that are redirected to the same file would overwrite each other's output.
 /// </remarks>
-internal sealed partial class StandardOutputStream : Stream
+internal sealed partial class StandardOutputStream(int descriptor = 1) : Stream
 {
-    private const int FileDescriptor = 1;
     private const int InterruptedErrno = 4;
     private const int BrokenPipeErrno = 32;
 
@@ -66,7 +65,7 @@ internal sealed partial class StandardOutputStream : Stream
     {
         while (!buffer.IsEmpty)
         {
-            var written = NativeWrite(FileDescriptor, buffer, (nuint)buffer.Length);
+            var written = NativeWrite(descriptor, buffer, (nuint)buffer.Length);
             if (written < 0)
             {
                 ThrowIfNotRetryable(Marshal.GetLastPInvokeError());

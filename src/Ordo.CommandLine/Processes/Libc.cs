@@ -1,8 +1,9 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
 namespace Ordo.CommandLine;
 
-/// <summary>The Unix process functions that .NET does not offer.</summary>
+/// <summary>The Unix process functions that .NET does not offer, for 64-bit Linux and macOS.</summary>
 internal static partial class Libc
 {
     public const int SigHup = 1;
@@ -10,13 +11,35 @@ internal static partial class Libc
     public const int SigQuit = 3;
     public const int SigKill = 9;
     public const int SigPipe = 13;
+    public const int SigAlrm = 14;
     public const int SigTerm = 15;
+    public const int LinuxSigUsr1 = 10;
+    public const int LinuxSigUsr2 = 12;
     public const int LinuxSigTstp = 20;
+    public const int LinuxSigUrg = 23;
+
+    public const int NotFoundError = 2; // ENOENT
+    public const int InterruptedError = 4; // EINTR
+    public const int ExecutableFormatError = 8; // ENOEXEC
+    public const int AccessDeniedError = 13; // EACCES
+    public const int NotDirectoryError = 20; // ENOTDIR
 
     public const nint DefaultSignalHandler = 0; // SIG_DFL
     public const nint IgnoreSignalHandler = 1; // SIG_IGN
-    public const int NoHang = 1; // WNOHANG
+    public const int LinuxSentByKernel = 0x80; // SI_KERNEL
     public const int SetChildSubreaper = 36; // PR_SET_CHILD_SUBREAPER
+    public const int GetDescriptorFlags = 1; // F_GETFD
+    public const int LinuxOpenFileLimit = 7; // RLIMIT_NOFILE
+    public const int SpawnWithDefaultSignals = 4; // POSIX_SPAWN_SETSIGDEF
+    public const int SpawnWithSignalMask = 8; // POSIX_SPAWN_SETSIGMASK
+
+    public static int SigChld => OperatingSystem.IsLinux() ? 17 : 20;
+
+    public static int BlockSignals => OperatingSystem.IsLinux() ? 0 : 1; // SIG_BLOCK
+
+    public static int UnblockSignals => OperatingSystem.IsLinux() ? 1 : 2; // SIG_UNBLOCK
+
+    public static int SpawnInNewSession => OperatingSystem.IsLinux() ? 0x80 : 0x400; // POSIX_SPAWN_SETSID
 
     [LibraryImport("libc", EntryPoint = "kill")]
     public static partial int Kill(int processId, int signal);
@@ -24,9 +47,100 @@ internal static partial class Libc
     [LibraryImport("libc", EntryPoint = "signal")]
     public static partial nint SetSignalHandler(int signal, nint handler);
 
-    [LibraryImport("libc", EntryPoint = "waitpid")]
+    [LibraryImport("libc", EntryPoint = "sigaction")]
+    public static partial int ExchangeSignalAction(int signal, nint action, out SignalAction previous);
+
+    [LibraryImport("libc", EntryPoint = "sigwaitinfo")]
+    public static partial int WaitForSignal(in SignalSet signals, out LinuxSignalInfo info);
+
+    [LibraryImport("libc", EntryPoint = "sigprocmask")]
+    public static partial int ChangeSignalMask(int operation, in SignalSet signals, out SignalSet previous);
+
+    [LibraryImport("libc", EntryPoint = "pthread_self")]
+    public static partial nint GetCurrentThread();
+
+    // This function is in libc only since glibc 2.34.
+    [LibraryImport("libpthread.so.0", EntryPoint = "pthread_kill")]
+    public static partial int SignalLinuxThread(nint thread, int signal);
+
+    [LibraryImport("libc", EntryPoint = "waitpid", SetLastError = true)]
     public static partial int WaitPid(int processId, out int status, int options);
+
+    [LibraryImport("libc", EntryPoint = "getpgid")]
+    public static partial int GetProcessGroup(int processId);
 
     [LibraryImport("libc", EntryPoint = "prctl")]
     public static partial int Prctl(int operation, nuint value);
+
+    [LibraryImport("libc", EntryPoint = "fcntl")]
+    public static partial int Fcntl(int descriptor, int operation);
+
+    [LibraryImport("libc", EntryPoint = "getrlimit")]
+    public static partial int GetLimit(int resource, out ResourceLimit limit);
+
+    [LibraryImport("libc", EntryPoint = "setrlimit")]
+    public static partial int SetLimit(int resource, in ResourceLimit limit);
+
+    [LibraryImport("libc", EntryPoint = "posix_spawn")]
+    public static partial int Spawn(
+        out int processId,
+        ReadOnlySpan<byte> path,
+        in Opaque fileActions,
+        in Opaque attributes,
+        ReadOnlySpan<nint> arguments,
+        ReadOnlySpan<nint> environment
+    );
+
+    [LibraryImport("libc", EntryPoint = "posix_spawnattr_init")]
+    public static partial int CreateSpawnAttributes(out Opaque attributes);
+
+    [LibraryImport("libc", EntryPoint = "posix_spawnattr_setflags")]
+    public static partial int SetSpawnFlags(ref Opaque attributes, short flags);
+
+    [LibraryImport("libc", EntryPoint = "posix_spawnattr_setsigdefault")]
+    public static partial int SetSpawnDefaultSignals(ref Opaque attributes, in SignalSet signals);
+
+    [LibraryImport("libc", EntryPoint = "posix_spawnattr_setsigmask")]
+    public static partial int SetSpawnSignalMask(ref Opaque attributes, in SignalSet signals);
+
+    [LibraryImport("libc", EntryPoint = "posix_spawnattr_destroy")]
+    public static partial int DestroySpawnAttributes(ref Opaque attributes);
+
+    [LibraryImport("libc", EntryPoint = "posix_spawn_file_actions_init")]
+    public static partial int CreateFileActions(out Opaque fileActions);
+
+    [LibraryImport("libc", EntryPoint = "posix_spawn_file_actions_adddup2")]
+    public static partial int AddDuplicateAction(ref Opaque fileActions, SafeHandle source, int target);
+
+    [LibraryImport("libc", EntryPoint = "posix_spawn_file_actions_destroy")]
+    public static partial int DestroyFileActions(ref Opaque fileActions);
+
+    /// <summary>Space for a structure that only the C library reads and writes.</summary>
+    [InlineArray(64)]
+    public struct Opaque
+    {
+        private long _element;
+    }
+
+    /// <summary>A <c>sigset_t</c>, in which bit N - 1 stands for signal N.</summary>
+    [StructLayout(LayoutKind.Sequential, Size = 128)]
+    public readonly record struct SignalSet(ulong Bits)
+    {
+        public static SignalSet Of(int signal) => new(1UL << (signal - 1));
+
+        public SignalSet With(int signal) => new(Bits | Of(signal).Bits);
+
+        public SignalSet Except(SignalSet other) => new(Bits & ~other.Bits);
+    }
+
+    /// <summary>A <c>struct sigaction</c>, of which only the first field is needed.</summary>
+    [StructLayout(LayoutKind.Sequential, Size = 256)]
+    public readonly record struct SignalAction(nint Handler);
+
+    /// <summary>A <c>siginfo_t</c>, of which only the first fields are needed.</summary>
+    [StructLayout(LayoutKind.Sequential, Size = 128)]
+    public readonly record struct LinuxSignalInfo(int Signal, int Error, int Code);
+
+    [StructLayout(LayoutKind.Sequential)]
+    public readonly record struct ResourceLimit(ulong Soft, ulong Hard);
 }

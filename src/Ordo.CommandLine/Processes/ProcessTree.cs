@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Runtime.InteropServices;
 
 namespace Ordo.CommandLine;
 
@@ -8,7 +7,8 @@ namespace Ordo.CommandLine;
 /// <remarks>
 /// <para>
 /// On Linux, this process becomes a subreaper, which means that it adopts every descendant whose parent has exited. No
-/// process can therefore leave the tree. In return, this process must not start any other children.
+/// process can therefore leave the tree. In return, this process must not have any other children. See
+/// <see cref="CanAdoptUnrelatedProcesses"/>.
 /// </para>
 /// <para>
 /// A separate process group is not used, because a process can leave its group, and because a background group cannot
@@ -19,29 +19,31 @@ public sealed class ProcessTree : IDisposable
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(5);
 
-    private readonly Process _root;
-    private readonly int _rootId;
-    private readonly ProcessWatchdog? _watchdog;
-    private readonly PosixSignalRegistration? _childExitRegistration;
+    private ProcessTree(RunningProgram root) => Root = root;
 
-    private ProcessTree(Process root, ProcessWatchdog? watchdog)
+    /// <summary>
+    /// Whether orphans from outside the tree could become children of this process, which could not tell them from the
+    /// tree's own. That is so if it has inherited children through <c>exec</c>, or is the first process of a container.
+    /// Use <see cref="RerunInChildAsync"/> instead of <see cref="Start"/> in that case.
+    /// </summary>
+    public static bool CanAdoptUnrelatedProcesses =>
+        OperatingSystem.IsLinux() && (Environment.ProcessId == 1 || ListChildIds(Environment.ProcessId).Any());
+
+    public RunningProgram Root { get; }
+
+    /// <summary>Runs this program again in a new process, which has no children. Returns its exit code.</summary>
+    public static async Task<int> RerunInChildAsync(SignalForwarder signals)
     {
-        (_root, _rootId, _watchdog) = (root, root.Id, watchdog);
-        watchdog?.Watch(root.Id);
-        RootExitTask = root.WaitForExitAsync();
-        if (OperatingSystem.IsLinux())
-        {
-            _childExitRegistration = PosixSignalRegistration.Create(PosixSignal.SIGCHLD, _ => ReapAdoptedChildren());
-        }
+        using var child = ProgramLauncher.StartSelf();
+        signals.ForwardTo(child);
+        return (await child.ExitTask).Code;
     }
 
-    public Task RootExitTask { get; }
-
-    /// <summary>The exit code of the root, or 128 + N if signal N terminated it. The root must have exited.</summary>
-    public int ExitCode => _root.ExitCode;
-
     /// <summary>Starts a program that shares the standard input, output and error of this process.</summary>
-    /// <param name="commandLine">The program, followed by its arguments.</param>
+    /// <param name="commandLine">
+    /// The program, followed by its arguments. These must be the last arguments of this process, because their original
+    /// bytes are passed on.
+    /// </param>
     /// <param name="variables">Additional environment variables.</param>
     /// <exception cref="CommandException">The program cannot be started.</exception>
     public static ProcessTree Start(IReadOnlyList<string> commandLine, IReadOnlyDictionary<string, string> variables)
@@ -49,30 +51,9 @@ public sealed class ProcessTree : IDisposable
         if (OperatingSystem.IsLinux())
         {
             _ = Libc.Prctl(Libc.SetChildSubreaper, 1);
-
-            // Ctrl-Z would suspend this process, but not descendants in other process groups, which would then run
-            // unsupervised. The program inherits this setting.
-            Libc.SetSignalHandler(Libc.LinuxSigTstp, Libc.IgnoreSignalHandler);
         }
 
-        var watchdog = ProcessWatchdog.TryStart();
-        if (watchdog is not null)
-        {
-            variables = new Dictionary<string, string>(variables, StringComparer.Ordinal)
-            {
-                [watchdog.MarkerVariable] = "1",
-            };
-        }
-
-        try
-        {
-            return new ProcessTree(ProgramLauncher.Start(commandLine, variables), watchdog);
-        }
-        catch
-        {
-            watchdog?.Dispose();
-            throw;
-        }
+        return new ProcessTree(ProgramLauncher.Start(commandLine, variables));
     }
 
     /// <summary>Sends SIGTERM to all processes, and SIGKILL after a grace period. Waits for them to exit.</summary>
@@ -88,27 +69,13 @@ public sealed class ProcessTree : IDisposable
             }
 
             await Task.Delay(PollInterval);
-            ReapAdoptedChildren();
         }
     }
 
     /// <summary>Stops supervising the tree. Processes that are still running are left alone.</summary>
-    public void Dispose()
-    {
-        _childExitRegistration?.Dispose();
-        _watchdog?.Dispose();
-        _root.Dispose();
-    }
+    public void Dispose() => Root.Dispose();
 
-    internal void SignalRoot(int signal)
-    {
-        if (!RootExitTask.IsCompleted)
-        {
-            SendSignal(_rootId, signal);
-        }
-    }
-
-    /// <summary>Does nothing on Windows, where the console itself delivers Ctrl-C to every process.</summary>
+    /// <summary>Does nothing on Windows, which has no signals.</summary>
     private static void SendSignal(int processId, int signal)
     {
         if (!OperatingSystem.IsWindows())
@@ -122,26 +89,24 @@ public sealed class ProcessTree : IDisposable
         if (OperatingSystem.IsLinux())
         {
             processIds.ForEach(id => SendSignal(id, Libc.SigKill));
+            return;
         }
-        else
-        {
-            _root.Kill(entireProcessTree: true);
-        }
-    }
 
-    /// <summary>Removes the zombies of adopted children. .NET does this only for children that it started.</summary>
-    private void ReapAdoptedChildren()
-    {
-        foreach (var id in ListAdoptedChildIds())
+        try
         {
-            _ = Libc.WaitPid(id, out _, Libc.NoHang);
+            using var root = Process.GetProcessById(Root.Id);
+            root.Kill(entireProcessTree: true);
+        }
+        catch (ArgumentException)
+        {
+            // The root has just exited.
         }
     }
 
     /// <summary>Lists the processes of the tree, with parents before their children.</summary>
     private List<int> ListProcessIds()
     {
-        List<int> ids = RootExitTask.IsCompleted ? [] : [_rootId];
+        List<int> ids = Root.ExitTask.IsCompleted ? [] : [Root.Id];
         ids.AddRange(ListAdoptedChildIds());
         for (var i = 0; i < ids.Count; i++)
         {
@@ -152,7 +117,7 @@ public sealed class ProcessTree : IDisposable
     }
 
     private IEnumerable<int> ListAdoptedChildIds() =>
-        ListChildIds(Environment.ProcessId).Where(id => id != _rootId && id != _watchdog?.ProcessId);
+        ListChildIds(Environment.ProcessId).Where(id => id != Root.Id && id != Root.WatchdogId);
 
     /// <summary>Lists the children of a process. The result is empty on systems other than Linux.</summary>
     private static IEnumerable<int> ListChildIds(int processId) =>

@@ -1,4 +1,5 @@
-using System.Diagnostics;
+using System.IO.Pipes;
+using System.Text;
 
 namespace Ordo.CommandLine;
 
@@ -7,7 +8,6 @@ namespace Ordo.CommandLine;
 internal sealed class ProcessWatchdog : IDisposable
 {
     private const string ShellPath = "/bin/sh";
-    private const string SetSidPath = "/usr/bin/setsid";
 
     // Each process is suspended first, so that it cannot start another child after its children have been listed.
     private const string Script = """
@@ -18,26 +18,25 @@ internal sealed class ProcessWatchdog : IDisposable
             for child in $(cat /proc/"$1"/task/*/children); do kill_tree "$child"; done
             kill -KILL "$1"
         }
-        read -r root
-        read -r ignored
+        while read -r line; do
+            [ "$line" = dismiss ] && exit
+            root=$line
+        done
         [ -z "$root" ] || kill_tree "$root"
         for marked in $(grep -l "$1" /proc/[0-9]*/environ | cut -d / -f 3); do kill_tree "$marked"; done
         """;
 
-    private readonly Process _shell;
+    private readonly AnonymousPipeServerStream _input = new(PipeDirection.Out);
 
     private ProcessWatchdog()
     {
+        string[] shell = [ShellPath, "-c", Script, "ordo-watchdog"];
+        byte[][] commandLine = [.. shell.Select(Encoding.UTF8.GetBytes), MarkerVariable];
+        var path = Encoding.UTF8.GetBytes($"PATH=/usr/bin:/bin:{Environment.GetEnvironmentVariable("PATH")}");
+
         // In its own session, the watchdog survives a signal that is sent to this whole process group.
-        string[] shell = [ShellPath, "-c", Script, "ordo-watchdog", MarkerVariable];
-        string[] commandLine = File.Exists(SetSidPath) ? [SetSidPath, .. shell] : shell;
-        var startInfo = new ProcessStartInfo(commandLine[0], commandLine[1..])
-        {
-            UseShellExecute = false,
-            RedirectStandardInput = true,
-        };
-        _shell = Process.Start(startInfo)!;
-        ProcessId = _shell.Id;
+        ProcessId = PosixSpawn.StartDetached(commandLine, [path], _input.ClientSafePipeHandle);
+        _input.DisposeLocalCopyOfClientHandle();
     }
 
     public int ProcessId { get; }
@@ -46,17 +45,29 @@ internal sealed class ProcessWatchdog : IDisposable
     /// A unique variable for the child's environment. With it, the watchdog also finds descendants whose parent has
     /// exited, and finds the child if this process dies before it can call <see cref="Watch"/>.
     /// </summary>
-    public string MarkerVariable { get; } = $"_ORDO_WATCHDOG_{Guid.NewGuid():N}";
+    public byte[] MarkerVariable { get; } = Encoding.UTF8.GetBytes($"_ORDO_WATCHDOG_{Guid.NewGuid():N}=1");
 
     /// <summary>Starts a watchdog, or returns null if this system has no Unix shell.</summary>
     public static ProcessWatchdog? TryStart() => File.Exists(ShellPath) ? new ProcessWatchdog() : null;
 
-    public void Watch(int processId) => _shell.StandardInput.WriteLine(processId);
+    public void Watch(int processId) => Send($"{processId}");
 
     /// <summary>Ends the watchdog without killing the watched process.</summary>
     public void Dispose()
     {
-        _shell.Kill();
-        _shell.Dispose();
+        Send("dismiss");
+        _input.Dispose();
+    }
+
+    private void Send(string line)
+    {
+        try
+        {
+            _input.Write(Encoding.UTF8.GetBytes($"{line}\n"));
+        }
+        catch (IOException)
+        {
+            // Someone has killed the watchdog, which must not change the result of the program.
+        }
     }
 }

@@ -1,22 +1,55 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
-using System.Runtime.Versioning;
+using System.Text;
 
 namespace Ordo.CommandLine;
 
-/// <summary>Starts a user's program the way a shell does, but without interpreting its arguments.</summary>
+/// <summary>Starts a user's program the way <c>execvp</c> does.</summary>
 internal static class ProgramLauncher
 {
     // POSIX shells use the same exit codes.
     private const int NotExecutableExitCode = 126;
     private const int NotFoundExitCode = 127;
 
-    private const int FileNotFoundError = 2; // Unix and Windows use the same number.
-    private const string DefaultPath = "/usr/bin:/bin";
-
     /// <inheritdoc cref="ProcessTree.Start"/>
-    public static Process Start(IReadOnlyList<string> commandLine, IReadOnlyDictionary<string, string> variables)
+    public static RunningProgram Start(IReadOnlyList<string> commandLine, IReadOnlyDictionary<string, string> variables)
+    {
+        try
+        {
+            return OperatingSystem.IsWindows()
+                ? StartOnWindows(commandLine, variables)
+                : StartOnUnix(InheritedState.ReadCommandLine()[^commandLine.Count..], variables);
+        }
+        catch (Win32Exception failure)
+        {
+            throw DescribeFailure(commandLine[0], failure.NativeErrorCode);
+        }
+    }
+
+    /// <summary>Starts this program again with the same arguments and environment. Requires Linux.</summary>
+    /// <exception cref="CommandException">The program cannot be started.</exception>
+    public static RunningProgram StartSelf()
+    {
+        var path = Environment.ProcessPath!;
+        try
+        {
+            var commandLine = InheritedState.ReadCommandLine();
+            var environment = InheritedState.ReadEnvironment();
+            return RunningProgram.StartOnUnix(watchdogVariables =>
+                PosixSpawn.Start(Encoding.UTF8.GetBytes(path), commandLine, [.. environment, .. watchdogVariables])
+            );
+        }
+        catch (Win32Exception failure)
+        {
+            throw DescribeFailure(path, failure.NativeErrorCode);
+        }
+    }
+
+    private static RunningProgram StartOnWindows(
+        IReadOnlyList<string> commandLine,
+        IReadOnlyDictionary<string, string> variables
+    )
     {
         var startInfo = new ProcessStartInfo(commandLine[0], commandLine.Skip(1));
         foreach (var (name, value) in variables)
@@ -24,47 +57,84 @@ internal static class ProgramLauncher
             startInfo.Environment[name] = value;
         }
 
-        try
-        {
-            return OperatingSystem.IsWindows() ? Process.Start(startInfo)! : StartOnUnix(startInfo);
-        }
-        catch (Win32Exception failure)
-        {
-            // .NET rejects a directory by itself, without a meaningful error number.
-            var isDirectory = Path.IsPathRooted(startInfo.FileName) && Directory.Exists(startInfo.FileName);
-            var cause = isDirectory ? "Is a directory" : Marshal.GetPInvokeErrorMessage(failure.NativeErrorCode);
-            var isMissing = !isDirectory && failure.NativeErrorCode == FileNotFoundError;
-            throw new CommandException(
-                $"Cannot start '{commandLine[0]}': {cause}. Specify an executable file or a program on the PATH.",
-                isMissing ? NotFoundExitCode : NotExecutableExitCode
-            );
-        }
+        return RunningProgram.StartOnWindows(startInfo);
     }
 
-    [UnsupportedOSPlatform("windows")]
-    private static Process StartOnUnix(ProcessStartInfo startInfo)
+    private static RunningProgram StartOnUnix(byte[][] commandLine, IReadOnlyDictionary<string, string> variables)
     {
-        // Given only a name, .NET would prefer a file in the current directory to the program on the PATH.
-        var name = startInfo.FileName;
-        startInfo.FileName = Path.GetFullPath(name.Contains('/', StringComparison.Ordinal) ? name : FindOnPath(name));
+        var environment = InheritedState.ReadEnvironment().ToList();
+        RemoveByPrefix(InheritedState.SavedVariablePrefix);
+        foreach (var (name, value) in variables)
+        {
+            RemoveByPrefix($"{name}=");
+            environment.Add(Encoding.UTF8.GetBytes($"{name}={value}"));
+        }
 
-        // .NET ignores SIGPIPE. A child would inherit that setting, which breaks pipelines such as `yes | head`.
-        var previousHandler = Libc.SetSignalHandler(Libc.SigPipe, Libc.DefaultSignalHandler);
-        try
-        {
-            return Process.Start(startInfo)!;
-        }
-        finally
-        {
-            Libc.SetSignalHandler(Libc.SigPipe, previousHandler);
-        }
+        return RunningProgram.StartOnUnix(watchdogVariables =>
+            SpawnFromPath(commandLine, [.. environment, .. watchdogVariables])
+        );
+
+        void RemoveByPrefix(string prefix) =>
+            environment.RemoveAll(entry => entry.AsSpan().StartsWith(Encoding.UTF8.GetBytes(prefix)));
     }
 
-    [UnsupportedOSPlatform("windows")]
-    private static string FindOnPath(string name) =>
-        (Environment.GetEnvironmentVariable("PATH") ?? DefaultPath)
-            .Split(Path.PathSeparator)
-            .Select(directory => Path.Combine(directory, name))
-            .FirstOrDefault(path => File.Exists(path) && File.GetUnixFileMode(path).HasFlag(UnixFileMode.UserExecute))
-        ?? throw new Win32Exception(FileNotFoundError);
+    /// <summary>Starts the first file on the PATH that this user can execute, and returns the process ID.</summary>
+    private static int SpawnFromPath(byte[][] commandLine, byte[][] environment)
+    {
+        var error = Libc.NotFoundError;
+        foreach (var path in ListCandidatePaths(commandLine[0], environment))
+        {
+            try
+            {
+                return PosixSpawn.Start(path, commandLine, environment);
+            }
+            catch (Win32Exception failure) when (failure.NativeErrorCode == Libc.ExecutableFormatError)
+            {
+                // POSIX treats an executable file without a #! line as a shell script.
+                var shell = "/bin/sh"u8.ToArray();
+                return PosixSpawn.Start(shell, [shell, path, .. commandLine[1..]], environment);
+            }
+            catch (Win32Exception failure) when (failure.NativeErrorCode == Libc.AccessDeniedError)
+            {
+                error = Libc.AccessDeniedError;
+            }
+            catch (Win32Exception failure)
+                when (failure.NativeErrorCode is Libc.NotFoundError or Libc.NotDirectoryError)
+            {
+                // A later directory may contain the program.
+            }
+        }
+
+        throw new Win32Exception(error);
+    }
+
+    private static List<byte[]> ListCandidatePaths(byte[] name, byte[][] environment)
+    {
+        if (name.Contains((byte)'/'))
+        {
+            return [name];
+        }
+
+        var variable = Array.Find(environment, entry => entry.AsSpan().StartsWith("PATH="u8));
+        var directories = variable is null ? "/bin:/usr/bin"u8 : variable.AsSpan("PATH=".Length);
+        var paths = new List<byte[]>();
+        foreach (var range in directories.Split((byte)':'))
+        {
+            // An empty entry stands for the working directory.
+            var directory = directories[range];
+            paths.Add(directory.IsEmpty ? name : [.. directory, (byte)'/', .. name]);
+        }
+
+        return paths;
+    }
+
+    private static CommandException DescribeFailure(string program, int error)
+    {
+        var isMissing = error == Libc.NotFoundError; // Windows uses the same number.
+        var cause = !isMissing && Directory.Exists(program) ? "Is a directory" : Marshal.GetPInvokeErrorMessage(error);
+        return new CommandException(
+            $"Cannot start '{program}': {cause}. Specify an executable file or a program on the PATH.",
+            isMissing ? NotFoundExitCode : NotExecutableExitCode
+        );
+    }
 }

@@ -173,6 +173,30 @@ public sealed class LockCommandTests(SharedMember shared)
     }
 
     [Fact]
+    public async Task Killing_a_holder_that_inherited_a_child_stops_only_the_command()
+    {
+        var cluster = await shared.GetClusterAsync();
+        var options = $"--server {cluster.GetMemberClient(1).ApiAddress} --ttl {LongTtl}";
+        var script = $"""
+            sleep 300 > /dev/null 2>&1 & echo $!
+            exec "$0" lock {SharedMember.CreateUniqueName()} {options} -- sh -c 'echo $$; exec sleep 300'
+            """;
+        await using var holder = TestChildProcess.Start(
+            cluster.WorkingDirectory,
+            "sh",
+            ["-c", script, Repository.OrdoExecutablePath]
+        );
+        var inherited = (int)await ReadNumberAsync(holder);
+        var command = (int)await ReadNumberAsync(holder);
+
+        await holder.KillAndWaitAsync();
+
+        await Eventually.TrueAsync("the command has exited", () => UnixProcess.HasExited(command));
+        Assert.False(UnixProcess.HasExited(inherited));
+        UnixProcess.Kill(inherited);
+    }
+
+    [Fact]
     public async Task Children_of_a_killed_command_do_not_outlive_the_lock()
     {
         var cli = await CreateCliAsync();
