@@ -7,10 +7,22 @@ namespace Ordo.Client;
 /// </remarks>
 internal static class ClientClock
 {
-    /// <summary>The clock of a client that an application has created or implemented.</summary>
+    private static readonly DedicatedThreadClock Real = new();
+
 #pragma warning disable RS0030 // This is the only place where the client chooses a clock.
-    public static TimeProvider Default => TimeProvider.System;
+    /// <summary>The clock of a client that an application has created or implemented.</summary>
+    public static TimeProvider Default { get; } =
+        new ThreadPoolClock(TimeProvider.System, static work =>
+            ThreadPool.UnsafeQueueUserWorkItem(static action => action(), work, preferLocal: false)
+        );
+
+    /// <summary>Returns the clock for the client of an embedded member. They share only the clock of a test.</summary>
+    public static TimeProvider ForMember(TimeProvider memberClock) =>
+        memberClock == TimeProvider.System ? Default : memberClock;
 #pragma warning restore RS0030
+
+    /// <summary>Returns the counterpart of a clock that does not pause with the thread pool.</summary>
+    public static TimeProvider WithoutPauses(TimeProvider clock) => clock == Default ? Real : clock;
 
     public static TimeProvider Of(IOrdoClient client) => (client as OrdoClient)?.Settings.Clock ?? Default;
 

@@ -58,6 +58,7 @@ internal sealed record ClientSettings(
     public TimeSpan PingInterval { get; init; } = TimeSpan.FromSeconds(10);
 
     private readonly long _createdAt = Clock.GetTimestamp();
+    private readonly long _realCreatedAt = ClientClock.WithoutPauses(Clock).GetTimestamp();
 
     /// <summary>The call timeout in the units of <see cref="TimeProvider.GetTimestamp"/>.</summary>
     public long CallTimeoutInTimestampTicks { get; } = (long)(CallTimeout.TotalSeconds * Clock.TimestampFrequency);
@@ -67,6 +68,15 @@ internal sealed record ClientSettings(
     /// of unary calls.
     /// </summary>
     public TimeSpan ElapsedSinceCreation => Clock.GetElapsedTime(_createdAt);
+
+    /// <summary>
+    /// The clock of leases and metrics. Unlike <see cref="Clock"/>, it keeps running and fires its timers while the
+    /// thread pool is blocked.
+    /// </summary>
+    public TimeProvider RealClock => ClientClock.WithoutPauses(Clock);
+
+    /// <summary>The time since these settings were created, according to <see cref="RealClock"/>.</summary>
+    public TimeSpan RealTime => RealClock.GetElapsedTime(_realCreatedAt);
 
     /// <summary>
     /// Returns one message for each invalid option. Each starts with the option's name, so that the caller can prepend

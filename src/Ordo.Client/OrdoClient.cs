@@ -58,7 +58,8 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
         WriteInvoker = new SessionWriteInvoker(UnaryInvoker, settings.UseSessions ? null : SessionlessInvoker);
         StreamInvoker = new ServerStreamInvoker(UnaryInvoker, ConnectionManager, settings);
         LongPollInvoker = new LongPollInvoker(UnaryInvoker, settings);
-        Leases = new LeasePool(UnaryInvoker, ConnectionManager, settings, _closing);
+        var leaseConnector = new LeaseConnector(transport, ConnectionManager, settings, Logger);
+        Leases = new LeasePool(UnaryInvoker, ConnectionManager, leaseConnector, settings, _closing);
         Admin = new OrdoAdmin(this);
         Tree = new TreeHandle(this);
     }

@@ -44,6 +44,7 @@ public sealed class OrdoClientOptions
     /// <summary>
     /// The timeout of a call, including its retries, from 10 ms to 10 minutes. The default is 10 seconds.
     /// </summary>
+    /// <remarks>The client's timeouts do not count time in which the application's thread pool is blocked.</remarks>
     public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>The timeout for connecting to one member, from 10 ms to 1 minute. The default is 2 seconds.</summary>

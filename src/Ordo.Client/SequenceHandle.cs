@@ -16,7 +16,7 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
 
     public bool MustExist { get; } = mustExist;
 
-    private TimeProvider Clock => client.Settings.Clock;
+    private TimeProvider Clock => client.Settings.RealClock;
 
     /// <summary>The condition on every write, as <c>NAME=TOKEN</c>, or null.</summary>
     public string? Fence { get; private init; }

@@ -26,11 +26,10 @@ internal sealed class FaultInjectingTransport(IClientTransport inner, OrdoFaults
         InProcessTransport transport,
         OrdoFaults faults,
         TimeSpan timeout,
-        TimeProvider clock,
         DeclarationService? declarations = null
     )
     {
-        var settings = InProcessTransport.CreateClientSettings(timeout, clock);
+        var settings = InProcessTransport.CreateClientSettings(timeout, ClientClock.Default);
         settings = settings with
         {
             RetryPolicy = settings.RetryPolicy with { MaxRetries = 1 },

@@ -15,6 +15,14 @@ internal sealed class FaultInterceptor(FaultAssignments faults) : Interceptor
     private static readonly Func<Status> NoStatus = () => throw new NotSupportedException();
     private static readonly Func<Metadata> NoTrailers = () => throw new NotSupportedException();
 
+    /// <summary>The client renews its leases with blocking calls.</summary>
+    public override TResponse BlockingUnaryCall<TRequest, TResponse>(
+        TRequest request,
+        ClientInterceptorContext<TRequest, TResponse> context,
+        BlockingUnaryCallContinuation<TRequest, TResponse> continuation
+    ) =>
+        FailsWithoutLeader(request) ? throw FaultAssignments.NoLeader.ToRpcException() : continuation(request, context);
+
     public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
         TRequest request,
         ClientInterceptorContext<TRequest, TResponse> context,

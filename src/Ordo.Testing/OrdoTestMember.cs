@@ -38,7 +38,7 @@ public sealed class OrdoTestMember : IAsyncDisposable
         _options = options;
         _clock = new TestMemberClock(() => options.GetUtcNow().AddTicks(Interlocked.Read(ref _advancedTicks)));
         Faults = new OrdoFaults(CreateLeaseFaults);
-        _client = FaultInjectingTransport.CreateClient(_transport, Faults, options.Timeout, _clock);
+        _client = FaultInjectingTransport.CreateClient(_transport, Faults, options.Timeout);
     }
 
     /// <summary>Gets the client to pass to the code under test.</summary>

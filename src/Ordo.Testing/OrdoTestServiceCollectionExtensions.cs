@@ -53,7 +53,6 @@ public static class OrdoTestServiceCollectionExtensions
                     provider.GetRequiredService<EmbeddedMember>().Transport,
                     provider.GetRequiredService<OrdoFaults>(),
                     testOptions.Timeout,
-                    clock,
                     provider.GetService<DeclarationService>()
                 )
             )

@@ -501,22 +501,26 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         }
     }
 
-    private MemberConnection? SetCurrentConnectionAndLearnMembers(
-        MemberConnection connection,
-        DescribeReply description
-    )
+    private void LearnMembers(Uri source, DescribeReply description)
     {
         lock (_lock)
         {
             foreach (var member in description.Members)
             {
-                if (MemberAddress.TryParse(member.Address, connection.Address, out var address))
+                if (MemberAddress.TryParse(member.Address, source, out var address))
                 {
                     _memberSelector.AddMember(address);
                 }
             }
         }
+    }
 
+    private MemberConnection? SetCurrentConnectionAndLearnMembers(
+        MemberConnection connection,
+        DescribeReply description
+    )
+    {
+        LearnMembers(connection.Address, description);
         if (!TrySetCurrentConnection(connection))
         {
             return null;

@@ -35,7 +35,6 @@ internal sealed class NetworkConnection : ITransportConnection
             UseCookies = false,
             AllowAutoRedirect = false,
             ConnectCallback = ConnectSocketOnceAsync,
-            ConnectTimeout = settings.ConnectTimeout,
             KeepAlivePingDelay = settings.PingInterval,
             KeepAlivePingTimeout = settings.PingInterval,
             KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,

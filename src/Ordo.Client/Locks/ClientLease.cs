@@ -16,11 +16,12 @@ internal sealed class ClientLease
     {
         Id = id;
         Ttl = ttl;
+        RequestedAt = requestedAt;
         _settings = settings;
         _deadline = new LeaseDeadline(ttl, requestedAt);
         var never = Timeout.InfiniteTimeSpan;
         _timer = DetachedExecutionContext.Run(() =>
-            settings.Clock.CreateTimer(_ => CheckDeadline(), null, never, never)
+            settings.RealClock.CreateTimer(_ => CheckDeadline(), null, never, never)
         );
         CheckDeadline();
     }
@@ -29,8 +30,21 @@ internal sealed class ClientLease
 
     public TimeSpan Ttl { get; }
 
+    public TimeSpan RequestedAt { get; }
+
     /// <summary>Whether the application holds a lock or an ephemeral node of this lease.</summary>
     public bool IsProtectingWork { get; private set; }
+
+    public TimeSpan ExpiresAt
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _deadline.ExpiresAt;
+            }
+        }
+    }
 
     public bool IsValid
     {
@@ -38,7 +52,7 @@ internal sealed class ClientLease
         {
             lock (_lock)
             {
-                return !_isLost && _settings.ElapsedSinceCreation < _deadline.ExpiresAt;
+                return !_isLost && _settings.RealTime < _deadline.ExpiresAt;
             }
         }
     }
@@ -73,7 +87,7 @@ internal sealed class ClientLease
     {
         lock (_lock)
         {
-            _deadline.OnKeepAliveAcknowledged(sentAt, _settings.ElapsedSinceCreation);
+            _deadline.OnKeepAliveAcknowledged(sentAt, _settings.RealTime);
         }
     }
 
@@ -83,9 +97,29 @@ internal sealed class ClientLease
         {
             _isLost = true;
             _timer.Dispose();
+            if (IsProtectingWork && !_lostSource.IsCancellationRequested)
+            {
+                NotifyApplication();
+            }
+            else
+            {
+                _ = _lostSource.CancelAsync();
+            }
+        }
+    }
 
-            // The token is canceled at once, but its callbacks run on the thread pool. Application code therefore
-            // cannot block or crash the renewal of other leases.
+    private void NotifyApplication()
+    {
+        try
+        {
+            // The callbacks are application code. On a thread of their own, they need no thread pool, and cannot block
+            // or crash the work for other leases. The wait covers only the change of the token's state.
+            _ = DedicatedThread.RunAsync("Ordo lease lost", _lostSource.Cancel);
+            _lostSource.Token.WaitHandle.WaitOne();
+        }
+        catch (TaskSchedulerException)
+        {
+            // The process cannot start another thread.
             _ = _lostSource.CancelAsync();
         }
     }
@@ -94,7 +128,7 @@ internal sealed class ClientLease
     {
         lock (_lock)
         {
-            var remaining = _deadline.ExpiresAt - _settings.ElapsedSinceCreation;
+            var remaining = _deadline.ExpiresAt - _settings.RealTime;
             if (_isLost || remaining <= TimeSpan.Zero)
             {
                 MarkLost();

@@ -81,5 +81,6 @@ public interface IHeldLock : IAsyncDisposable
     /// Gets a token that is canceled when the deadline passes, when the client learns that the lease has ended, or when
     /// the client is disposed. Releasing the lock does not cancel it.
     /// </summary>
+    /// <remarks>Its callbacks run on a thread of their own, so they are on time even if the pool is blocked.</remarks>
     CancellationToken Lost { get; }
 }

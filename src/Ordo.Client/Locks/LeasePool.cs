@@ -12,18 +12,21 @@ namespace Ordo.Client;
 internal sealed class LeasePool(
     UnaryCallInvoker invoker,
     MemberConnectionManager connections,
+    LeaseConnector connector,
     ClientSettings settings,
     CancellationToken closingToken
 )
 {
     private const int KeepAlivesPerTtl = 4;
-    private const int MaxLeasesPerKeepAlive = 1000;
 
     private static readonly UnaryRpc<EndLeaseRequest, EndLeaseReply> CloseRpc = static (member, request, options) =>
         member.LeasesClient.CloseAsync(request, options);
 
     private readonly Lock _lock = new();
     private readonly Dictionary<TimeSpan, LeaseGroup> _groupsByTtl = [];
+
+    /// <summary>Exists only while there is a group.</summary>
+    private LeaseRenewer? _renewer;
 
     /// <summary>Returns an idle or new lease. Pass it to <see cref="ReturnAsync"/> or <see cref="CloseAsync"/>.</summary>
     public async ValueTask<ClientLease> RentAsync(TimeSpan ttl, CancellationToken cancellationToken)
@@ -40,23 +43,13 @@ internal sealed class LeasePool(
             }
         }
 
-        var (reply, sentAt) = await InvokeTimedAsync(
-                static (member, request, options) => member.LeasesClient.GrantAsync(request, options),
-                new GrantLeaseRequest { TtlMs = (long)ttl.TotalMilliseconds },
-                invoker.DeadlineForNewCall,
-                settings.StallTimeout,
-                cancellationToken
-            )
-            .ConfigureAwait(false);
-        var lease = new ClientLease(reply.Id, ttl, sentAt, settings);
-        var leaseGroup = StartRenewing(lease);
-
-        // A slow grant, for example during an election, may leave too little time until the next regular keep-alive.
-        if (settings.ElapsedSinceCreation - sentAt > leaseGroup.KeepAliveInterval)
+        var lease = await GrantAsync(ttl, cancellationToken).ConfigureAwait(false);
+        if (lease.ExpiresAt - settings.RealTime < ttl / KeepAlivesPerTtl)
         {
-            _ = DetachedExecutionContext.RunAsync(() => RenewAsync(leaseGroup, [lease]));
+            return await ReplaceLateLeaseAsync(lease, cancellationToken).ConfigureAwait(false);
         }
 
+        StartRenewing(lease);
         return lease;
     }
 
@@ -85,8 +78,20 @@ internal sealed class LeasePool(
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    /// <summary>Marks all leases as lost, because the client is being disposed.</summary>
-    public void MarkAllLost() => CopyLeases().ForEach(lease => lease.MarkLost());
+    /// <summary>Stops renewing and marks all leases as lost, because the client is being disposed.</summary>
+    public void MarkAllLost()
+    {
+        lock (_lock)
+        {
+            _renewer?.Stop();
+            foreach (var group in _groupsByTtl.Values)
+            {
+                group.Timer.Dispose();
+            }
+        }
+
+        CopyLeases().ForEach(lease => lease.MarkLost());
+    }
 
     /// <summary>Marks one lease as lost, if it belongs to this client.</summary>
     public void MarkLost(ulong leaseId) => CopyLeases().Find(lease => lease.Id == leaseId)?.MarkLost();
@@ -123,82 +128,138 @@ internal sealed class LeasePool(
         }
     }
 
-    private LeaseGroup StartRenewing(ClientLease lease)
+    private async Task<ClientLease> GrantAsync(TimeSpan ttl, CancellationToken cancellationToken)
+    {
+        var sentAt = TimeSpan.Zero;
+        UnaryRpc<GrantLeaseRequest, Lease> timedGrant = (member, message, options) =>
+        {
+            sentAt = settings.RealTime;
+            return member.LeasesClient.GrantAsync(message, options);
+        };
+
+        // A grant is as safe to repeat as a read, because an unused lease expires.
+        var request = new GrantLeaseRequest { TtlMs = (long)ttl.TotalMilliseconds };
+        var reply = await invoker.InvokeReadAsync(timedGrant, request, cancellationToken).ConfigureAwait(false);
+        return new ClientLease(reply.Id, ttl, sentAt, settings);
+    }
+
+    /// <summary>Replaces a lease whose grant took most of its TTL. If that fails, the returned lease is lost.</summary>
+    /// <remarks>
+    /// A saturated thread pool could delay every further grant just as long. The renewer's thread therefore requests
+    /// the replacement, which is then renewed while the caller still waits for the pool.
+    /// </remarks>
+    private async Task<ClientLease> ReplaceLateLeaseAsync(ClientLease late, CancellationToken cancellationToken)
+    {
+        late.MarkLost();
+        var lease = late;
+        var isWaiting = true;
+        LeaseGroup group;
+        Task attempt;
+        lock (_lock)
+        {
+            invoker.ThrowIfClosed();
+            group = GetOrAddGroup(late.Ttl);
+            group.PendingGrantCount++;
+            attempt = group.Renewer.TryGrantAsync(late.Ttl, Accept);
+        }
+
+        await attempt
+            .WaitAsync(settings.CallTimeout, settings.Clock, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        lock (_lock)
+        {
+            group.PendingGrantCount--;
+            isWaiting = false;
+            return lease;
+        }
+
+        void Accept(ClientLease replacement)
+        {
+            lock (_lock)
+            {
+                if (isWaiting)
+                {
+                    lease = replacement;
+                    StartRenewing(replacement);
+                }
+            }
+        }
+    }
+
+    private void StartRenewing(ClientLease lease)
     {
         lock (_lock)
         {
-            if (!_groupsByTtl.TryGetValue(lease.Ttl, out var group))
+            if (closingToken.IsCancellationRequested)
             {
-                group = new LeaseGroup(lease.Ttl);
-                _groupsByTtl.Add(lease.Ttl, group);
-                var timer = DetachedExecutionContext.Run(() =>
-                    new PeriodicTimer(group.KeepAliveInterval, settings.Clock)
-                );
-                _ = DetachedExecutionContext.RunAsync(() => RenewPeriodicallyAsync(group, timer));
+                lease.MarkLost();
+                return;
             }
 
+            var group = GetOrAddGroup(lease.Ttl);
             group.Leases.Add(lease);
-            return group;
+
+            // A slow grant, for example during an election, may leave too little time until the next regular round.
+            if (settings.RealTime - lease.RequestedAt > lease.Ttl / KeepAlivesPerTtl)
+            {
+                group.Renewer.Renew([lease]);
+            }
         }
     }
 
-    /// <summary>Renews the leases that are in use and closes the idle ones, until the group is empty.</summary>
-    private async Task RenewPeriodicallyAsync(LeaseGroup group, PeriodicTimer timer)
+    /// <summary>The caller must hold the lock.</summary>
+    private LeaseGroup GetOrAddGroup(TimeSpan ttl)
     {
-        using var ownedTimer = timer;
-        while (await timer.WaitForNextTickAsync(closingToken).ConfigureAwait(false))
+        if (!_groupsByTtl.TryGetValue(ttl, out var group))
         {
-            ClientLease[] idle;
-            ClientLease[] inUse;
-            lock (_lock)
-            {
-                group.Leases.RemoveWhere(lease => !lease.IsValid);
-                if (group.Leases.Count == 0)
-                {
-                    _groupsByTtl.Remove(group.Ttl);
-                    return;
-                }
+            var interval = ttl / KeepAlivesPerTtl;
+            var timer = settings.RealClock.CreateTimer(_ => StartRound(ttl), state: null, interval, interval);
+            _renewer ??= new LeaseRenewer(connector, settings, GetShortestInterval);
+            group = new LeaseGroup(timer, _renewer);
+            _groupsByTtl.Add(ttl, group);
+        }
 
-                idle = [.. group.Idle];
-                group.Idle.Clear();
-                inUse = [.. group.Leases.Except(idle)];
-            }
+        return group;
+    }
 
-            await Task.WhenAll(inUse.Chunk(MaxLeasesPerKeepAlive).Select(batch => RenewAsync(group, batch)))
-                .ConfigureAwait(false);
-            Array.ForEach(idle, lease => _ = CloseAsync(lease));
+    private TimeSpan GetShortestInterval()
+    {
+        lock (_lock)
+        {
+            return _groupsByTtl.Keys.DefaultIfEmpty().Min() / KeepAlivesPerTtl;
         }
     }
 
-    private async Task RenewAsync(LeaseGroup group, ClientLease[] leases)
+    /// <summary>Renews the leases that are in use and closes the idle ones. It does not wait for either.</summary>
+    private void StartRound(TimeSpan ttl)
     {
-        // A member that does not answer must be abandoned early enough to try another one before the deadline.
-        var attemptTimeout = TimeSpan.FromTicks(Math.Min(group.KeepAliveInterval.Ticks, settings.StallTimeout.Ticks));
-        try
+        lock (_lock)
         {
-            var (reply, sentAt) = await InvokeTimedAsync(
-                    static (member, request, options) => member.LeasesClient.KeepAliveAsync(request, options),
-                    new KeepAliveRequest { Ids = { leases.Select(lease => lease.Id) } },
-                    settings.ElapsedSinceCreation + (2 * group.KeepAliveInterval),
-                    attemptTimeout,
-                    CancellationToken.None
-                )
-                .ConfigureAwait(false);
-            foreach (var (lease, ttlMs) in leases.Zip(reply.TtlsMs))
+            if (closingToken.IsCancellationRequested || !_groupsByTtl.TryGetValue(ttl, out var group))
             {
-                if (ttlMs == 0)
-                {
-                    lease.MarkLost();
-                }
-                else
-                {
-                    lease.OnKeepAliveAcknowledged(sentAt);
-                }
+                return;
             }
-        }
-        catch (OrdoException)
-        {
-            // The next round tries again. If no keep-alive succeeds in time, each lease reports its own loss.
+
+            while (group.Idle.TryPop(out var idle))
+            {
+                idle.MarkLost();
+                _ = DetachedExecutionContext.RunAsync(() => SendCloseAsync(idle));
+            }
+
+            group.Leases.RemoveWhere(lease => !lease.IsValid);
+            if (group.Leases.Count > 0 || group.PendingGrantCount > 0)
+            {
+                group.Renewer.Renew(group.Leases);
+                return;
+            }
+
+            group.Timer.Dispose();
+            _groupsByTtl.Remove(ttl);
+            if (_groupsByTtl.Count == 0)
+            {
+                group.Renewer.Stop();
+                _renewer = null;
+            }
         }
     }
 
@@ -222,40 +283,16 @@ internal sealed class LeasePool(
         }
     }
 
-    /// <summary>Makes a call with retries. Returns the reply, and when the successful attempt was sent.</summary>
-    private async Task<(TReply Reply, TimeSpan SentAt)> InvokeTimedAsync<TRequest, TReply>(
-        UnaryRpc<TRequest, TReply> method,
-        TRequest request,
-        TimeSpan deadline,
-        TimeSpan attemptTimeout,
-        CancellationToken cancellationToken
-    )
+    /// <summary>The leases of one TTL. The pool's lock protects this state.</summary>
+    private sealed class LeaseGroup(ITimer timer, LeaseRenewer renewer)
     {
-        var sentAt = TimeSpan.Zero;
-        UnaryRpc<TRequest, TReply> timedMethod = (member, message, options) =>
-        {
-            sentAt = settings.ElapsedSinceCreation;
-            return method(member, message, options);
-        };
-        var reply = await invoker
-            .InvokeAsync(
-                timedMethod,
-                request,
-                deadline,
-                static _ => { },
-                cancellationToken,
-                attemptTimeout: attemptTimeout
-            )
-            .ConfigureAwait(false);
-        return (reply, sentAt);
-    }
+        /// <summary>Starts each round of keep-alives.</summary>
+        public ITimer Timer => timer;
 
-    /// <summary>The leases of one TTL. The pool's lock protects the collections.</summary>
-    private sealed class LeaseGroup(TimeSpan ttl)
-    {
-        public TimeSpan Ttl => ttl;
+        public LeaseRenewer Renewer => renewer;
 
-        public TimeSpan KeepAliveInterval => ttl / KeepAlivesPerTtl;
+        /// <summary>How many callers wait for the renewer to replace a late lease.</summary>
+        public int PendingGrantCount { get; set; }
 
         /// <summary>All leases, including the idle ones.</summary>
         public HashSet<ClientLease> Leases { get; } = [];

@@ -38,7 +38,7 @@ internal sealed class InProcessTransport : IClientTransport
             ConnectTimeout: callTimeout,
             StallTimeout: callTimeout,
             MaxConnectBackoff,
-            clock,
+            ClientClock.ForMember(clock),
             Random.Shared
         )
         {

@@ -16,7 +16,7 @@ public sealed class ClientClockTests
         services.AddOrdoClient(options => options.Endpoints.Add("127.0.0.1:1"));
         await using var provider = services.BuildServiceProvider();
 
-        Assert.Same(TimeProvider.System, ClientClock.Of(provider.GetRequiredService<IOrdoClient>()));
+        Assert.Same(ClientClock.Default, ClientClock.Of(provider.GetRequiredService<IOrdoClient>()));
     }
 
     [Fact]

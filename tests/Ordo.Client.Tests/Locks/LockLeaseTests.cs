@@ -1,5 +1,8 @@
+using System.Net;
 using System.Threading.Channels;
+using Grpc.Core;
 using Ordo.Client.Tests.Fakes;
+using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Tests.Locks;
 
@@ -150,6 +153,106 @@ public sealed class LockLeaseTests : IAsyncLifetime
 
         (await WaitForPausedCallAsync()).SetResult(); // A keep-alive arrives although the clock stands still.
         Assert.True((await acquisition).IsHeld);
+    }
+
+    [Fact]
+    public async Task Lease_whose_grant_took_most_of_its_TTL_is_replaced_by_the_renewer()
+    {
+        await using var client = CreateClient();
+        PauseCalls("Grant");
+        var acquisition = AcquireAsync(client);
+        var grant = await WaitForPausedCallAsync();
+        AdvanceTo(seconds: 80);
+        PauseCalls();
+        grant.SetResult();
+
+        Assert.Equal(2, (await acquisition).LeaseId);
+        Assert.Equal(2, _member.TotalAcceptedConnectionCount);
+    }
+
+    [Fact]
+    public async Task Callbacks_that_block_or_throw_do_not_affect_other_leases()
+    {
+        await using var client = CreateClient();
+        var notified = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        (await AcquireAsync(client)).Lost.Register(notified.Task.Wait);
+        (await AcquireAsync(client)).Lost.Register(() => throw new InvalidOperationException("Thrown by the test."));
+        (await AcquireAsync(client)).Lost.Register(notified.SetResult);
+
+        AdvanceTo(seconds: 90);
+        await Wait.UntilTrueAsync(() => notified.Task.IsCompleted);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Renewal_moves_from_a_failing_member_to_one_that_has_joined_later(bool isSilent)
+    {
+        await using var client = CreateClient();
+        await AcquireAsync(client);
+        await using var other = await FakeMember.StartAsync(_cluster, id: 2);
+        var hasMoved = false;
+        other.OnUnaryCallReceived = method => hasMoved |= method == "KeepAlive";
+        PauseCalls("KeepAlive");
+        AdvanceTo(seconds: 25);
+        var keepAlive = await WaitForPausedCallAsync();
+        if (isSilent)
+        {
+            AdvanceTo(seconds: 50);
+        }
+        else
+        {
+            keepAlive.SetException(FakeCluster.CreateRpcException(StatusCode.Unavailable, "unavailable"));
+        }
+
+        await Wait.UntilTrueAsync(() => hasMoved);
+    }
+
+    [Fact]
+    public async Task Lease_is_not_renewed_at_a_member_of_another_cluster()
+    {
+        await using var client = CreateClient();
+        await AcquireAsync(client);
+        await _member.StopAsync();
+        await using var stranger = await FakeMember.StartAsync(new FakeCluster(), port: _member.Port);
+        var wasRenewed = false;
+        stranger.OnUnaryCallReceived = method => wasRenewed |= method == "KeepAlive";
+        AdvanceTo(seconds: 25);
+
+        await Wait.UntilTrueAsync(() => wasRenewed || stranger.TotalAcceptedConnectionCount >= 2);
+        Assert.False(wasRenewed);
+    }
+
+    [Fact]
+    public async Task Renewal_connection_closes_after_the_last_lease()
+    {
+        await using var client = CreateClient();
+        var held = await AcquireAsync(client);
+        AdvanceTo(seconds: 25);
+        await Wait.UntilTrueAsync(() => _member.OpenConnectionCount == 2);
+
+        await held.DisposeAsync();
+        AdvanceTo(seconds: 50);
+        await Wait.UntilTrueAsync(() => _member.OpenConnectionCount == 1);
+    }
+
+    [Fact]
+    public async Task Renewal_connection_carries_more_than_its_initial_flow_control_windows()
+    {
+        var settings = ClientHarness.CreateSettings(ClientHarness.CreateClientOptions(_member));
+        var endPoint = IPEndPoint.Parse(_member.Address);
+        using var connection = new NetworkLeaseConnection(settings.Endpoints[0], endPoint, settings);
+        _cluster.LeaseTtlsMs[ulong.MaxValue] = 10_000;
+        var request = new KeepAliveRequest { Ids = { Enumerable.Repeat(ulong.MaxValue, 1000) } };
+        var cancellation = TestContext.Current.CancellationToken;
+
+        await DedicatedThread.RunAsync("test", () =>
+        {
+            for (var call = 0; call < 150; call++)
+            {
+                Assert.Equal(1000, connection.KeepAlive(request, cancellation).TtlsMs.Count);
+            }
+        });
     }
 
     private static Task<IHeldLock> AcquireAsync(OrdoClient client) =>

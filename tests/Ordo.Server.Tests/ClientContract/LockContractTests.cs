@@ -4,7 +4,7 @@ namespace Ordo.Server.Tests.ClientContract;
 
 /// <summary>Tests locks. The nested classes run every test with one kind of client each.</summary>
 [Kind(TestKind.RealTime)]
-public abstract class LockContractTests(ClientContractFixture clients, OrdoClient client)
+public abstract class LockContractTests(IOrdoClient rivalClient, OrdoClient client)
     : IClassFixture<ClientContractFixture>,
         IAsyncLifetime
 {
@@ -19,7 +19,7 @@ public abstract class LockContractTests(ClientContractFixture clients, OrdoClien
     private ILock Lock => client.Lock(_name, LongTtl);
 
     /// <summary>The same lock, as another process sees it.</summary>
-    private ILock RivalLock => clients.GetClient(Transport.Network).Lock(_name, LongTtl);
+    private ILock RivalLock => rivalClient.Lock(_name, LongTtl);
 
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
@@ -235,13 +235,19 @@ public abstract class LockContractTests(ClientContractFixture clients, OrdoClien
         client.Admin.ListLeasesAsync(TestCancellationToken).AnyAsync(lease => lease.Id == id, TestCancellationToken);
 
     public sealed class InProcess(ClientContractFixture clients)
-        : LockContractTests(clients, clients.CreateInProcessClient());
+        : LockContractTests(clients.GetClient(Transport.Network), clients.CreateInProcessClient());
 
     public sealed class Network(ClientContractFixture clients)
-        : LockContractTests(clients, clients.CreateNetworkClient(Eventually.DefaultTimeout));
+        : LockContractTests(
+            clients.GetClient(Transport.Network),
+            clients.CreateNetworkClient(Eventually.DefaultTimeout)
+        );
 
     public sealed class WithoutSessions(ClientContractFixture clients)
-        : LockContractTests(clients, clients.CreateNetworkClient(Eventually.DefaultTimeout, useSessions: false))
+        : LockContractTests(
+            clients.GetClient(Transport.Network),
+            clients.CreateNetworkClient(Eventually.DefaultTimeout, useSessions: false)
+        )
     {
         protected override bool UsesSessions => false;
     }

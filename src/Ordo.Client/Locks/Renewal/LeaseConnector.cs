@@ -1,0 +1,112 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Net.Sockets;
+using Grpc.Core;
+using Microsoft.Extensions.Logging;
+using Ordo.Client.Connections;
+
+namespace Ordo.Client;
+
+/// <summary>Finds a member for the <see cref="LeaseRenewer"/>, without the thread pool.</summary>
+/// <remarks>
+/// The attempts overlap, as in RFC 8305 (Happy Eyeballs). Each has its own thread, so a silent address or a hung DNS
+/// query delays the next attempt only briefly.
+/// </remarks>
+internal sealed partial class LeaseConnector(
+    IClientTransport transport,
+    MemberConnectionManager connections,
+    ClientSettings settings,
+    ILogger logger
+)
+{
+    // A member without a quorum accepts connections, but cannot renew. What has failed last is therefore tried last.
+    private readonly ConcurrentDictionary<Uri, long> _lastFailureByAddress = new();
+    private readonly ConcurrentDictionary<IPEndPoint, long> _lastFailureByEndPoint = new();
+    private long _failureCount;
+
+    /// <summary>Connects to the first member of the client's cluster that answers. Returns null if none does.</summary>
+    /// <param name="attemptDelay">How long an attempt may take before the next one starts.</param>
+    public ILeaseConnection? TryConnect(TimeSpan attemptDelay, CancellationToken cancellationToken)
+    {
+        if (!transport.SupportsFailover)
+        {
+            return TryConnectInProcess();
+        }
+
+        var race = new ConnectionRace(settings.RealClock, attemptDelay, settings.ConnectTimeout);
+        using var registration = cancellationToken.Register(() => race.End());
+        var addresses = connections.GetKnownAddresses().OrderBy(_lastFailureByAddress.GetValueOrDefault);
+        race.Run(addresses, address => race.Run(Resolve(address), endPoint => Attempt(race, address, endPoint)));
+        return race.End();
+    }
+
+    /// <summary>Closes a connection whose call has failed.</summary>
+    public void Abandon(ILeaseConnection connection, RpcException failure)
+    {
+        if (connection is NetworkLeaseConnection network)
+        {
+            var failureNumber = Interlocked.Increment(ref _failureCount);
+            _lastFailureByAddress[network.Address] = failureNumber;
+            _lastFailureByEndPoint[network.EndPoint] = failureNumber;
+            LogFailure(logger, network.Address, failure.Status.Detail);
+        }
+
+        connection.Dispose();
+    }
+
+    [LoggerMessage(EventId = 50, Level = LogLevel.Debug, Message = "Cannot renew leases at {Address}: {Reason}")]
+    private static partial void LogFailure(ILogger logger, Uri address, string reason);
+
+    private InProcessLeaseConnection? TryConnectInProcess()
+    {
+        try
+        {
+            return new InProcessLeaseConnection(transport.Connect(settings.Endpoints[0]));
+        }
+        catch (MemberCallException)
+        {
+            return null; // The member is not running.
+        }
+    }
+
+    private IEnumerable<IPEndPoint> Resolve(Uri address)
+    {
+        try
+        {
+            var host = address.IdnHost;
+            var ips = IPAddress.TryParse(host, out var literal) ? [literal] : Dns.GetHostAddresses(host);
+            return ips.Select(ip => new IPEndPoint(ip, address.Port)).OrderBy(_lastFailureByEndPoint.GetValueOrDefault);
+        }
+        catch (SocketException failure)
+        {
+            LogFailure(logger, address, failure.Message);
+            return [];
+        }
+    }
+
+    private void Attempt(ConnectionRace race, Uri address, IPEndPoint endPoint)
+    {
+        NetworkLeaseConnection? connection = null;
+        try
+        {
+            connection = new NetworkLeaseConnection(address, endPoint, settings);
+            if (!connections.TryLearnMembers(address, connection.Describe(race.Ended)))
+            {
+                // Another cluster could have a lease with the same ID.
+                LogFailure(logger, address, "The member does not belong to the client's cluster.");
+            }
+            else if (race.TryWin(connection))
+            {
+                connection = null;
+            }
+        }
+        catch (Exception failure) when (failure is RpcException or SocketException)
+        {
+            LogFailure(logger, address, failure.Message);
+        }
+        finally
+        {
+            connection?.Dispose();
+        }
+    }
+}
