@@ -28,7 +28,7 @@ public interface IOrdoClient : IAsyncDisposable
     /// <exception cref="ArgumentException">The name is invalid.</exception>
     ISequence GetSequence(string name, bool mustExist = false);
 
-    /// <summary>Lists all sequences.</summary>
+    /// <summary>Lists the sequences that the user may read.</summary>
     /// <remarks>
     /// The list is read in pages, so a sequence that is created or removed meanwhile may or may not appear.
     /// </remarks>
@@ -50,7 +50,7 @@ public interface IOrdoClient : IAsyncDisposable
     /// <exception cref="ArgumentException">The name is invalid.</exception>
     ITopic GetTopic(string name, bool mustExist = false);
 
-    /// <summary>Lists all topics.</summary>
+    /// <summary>Lists the topics that the user may read.</summary>
     /// <remarks>
     /// The list is read in pages, so a topic that is created or removed meanwhile may or may not appear.
     /// </remarks>
@@ -70,7 +70,7 @@ public interface IOrdoClient : IAsyncDisposable
     /// <exception cref="ArgumentException">The name or an option is invalid.</exception>
     ILock Lock(string name, LockOptions? options = null);
 
-    /// <summary>Lists the locks that are in use.</summary>
+    /// <summary>Lists the locks that are in use and that the user may read.</summary>
     /// <remarks>
     /// Each result has complete counts, but lists only its first holder and no waiters. Use
     /// <see cref="ILock.GetAsync"/> for the details of one lock.

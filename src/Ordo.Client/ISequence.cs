@@ -97,7 +97,7 @@ public partial interface ISequence
     /// Do not void a number if its document exists. Instead, cancel that document with a new one, such as a credit note
     /// with its own number.
     /// </remarks>
-    /// <param name="number">The formatted number.</param>
+    /// <param name="number">The formatted number. It is never read as an ID, even if it has only digits.</param>
     /// <param name="reason">The reason for the audit trail: 1 to 500 characters on one line.</param>
     /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
     /// <returns>The number that was voided.</returns>
@@ -107,6 +107,17 @@ public partial interface ISequence
     /// <exception cref="OrdoUnavailableException">The timeout expired, and nothing happened.</exception>
     /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect.</exception>
     Task<VoidedNumberInfo> VoidNumberAsync(string number, string reason, CancellationToken cancellationToken = default);
+
+    /// <summary>Works like <see cref="VoidNumberAsync"/>, but selects the number by its ID.</summary>
+    /// <param name="id">
+    /// The ID, such as 17 for <c>INV-2026-00017</c>. If several periods have issued it, or the format has a series, the
+    /// call is rejected with <see cref="OrdoErrorCode.NumberAmbiguous"/>.
+    /// </param>
+    /// <param name="reason">The reason for the audit trail: 1 to 500 characters on one line.</param>
+    /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
+    /// <returns>The number that was voided.</returns>
+    /// <inheritdoc cref="VoidNumberAsync" path="/exception"/>
+    Task<VoidedNumberInfo> VoidNumberByIdAsync(long id, string reason, CancellationToken cancellationToken = default);
 
     /// <summary>
     /// Creates the sequence as a register, which issues formatted numbers. The call also succeeds if the register
@@ -220,6 +231,12 @@ public sealed record SequenceInfo(string Name, long Start, long Step, long LastI
 
     /// <summary>The newest format of the sequence, or null if it has no format.</summary>
     public string? Format { get; init; }
+
+    /// <summary>
+    /// The period in which the requested format begins, or null if no other format precedes it. Only
+    /// <c>SetFormatAsync</c> sets this property.
+    /// </summary>
+    public string? FormatFromPeriod { get; init; }
 
     /// <summary>The formatted form of <see cref="LastId"/>, or null if no formatted number has been issued.</summary>
     public string? LastNumber { get; init; }

@@ -115,22 +115,33 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
         return issue;
     }
 
-    public async Task<VoidedNumberInfo> VoidNumberAsync(
+    public Task<VoidedNumberInfo> VoidNumberAsync(
         string number,
         string reason,
         CancellationToken cancellationToken = default
     )
     {
         ArgumentNullException.ThrowIfNull(number);
+        return VoidAsync(new VoidRequest { Name = Name, Number = number }, reason, cancellationToken);
+    }
+
+    public Task<VoidedNumberInfo> VoidNumberByIdAsync(
+        long id,
+        string reason,
+        CancellationToken cancellationToken = default
+    ) => VoidAsync(new VoidRequest { Name = Name, Id = id }, reason, cancellationToken);
+
+    private async Task<VoidedNumberInfo> VoidAsync(
+        VoidRequest request,
+        string reason,
+        CancellationToken cancellationToken
+    )
+    {
         ArgumentNullException.ThrowIfNull(reason);
+        request.Reason = reason;
         var reply = await WriteAsync(
                 static (member, request, options) => member.RegistersClient.VoidAsync(request, options),
-                new VoidRequest
-                {
-                    Name = Name,
-                    Number = number,
-                    Reason = reason,
-                },
+                request,
                 static (request, session) => request.Session = session,
                 cancellationToken
             )

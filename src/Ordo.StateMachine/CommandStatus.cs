@@ -166,7 +166,7 @@ public enum CommandStatus
     FormatConflict = 61,
 
     /// <summary>
-    /// The format cannot change, because the register never restarts its numbering and has already issued numbers.
+    /// The format cannot change, because the requested period or the register's only period already has numbers.
     /// </summary>
     FormatImmutable = 62,
 

@@ -32,7 +32,7 @@ public sealed class BadInputTests(SharedMember shared)
     [InlineData("year, quarter, month, week or day", "seq", "create", "a", "--format", "{id}", "--period", "hour")]
     [InlineData("Add --date", "next", "a", "--series", "A")]
     [InlineData("need a format", "seq", "create", "a", "--period", "year")]
-    [InlineData("must be an ID", "seq", "register", "a", "--from", "soon")]
+    [InlineData("must be a date", "seq", "register", "a", "--from-date", "soon")]
     public async Task Invalid_arguments_report_one_error_and_exit_with_code_2(
         string expectedError,
         params string[] arguments

@@ -12,7 +12,7 @@ public sealed class JsonOutputTests
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
         await cluster.RunOrdoAndGetOutputAsync("seq", "create", "a", "--format", "{yyyy}-{id}", "--period", "year");
         await cluster.RunOrdoAndGetOutputAsync("next", "a", "--date", "2026-12-31", "--count", "2");
-        await cluster.RunOrdoAndGetOutputAsync("seq", "void", "a", "1", "--reason", "a \"jam\" in Zürich");
+        await cluster.RunOrdoAndGetOutputAsync("seq", "void", "a", "--id", "1", "--reason", "a \"jam\" in Zürich");
         await cluster.RunOrdoAndGetOutputAsync("seq", "close", "a", "2026");
         await cluster.RunOrdoAndGetOutputAsync("topic", "publish", "news", "text");
         await cluster.RunOrdoAndGetOutputAsync("topic", "move", "news", "mailer", "1");

@@ -73,7 +73,7 @@ async Task FillClusterAsync()
         await invoices.NextAsync(new DateOnly(2026, 12, 31), $"batch-{batch}", count: 1000);
     }
 
-    await invoices.VoidNumberAsync("1", "printer jam");
+    await invoices.VoidNumberByIdAsync(1, "printer jam");
 }
 
 // Each round loads the console with an empty cache, and ends when the expected text appears.

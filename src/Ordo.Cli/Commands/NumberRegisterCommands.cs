@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Ordo.Cli.Clients;
@@ -20,13 +19,13 @@ internal static partial class NumberRegisterCommands
     {
         var name = CreateNameArgument();
         var period = CreatePeriodOption("Show or archive only the numbers of this period, such as 2026.");
-        var from = CreateBoundOption("--from", "The first ID or document date to show.");
-        var to = CreateBoundOption("--to", "The last ID or document date to show.");
+        var fromId = CliOptions.IntegerOption("--from-id", "The first ID to show.", 0, long.MaxValue);
+        var toId = CliOptions.IntegerOption("--to-id", "The last ID to show.", 0, long.MaxValue);
+        var fromDate = CreateDateOption("--from-date", "The first document date to show.");
+        var toDate = CreateDateOption("--to-date", "The last document date to show.");
         var number = new Option<string>("--number")
         {
-            Description =
-                "Show only this formatted number, such as INV-2026-00017. You can pass just the ID (17), "
-                + "unless the sequence issued that ID in more than one period, or has a series or check digits.",
+            Description = "Show only this formatted number, such as INV-2026-00017.",
             HelpName = "NUMBER",
         };
         var csv = new Option<bool>("--csv") { Description = "Print CSV, for spreadsheets and auditors." };
@@ -60,8 +59,10 @@ internal static partial class NumberRegisterCommands
         {
             name,
             period,
-            from,
-            to,
+            fromId,
+            toId,
+            fromDate,
+            toDate,
             number,
             series,
             csv,
@@ -71,13 +72,13 @@ internal static partial class NumberRegisterCommands
         };
         command.Validators.Add(result =>
         {
-            Option[] incompatible = [from, to, number, series, csv];
+            Option[] incompatible = [fromId, toId, fromDate, toDate, number, series, csv];
             if (
                 result.GetResult(archive) is not null
                 && incompatible.Any(option => result.GetResult(option) is { Implicit: false })
             )
             {
-                result.AddError("--archive cannot be combined with --from, --to, --number, --series or --csv");
+                result.AddError("--archive cannot be combined with --csv, or with a filter other than --period");
             }
             else if (result.GetValue(csv) && result.GetValue(GlobalOptions.Json))
             {
@@ -90,15 +91,13 @@ internal static partial class NumberRegisterCommands
         });
         command.SetAction(async parsed =>
         {
-            var (fromId, fromDate) = ParseBound("--from", parsed.GetValue(from));
-            var (toId, toDate) = ParseBound("--to", parsed.GetValue(to));
             var filter = new RegisterFilter
             {
                 Period = parsed.GetValue(period),
-                FromId = fromId,
-                ToId = toId,
-                FromDate = fromDate,
-                ToDate = toDate,
+                FromId = parsed.GetValue(fromId),
+                ToId = parsed.GetValue(toId),
+                FromDate = parsed.GetValue(fromDate),
+                ToDate = parsed.GetValue(toDate),
                 Number = parsed.GetValue(number),
             };
             using var client = await parsed.ConnectAsync();
@@ -138,11 +137,16 @@ internal static partial class NumberRegisterCommands
         var name = CreateNameArgument();
         var number = new Argument<string>("number")
         {
-            Description =
-                "The formatted number, such as INV-2026-00017. You can pass just the ID (17), unless the "
-                + "sequence issued that ID in more than one period, or has a series or check digits.",
+            Description = "The formatted number, such as INV-2026-00017. It is never read as an ID.",
             HelpName = "NUMBER",
+            Arity = ArgumentArity.ZeroOrOne,
         };
+        var id = CliOptions.IntegerOption(
+            "--id",
+            "Select the number by its ID, such as 17, if only one period has issued it and the format has no series.",
+            0,
+            long.MaxValue
+        );
         var reason = new Option<string>("--reason")
         {
             Description = "Why the number was never used on a document. The reason is recorded for audits.",
@@ -153,22 +157,31 @@ internal static partial class NumberRegisterCommands
             "void",
             "Marks a number as void because no document uses it. The number is never issued again. "
                 + "To cancel a document that exists, issue a credit note with its own number instead.",
-            "ordo seq void invoices 1236 --reason \"order 4711 was paid elsewhere\"",
+            "ordo seq void invoices --id 1236 --reason \"order 4711 was paid elsewhere\"",
             "ordo seq void invoices INV-2026-01236 --reason \"printer jam\""
         )
         {
             name,
             number,
+            id,
             reason,
         };
+        command.Validators.Add(result =>
+        {
+            var hasNumber = result.GetResult(number) is { Tokens.Count: > 0 };
+            var hasId = result.GetResult(id) is not null;
+            if (hasNumber == hasId)
+            {
+                result.AddError("specify either the formatted number or --id");
+            }
+        });
         command.SetAction(async parsed =>
         {
             using var client = await parsed.ConnectAsync();
             var sequence = client.GetSequence(parsed.GetRequiredValue(name));
-            var voided = await sequence.VoidNumberAsync(
-                parsed.GetRequiredValue(number),
-                parsed.GetRequiredValue(reason)
-            );
+            var voided = parsed.GetValue(id) is { } numberId
+                ? await sequence.VoidNumberByIdAsync(numberId, parsed.GetRequiredValue(reason))
+                : await sequence.VoidNumberAsync(parsed.GetRequiredValue(number), parsed.GetRequiredValue(reason));
             Console.Out.WriteLine(
                 parsed.WantsJson
                     ? JsonOutput.Format(
@@ -254,11 +267,13 @@ internal static partial class NumberRegisterCommands
         command.SetAction(async parsed =>
         {
             var periodFilter = parsed.GetValue(period);
-            var reconciliation = new RegisterReconciliation();
-            reconciliation.LoadUserDocumentNumbers(parsed.GetRequiredValue(issued));
+            var documents = await ReadTextAsync(parsed.GetRequiredValue(issued));
 
             using var client = await parsed.ConnectAsync();
             var sequence = client.GetSequence(parsed.GetRequiredValue(name));
+            var formats = (await sequence.GetAsync())?.Register?.Formats ?? [];
+            var parser = new DocumentNumberParser([.. formats.Select(entry => entry.Format)]);
+            var reconciliation = new RegisterReconciliation(parser.Parse(documents));
             var pages = sequence.ReadRegisterAsync(new RegisterFilter { Period = periodFilter });
             await foreach (var entry in pages.SelectMany(page => page.Entries))
             {
@@ -376,24 +391,16 @@ internal static partial class NumberRegisterCommands
         );
     }
 
-    private static (long? Id, DateOnly? Date) ParseBound(string option, string? text)
+    private static async Task<string> ReadTextAsync(string file)
     {
-        if (string.IsNullOrEmpty(text))
+        try
         {
-            return (null, null);
+            return await (file == "-" ? StandardInput.Reader.ReadToEndAsync() : File.ReadAllTextAsync(file));
         }
-
-        if (long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var id))
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            return (id, null);
+            throw new CommandException($"'{file}' cannot be read: {failure.Message}");
         }
-
-        return DateOnly.TryParseExact(text, "O", CultureInfo.InvariantCulture, DateTimeStyles.None, out var date)
-            ? (null, date)
-            : throw new CommandException(
-                $"{option} must be an ID such as 17 or a date such as 2026-12-31, not '{text}'.",
-                CommandException.UsageExitCode
-            );
     }
 
     private static Option<string> CreatePeriodOption(string description) =>
@@ -407,11 +414,25 @@ internal static partial class NumberRegisterCommands
     /// <summary>
     /// Rejects an empty option value. Otherwise, an unset variable in a script could select the whole register.
     /// </summary>
-    private static Func<ArgumentResult, string?> CreateNonEmptyParser(string option) =>
+    public static Func<ArgumentResult, string?> CreateNonEmptyParser(string option) =>
         CliOptions.CreateValidatingParser(text => text is { Length: > 0 } ? null : $"{option} is empty");
 
-    private static Option<string> CreateBoundOption(string name, string description) =>
-        new(name) { Description = description, HelpName = "N|DATE" };
+    private static Option<DateOnly?> CreateDateOption(string name, string description) =>
+        new(name)
+        {
+            Description = description,
+            HelpName = "DATE",
+            CustomParser = result =>
+            {
+                var text = result.Tokens[0].Value;
+                if (!StateMachine.PeriodRule.TryParseDate(text, out var date))
+                {
+                    result.AddError($"{name} must be a date such as 2026-12-31, not '{text}'");
+                }
+
+                return date;
+            },
+        };
 
     private static Argument<string> CreateNameArgument() =>
         NameArgument.ForSequence("The name of a sequence that was created with --format.");

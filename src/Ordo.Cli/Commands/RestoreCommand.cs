@@ -168,6 +168,15 @@ internal static class RestoreCommand
             var (sourceClusterId, state, configuration) = target.WriteRestoredCluster(() =>
             {
                 var (cluster, backup) = read();
+                releases =
+                [
+                    .. releases.Select(release =>
+                        RestoreFenceReleaseOptions.ResolveId(
+                            release,
+                            hasFormat: backup.Registers.Summarize(release.SequenceName) is not null
+                        )
+                    ),
+                ];
                 var now = DateTimeOffset.UtcNow;
                 unknownUsers = users.ApplyTo(backup, now);
                 missingNames.UnionWith(

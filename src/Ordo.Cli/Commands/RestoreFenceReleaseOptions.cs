@@ -78,7 +78,7 @@ internal sealed class RestoreFenceReleaseOptions
 
     /// <summary>
     /// Converts the options to commands that let restored sequences issue IDs again. Commands for a single sequence
-    /// come before commands for all sequences.
+    /// come before commands for all sequences. Pass each command to <see cref="ResolveId"/> before it is applied.
     /// </summary>
     /// <exception cref="CommandException">A value is invalid, or the options contradict each other.</exception>
     public IReadOnlyList<ReleaseFenceCommand> ParseReleaseCommands(ParseResult parsed)
@@ -98,7 +98,7 @@ internal sealed class RestoreFenceReleaseOptions
         var releases = (parsed.GetValue(_lastUsedNumbersOption) ?? [])
             .SelectMany(ReadLastIssuedNumbers)
             .GroupBy(entry => entry.Name, entry => entry.Number)
-            .Select(CreateReleaseFenceCommand)
+            .Select(numbers => new ReleaseFenceCommand(numbers.Key) { LastUsedNumbers = [.. numbers] })
             .ToList();
 
         foreach (var name in parsed.GetValue(_neverUsedSequencesOption) ?? [])
@@ -125,6 +125,27 @@ internal sealed class RestoreFenceReleaseOptions
         }
 
         return releases;
+    }
+
+    /// <summary>Turns the value of <c>--above</c> into an ID if its sequence has no format.</summary>
+    /// <remarks>The text alone cannot decide this, because a format may print only digits.</remarks>
+    /// <exception cref="CommandException">The command has several IDs.</exception>
+    public static ReleaseFenceCommand ResolveId(ReleaseFenceCommand release, bool hasFormat)
+    {
+        if (hasFormat || release.LastUsedNumbers.Count == 0 || !release.LastUsedNumbers.All(IsId))
+        {
+            return release;
+        }
+
+        return release.LastUsedNumbers is [var lastId]
+            ? new ReleaseFenceCommand(release.SequenceName, long.Parse(lastId, CultureInfo.InvariantCulture))
+            : throw new CommandException(
+                $"--above names '{release.SequenceName}' twice.",
+                CommandException.UsageExitCode
+            );
+
+        static bool IsId(string text) =>
+            long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var id) && $"{id}" == text;
     }
 
     /// <summary>
@@ -196,30 +217,6 @@ internal sealed class RestoreFenceReleaseOptions
                 CommandException.UsageExitCode
             );
         }
-    }
-
-    /// <summary>
-    /// Creates the command that makes a restored sequence continue after its last used numbers. The operator states
-    /// either a single ID, or one formatted number for each period.
-    /// </summary>
-    /// <remarks>
-    /// A plain integer can be an ID or a formatted number, because a format may produce only digits. This method sends
-    /// the integer as an ID. The cluster knows the format, and decides what the integer means.
-    /// </remarks>
-    private static ReleaseFenceCommand CreateReleaseFenceCommand(IGrouping<string, string> lastNumbers)
-    {
-        if (
-            !lastNumbers.All(static number =>
-                long.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var id) && $"{id}" == number
-            )
-        )
-        {
-            return new ReleaseFenceCommand(lastNumbers.Key) { LastUsedNumbers = [.. lastNumbers] };
-        }
-
-        return lastNumbers.Count() == 1
-            ? new ReleaseFenceCommand(lastNumbers.Key, long.Parse(lastNumbers.Single(), CultureInfo.InvariantCulture))
-            : throw new CommandException($"--above names '{lastNumbers.Key}' twice.", CommandException.UsageExitCode);
     }
 
     private static (string Name, string Number) ParseLastIssuedLine(string line, string source)

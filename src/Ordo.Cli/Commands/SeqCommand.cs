@@ -30,7 +30,12 @@ internal static partial class SeqCommand
 
     private static CliCommand CreateListCommand()
     {
-        var command = new CliCommand("ls", "Lists all sequences.", "ordo seq ls", "ordo seq ls --json");
+        var command = new CliCommand(
+            "ls",
+            "Lists the sequences that you may read.",
+            "ordo seq ls",
+            "ordo seq ls --json"
+        );
         command.SetAction(async parsed =>
         {
             using var client = await parsed.ConnectAsync();
@@ -214,10 +219,15 @@ internal static partial class SeqCommand
             "How long new idempotency keys are kept. Keys expire in the order in which they were created. If you "
                 + "shorten the time from 7 days to 1 day, a new key may therefore still be kept for up to 7 days."
         );
-        var format = CreateFormatOption(
-            "The new number format. It takes effect when numbering restarts in the next period. "
-                + "Numbers that were already issued keep their format."
-        );
+        var format = CreateFormatOption("The new number format. Periods that have numbers keep their format.");
+        var fromPeriod = new Option<string>("--from-period")
+        {
+            Description =
+                "With --format: the first period of the format, such as 2027. Default: the period after the last "
+                + "number that is not void.",
+            HelpName = "PERIOD",
+            CustomParser = NumberRegisterCommands.CreateNonEmptyParser("--from-period"),
+        };
         var command = new CliCommand(
             "set",
             "Changes how long a sequence keeps idempotency keys, or how its numbers are formatted.",
@@ -228,12 +238,17 @@ internal static partial class SeqCommand
             name,
             retention,
             format,
+            fromPeriod,
         };
         command.Validators.Add(result =>
         {
             if (result.GetResult(retention) is null == result.GetResult(format) is null)
             {
                 result.AddError("specify either --key-retention or --format");
+            }
+            else if (result.GetResult(fromPeriod) is not null && result.GetResult(format) is null)
+            {
+                result.AddError("--from-period requires --format");
             }
         });
         command.SetAction(async parsed =>
@@ -249,8 +264,9 @@ internal static partial class SeqCommand
             }
             else
             {
-                changed = await sequence.SetFormatAsync(parsed.GetRequiredValue(format));
-                summary = $"prints {DescribeFormat(changed.Register!.Formats[^1])}";
+                var pattern = parsed.GetRequiredValue(format);
+                changed = await sequence.SetFormatAsync(pattern, parsed.GetValue(fromPeriod));
+                summary = $"prints {DescribeFormatChange(pattern, changed)}";
             }
 
             Console.Out.WriteLine(parsed.WantsJson ? FormatJson(changed) : $"{sequence.Name} {summary}");
@@ -287,7 +303,7 @@ internal static partial class SeqCommand
             }
 
             using var client = await parsed.ConnectAsync();
-            foreach (var release in releases)
+            foreach (var release in await ResolveIdsAsync(client, releases))
             {
                 var result = await ReleaseAsync(client, release);
                 var sequence = release.SequenceName.Length == 0 ? null : release.SequenceName;
@@ -306,6 +322,23 @@ internal static partial class SeqCommand
             "ordo seq rm invoices",
             (client, name) => client.GetSequence(name).RemoveAsync()
         );
+
+    private static async Task<List<ReleaseFenceCommand>> ResolveIdsAsync(
+        OrdoClient client,
+        IEnumerable<ReleaseFenceCommand> releases
+    )
+    {
+        var resolved = new List<ReleaseFenceCommand>();
+        foreach (var release in releases)
+        {
+            var hasFormat =
+                release.LastUsedNumbers.Count > 0
+                && await client.GetSequence(release.SequenceName).GetAsync() is { Format: not null };
+            resolved.Add(RestoreFenceReleaseOptions.ResolveId(release, hasFormat));
+        }
+
+        return resolved;
+    }
 
     /// <summary>Releases a fence, and returns a line that describes the result.</summary>
     private static async Task<string> ReleaseAsync(OrdoClient client, ReleaseFenceCommand release)
@@ -405,6 +438,15 @@ internal static partial class SeqCommand
         }
     }
 
+    private static string DescribeFormatChange(string pattern, SequenceInfo changed)
+    {
+        var start = new RegisterFormatInfo(changed.FormatFromPeriod, pattern);
+        var kept = changed.Register?.Formats.SkipWhile(format => format != start).ElementAtOrDefault(1);
+        return kept is null
+            ? DescribeFormat(start)
+            : $"{DescribeFormat(start)}, except in periods that already have numbers, such as {kept.FromPeriod}";
+    }
+
     private static string DescribeFormat(RegisterFormatInfo format) =>
         format.FromPeriod is null ? format.Format : $"{format.Format} from {format.FromPeriod} on";
 
@@ -490,7 +532,8 @@ internal static partial class SeqCommand
             [.. register.Periods.Select(ToJson)],
             sequence.RemovedSequenceNextId,
             register.MaxLength,
-            register.OmittedPeriodCount > 0 ? register.OmittedPeriodCount : null
+            register.OmittedPeriodCount > 0 ? register.OmittedPeriodCount : null,
+            sequence.FormatFromPeriod
         );
 
     private static PeriodJson ToJson(RegisterPeriodInfo period) =>
@@ -533,7 +576,8 @@ internal static partial class SeqCommand
         IReadOnlyList<PeriodJson> Periods,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? RemovedNext,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] int? MaxLength,
-        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] int? OmittedPeriods
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] int? OmittedPeriods,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? FormatFromPeriod
     );
 
     private sealed record RegisterFormatJson(string? From, string Format);

@@ -33,7 +33,12 @@ internal static partial class TopicCommand
 
     private static CliCommand CreateListCommand()
     {
-        var command = new CliCommand("ls", "Lists all topics.", "ordo topic ls", "ordo topic ls --json");
+        var command = new CliCommand(
+            "ls",
+            "Lists the topics that you may read.",
+            "ordo topic ls",
+            "ordo topic ls --json"
+        );
         command.SetAction(async parsed =>
         {
             using var client = await parsed.ConnectAsync();

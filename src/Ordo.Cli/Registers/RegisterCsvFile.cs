@@ -58,7 +58,9 @@ internal static class RegisterCsvFile
                 [
                     .. lines
                         .Skip(1)
-                        .Select(static fields => new RegisterCsvRow([.. fields.Select(CsvFormulaEscaper.Unescape)])),
+                        .Select(static fields => new RegisterCsvRow([
+                            .. fields.Select(field => CsvFormulaEscaper.Unescape(field)),
+                        ])),
                 ]
                 : throw new CommandException(
                     $"'{file}' is not a register archive. Use a CSV file that Ordo wrote with --archive."
@@ -73,12 +75,12 @@ internal static class RegisterCsvFile
 
     public static string FormatNumberCount(long count) => count == 1 ? "1 number" : $"{count} numbers";
 
-    /// <summary>Reads the fields of each line. The default separator is a comma.</summary>
+    /// <summary>Reads the fields of each line.</summary>
     /// <exception cref="InvalidDataException">A line has an unmatched quote.</exception>
-    public static IEnumerable<string[]> ReadRows(TextReader text, params string[] separators)
+    private static IEnumerable<string[]> ReadRows(TextReader text)
     {
-        using var parser = new TextFieldParser(text) { TrimWhiteSpace = separators.Length > 0 };
-        parser.SetDelimiters(separators.Length > 0 ? separators : [","]);
+        using var parser = new TextFieldParser(text) { TrimWhiteSpace = false };
+        parser.SetDelimiters(",");
         while (!parser.EndOfData)
         {
             yield return ReadFields(parser);

@@ -1,6 +1,5 @@
 using Ordo.Cli.Commands;
 using Ordo.Client;
-using Ordo.CommandLine;
 using Ordo.StateMachine;
 
 namespace Ordo.Cli.Registers;
@@ -11,11 +10,11 @@ namespace Ordo.Cli.Registers;
 internal sealed record RegisterDiscrepancy(string Number, string Date, string Key, string Description);
 
 /// <summary>Compares the numbers in a register with the numbers on the user's documents, such as invoices.</summary>
-internal sealed class RegisterReconciliation
+internal sealed class RegisterReconciliation(IEnumerable<string> documentNumbers)
 {
-    private static readonly string[] ColumnSeparators = [",", ";", "\t"];
-
-    private readonly Dictionary<string, int> _unmatchedDocumentCountsByNumber = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, int> _unmatchedDocumentCountsByNumber = documentNumbers
+        .CountBy(number => number, StringComparer.Ordinal)
+        .ToDictionary(StringComparer.Ordinal);
     private readonly List<RegisterDiscrepancy> _differences = [];
 
     public IReadOnlyList<RegisterDiscrepancy> Differences => _differences;
@@ -31,37 +30,6 @@ internal sealed class RegisterReconciliation
     /// started at 100.
     /// </summary>
     public int OlderThanRegisterCount { get; private set; }
-
-    /// <summary>
-    /// Reads document numbers from the first column of the user's file. A value without a digit is treated as a header
-    /// and skipped.
-    /// </summary>
-    /// <remarks>
-    /// A CSV export of the register escapes values that look like spreadsheet formulas. The user's table may come from
-    /// such an export, so this method removes that escaping.
-    /// </remarks>
-    /// <exception cref="CommandException">The file cannot be read.</exception>
-    public void LoadUserDocumentNumbers(string file)
-    {
-        try
-        {
-            using var text = file == "-" ? StandardInput.Reader : new StreamReader(file);
-            foreach (
-                var number in RegisterCsvFile
-                    .ReadRows(text, ColumnSeparators)
-                    .Select(fields => CsvFormulaEscaper.Unescape(fields[0]))
-                    .Where(number => number.Any(char.IsAsciiDigit))
-            )
-            {
-                _unmatchedDocumentCountsByNumber[number] =
-                    _unmatchedDocumentCountsByNumber.GetValueOrDefault(number) + 1;
-            }
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or InvalidDataException)
-        {
-            throw new CommandException($"'{file}' cannot be read: {failure.Message}");
-        }
-    }
 
     public void CompareRowWithDocuments(RegisterCsvRow line)
     {

@@ -27,6 +27,7 @@ public sealed class FenceRelease
     public static FenceRelease NeverUsed { get; } = new(new ReleaseFenceRequest { NeverUsed = true });
 
     /// <summary>Specifies the highest ID that is already in use. The sequence continues after that ID.</summary>
+    /// <remarks>A sequence with a format rejects an ID. Use <see cref="AboveNumbers"/> for it.</remarks>
     /// <param name="lastId">The highest ID in use, at least 1.</param>
     /// <returns>A value to pass to <see cref="OrdoAdmin.ReleaseFenceAsync"/>.</returns>
     /// <exception cref="ArgumentOutOfRangeException">The ID is not positive.</exception>

@@ -147,8 +147,8 @@ public enum OrdoErrorCode
     FormatConflict = 38,
 
     /// <summary>
-    /// The format cannot be changed, because the numbering of this sequence never restarts. A new format can take
-    /// effect only at the start of a new period. A sequence with series is also limited to 16 formats.
+    /// The format cannot be changed, because the requested period already has numbers, or because the numbering of
+    /// this sequence never restarts. A sequence with series is also limited to 16 formats.
     /// </summary>
     FormatImmutable = 39,
 

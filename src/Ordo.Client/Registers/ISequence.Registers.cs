@@ -71,10 +71,11 @@ public partial interface ISequence
         CancellationToken cancellationToken = default
     );
 
-    /// <summary>Changes the format, starting with the first period that has no numbers yet.</summary>
+    /// <summary>Changes the format, starting with the period after the last number that is not void.</summary>
+    /// <remarks>Periods that have numbers keep their format, even if all of their numbers are void.</remarks>
     /// <param name="format">See <see cref="NumberFormat.Format"/>.</param>
     /// <param name="cancellationToken">Ends the wait. The format may still be changed.</param>
-    /// <returns>The sequence after the change.</returns>
+    /// <returns>The changed sequence. <see cref="SequenceInfo.FormatFromPeriod"/> names the first period.</returns>
     /// <exception cref="OrdoRejectedException">
     /// The register does not exist, or its numbering never restarts. The call is also rejected if the format is invalid
     /// or could produce a number that was already issued.
@@ -82,6 +83,17 @@ public partial interface ISequence
     /// <exception cref="OrdoUnavailableException">The format was not changed.</exception>
     /// <exception cref="OrdoOutcomeUnknownException">The format may have been changed. A retry is safe.</exception>
     Task<SequenceInfo> SetFormatAsync(string format, CancellationToken cancellationToken = default);
+
+    /// <summary>Changes the format from a given period on. Later periods that have numbers keep their format.</summary>
+    /// <param name="format">See <see cref="NumberFormat.Format"/>.</param>
+    /// <param name="fromPeriod">
+    /// A period such as <c>2027</c>, or null for the one after the last number that is not void. If the period has
+    /// numbers in another format, the call is rejected with <see cref="OrdoErrorCode.FormatImmutable"/>.
+    /// </param>
+    /// <param name="cancellationToken">Ends the wait. The format may still be changed.</param>
+    /// <returns>The changed sequence. <see cref="SequenceInfo.FormatFromPeriod"/> names the first period.</returns>
+    /// <inheritdoc cref="SetFormatAsync(string, CancellationToken)" path="/exception"/>
+    Task<SequenceInfo> SetFormatAsync(string format, string? fromPeriod, CancellationToken cancellationToken = default);
 
     /// <summary>Closes a period, so that it issues no more numbers in any series.</summary>
     /// <param name="period">The name of the period, such as <c>2026</c>, <c>2026-Q4</c> or <c>2026-W53</c>.</param>

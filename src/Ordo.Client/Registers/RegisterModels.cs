@@ -72,8 +72,8 @@ public sealed record RegisterFilter
     public DateOnly? ToDate { get; init; }
 
     /// <summary>
-    /// One formatted number, such as <c>R-2026-00042</c>. The plain ID, <c>42</c>, also works if it occurs in only one
-    /// period, and the format has neither a series nor check digits. The series of the handle is ignored.
+    /// One formatted number, such as <c>R-2026-00042</c>. To find an ID, use <see cref="FromId"/> and
+    /// <see cref="ToId"/> instead. The series of the handle is ignored.
     /// </summary>
     public string? Number { get; init; }
 }

@@ -91,12 +91,29 @@ internal sealed partial class SequenceHandle
         }
     }
 
-    public async Task<SequenceInfo> SetFormatAsync(string format, CancellationToken cancellationToken = default)
+    public Task<SequenceInfo> SetFormatAsync(string format, CancellationToken cancellationToken = default) =>
+        SetFormatAsync(format, fromPeriod: null, cancellationToken);
+
+    public async Task<SequenceInfo> SetFormatAsync(
+        string format,
+        string? fromPeriod,
+        CancellationToken cancellationToken = default
+    )
     {
         ArgumentNullException.ThrowIfNull(format);
+        if (fromPeriod is not null)
+        {
+            ArgumentException.ThrowIfNullOrEmpty(fromPeriod);
+        }
+
         var reply = await WriteAsync(
                 static (member, request, options) => member.RegistersClient.SetFormatAsync(request, options),
-                new SetFormatRequest { Name = Name, Format = format },
+                new SetFormatRequest
+                {
+                    Name = Name,
+                    Format = format,
+                    FromPeriod = fromPeriod ?? "",
+                },
                 static (request, session) => request.Session = session,
                 cancellationToken
             )

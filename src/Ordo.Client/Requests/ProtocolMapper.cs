@@ -71,6 +71,7 @@ internal static class ProtocolMapper
         {
             Register = sequence.Register is { } register ? ToRegisterInfo(register) : null,
             Format = NullIfEmpty(sequence.Format),
+            FormatFromPeriod = NullIfEmpty(sequence.FormatFromPeriod),
             LastNumber = NullIfEmpty(sequence.LastText),
             AlreadyExisted = sequence.Existed,
             RemovedSequenceNextId = sequence.RemovedNext == 0 ? null : sequence.RemovedNext,

@@ -15,7 +15,7 @@ namespace Ordo.Server.Access;
 /// <remarks>
 /// Each operation also checks the permission, but only after the request body has been read. This earlier check keeps a
 /// client without permission from filling the member's buffers. The permission is needed on the name in
-/// the route parameter <c>{name}</c>, or on the <c>prefix</c> of a list. Other routes need the permission on all names.
+/// the route parameter <c>{name}</c>. Other routes need the permission on all names.
 /// </remarks>
 /// <param name="isLocalRead">Returns whether a request can be answered without a quorum.</param>
 internal sealed class PermissionRequirement(Permission permission, Func<HttpContext, bool> isLocalRead)
@@ -52,13 +52,5 @@ internal sealed class PermissionRequirement(Permission permission, Func<HttpCont
         }
     }
 
-    private static string GetTargetName(HttpContext context)
-    {
-        if (context.Request.RouteValues["name"] is string name)
-        {
-            return name;
-        }
-
-        return RestRoute.Find(context) is { AcceptsPrefix: true } ? context.Request.Query["prefix"].ToString() : "";
-    }
+    private static string GetTargetName(HttpContext context) => context.Request.RouteValues["name"] as string ?? "";
 }

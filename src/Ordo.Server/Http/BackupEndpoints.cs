@@ -1,11 +1,9 @@
 using System.Buffers;
 using System.ComponentModel;
-using System.Text.Json;
 using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
-using Microsoft.OpenApi;
 using Ordo.Client;
 using Ordo.Protocol.V1;
 using Ordo.Server.Operations;
@@ -102,12 +100,9 @@ internal static class BackupEndpoints
         + "IDs after the backup, send an empty object."
 )]
 internal sealed record ReleaseBody(
-    [property: Union(
-        JsonSchemaType.Integer | JsonSchemaType.String | JsonSchemaType.Array,
-        "the last issued ID, or the last document number (such as INV-2026-00017) of each year, month or day "
-            + "to unblock"
-    )]
-        JsonElement? Above = null,
+    [property: IntegerRange(0), Description("The last issued ID of a sequence without a format.")] long Above = 0,
+    [property: Description("The last formatted number, such as INV-2026-00017, of each period and series to unblock.")]
+        string[]? AboveNumbers = null,
     [property:
         IntegerRange(0),
         Description(
@@ -118,7 +113,7 @@ internal sealed record ReleaseBody(
         long Advance = 0,
     [property: Description(
         "Set this field to true to allow new sequences or periods after a restore. To avoid duplicates, first use "
-            + "`above` to report the last number of each sequence or period that was first used after the backup. "
+            + "`above` or `aboveNumbers` for each sequence or period that was first used after the backup. "
             + "Then send this field to /v1/cluster/release to allow new sequences, or to "
             + "/v1/sequences/NAME/release to allow new periods."
     )]
@@ -135,19 +130,13 @@ internal sealed record ReleaseBody(
         request.Advance = Advance;
         request.AllowNew = RequireTrueOrAbsent("allowNew", AllowNew);
         request.NeverUsed = RequireTrueOrAbsent("neverUsed", NeverUsed);
-        switch (Above)
+        if (AboveNumbers is [])
         {
-            case { ValueKind: JsonValueKind.Number } id:
-                request.AboveId = id.GetInt64();
-                break;
-            case { ValueKind: JsonValueKind.String } number:
-                request.AboveNumbers.Add(number.GetString());
-                break;
-            case { } numbers:
-                request.AboveNumbers.Add(numbers.EnumerateArray().Select(item => item.GetString()));
-                break;
+            throw BindingException.InvalidValue("aboveNumbers", "[]", "at least one formatted number");
         }
 
+        request.AboveId = Above;
+        request.AboveNumbers.Add(AboveNumbers ?? []);
         return request;
     }
 
@@ -186,7 +175,7 @@ internal sealed record FenceResponse(
         string? PeriodStart,
     [property: Description(
         "If true, Ordo needs the last issued number before it can unblock this sequence. Send that number as "
-            + "`above` to /v1/sequences/NAME/release."
+            + "`above` or `aboveNumbers` to /v1/sequences/NAME/release."
     )]
         bool NeedsLastNumber,
     string BackupTime,

@@ -81,7 +81,7 @@ internal static class MessageEndpoints
             Topic = name,
             Publication = new Publication(),
             MustExist = create == false,
-            Key = key ?? "",
+            Key = IdempotencyKeyHeader.Parse(key) ?? "",
             Session = session.Request,
         };
         foreach (var data in lines == true ? SplitLines(body) : [body])

@@ -1,12 +1,10 @@
 using System.ComponentModel;
 using System.Globalization;
 using System.Text;
-using System.Text.Json;
 using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
-using Microsoft.OpenApi;
 using Ordo.Protocol.V1;
 using Ordo.Server.Operations;
 
@@ -81,9 +79,11 @@ internal static class RegisterEndpoints
     private static Task ReadAsync(
         string name,
         [Description("Returns only the numbers issued for the given period, such as 2026 or 2026-12.")] string? period,
-        [Description("Returns only the numbers from this ID or document date onward.")] string? from,
-        [Description("Returns only the numbers up to and including this ID or document date.")] string? to,
-        [Description("Returns only this number, given as the full formatted number or as its ID.")] string? number,
+        [Description("Returns only the numbers from this ID onward.")] long? fromId,
+        [Description("Returns only the numbers up to and including this ID.")] long? toId,
+        [Description("Returns only the numbers from this document date onward.")] DateOnly? fromDate,
+        [Description("Returns only the numbers up to and including this document date.")] DateOnly? toDate,
+        [Description("Returns only this formatted number.")] string? number,
         [NotEmpty, Description("Returns only the numbers that were issued with this idempotency key.")] string? key,
         [Description("Returns only the void numbers, or only the others.")] bool? voided,
         [Description("Whether to start with the last number of the newest period.")] bool? descending,
@@ -96,15 +96,14 @@ internal static class RegisterEndpoints
         RestCall call
     )
     {
-        var (first, last) = (ParseBound("from", from), ParseBound("to", to));
         var request = new ReadLinesRequest
         {
             Name = name,
             Period = period ?? "",
-            FromId = first.Id ?? 0,
-            FromDate = first.Date,
-            ToId = last.Id ?? long.MaxValue,
-            ToDate = last.Date,
+            FromId = fromId ?? 0,
+            FromDate = RegisterOperations.FormatDate(fromDate),
+            ToId = toId ?? long.MaxValue,
+            ToDate = RegisterOperations.FormatDate(toDate),
             Number = number ?? "",
             Key = key ?? "",
             Series = series ?? "",
@@ -148,32 +147,17 @@ internal static class RegisterEndpoints
         }
     }
 
-    private static (long? Id, string Date) ParseBound(string name, string? text) =>
-        text switch
-        {
-            null or "" => (null, ""),
-            _ when ValueRule.TryParseNumber(text, out var id) => (id, ""),
-            _ when ValueRule.IsDate(text) => (null, text),
-            _ => throw BindingException.InvalidValue(name, text, "an ID such as 17, or a date such as 2026-12-31"),
-        };
-
     private static Task<JsonResult<VoidResponse>> VoidAsync(
         string name,
         JsonBody<VoidBody> body,
         SessionHeaders session,
         RestCall call
     ) =>
-        call.RunAsync(
-            RegisterOperations.Void,
-            new()
-            {
-                Name = name,
-                Number = body.Value.Number.ToString(),
-                Reason = body.Value.Reason,
-                Session = session.Request,
-            },
-            reply => new VoidResponse(name, reply.Number, reply.Id)
-        );
+        call.RunAsync(RegisterOperations.Void, body.Value.ToRequest(name, session.Request), reply => new VoidResponse(
+            name,
+            reply.Number,
+            reply.Id
+        ));
 
     private static Task<NoContentResult> ClosePeriodAsync(
         string name,
@@ -246,15 +230,28 @@ internal sealed record NumberResponse(
         [Number, Period, Id.ToString(CultureInfo.InvariantCulture), Date, Time, Key, Voided, Reason];
 }
 
-[Description("The number to void, and why.")]
+[Description("The number to void, and why. Set either `number` or `id`.")]
 internal sealed record VoidBody(
-    [property: Union(
-        JsonSchemaType.String | JsonSchemaType.Integer,
-        "the full number as it is printed on the document, or its numeric ID"
-    )]
-        JsonElement Number,
-    string Reason
-);
+    string Reason,
+    [property: Description("The full formatted number, as it is printed on the document.")] string? Number = null,
+    [property: Description("The ID of the number, if only one period has issued it and the format has no series.")]
+        long? Id = null
+)
+{
+    public VoidRequest ToRequest(string name, SessionRequest? session)
+    {
+        VoidRequest request = (Number, Id) switch
+        {
+            ({ } number, null) => new() { Number = number },
+            (null, { } id) => new() { Id = id },
+            _ => throw BindingException.Invalid("Send exactly one of the fields number and id."),
+        };
+        request.Name = name;
+        request.Reason = Reason;
+        request.Session = session;
+        return request;
+    }
+}
 
 [Description("The number that was voided.")]
 internal sealed record VoidResponse(string Name, string Number, long Id);

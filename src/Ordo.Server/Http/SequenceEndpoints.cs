@@ -26,7 +26,7 @@ internal static class SequenceEndpoints
             .Calls(SequenceOperations.List)
             .Produces<SequenceListResponse>()
             .WithName("listSequences")
-            .WithSummary("List the sequences in ordinal order of their names")
+            .WithSummary("List the sequences that you may read, in ordinal order of their names")
             .WithDescription(
                 "A long list is read and sent in parts, so it is not a snapshot of one moment. It may "
                     + "include changes made during the request."
@@ -74,7 +74,7 @@ internal static class SequenceEndpoints
     {
         var ids = (uint)(Merge("count", count, body.Value.Count) ?? 1);
         var mustExist = Merge("create", create, body.Value.Create) == false;
-        var idempotencyKey = Merge("key", key, body.Value.Key) ?? "";
+        var idempotencyKey = Merge("key", IdempotencyKeyHeader.Parse(key), body.Value.Key) ?? "";
         var seriesName = Merge("series", series, body.Value.Series) ?? "";
         if (Merge("date", date, body.Value.Date) is not { } documentDate)
         {
@@ -185,6 +185,9 @@ internal static class SequenceEndpoints
     ) =>
         body.Value switch
         {
+            { Format: null, FromPeriod: not null } => throw BindingException.Invalid(
+                "The field fromPeriod needs a format. Send both fields, or omit fromPeriod."
+            ),
             { KeyRetentionMs: { } retention, Format: null } => call.RunAsync(
                 SequenceOperations.SetKeyRetention,
                 new()
@@ -201,6 +204,7 @@ internal static class SequenceEndpoints
                 {
                     Name = name,
                     Format = format,
+                    FromPeriod = body.Value.FromPeriod ?? "",
                     Session = session.Request,
                 },
                 SequenceResponse.From
@@ -373,7 +377,15 @@ internal sealed record UpdateSequenceBody(
         StateMachine.IdempotencyKeyRules.MaxRetentionMs
     )]
         long? KeyRetentionMs = null,
-    string? Format = null
+    string? Format = null,
+    [property:
+        NotEmpty,
+        Description(
+            "The first period of the format, such as 2027. By default, it is the one after the last number that is "
+                + "not void. Periods that have numbers keep their format."
+        )
+    ]
+        string? FromPeriod = null
 );
 
 [Description(
@@ -404,7 +416,11 @@ internal sealed record SequenceResponse(
     [property: Description("The maximum length of a formatted number. Present only if there is a limit.")]
         long? MaxLength = null,
     [property: Description("How many earlier entries are missing from `periods`, if any. It lists at most 10,000.")]
-        long? OmittedPeriods = null
+        long? OmittedPeriods = null,
+    [property: Description(
+        "The period in which the format begins. Present only if this request set a format that follows another one."
+    )]
+        string? FormatFromPeriod = null
 )
 {
     public static SequenceResponse From(Sequence sequence)
@@ -427,7 +443,8 @@ internal sealed record SequenceResponse(
             )),
             register?.Periods.Select(PeriodResponse.From),
             MaxLength: register?.MaxLength > 0 ? register.MaxLength : null,
-            OmittedPeriods: register?.OmittedPeriods > 0 ? register.OmittedPeriods : null
+            OmittedPeriods: register?.OmittedPeriods > 0 ? register.OmittedPeriods : null,
+            FormatFromPeriod: RestJson.NullIfEmpty(sequence.FormatFromPeriod)
         );
     }
 }

@@ -39,8 +39,11 @@ internal static class AuditPolicy
                 create.Name,
                 Join(("start", create.Start), ("period", create.Period), ("format", create.Format))
             ),
-            SetFormatRequest set => new(set.Name, Join(("format", set.Format))),
-            VoidRequest number => new(number.Name, Join(("number", number.Number), ("reason", number.Reason))),
+            SetFormatRequest set => new(set.Name, Join(("format", set.Format), ("fromPeriod", set.FromPeriod))),
+            VoidRequest number => new(
+                number.Name,
+                Join(("number", number.Number), ("id", number.HasId ? number.Id : null), ("reason", number.Reason))
+            ),
             ClosePeriodRequest close => new(close.Name, Join(("period", close.Period), ("closed", !close.Reopen))),
             ArchiveRequest archive => new(archive.Name, Join(("period", archive.Period))),
             SetTopicRequest set => new(

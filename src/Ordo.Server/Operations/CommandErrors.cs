@@ -20,7 +20,7 @@ internal static class CommandErrors
     public static OperationError FromResult(in CommandResult result, Command command)
     {
         var name = command.TargetName;
-        var number = (command as VoidNumberCommand)?.FormattedNumberOrId ?? "";
+        var number = (command as VoidNumberCommand)?.FormattedNumber ?? "";
         var error = Create(result, command, name, number);
         return result.IsReplayedByIdempotencyKey ? error with { IsReplayed = true } : error;
     }
@@ -245,17 +245,17 @@ internal static class CommandErrors
             ),
             CommandStatus.NumberNotFound => new(
                 OrdoErrorCode.NumberNotFound,
-                $"'{name}' has issued no number {ClientInputText.QuoteAndTruncate(number)}."
+                $"'{name}' has issued no {DescribeNumber(command, number)}. Specify the full formatted number, such "
+                    + "as INV-2026-00017."
             ),
             CommandStatus.NumberAmbiguous => new(
                 OrdoErrorCode.NumberAmbiguous,
-                $"The ID {ClientInputText.QuoteAndTruncate(number)} does not identify a number of '{name}'. Several "
-                    + "periods have issued it, or the format has a series or check digits. Use the full formatted "
-                    + "number, such as INV-2026-00017, instead of the ID."
+                $"'{name}' can have more than one {DescribeNumber(command, number)}, because it has several periods "
+                    + "or series. Use the full formatted number, such as INV-2026-00017, instead of the ID."
             ),
             CommandStatus.NumberArchived => new(
                 OrdoErrorCode.NumberArchived,
-                $"{ClientInputText.QuoteAndTruncate(number)} is archived, so the cluster can no longer show or void "
+                $"The {DescribeNumber(command, number)} is archived, so the cluster can no longer show or void "
                     + "it. Find the number in the file that 'ordo seq register --archive' wrote, and record any "
                     + "correction there."
             ),
@@ -291,6 +291,14 @@ internal static class CommandErrors
                 $"A period of '{name}' cannot store more than {RegisterRules.MaxVoidedNumbersPerPeriod} void numbers. "
                     + $"Run 'ordo seq register {name} --archive FILE', and note in that file that this number is void."
             ),
+            CommandStatus.FormatImmutable
+                when command
+                    is ChangeFormatCommand { FromPeriod: not ("" or PeriodRule.NeverResettingPeriodName) } change =>
+                new(
+                    OrdoErrorCode.FormatImmutable,
+                    $"The period {change.FromPeriod} of '{name}' already has numbers, so it keeps its format. Begin "
+                        + "the new format in a period without numbers."
+                ),
             CommandStatus.FormatImmutable => new(
                 OrdoErrorCode.FormatImmutable,
                 $"The format of '{name}' cannot be changed. A new format takes effect when numbering restarts in a "
@@ -428,6 +436,11 @@ internal static class CommandErrors
                 + $"most {overlong.MaxLength}. {action}"
         );
     }
+
+    private static string DescribeNumber(Command? command, string number) =>
+        command is VoidNumberCommand { Id: { } id }
+            ? $"number with the ID {id}"
+            : $"number {ClientInputText.QuoteAndTruncate(number)}";
 
     private static OperationError AlreadyVoided(VoidedNumber number) =>
         new(

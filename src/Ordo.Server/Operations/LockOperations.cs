@@ -59,16 +59,17 @@ internal static class LockOperations
         Run = GetAsync,
     };
 
-    public static readonly ActionOperation<ListRequest, ListLocksReply> List = new(
-        Locks.Descriptor,
-        nameof(List),
-        Permission.Read
-    )
+    public static readonly ListOperation<LockDescription, ListLocksReply> List = new(Locks.Descriptor, nameof(List))
     {
-        Target = request => request.Prefix,
         Level = request => request.Level,
         Validate = request => ValidateList(request, "lock"),
-        Run = ListAsync,
+        EnumerateAfter = (state, after) => state.Locks.EnumerateAfter(after),
+        GetName = item => item.Name,
+        ToReply = (page, state, call) =>
+            new ListLocksReply
+            {
+                Locks = { page.Select(item => ToStatus(item, maxHolders: 1, maxWaiters: 0, state, call)) },
+            },
     };
 
     public static AcquireLockCommand ToAcquireCommand(string name, LockAcquisition acquisition) =>
@@ -207,20 +208,6 @@ internal static class LockOperations
         var isForeignLease = user is not null && lease.OwnerUserId != user.Id;
         return isForeignLease ? CommandErrors.LeaseNotFound : CommandErrors.LockNotHeld(name);
     }
-
-    private static async Task<OperationResult<ListLocksReply>> ListAsync(ListRequest request, OperationCall call) =>
-        await call.ReadAsync<ListLocksReply>(Permission.Read, request.Prefix, request.Level, state =>
-        {
-            var page = GetPage(
-                request,
-                (after, limit) => state.Locks.EnumerateAfter(after).Take(limit),
-                item => item.Name
-            );
-            return new ListLocksReply
-            {
-                Locks = { page.Select(item => ToStatus(item, maxHolders: 1, maxWaiters: 0, state, call)) },
-            };
-        });
 
     private static LockStatus ToStatus(
         LockDescription description,

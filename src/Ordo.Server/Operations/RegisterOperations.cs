@@ -92,7 +92,12 @@ internal static class RegisterOperations
 
     public static readonly CommandOperation<VoidRequest, VoidReply> Void = new(Registers.Descriptor, nameof(Void))
     {
-        ToCommand = request => new VoidNumberCommand(request.Name, request.Number, request.Reason),
+        ToCommand = request => new VoidNumberCommand(
+            request.Name,
+            request.Number,
+            request.Reason,
+            request.HasId ? request.Id : null
+        ),
         Session = request => request.Session,
         ToReply = (_, result) => ToVoidReply(result.GetPayload<VoidedNumber>()),
         Errors =
@@ -121,16 +126,7 @@ internal static class RegisterOperations
             ?? ValidateDate(request.ToDate)
             ?? SeriesRules.Validate(request.Series),
         Run = ReadLinesAsync,
-        Errors =
-        [
-            SequenceNotFound,
-            NotARegister,
-            PeriodNotFound,
-            NumberNotFound,
-            NumberAmbiguous,
-            NumberArchived,
-            RegisterChanged,
-        ],
+        Errors = [SequenceNotFound, NotARegister, PeriodNotFound, NumberNotFound, NumberArchived, RegisterChanged],
     };
 
     public static readonly CommandOperation<SetFormatRequest, Sequence> SetFormat = new(
@@ -138,20 +134,15 @@ internal static class RegisterOperations
         nameof(SetFormat)
     )
     {
-        ToCommand = request => new ChangeFormatCommand(request.Name, request.Format),
+        ToCommand = request => new ChangeFormatCommand(request.Name, request.Format, request.FromPeriod),
         Session = request => request.Session,
-        ToReply = (request, _) =>
-            new Sequence
-            {
-                Name = request.Name,
-                Format = request.Format,
-                Register = new RegisterDetails { Formats = { new RegisterFormat { Format = request.Format } } },
-            },
-        CompleteReply = (request, _, state) => SequenceOperations.Find(request.Name, state),
+        ToReply = (request, result) => ToFormatReply(request, result.GetPayload<ChangedFormat>()),
+        CompleteReply = (_, reply, state) => CompleteFormatReply(reply, state),
         Errors =
         [
             SequenceNotFound,
             NotARegister,
+            PeriodNotFound,
             FormatConflict,
             FormatImmutable,
             SeriesMismatch,
@@ -318,6 +309,26 @@ internal static class RegisterOperations
         var (status, page) = state.Registers.ReadPage(request.Name, query, cursor, state.Position, LinesPerPage);
         var number = NullIfEmpty(request.Number) ?? request.After;
         return page is null ? CommandErrors.FromRegisterRead(status, request.Name, number) : page;
+    }
+
+    private static Sequence ToFormatReply(SetFormatRequest request, ChangedFormat change) =>
+        new()
+        {
+            Name = request.Name,
+            Format = request.Format,
+            FormatFromPeriod = change.FromPeriod,
+            Register = new RegisterDetails { Formats = { new RegisterFormat { Format = request.Format } } },
+        };
+
+    private static OperationResult<Sequence> CompleteFormatReply(Sequence reply, IStateView state)
+    {
+        var found = SequenceOperations.Find(reply.Name, state);
+        if (!found.IsError)
+        {
+            found.Value.FormatFromPeriod = reply.FormatFromPeriod;
+        }
+
+        return found;
     }
 
     private static VoidReply ToVoidReply(VoidedNumber number) =>

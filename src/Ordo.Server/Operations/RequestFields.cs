@@ -22,25 +22,6 @@ internal static class RequestFields
 
     public static int GetPageSize(ListRequest request) => request.Limit == 0 ? MaxPageSize : ToInt32(request.Limit);
 
-    /// <summary>Reads the page of a sorted list that a request selects.</summary>
-    /// <param name="list">Returns the items whose names sort after a given text, up to a given count.</param>
-    public static IEnumerable<T> GetPage<T>(
-        ListRequest request,
-        Func<string, int, IEnumerable<T>> list,
-        Func<T, string> getName
-    )
-    {
-        var (prefix, after) = (request.Prefix, request.After);
-        if (string.CompareOrdinal(after, prefix) < 0)
-        {
-            // Start right before the prefix. For "b", this is "a~", because '~' sorts after all characters of names.
-            after = $"{prefix[..^1]}{(char)(prefix[^1] - 1)}~";
-        }
-
-        return list(after, GetPageSize(request))
-            .TakeWhile(item => getName(item).StartsWith(prefix, StringComparison.Ordinal));
-    }
-
     /// <param name="subject">What is listed, such as "topic".</param>
     public static string? ValidateList(ListRequest request, string subject)
     {

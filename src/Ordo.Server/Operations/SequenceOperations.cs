@@ -90,23 +90,16 @@ internal static class SequenceOperations
         Errors = [SequenceNotFound],
     };
 
-    public static readonly ReadOperation<ListRequest, ListReply> List = new(
-        Sequences.Descriptor,
-        nameof(List),
-        Permission.Read
-    )
+    public static readonly ListOperation<SequenceState, ListReply> List = new(Sequences.Descriptor, nameof(List))
     {
-        Target = request => request.Prefix,
         Level = request => request.Level,
         Validate = request => ValidateList(request, "sequence"),
-        Read = (request, state) =>
+        EnumerateAfter = (state, after) => state.Sequences.EnumerateAfter(after),
+        GetName = item => item.Name,
+        ToReply = (page, state, _) =>
             new ListReply
             {
-                Sequences =
-                {
-                    GetPage(request, state.Sequences.List, sequence => sequence.Name)
-                        .Select(sequence => RegisterOperations.AddSummary(ToSequence(sequence), state)),
-                },
+                Sequences = { page.Select(sequence => RegisterOperations.AddSummary(ToSequence(sequence), state)) },
             },
     };
 

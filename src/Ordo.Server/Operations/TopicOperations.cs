@@ -82,20 +82,13 @@ internal static class TopicOperations
         Errors = [TopicNotFound],
     };
 
-    public static readonly ReadOperation<ListRequest, ListTopicsReply> List = new(
-        Topics.Descriptor,
-        nameof(List),
-        Permission.Read
-    )
+    public static readonly ListOperation<TopicDescription, ListTopicsReply> List = new(Topics.Descriptor, nameof(List))
     {
-        Target = request => request.Prefix,
         Level = request => request.Level,
         Validate = request => ValidateList(request, "topic"),
-        Read = (request, state) =>
-            new ListTopicsReply
-            {
-                Topics = { GetPage(request, state.Topics.List, topic => topic.Name).Select(topic => ToTopic(topic)) },
-            },
+        EnumerateAfter = (state, after) => state.Topics.EnumerateAfter(after),
+        GetName = item => item.Name,
+        ToReply = (page, _, _) => new ListTopicsReply { Topics = { page.Select(topic => ToTopic(topic)) } },
     };
 
     /// <summary>

@@ -137,15 +137,15 @@ public sealed class BoundedWorkTests
     }
 
     [Theory]
-    [InlineData(RegisterRules.MaxFormatHistory - 2, CommandStatus.Ok)]
-    [InlineData(RegisterRules.MaxFormatHistory - 1, CommandStatus.FormatLimitExceeded)]
+    [InlineData((RegisterRules.MaxFormatHistory / 2) - 1, CommandStatus.Ok)]
+    [InlineData(RegisterRules.MaxFormatHistory / 2, CommandStatus.FormatLimitExceeded)]
     [InlineData(RegisterRules.MaxFormatHistory + 1, CommandStatus.FormatLimitExceeded)]
     public void Void_periods_cannot_extend_the_format_history_without_limit(int periodCount, CommandStatus expected)
     {
         CreateDailyRegister("A");
         for (var i = 0; i < periodCount; i++)
         {
-            var ids = _driver.Apply(new IssueNumbersCommand("r", Date.AddDays(i))).Ids;
+            var ids = _driver.Apply(new IssueNumbersCommand("r", Date.AddDays(2 * i))).Ids;
             AssertOk(new VoidNumberCommand("r", ids.Template!.Format(1), "unused"));
         }
 

@@ -179,7 +179,11 @@ internal static class CommandGenerators
                     ? null
                     : new Dictionary<string, long> { ["2026"] = NextPositiveInt64(random), ["2027"] = 0 }
             ),
-            17 when random.NextBool(0.5) => new ChangeFormatCommand(NextName(random), "{series}/{yy}{q}{id}{mod97}"),
+            17 when random.NextBool(0.5) => new ChangeFormatCommand(
+                NextName(random),
+                "{series}/{yy}{q}{id}{mod97}",
+                random.NextBool(0.5) ? "" : "2027-Q1"
+            ),
             17 => new SetFormatCommand(NextName(random), $"{NextName(random)[..1]}{{yy}}{{id}}"),
             18 => new IssueNumbersCommand(
                 NextName(random),
@@ -187,6 +191,12 @@ internal static class CommandGenerators
                 1 + random.Next(RegisterCommand.MaxNumbersPerCommand),
                 random.NextBool(0.5) ? NextIdempotencyKey(random) : null,
                 random.NextBool(0.5) ? "" : $"B-{random.Next(100)}"
+            ),
+            19 when random.NextBool(0.5) => new VoidNumberCommand(
+                NextName(random),
+                "",
+                "jam",
+                NextPositiveInt64(random)
             ),
             19 => new VoidNumberCommand(NextName(random), NextIdempotencyKey(random), "Papierstau, 2. Versuch: ©"),
             20 => new ClosePeriodCommand(NextName(random), "2026", random.NextBool(0.5)),

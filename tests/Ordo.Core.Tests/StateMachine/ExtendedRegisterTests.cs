@@ -225,14 +225,66 @@ public sealed class ExtendedRegisterTests
         Assert.Equal(["R2026-1", "2062-1", "2062-2", "R2063-1"], Read(new RegisterQuery()));
     }
 
-    [Theory]
-    [InlineData("{series}-{id}", "A")]
-    [InlineData("{id}{luhn}", "")]
-    public void Plain_ID_does_not_identify_a_number_with_a_series_or_check_digit(string format, string series)
+    [Fact]
+    public void Repeating_a_format_change_moves_it_forward_once_a_mistyped_year_is_void()
     {
-        Create(new CreateRegisterCommand(Name, format, new PeriodRule(PeriodKind.None)));
-        Issue(series, count: 20);
-        AssertStatus(CommandStatus.NumberAmbiguous, new VoidNumberCommand(Name, "19", "unused"));
+        Create(WithoutSeries);
+        Assert.Equal(["2026-1", "2062-1"], IssueInYears(2026, 2062));
+        Assert.Equal("2063", ChangeFormat("B{yyyy}-{id}"));
+        AssertStatus(CommandStatus.Ok, new VoidNumberCommand(Name, "2062-1", "wrong year"));
+        Assert.Equal("2027", ChangeFormat("B{yyyy}-{id}"));
+        Assert.Equal(["B2027-1"], IssueInYears(2027));
+
+        var hash = _driver.State.ComputeHashExcludingApplyProgress();
+        Assert.Equal("2027", ChangeFormat("B{yyyy}-{id}"));
+        Assert.Equal("2027", ChangeFormat("B{yyyy}-{id}", "2027"));
+        Assert.Equal(hash, _driver.State.ComputeHashExcludingApplyProgress());
+    }
+
+    [Fact]
+    public void Format_begins_after_a_next_period_that_has_void_numbers()
+    {
+        Create(WithoutSeries);
+        IssueInYears(2026, 2027);
+        AssertStatus(CommandStatus.Ok, new VoidNumberCommand(Name, "2027-1", "wrong year"));
+        Assert.Equal("2028", ChangeFormat("B{yyyy}-{id}"));
+    }
+
+    [Fact]
+    public void Format_begins_in_the_named_period_and_leaves_out_periods_with_numbers()
+    {
+        Create(WithoutSeries);
+        IssueInYears(2026, 2062);
+        AssertStatus(CommandStatus.FormatImmutable, new ChangeFormatCommand(Name, "B{yyyy}-{id}", "2026"));
+        AssertStatus(CommandStatus.PeriodNotFound, new ChangeFormatCommand(Name, "B{yyyy}-{id}", "2028-01"));
+        AssertStatus(CommandStatus.FormatConflict, new ChangeFormatCommand(Name, "{id}-{yyyy}", "2028"));
+        Assert.Equal("2028", ChangeFormat("B{yyyy}-{id}", "2028"));
+        Reload();
+        Assert.Equal(["2027-1", "B2028-1", "2062-2", "B2063-1"], IssueInYears(2027, 2028, 2062, 2063));
+    }
+
+    [Fact]
+    public void ID_and_formatted_number_are_never_mistaken_for_each_other()
+    {
+        Create(WithoutSeries with { FormatPattern = "{yy}{id}" });
+        Issue("", count: 300);
+        AssertStatus(CommandStatus.Ok, new VoidNumberCommand(Name, "", "unused", Id: 261));
+        AssertStatus(CommandStatus.Ok, new VoidNumberCommand(Name, "262", "unused"));
+        AssertStatus(CommandStatus.NumberNotFound, new VoidNumberCommand(Name, "17", "unused"));
+        AssertStatus(CommandStatus.NumberNotFound, new VoidNumberCommand(Name, "", "unused", Id: 2617));
+        AssertStatus(CommandStatus.FormattedNumberRequired, new ReleaseFenceCommand(Name, LastUsedId: 2617));
+        Assert.Equal(["262", "26261"], Read(new RegisterQuery { IsVoid = true }));
+
+        IssueInYears(2027);
+        AssertStatus(CommandStatus.NumberAmbiguous, new VoidNumberCommand(Name, "", "unused", Id: 1));
+    }
+
+    [Fact]
+    public void ID_does_not_identify_a_number_with_a_series()
+    {
+        Create(WithSeries);
+        Issue("A");
+        AssertStatus(CommandStatus.NumberAmbiguous, new VoidNumberCommand(Name, "", "unused", Id: 1));
     }
 
     [Theory]
@@ -279,6 +331,16 @@ public sealed class ExtendedRegisterTests
         _driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.ExtendedFormats));
         AssertStatus(CommandStatus.Ok, command);
     }
+
+    private string ChangeFormat(string format, string fromPeriod = "") =>
+        _driver.Apply(new ChangeFormatCommand(Name, format, fromPeriod)).GetPayload<ChangedFormat>().FromPeriod;
+
+    private List<string> IssueInYears(params int[] years) =>
+        [
+            .. years
+                .Select(year => _driver.Apply(new IssueNumbersCommand(Name, new DateOnly(year, 3, 1))).Ids)
+                .Select(ids => ids.Template!.Format(ids.FirstId)),
+        ];
 
     private void Reload() =>
         _driver = new StateMachineDriver(SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes()));

@@ -135,7 +135,7 @@ public sealed class MemoryCorruptionTests
         driver.Apply(new CheckpointPartCommand("t", 8, 0, new byte[10]));
         driver.Apply(new CreateRegisterCommand("i", "{yyyy}-{id}", new PeriodRule(PeriodKind.Year)));
         driver.Apply(new IssueNumbersCommand("i", new DateOnly(2026, 12, 31), IdempotencyKey: "m"));
-        driver.Apply(new VoidNumberCommand("i", "1", "no paper"));
+        driver.Apply(new VoidNumberCommand("i", "2026-1", "no paper"));
         driver.State.CreateSnapshot().VerifyContentHash();
         return driver;
     }

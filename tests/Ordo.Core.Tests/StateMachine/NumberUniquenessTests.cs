@@ -164,8 +164,15 @@ public sealed class NumberUniquenessTests
         private void ChangeFormat()
         {
             var before = RegisterTests.ReadAllNumbers(_driver.State, Name);
-            if (Apply(new ChangeFormatCommand(Name, GenerateFormat())).Status == CommandStatus.Ok)
+            var earlierFormats = _driver.State.Registers.DescribeRegister(Name)!.Formats;
+            var format = random.NextBool(0.2)
+                ? earlierFormats[random.Next(earlierFormats.Count)].Format
+                : GenerateFormat();
+            var fromPeriod = Pick("", _rule.GetPeriodName(_rule.GetPeriodStartDate(Pick(Dates))));
+            if (Apply(new ChangeFormatCommand(Name, format, fromPeriod)).Payload is ChangedFormat change)
             {
+                var formats = _driver.State.Registers.DescribeRegister(Name)!.Formats;
+                Check(formats.Contains((change.FromPeriod, format)), $"{format} does not begin in {change.FromPeriod}");
                 Check(before.SequenceEqual(RegisterTests.ReadAllNumbers(_driver.State, Name)), "a number has changed");
 
                 // An operator has to repeat a format change that a restore has undone. A new backup avoids that.

@@ -141,7 +141,7 @@ public sealed class RegisterTests
         Assert.Equal("INV-2026-00001", voided.Template.Format(voided.Id));
         Assert.Equal(
             (CommandStatus.NumberAlreadyVoided, 1),
-            (VoidNumber("1").Status, VoidNumber("1").GetPayload<VoidedNumber>().Id)
+            (VoidNumber("INV-2026-00001").Status, VoidNumber("INV-2026-00001").GetPayload<VoidedNumber>().Id)
         );
         var rejected = IssueNumbers(NewYearsEve, key: "order-1");
         Assert.Equal(
@@ -189,8 +189,8 @@ public sealed class RegisterTests
     [InlineData("INV-2026-00003", CommandStatus.NumberNotFound)]
     [InlineData("INV-2026-1", CommandStatus.NumberNotFound)]
     [InlineData("INV-2028-00001", CommandStatus.NumberNotFound)]
-    [InlineData("2", CommandStatus.Ok)]
-    [InlineData("1", CommandStatus.NumberAmbiguous)]
+    [InlineData("INV-2026-00002", CommandStatus.Ok)]
+    [InlineData("2", CommandStatus.NumberNotFound)]
     [InlineData("invoice", CommandStatus.NumberNotFound)]
     public void Only_an_issued_number_can_be_voided(string number, CommandStatus status)
     {

@@ -83,12 +83,7 @@ public sealed class AuditLogTests
     {
         await using var member = await StartWithUsersAsync();
         await TestUsers.CreateUserAndGetAuthHeaderAsync(member.Api, "next", "admin", Root);
-        await member.Api.SendAsync(
-            "POST",
-            "/v1/sequences/a/void",
-            """{"number":1,"reason":"\"\nuser=x"}""",
-            headers: Root
-        );
+        await member.Api.SendAsync("POST", "/v1/sequences/a/void", """{"id":1,"reason":"\"\nuser=x"}""", headers: Root);
         await member.Api.DeleteAsync("/v1/access/root", Root);
 
         Assert.Collection(

@@ -108,7 +108,7 @@ public sealed class RegisterContractTests(ClientContractFixture clients) : IClas
         var outdated = await invoices.ReadRegisterAsync(cancellationToken: token).FirstAsync(token);
         Assert.Equal(
             new VoidedNumberInfo("INV-2026-01237", 1237),
-            await invoices.VoidNumberAsync("1237", "jam", token)
+            await invoices.VoidNumberByIdAsync(1237, "jam", token)
         );
         Assert.True((await invoices.DescribeIdempotencyKeyAsync("batch", cancellationToken: token))!.IsVoided);
         Assert.Null(await invoices.DescribeIdempotencyKeyAsync("unused", cancellationToken: token));
@@ -154,6 +154,7 @@ public sealed class RegisterContractTests(ClientContractFixture clients) : IClas
             [new(null, "INV-{yyyy}-{id:00000}"), new RegisterFormatInfo("2027", "RE-{yyyy}-{id}")],
             register.Formats
         );
+        Assert.Equal("2030", (await invoices.SetFormatAsync("X-{yyyy}-{id}", "2030", token)).FormatFromPeriod);
     }
 
     [Theory]

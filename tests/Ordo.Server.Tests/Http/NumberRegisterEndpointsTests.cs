@@ -59,7 +59,10 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
     {
         await CreateFormattedSequenceAsync("voided");
         await PostNextNumberAsync("""{"date":"2026-12-31","key":"order-1"}""", "voided");
-        Assert.Equal("""{"name":"voided","number":"V-2026-1","id":1}""", (await VoidNumberAsync("1")).BodyText);
+        Assert.Equal(
+            """{"name":"voided","number":"V-2026-1","id":1}""",
+            (await VoidNumberAsync("\"V-2026-1\"")).BodyText
+        );
         Assert.Equal(
             (HttpStatusCode.Conflict, "number-voided"),
             GetStatusAndErrorCode(await VoidNumberAsync("\"V-2026-1\""))
@@ -76,7 +79,7 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
         Assert.Equal(("order-1", "no, \"paid\""), ((string?)number["key"], (string?)number["reason"]));
         var csv = await _api.SendAsync(
             "GET",
-            "/v1/sequences/voided/register?from=2026-12-01&to=1",
+            "/v1/sequences/voided/register?fromDate=2026-12-01&toId=1",
             headers: ("Accept", "text/csv")
         );
         Assert.Equal(("text/csv", 2), (csv.MediaType, csv.BodyText.TrimEnd().Split('\n').Length));
@@ -120,7 +123,7 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
     {
         await CreateFormattedSequenceAsync(name);
         await PostNextNumberAsync($$"""{"date":"2026-12-31","key":"{{text}}"}""", name);
-        await _api.SendAsync("POST", $"/v1/sequences/{name}/void", $$"""{"number":1,"reason":"{{text}}"}""");
+        await _api.SendAsync("POST", $"/v1/sequences/{name}/void", $$"""{"id":1,"reason":"{{text}}"}""");
 
         var csv = await _api.SendAsync("GET", $"/v1/sequences/{name}/register", headers: ("Accept", "text/csv"));
         var cells = csv.BodyText.Split('\n')[1].Split(',');
@@ -156,7 +159,7 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
         var released = await _api.SendAsync(
             "POST",
             $"{path}/release",
-            $$"""{"above":["V-2026-{{last}}","V-2027-{{last}}"]}"""
+            $$"""{"aboveNumbers":["V-2026-{{last}}","V-2027-{{last}}"]}"""
         );
 
         Assert.True(released.RawResponse.IsSuccessStatusCode, released.BodyText);
@@ -220,7 +223,7 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
     [Theory]
     [InlineData("/v1/sequences/plain/register", "not-a-register")]
     [InlineData("/v1/sequences/nothing/register", "sequence-not-found")]
-    [InlineData("/v1/sequences/plain/register?from=x", "invalid")]
+    [InlineData("/v1/sequences/plain/register?fromId=x", "invalid")]
     [InlineData("/v1/sequences/plain/register?number=1", "not-a-register")]
     public async Task Register_read_reports_a_missing_register_or_invalid_query(string path, string code)
     {
@@ -241,6 +244,29 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
         var response = await _api.PutAsync("/v1/sequences/formats", body);
         Assert.Equal(HttpStatusCode.BadRequest, response.Status);
         Assert.Contains(expectedDetail, (string?)response.BodyJson["detail"], StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("POST", "/void", """{"number":261,"reason":"jam"}""")]
+    [InlineData("POST", "/void", """{"id":"261","reason":"jam"}""")]
+    [InlineData("POST", "/void", """{"number":"261","id":261,"reason":"jam"}""")]
+    [InlineData("POST", "/void", """{"reason":"jam"}""")]
+    [InlineData("POST", "/release", """{"above":"261"}""")]
+    [InlineData("PATCH", "", """{"keyRetentionMs":1000,"fromPeriod":"2027"}""")]
+    public async Task Unclear_request_is_rejected(string method, string route, string body) =>
+        Assert.Equal("invalid", (await _api.SendAsync(method, $"/v1/sequences/unclear{route}", body)).ErrorCode);
+
+    [Fact]
+    public async Task Format_change_names_its_first_period()
+    {
+        await CreateFormattedSequenceAsync("changed");
+        await PostNextNumberAsync("""{"date":"2062-12-31"}""", "changed");
+        var changed = await _api.SendAsync(
+            "PATCH",
+            "/v1/sequences/changed",
+            """{"format":"W-{yyyy}-{id}","fromPeriod":"2027"}"""
+        );
+        Assert.Equal("2027", (string?)changed.BodyJson["formatFromPeriod"]);
     }
 
     private Task<TestHttpResponse> CreateFormattedSequenceAsync(string name) =>

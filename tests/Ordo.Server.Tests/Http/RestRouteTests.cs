@@ -51,7 +51,7 @@ public sealed class RestRouteTests(SingleMemberFixture member) : IClassFixture<S
 
     [Theory]
     [InlineData("""{"above":null}""")]
-    [InlineData("""{"above":[]}""")]
+    [InlineData("""{"aboveNumbers":[]}""")]
     [InlineData("""{"allowNew":false}""")]
     [InlineData("""{"neverUsed":null}""")]
     public async Task Release_without_a_value_is_rejected_instead_of_releasing_all_fences(string body) =>

@@ -35,16 +35,20 @@ public sealed class SearchTests(SingleMemberFixture member) : IClassFixture<Sing
     }
 
     [Fact]
-    public async Task Prefix_lets_a_user_list_only_the_permitted_names()
+    public async Task List_has_exactly_the_names_that_the_user_may_read()
     {
         await using var cluster = new TestCluster(1);
         await cluster.StartMemberAsync(1);
         var api = cluster.CreateApiClient(1);
         var root = await TestUsers.CreateUserAndGetAuthHeaderAsync(api, "root", "admin");
         var hash = Convert.ToHexString(Authenticator.HashToken("shop"));
-        await api.PutAsync("/v1/access/shop", $$"""{"tokenSha256":"{{hash}}","admin":["shop.","/"]}""", root);
+        await api.PutAsync(
+            "/v1/access/shop",
+            $$"""{"tokenSha256":"{{hash}}","admin":["shop.","/"],"write":["secret/"],"read":["z","shop.a","a"]}""",
+            root
+        );
 
-        foreach (var name in new[] { "secret", "shop.a", "shopping" })
+        foreach (var name in new[] { "a", "b", "secret", "shop.a", "shop.b", "shopping", "z" })
         {
             await api.PostAsync($"/v1/sequences/{name}/next", root);
             await api.PostAsync($"/v1/topics/{name}/messages", root);
@@ -53,17 +57,22 @@ public sealed class SearchTests(SingleMemberFixture member) : IClassFixture<Sing
 
         foreach (var list in new[] { "sequences", "topics", "locks" })
         {
-            var permitted = await api.SendAsync(
-                "GET",
-                $"/v1/{list}?prefix=shop.",
-                headers: ("Authorization", "Bearer shop")
-            );
-            Assert.Equal("shop.a", (string?)Assert.Single(permitted.BodyJson[list]!.AsArray())!["name"]);
-            Assert.Equal(HttpStatusCode.Forbidden, await GetStatusAsync($"{list}?prefix=shop"));
+            Assert.Equal("a shop.a shop.b z", await ListAsync(list, ""));
+            Assert.Equal("shop.a shop.b", await ListAsync(list, "prefix=s"));
+            Assert.Equal("shop.b", await ListAsync(list, "prefix=shop.b"));
+            Assert.Equal("", await ListAsync(list, "prefix=secret"));
+            Assert.Equal("shop.a", await ListAsync(list, "after=a&limit=1"));
+            Assert.Equal("shop.b z", await ListAsync(list, "after=shop.a"));
             Assert.Equal(HttpStatusCode.BadRequest, await GetStatusAsync($"{list}?prefix=/"));
         }
 
         Assert.Equal(HttpStatusCode.Forbidden, await GetStatusAsync("cluster/backup?prefix=shop."));
+
+        async Task<string> ListAsync(string list, string query)
+        {
+            var response = await api.SendAsync("GET", $"/v1/{list}?{query}", headers: ("Authorization", "Bearer shop"));
+            return string.Join(' ', response.BodyJson[list]!.AsArray().Select(item => $"{item!["name"]}"));
+        }
 
         async Task<HttpStatusCode> GetStatusAsync(string path) =>
             (await api.SendAsync("GET", $"/v1/{path}", headers: ("Authorization", "Bearer shop"))).Status;
@@ -89,7 +98,16 @@ public sealed class SearchTests(SingleMemberFixture member) : IClassFixture<Sing
         }
 
         foreach (
-            var partial in new[] { "limit=1", "from=3", "to=3", "to=2026-01-01", "number=3", "key=old", "voided=true" }
+            var partial in new[]
+            {
+                "limit=1",
+                "fromId=3",
+                "toId=3",
+                "toDate=2026-01-01",
+                "number=2026-3",
+                "key=old",
+                "voided=true",
+            }
         )
         {
             Assert.Equal("0", (await _api.GetAsync($"/v1/sequences/r/register?{partial}")).GetHeader("Ordo-Position"));
@@ -100,7 +118,7 @@ public sealed class SearchTests(SingleMemberFixture member) : IClassFixture<Sing
         await AssertPagesAsync("limit=1&voided=true", voided);
         await AssertPagesAsync("limit=500&voided=false", [.. all.Except(voided)]);
         await AssertPagesAsync("limit=77&key=old", all[..600]);
-        await AssertPagesAsync("limit=2&from=3&to=7", all[3..8]);
+        await AssertPagesAsync("limit=2&fromId=3&toId=7", all[3..8]);
         await AssertPagesAsync("limit=501&period=2027", all[600..]);
     }
 

@@ -365,7 +365,9 @@ internal sealed class CommandGenerator
         var period = register?.Periods.FirstOrDefault(candidate =>
             candidate.Series == series && candidate.Name == GetPeriodName(register, date)
         );
-        return new VoidNumberCommand(name, period?.LastFormattedNumber ?? "1", "generated");
+        return period?.LastFormattedNumber is { } number
+            ? new VoidNumberCommand(name, number, "generated")
+            : new VoidNumberCommand(name, "", "generated", Id: 1);
     }
 
     private Command GenerateRegisterPeriodCommand(IStateView state, Func<string, string, Command> create)

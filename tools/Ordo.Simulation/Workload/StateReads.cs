@@ -143,19 +143,15 @@ internal static class StateReads
 
     private static string ReadRegisterPageAsText(IStateView state, SeededRandom random)
     {
-        var query = new RegisterQuery(FormattedNumberOrId: random.NextBool(0.2) ? $"{random.Next(5)}" : "")
+        var name = PickSequenceName(state, random);
+        var number = random.NextBool(0.2) ? state.Registers.Summarize(name)?.LastNumber : null;
+        var query = new RegisterQuery(FormattedNumber: number ?? "")
         {
             IsDescending = random.NextBool(0.5),
             IsVoid = random.NextBool(0.2) ? true : null,
         };
         var limit = random.NextBool(0.5) ? 5 : 100;
-        var (status, page) = state.Registers.ReadPage(
-            PickSequenceName(state, random),
-            query,
-            default,
-            state.Position,
-            limit
-        );
+        var (status, page) = state.Registers.ReadPage(name, query, default, state.Position, limit);
         return $"{status} {page?.NextCursor} {JoinWithCommas(page?.Numbers)}";
     }
 

@@ -7,10 +7,9 @@ import { link } from './router.js';
  * A searchable list of sequences, topics or locks. The member searches and pages, so the browser holds only one page.
  * `resource` is the name of the list in the API, and each row links to `view`.
  */
-export function NameList({ resource, view = resource, filter, columns, whenEmpty, intervalMs, permissions, query }) {
-  const prefixes = permissions.namePrefixes('read');
+export function NameList({ resource, view = resource, filter, columns, whenEmpty, intervalMs, query }) {
   const parameters = { ...filter, after: query.after, contains: query.search };
-  const page = useQuery(signal => loadPage(resource, prefixes, parameters, signal), [prefixes, parameters], intervalMs);
+  const page = useQuery(signal => loadPage(resource, parameters, signal), [parameters], intervalMs);
   const nameColumn = ['Name', item => html`<a href=${link([view, item.name])}>${item.name}</a>`];
   const noRows = query.search || query.after ? empty(`No ${view} match.`) : whenEmpty;
   const renderPage = ({ items, next }) => [
@@ -25,15 +24,7 @@ export function NameList({ resource, view = resource, filter, columns, whenEmpty
   `;
 }
 
-/** The prefixes are sorted and do not overlap, so their lists form one sorted list. */
-async function loadPage(resource, prefixes, parameters, signal) {
-  const items = [];
-  for (const prefix of prefixes) {
-    const response = await get(`v1/${resource}`, { ...parameters, prefix, limit: pageSize + 1 }, signal);
-    items.push(...response[resource]);
-    if (items.length > pageSize) {
-      return { items: items.slice(0, pageSize), next: items[pageSize - 1].name };
-    }
-  }
-  return { items };
+async function loadPage(resource, parameters, signal) {
+  const { [resource]: items } = await get(`v1/${resource}`, { ...parameters, limit: pageSize + 1 }, signal);
+  return { items: items.slice(0, pageSize), next: items.length > pageSize && items[pageSize - 1].name };
 }

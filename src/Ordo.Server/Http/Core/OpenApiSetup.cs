@@ -270,9 +270,6 @@ internal static class OpenApiSetup
         if (member.AttributeProvider.FindAttribute<UnionAttribute>() is { } union)
         {
             schema.Type = union.Types;
-            schema.Items = union.Types.HasFlag(JsonSchemaType.Array)
-                ? new OpenApiSchema { Type = JsonSchemaType.String }
-                : null;
             schema.Description = $"Use {union.Allowed}.";
         }
 

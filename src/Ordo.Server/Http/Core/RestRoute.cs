@@ -75,9 +75,6 @@ internal sealed class RestRoute
     /// </summary>
     public bool AcceptsReadLevel { get; }
 
-    /// <summary>Whether the route is a list that <c>?prefix=</c> can restrict.</summary>
-    public bool AcceptsPrefix => _queryNames.Contains("prefix");
-
     public bool IgnoresQuery { get; }
 
     /// <summary>

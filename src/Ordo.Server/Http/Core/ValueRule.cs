@@ -51,12 +51,12 @@ internal sealed record ValueRule(string Allowed, Func<string, bool> AllowsText, 
     public static bool TryParseNumber(string? text, out long number) =>
         long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out number);
 
-    public static bool IsDate(string text) =>
+    private static bool IsDate(string text) =>
         DateOnly.TryParseExact(text, "yyyy-MM-dd", CultureInfo.InvariantCulture, DateTimeStyles.None, out _);
 
     public static bool IsInteger(JsonElement json) => json.ValueKind == JsonValueKind.Number && json.TryGetInt64(out _);
 
-    public static bool IsStringArray(JsonElement json) =>
+    private static bool IsStringArray(JsonElement json) =>
         json.ValueKind == JsonValueKind.Array && json.EnumerateArray().All(IsString);
 
     /// <exception cref="InvalidOperationException">The string contains half of a surrogate pair.</exception>
@@ -122,7 +122,7 @@ internal sealed class IntegerRangeAttribute(long min, long max = long.MaxValue)
 [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "The base class only supplies OpenAPI metadata.")]
 internal sealed class NotEmptyAttribute() : MinLengthAttribute(1);
 
-/// <summary>Marks a JSON field that can have several types: an integer, a string or an array of strings.</summary>
+/// <summary>Marks a JSON field that can have several types: an integer or a string.</summary>
 /// <param name="types">The JSON types that the field accepts.</param>
 /// <param name="allowed">Describes the allowed values. Error messages insert this text after the word "Use".</param>
 [AttributeUsage(AttributeTargets.Property)]
@@ -134,6 +134,5 @@ internal sealed class UnionAttribute(JsonSchemaType types, string allowed) : Att
 
     public bool Matches(JsonElement json) =>
         (types.HasFlag(JsonSchemaType.Integer) && ValueRule.IsInteger(json))
-        || (types.HasFlag(JsonSchemaType.String) && ValueRule.IsString(json))
-        || (types.HasFlag(JsonSchemaType.Array) && ValueRule.IsStringArray(json) && json.GetArrayLength() > 0);
+        || (types.HasFlag(JsonSchemaType.String) && ValueRule.IsString(json));
 }

@@ -35,6 +35,8 @@ public enum Permission : byte
 /// </remarks>
 public readonly record struct AccessRule(Permission Permission, string NamePrefix)
 {
+    internal bool IsForNames => !IsPath && !IsForConsumers;
+
     private bool IsPath => NamePrefix.StartsWith('/');
 
     private bool IsForConsumers => !IsPath && NamePrefix.Contains('/', StringComparison.Ordinal);
@@ -71,7 +73,6 @@ public readonly record struct AccessRule(Permission Permission, string NamePrefi
 
         if (IsForConsumers)
         {
-            // This rule must not allow reading. A user who may read a name may also list all names that start with it.
             return permission == Permission.Write && ConsumerAccess.Matches(NamePrefix, name);
         }
 
@@ -161,6 +162,25 @@ public sealed record AccessUser(string Name, ReadOnlyMemory<byte> TokenHash, IRe
         var text = name.Length <= ResourceNameRules.MaxLength ? stackalloc char[name.Length] : new char[name.Length];
         Encoding.ASCII.GetChars(name, text);
         return HasPermission(permission, text);
+    }
+
+    /// <summary>
+    /// Returns the prefixes of the sequences, topics and locks that the user may read. They are in ordinal order, and
+    /// no name matches more than one of them.
+    /// </summary>
+    public IReadOnlyList<string> GetReadablePrefixes()
+    {
+        var prefixes = new List<string>();
+        var granted = Rules.Where(static rule => rule.IsForNames).Select(static rule => rule.NamePrefix);
+        foreach (var prefix in granted.Order(StringComparer.Ordinal))
+        {
+            if (prefixes.Count == 0 || !prefix.StartsWith(prefixes[^1], StringComparison.Ordinal))
+            {
+                prefixes.Add(prefix);
+            }
+        }
+
+        return prefixes;
     }
 
     /// <summary>Returns a message that describes the first invalid field, or null if all are valid.</summary>

@@ -24,15 +24,14 @@ public static class CsvFormulaEscaper
     /// <summary>Inserts an apostrophe wherever a spreadsheet could see the start of a formula.</summary>
     /// <param name="afterCommas">
     /// Whether a cell can also start after a comma. Set it for a file that is separated by semicolons, which a
-    /// spreadsheet may split at commas. <see cref="Unescape"/> does not remove the apostrophes after commas.
+    /// spreadsheet may split at commas.
     /// </param>
     public static string Escape(string text, bool afterCommas = false)
     {
         var escaped = new StringBuilder(text.Length);
         for (var i = 0; i < text.Length; i++)
         {
-            var isCellStart = IsPossibleCellStart(text, i) || (afterCommas && text[i - 1] == ',');
-            if (isCellStart && NeedsEscape(text.AsSpan(i)))
+            if (IsPossibleCellStart(text, i, afterCommas) && NeedsEscape(text.AsSpan(i)))
             {
                 escaped.Append(EscapePrefix);
             }
@@ -44,12 +43,13 @@ public static class CsvFormulaEscaper
     }
 
     /// <summary>Undoes <see cref="Escape"/>.</summary>
-    public static string Unescape(string cell)
+    public static string Unescape(string cell, bool afterCommas = false)
     {
         var text = new StringBuilder(cell.Length);
         for (var i = 0; i < cell.Length; i++)
         {
-            var isInserted = cell[i] == EscapePrefix && IsPossibleCellStart(cell, i) && NeedsEscape(cell.AsSpan(i + 1));
+            var isInserted =
+                cell[i] == EscapePrefix && IsPossibleCellStart(cell, i, afterCommas) && NeedsEscape(cell.AsSpan(i + 1));
             if (!isInserted)
             {
                 text.Append(cell[i]);
@@ -59,8 +59,8 @@ public static class CsvFormulaEscaper
         return text.ToString();
     }
 
-    private static bool IsPossibleCellStart(string text, int index) =>
-        index == 0 || text[index - 1] is ';' or '\t' or '\r' or '\n';
+    private static bool IsPossibleCellStart(string text, int index, bool afterCommas) =>
+        index == 0 || text[index - 1] is ';' or '\t' or '\r' or '\n' || (afterCommas && text[index - 1] == ',');
 
     /// <summary>
     /// Returns whether the text starts with a character that must be escaped. Leading white space and quotes are

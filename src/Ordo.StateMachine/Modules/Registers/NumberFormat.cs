@@ -72,7 +72,7 @@ public sealed partial class NumberFormat
 
     public bool HasSeries => HasField(FormatField.Series);
 
-    internal bool HasCheckDigits => HasField(FormatField.AnyCheck);
+    private bool HasCheckDigits => HasField(FormatField.AnyCheck);
 
     /// <summary>
     /// Returns an error message if a format is malformed or could give two numbers the same text, and otherwise null.

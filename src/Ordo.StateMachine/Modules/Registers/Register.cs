@@ -1,6 +1,5 @@
 using System;
 using System.Collections.Generic;
-using System.Globalization;
 using System.Linq;
 using Ordo.Primitives;
 
@@ -127,7 +126,7 @@ internal sealed class Register(
     public long GetLastIssuedId(PeriodKey key) => FindPeriod(key)?.Row.LastIssuedId ?? GetStartId(key.StartDate) - 1;
 
     /// <summary>
-    /// The day on which a new format would take effect. This is the day after the end of the last period in use, or the
+    /// The day on which a new format begins by default. This is the day after the end of the last period in use, or the
     /// default date if no period is in use. A period is in use if it has issued a number that is not void.
     /// </summary>
     public DateOnly NextUnusedPeriodStart =>
@@ -336,10 +335,7 @@ internal sealed class Register(
         return null;
     }
 
-    /// <summary>
-    /// Finds an issued number by its formatted text, such as R-2026-00042. A plain ID such as 42 also works, provided
-    /// that only one period has issued that ID, and that its format has neither a series nor check digits.
-    /// </summary>
+    /// <summary>Finds an issued number by its formatted text, such as R-2026-00042.</summary>
     public CommandStatus FindIssuedNumber(string number, out Period? period, out long id)
     {
         (period, id) = (null, 0);
@@ -354,27 +350,27 @@ internal sealed class Register(
         {
             (period, id) = (parsedPeriod, parsed.Id);
         }
-        else if (long.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var parsedId))
+
+        return CheckRetained(period, id);
+    }
+
+    /// <summary>Finds the only period that has issued an ID. With series, an ID never identifies a number.</summary>
+    public CommandStatus FindIssuedId(long id, out Period? period)
+    {
+        var candidates = _periods.Values.Where(candidate => HasIssued(candidate, id)).Take(2).ToList();
+        period = candidates.FirstOrDefault();
+        return HasSeries || candidates.Count > 1 ? CommandStatus.NumberAmbiguous : CheckRetained(period, id);
+    }
+
+    private static bool HasIssued(Period period, long id) => id >= period.Row.StartId && id <= period.Row.LastIssuedId;
+
+    private static CommandStatus CheckRetained(Period? period, long id)
+    {
+        if (period is null || !HasIssued(period, id))
         {
-            var candidates = _periods
-                .Values.Where(candidate => parsedId >= candidate.Row.StartId && parsedId <= candidate.Row.LastIssuedId)
-                .Take(2)
-                .ToList();
-
-            // The caller may mean another series, or may have mistyped a number that consists only of digits.
-            var needsFullText = candidates.Exists(candidate =>
-                HasSeries || GetFormat(candidate.Row.PeriodStartDate).HasCheckDigits
-            );
-            if (candidates.Count > 1 || needsFullText)
-            {
-                return CommandStatus.NumberAmbiguous;
-            }
-
-            (period, id) = (candidates.FirstOrDefault(), parsedId);
+            return CommandStatus.NumberNotFound;
         }
 
-        return period is null || id < period.Row.StartId || id > period.Row.LastIssuedId ? CommandStatus.NumberNotFound
-            : id < period.Row.FirstRetainedId ? CommandStatus.NumberArchived
-            : CommandStatus.Ok;
+        return id < period.Row.FirstRetainedId ? CommandStatus.NumberArchived : CommandStatus.Ok;
     }
 }

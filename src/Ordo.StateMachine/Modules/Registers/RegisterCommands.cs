@@ -172,24 +172,40 @@ public sealed record CreateRegisterCommand(
 }
 
 /// <summary>
-/// Changes the format of a register for future periods. For example, if a yearly register's last non-void number is in
-/// 2026, the new format applies from 2027. A later period that has only void numbers keeps its format.
+/// Changes the format of a register from one period on. A period that has numbers keeps its format, even if all of
+/// them are void. On success, the payload is <see cref="ChangedFormat"/>.
 /// </summary>
-public sealed record ChangeFormatCommand(string RegisterName, string FormatPattern) : RegisterCommand(RegisterName)
+/// <param name="FromPeriod">
+/// The first period of the format, or an empty string for the period after the last number that is not void.
+/// </param>
+public sealed record ChangeFormatCommand(string RegisterName, string FormatPattern, string FromPeriod = "")
+    : RegisterCommand(RegisterName)
 {
     internal static CommandDefinition<ChangeFormatCommand> Definition { get; } =
-        new(kind: 87, Permission.Admin, static (name, ref reader) => new(name, reader.ReadString()))
+        new(kind: 87, Permission.Admin, static (name, ref reader) =>
+            new(name, reader.ReadString(), reader.ReadString())
+        )
         {
             RequiredFeatureLevel = FeatureLevel.ExtendedFormats,
         };
 
     // The required date fields depend on the register's periods, so the state machine checks them.
     public override string? Validate() =>
-        SequenceRules.ValidateName(RegisterName) ?? NumberFormat.ValidateSyntax(FormatPattern);
+        SequenceRules.ValidateName(RegisterName)
+        ?? NumberFormat.ValidateSyntax(FormatPattern)
+        ?? (
+            FromPeriod.Length <= NumberFormat.MaxPatternLength
+                ? null
+                : "The period name is too long. Specify the first period of the format, such as 2027."
+        );
 
     internal override CommandDefinition GetDefinition() => Definition;
 
-    internal override void WriteFields(ByteWriter writer) => writer.WriteString(FormatPattern);
+    internal override void WriteFields(ByteWriter writer)
+    {
+        writer.WriteString(FormatPattern);
+        writer.WriteString(FromPeriod);
+    }
 }
 
 /// <summary>
@@ -276,23 +292,15 @@ public sealed record IssueNumbersCommand(
 }
 
 /// <summary>Voids an issued number, to record that no document uses it.</summary>
-/// <param name="FormattedNumberOrId">The formatted number, or its ID if only one period has issued that ID.</param>
-public sealed record VoidNumberCommand(string RegisterName, string FormattedNumberOrId, string Reason)
+/// <param name="FormattedNumber">The formatted number, or an empty string if <paramref name="Id"/> is set.</param>
+/// <param name="Id">Selects the number by its ID instead. Only one period may have issued that ID.</param>
+public sealed record VoidNumberCommand(string RegisterName, string FormattedNumber, string Reason, long? Id = null)
     : RegisterCommand(RegisterName)
 {
-    internal static CommandDefinition<VoidNumberCommand> Definition { get; } =
-        new(kind: 83, Permission.Write, static (name, ref reader) =>
-            new(name, reader.ReadString(), reader.ReadString())
-        );
+    internal static CommandDefinition<VoidNumberCommand> Definition { get; } = new(kind: 83, Permission.Write, Read);
 
     public override string? Validate() =>
-        SequenceRules.ValidateName(RegisterName)
-        ?? (
-            FormattedNumberOrId is { Length: > 0 and <= NumberFormat.MaxNumberLength }
-                ? null
-                : "The number is missing or too long. Specify the full formatted number, such as INV-2026-00017."
-        )
-        ?? ValidateVoidReason(Reason);
+        SequenceRules.ValidateName(RegisterName) ?? ValidateNumber() ?? ValidateVoidReason(Reason);
 
     public override long EstimateWork(IStateView state) => CommandWork.Moderate;
 
@@ -300,9 +308,29 @@ public sealed record VoidNumberCommand(string RegisterName, string FormattedNumb
 
     internal override void WriteFields(ByteWriter writer)
     {
-        writer.WriteString(FormattedNumberOrId);
+        writer.WriteString(FormattedNumber);
         writer.WriteString(Reason);
+        if (Id is { } id)
+        {
+            writer.WriteVarUInt64((ulong)id);
+        }
     }
+
+    private static VoidNumberCommand Read(string name, ref ByteReader reader)
+    {
+        var (number, reason) = (reader.ReadString(), reader.ReadString());
+        return new VoidNumberCommand(name, number, reason, number.Length == 0 ? (long)reader.ReadVarUInt64() : null);
+    }
+
+    private string? ValidateNumber() =>
+        (FormattedNumber, Id) switch
+        {
+            ({ Length: > 0 and <= NumberFormat.MaxNumberLength }, null) or ("", >= 0) => null,
+            (_, null) =>
+                "The number is missing or too long. Specify the full formatted number, such as INV-2026-00017.",
+            (_, < 0) => $"An ID must be 0 or more, not {Id}.",
+            _ => "Specify either the formatted number or the ID, but not both.",
+        };
 }
 
 /// <summary>Closes or reopens a period. A closed period issues no numbers.</summary>

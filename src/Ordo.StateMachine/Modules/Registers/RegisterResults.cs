@@ -58,6 +58,19 @@ public sealed record VoidedNumber(long Id, long VoidedAtMs, NumberTemplate Templ
         new(reader.ReadVarInt64(), reader.ReadVarInt64(), NumberTemplate.Read(ref reader));
 }
 
+/// <summary>The result of a <see cref="ChangeFormatCommand"/>.</summary>
+/// <param name="FromPeriod">The period in which the format begins, or empty if no other format precedes it.</param>
+public sealed record ChangedFormat(string FromPeriod) : ResultPayload
+{
+    internal static ResultDefinition Definition { get; } = new(kind: 38, Read);
+
+    internal override ResultDefinition GetDefinition() => Definition;
+
+    internal override void WriteFields(ByteWriter writer) => writer.WriteString(FromPeriod);
+
+    private static ChangedFormat Read(ref ByteReader reader) => new(reader.ReadString());
+}
+
 /// <summary>How many numbers an <see cref="ArchiveNumbersCommand"/> has removed.</summary>
 public sealed record ArchivedNumbers(int Count) : ResultPayload
 {

@@ -8,21 +8,64 @@ namespace Ordo.StateMachine;
 // number, and because no two formats of a register can print the same text in different periods.
 internal sealed partial class RegisterTable
 {
-    private CommandResult ChangeFormat(Register register, ChangeFormatCommand command, CommandContext context) =>
-        ChangeFormat(register, command.FormatPattern, isExtended: true, context);
-
-    private CommandResult SetFormat(Register register, SetFormatCommand command, CommandContext context) =>
-        ChangeFormat(register, command.FormatPattern, register.Row.IsExtended, context);
-
-    /// <param name="isExtended">False to apply the rules of feature level 1.</param>
-    private CommandResult ChangeFormat(Register register, string pattern, bool isExtended, CommandContext context)
+    private CommandResult ChangeFormat(Register register, ChangeFormatCommand command, CommandContext context)
     {
-        if (register.GetFormat(DateOnly.MaxValue).Pattern == pattern)
+        var (rule, pattern) = (register.Row.PeriodRule, command.FormatPattern);
+        DateOnly from;
+        if (command.FromPeriod.Length == 0)
         {
-            return CommandResult.Ok();
+            from = register.NextUnusedPeriodStart;
+        }
+        else if (!rule.TryParsePeriodName(command.FromPeriod, out from))
+        {
+            return CommandResult.FromStatus(CommandStatus.PeriodNotFound);
+        }
+        else if (register.GetFormat(from).Pattern != pattern && FindPeriodsWithNumbers(register, from).Contains(from))
+        {
+            return CommandResult.FromStatus(CommandStatus.FormatImmutable);
         }
 
+        if (ScheduleFormat(register, pattern, from, isExtended: true, context) is { } rejection)
+        {
+            return rejection;
+        }
+
+        // The format begins earlier if it is already in use, and later if the first periods have void numbers.
+        var rows = register.FormatRows;
+        var current = rows.LastOrDefault(row => row.EffectiveFromDate <= from).EffectiveFromDate;
+        var start = rows.First(row =>
+            row.EffectiveFromDate >= current && row.FormatPattern == pattern
+        ).EffectiveFromDate;
+        return CommandResult.Ok(new ChangedFormat(start == default ? "" : rule.GetPeriodName(start)));
+    }
+
+    private CommandResult SetFormat(Register register, SetFormatCommand command, CommandContext context) =>
+        ScheduleFormat(
+            register,
+            command.FormatPattern,
+            register.NextUnusedPeriodStart,
+            register.Row.IsExtended,
+            context
+        ) ?? CommandResult.Ok();
+
+    /// <summary>Sets the format from a period on and returns null, or returns a rejection.</summary>
+    /// <param name="isExtended">False to apply the rules of feature level 1.</param>
+    private CommandResult? ScheduleFormat(
+        Register register,
+        string pattern,
+        DateOnly from,
+        bool isExtended,
+        CommandContext context
+    )
+    {
         var (name, rule, _) = register.Row;
+        var keptPeriods = isExtended ? FindPeriodsWithNumbers(register, from) : [];
+        var rows = PlanFormats(register, new NumberFormatRow(name, from, pattern, context.OwnerUserId), keptPeriods);
+        if (rows.Select(WithoutOwner).SequenceEqual(register.FormatRows.Select(WithoutOwner)))
+        {
+            return null;
+        }
+
         if (NumberFormat.Validate(pattern, rule) is not null || (!isExtended && NumberFormat.IsExtended(pattern, rule)))
         {
             return CommandResult.FromStatus(CommandStatus.InvalidFormat);
@@ -30,69 +73,82 @@ internal sealed partial class RegisterTable
 
         var format = NumberFormat.Parse(pattern, rule);
         var example = format.FormatExample(_sequences.Find(name)!.Row.StartId, register.Series.LongestName);
-        if ((CheckSeriesPresence(register, format.HasSeries) ?? CheckLength(register, example)) is { } rejection)
+        var bytes = rows.Where(row => row.EffectiveFromDate >= from)
+            .Sum(row => RegisterFootprint.ForNumberFormat(name.Length, row.FormatPattern.Length).MemoryBytes);
+        var rejection = CheckSeriesPresence(register, format.HasSeries)
+            ?? CheckLength(register, example)
+            ?? CheckPlannedFormats(register, rows, format, ignoreCase: isExtended)
+            ?? CheckQuota(new QuotaUsage(0, bytes), context);
+        if (rejection is not null)
         {
             return rejection;
         }
 
-        var effectiveFrom = register.NextUnusedPeriodStart;
-        var voidPeriods = isExtended ? FindPeriodsWithNumbers(register, effectiveFrom) : [];
-        if (rule.Kind == PeriodKind.None && (effectiveFrom != default || voidPeriods.Count > 0))
-        {
-            return CommandResult.FromStatus(CommandStatus.FormatImmutable);
-        }
-
-        var patternsByDate = new SortedList<DateOnly, string> { [effectiveFrom] = pattern };
-        foreach (var periodStart in voidPeriods.Take(RegisterRules.MaxFormatHistory)) // More are rejected below.
-        {
-            patternsByDate[periodStart] = register.GetFormat(periodStart).Pattern;
-            patternsByDate[rule.GetNextPeriodStartDate(periodStart)] = pattern;
-        }
-
-        var earlierDates = register
-            .FormatRows.Select(static row => row.EffectiveFromDate)
-            .Where(date => date < effectiveFrom)
-            .ToList();
-        if (earlierDates.Count + patternsByDate.Count > RegisterRules.MaxFormatHistory)
-        {
-            return CommandResult.FromStatus(CommandStatus.FormatLimitExceeded);
-        }
-
-        if (CheckRemainingFormats(register, earlierDates.Concat(voidPeriods), format, isExtended) is { } conflict)
-        {
-            return conflict;
-        }
-
-        var bytes = patternsByDate.Values.Sum(text =>
-            RegisterFootprint.ForNumberFormat(name.Length, text.Length).MemoryBytes
-        );
-        if (CheckQuota(new QuotaUsage(0, bytes), context) is { } quotaRejection)
-        {
-            return quotaRejection;
-        }
-
-        foreach (var (date, text) in patternsByDate)
-        {
-            register.SetFormatFromPeriod(new NumberFormatRow(name, date, text, context.OwnerUserId));
-        }
-
+        rows.ForEach(register.SetFormatFromPeriod);
         if (isExtended)
         {
             register.MarkExtended();
         }
 
-        return CommandResult.Ok();
+        return null;
+
+        static NumberFormatRow WithoutOwner(NumberFormatRow row) => row with { OwnerUserId = 0 };
     }
 
-    /// <summary>Returns a rejection unless a new format may be used beside the formats of the given periods.</summary>
-    private CommandResult? CheckRemainingFormats(
+    /// <summary>Returns all formats that a register would have after a change. Neighbors always differ.</summary>
+    /// <param name="keptPeriods">The first days of the periods that the change must leave out, in order.</param>
+    private static List<NumberFormatRow> PlanFormats(
         Register register,
-        IEnumerable<DateOnly> periodStarts,
+        NumberFormatRow change,
+        List<DateOnly> keptPeriods
+    )
+    {
+        var rows = register.FormatRows.Where(row => row.EffectiveFromDate < change.EffectiveFromDate).ToList();
+        Append(change.EffectiveFromDate, change.FormatPattern);
+        foreach (var periodStart in keptPeriods)
+        {
+            Append(periodStart, register.GetFormat(periodStart).Pattern);
+            Append(register.Row.PeriodRule.GetNextPeriodStartDate(periodStart), change.FormatPattern);
+        }
+
+        return rows;
+
+        void Append(DateOnly from, string pattern)
+        {
+            if (rows.Count > 0 && rows[^1].EffectiveFromDate == from)
+            {
+                rows.RemoveAt(rows.Count - 1);
+            }
+
+            if (rows.Count == 0 || rows[^1].FormatPattern != pattern)
+            {
+                rows.Add(change with { EffectiveFromDate = from, FormatPattern = pattern });
+            }
+        }
+    }
+
+    /// <summary>Returns a rejection unless a new format may be used beside the other formats of a plan.</summary>
+    private CommandResult? CheckPlannedFormats(
+        Register register,
+        List<NumberFormatRow> rows,
         NumberFormat format,
         bool ignoreCase
     )
     {
-        var remaining = periodStarts.Select(register.GetFormat).DistinctBy(static other => other.Pattern).ToList();
+        if (register.Row.PeriodRule.Kind == PeriodKind.None && rows.Count > 1)
+        {
+            return CommandResult.FromStatus(CommandStatus.FormatImmutable);
+        }
+
+        if (rows.Count > RegisterRules.MaxFormatHistory)
+        {
+            return CommandResult.FromStatus(CommandStatus.FormatLimitExceeded);
+        }
+
+        var remaining = rows.Where(row => row.FormatPattern != format.Pattern)
+            .DistinctBy(static row => row.FormatPattern)
+            .Select(row => register.GetFormat(row.EffectiveFromDate))
+            .ToList();
         if (register.HasSeries && remaining.Count >= SeriesRules.MaxFormatsPerRegister)
         {
             return CommandResult.FromStatus(CommandStatus.FormatLimitExceeded);

@@ -96,9 +96,9 @@ internal sealed partial class RegisterTable
         }
 
         var archivedCount = register.ArchivedNumberCount;
-        if (query.FormattedNumberOrId.Length > 0)
+        if (query.FormattedNumber.Length > 0)
         {
-            var status = register.FindIssuedNumber(query.FormattedNumberOrId, out var numberPeriod, out var numberId);
+            var status = register.FindIssuedNumber(query.FormattedNumber, out var numberPeriod, out var numberId);
             return status == CommandStatus.Ok && numberPeriod!.TryFindRetainedNumber(numberId, out var found)
                 ? (
                     status,
@@ -331,14 +331,14 @@ public sealed record IssuedNumberDescription(
 );
 
 /// <summary>Selects numbers of a register by period, ID range and date range.</summary>
-/// <param name="FormattedNumberOrId">If not empty, selects only this number, regardless of the other filters.</param>
+/// <param name="FormattedNumber">If not empty, selects only this number, regardless of the other filters.</param>
 public sealed record RegisterQuery(
     string PeriodName = "",
     long FromId = 0,
     long ToId = long.MaxValue,
     DateOnly? FromDate = null,
     DateOnly? ToDate = null,
-    string FormattedNumberOrId = ""
+    string FormattedNumber = ""
 )
 {
     /// <summary>If not empty, selects the numbers that were issued with this key.</summary>

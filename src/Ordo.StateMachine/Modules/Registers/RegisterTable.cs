@@ -53,7 +53,8 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
             VoidedNumber.Definition,
             ArchivedNumbers.Definition,
             OverlongNumber.Definition,
-            ConflictingSeries.Definition
+            ConflictingSeries.Definition,
+            ChangedFormat.Definition
         );
         registry.AddView<IRegistersView>(this);
     }
@@ -282,9 +283,25 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
         return CommandResult.Ok(added.GetSettings(alreadyExisted: false) with { NextIdBeforeRemoval = removedNextId });
     }
 
+    private static CommandStatus FindNumberToVoid(
+        Register register,
+        VoidNumberCommand command,
+        out Period? period,
+        out long id
+    )
+    {
+        if (command.Id is null)
+        {
+            return register.FindIssuedNumber(command.FormattedNumber, out period, out id);
+        }
+
+        id = command.Id.Value;
+        return register.FindIssuedId(id, out period);
+    }
+
     private CommandResult VoidNumber(Register register, VoidNumberCommand voidCommand, CommandContext context)
     {
-        var status = register.FindIssuedNumber(voidCommand.FormattedNumberOrId, out var period, out var id);
+        var status = FindNumberToVoid(register, voidCommand, out var period, out var id);
         if (status != CommandStatus.Ok)
         {
             return CommandResult.FromStatus(status);
@@ -470,7 +487,7 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
     /// or an idempotency key. The period continues at 43.
     /// </summary>
     /// <remarks>Only the periods and series of these numbers are unblocked. A closed period stays closed.</remarks>
-    internal CommandResult AdvancePeriodsAndReleaseFences(
+    private CommandResult AdvancePeriodsAndReleaseFences(
         Register register,
         IReadOnlyList<string> numbers,
         CommandContext context

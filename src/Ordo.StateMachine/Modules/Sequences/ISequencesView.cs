@@ -25,6 +25,9 @@ public interface ISequencesView
     /// <summary>Returns the sequences whose names follow <paramref name="after"/>, in ordinal order.</summary>
     IReadOnlyList<SequenceState> List(string after, int limit);
 
+    /// <summary>Works like <see cref="List"/>, but reads each item only when it is needed.</summary>
+    IEnumerable<SequenceState> EnumerateAfter(string after);
+
     /// <summary>
     /// Lists the sequences and periods that are still blocked, ordered by name and period. Restoring a backup blocks
     /// all of them, because the backup may lack numbers that are already in use. The list is empty if the cluster was

@@ -19,7 +19,7 @@ namespace Ordo.StateMachine;
 /// </param>
 /// <param name="LastUsedId">
 /// The last ID that was used, or 0 if unspecified. The sequence continues above this ID. If the sequence is missing
-/// from the backup, the command creates it.
+/// from the backup, the command creates it. A register requires <see cref="LastUsedNumbers"/> instead.
 /// </param>
 /// <param name="SkipIdCount">
 /// The number of IDs to skip before the sequence continues, or 0. Skipping does not unblock registers, or sequences
@@ -55,8 +55,8 @@ public sealed record ReleaseFenceCommand(string SequenceName, long LastUsedId = 
         (SequenceName.Length == 0 ? null : SequenceRules.ValidateName(SequenceName))
         ?? (
             AllowNewNamesOrPeriods && (LastUsedId != 0 || SkipIdCount != 0 || LastUsedNumbers.Count > 0)
-                ? "The field 'allowNew' cannot be combined with 'above' or 'advance'. Send separate requests, "
-                    + "and send 'allowNew' last."
+                ? "The field 'allowNew' cannot be combined with 'above', 'aboveNumbers' or 'advance'. Send "
+                    + "separate requests, and send 'allowNew' last."
                 : null
         )
         ?? (
@@ -94,7 +94,7 @@ public sealed record ReleaseFenceCommand(string SequenceName, long LastUsedId = 
                     number is not { Length: > 0 and <= NumberFormat.MaxNumberLength }
                 )
             )
-                ? "Cannot accept the document numbers in 'above'. Over HTTP, send 'above' to "
+                ? "Cannot accept the document numbers. Over HTTP, send 'aboveNumbers' to "
                     + "/v1/sequences/NAME/release as the only field in the body. Specify at most "
                     + $"{MaxLastUsedNumberCount} numbers of 1 to {NumberFormat.MaxNumberLength} characters."
                 : null

@@ -1,6 +1,5 @@
 using System;
 using System.Collections.Generic;
-using System.Globalization;
 using System.Linq;
 
 namespace Ordo.StateMachine;
@@ -87,7 +86,7 @@ internal sealed partial class SequenceTable
         return Find(release.SequenceName) switch
         {
             null => ReleaseRestoreFenceOfMissingSequence(release, context),
-            { NumberRegister: { } register } => ReleaseRestoreFenceOfRegister(register, release, context),
+            { NumberRegister: not null } => ReleaseRestoreFenceOfRegister(release),
             var sequence => ReleaseRestoreFenceOfPlainSequence(sequence, release),
         };
     }
@@ -180,26 +179,11 @@ internal sealed partial class SequenceTable
         return CommandResult.Ok();
     }
 
-    private CommandResult ReleaseRestoreFenceOfRegister(
-        Register register,
-        ReleaseFenceCommand release,
-        CommandContext context
-    )
+    private CommandResult ReleaseRestoreFenceOfRegister(ReleaseFenceCommand release)
     {
-        if (release.LastUsedId > 0)
+        if (release.LastUsedId > 0 || release.SkipIdCount > 0)
         {
-            // A register expects a document number such as R-2026-00042, but the operator gave an integer. Try the
-            // integer as a document number. This works if the format prints only digits, as in 202600042.
-            return Registers.AdvancePeriodsAndReleaseFences(
-                register,
-                [release.LastUsedId.ToString(CultureInfo.InvariantCulture)],
-                context
-            );
-        }
-
-        if (release.SkipIdCount > 0)
-        {
-            // A register accounts for every number, so it cannot skip any.
+            // An ID does not identify a period. A register also accounts for every number, so it cannot skip any.
             return CommandResult.FromStatus(CommandStatus.FormattedNumberRequired);
         }
 

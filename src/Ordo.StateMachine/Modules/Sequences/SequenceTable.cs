@@ -350,8 +350,10 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         };
     }
 
-    public IReadOnlyList<SequenceState> List(string after, int limit) =>
-        [.. _byName.EnumerateAfter(after).Take(limit).Select(sequence => sequence.RowWithEffectiveLastId)];
+    public IReadOnlyList<SequenceState> List(string after, int limit) => [.. EnumerateAfter(after).Take(limit)];
+
+    public IEnumerable<SequenceState> EnumerateAfter(string after) =>
+        _byName.EnumerateAfter(after).Select(sequence => sequence.RowWithEffectiveLastId);
 
     public override void CaptureSnapshot(ICollection<ISnapshotPart> parts)
     {

@@ -20,6 +20,9 @@ public interface ITopicsView
     /// <summary>Returns the topics whose names follow <paramref name="after"/>, in ordinal order.</summary>
     IReadOnlyList<TopicDescription> List(string after, int limit);
 
+    /// <summary>Works like <see cref="List"/>, but reads each item only when it is needed.</summary>
+    IEnumerable<TopicDescription> EnumerateAfter(string after);
+
     /// <summary>
     /// If the cursor has no topic ID, fills in the ID of the topic that currently has this name. A read calls this
     /// method before it waits for messages, so that it can detect if the topic is removed and recreated in the

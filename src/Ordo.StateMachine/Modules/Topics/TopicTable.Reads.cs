@@ -77,8 +77,9 @@ internal sealed partial class TopicTable
     public TopicDescription? Find(string name, IEnumerable<string> consumers) =>
         _topics.TryGet(name, out var topic) ? Describe(topic, consumers.Where(topic.Consumers.ContainsKey)) : null;
 
-    public IReadOnlyList<TopicDescription> List(string after, int limit) =>
-        [.. _topics.EnumerateAfter(after).Take(limit).Select(Describe)];
+    public IReadOnlyList<TopicDescription> List(string after, int limit) => [.. EnumerateAfter(after).Take(limit)];
+
+    public IEnumerable<TopicDescription> EnumerateAfter(string after) => _topics.EnumerateAfter(after).Select(Describe);
 
     private static CursorError ValidateCursor(Topic topic, TopicCursor cursor) =>
         cursor switch

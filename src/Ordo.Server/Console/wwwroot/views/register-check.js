@@ -8,7 +8,16 @@ import { plural } from '../format.js';
 const batchSize = 10_000;
 const maxListedDifferences = 200;
 
-export function checkRegister(path, filter) {
+/** Apart from the ID, the placeholders that are not listed here have two digits. */
+const placeholderPatterns = {
+  '{series}': '[\\w.-]+',
+  '{yyyy}': '\\d{4}',
+  '{end:yyyy}': '\\d{4}',
+  '{q}': '\\d',
+  '{luhn}': '\\d',
+};
+
+export function checkRegister(sequencePath, filter) {
   const periods = filter.period ?? 'all periods';
   const scope = filter.series ? `series ${filter.series} in ${periods}` : periods;
   const hint = 'One number per line, or a CSV file with the numbers in the first column.';
@@ -18,24 +27,53 @@ export function checkRegister(path, filter) {
     fields: { file: { label: 'The numbers on your documents', type: 'file', required: true, hint } },
     submitText: 'Check',
     isCancelable: true,
-    run: async ({ file }, task) => report(await compare(await countNumbers(await file.text()), path, filter, task)),
+    run: async ({ file }, task) => {
+      const { formats = [] } = await get(sequencePath, {}, task.signal);
+      const patterns = formats.map(entry => entry.format);
+      const counts = await countNumbers(await file.text(), patterns);
+      return report(await compare(counts, `${sequencePath}/register`, filter, task));
+    },
   });
 }
 
-/** Returns how often each value occurs in the first column. A value without a digit is a header. */
-async function countNumbers(text) {
-  const fieldAndSeparator = /(?: *"((?:[^"]|"")*)" *|([^,;\t\r\n]*))([,;\t]|[\r\n]+|$)/g;
-  const counts = new Map();
-  let isFirstColumn = true;
-  let fieldCount = 0;
-  for (const [, quoted, plain, separator] of text.matchAll(fieldAndSeparator)) {
-    if (isFirstColumn && /\d/.test(quoted ?? plain)) {
-      // Ordo's own export puts an apostrophe before text that a spreadsheet would read as a formula.
-      const number = (quoted?.replaceAll('""', '"') ?? plain.trim()).replace(/^'(?=[=+\-@'])/, '');
-      counts.set(number, (counts.get(number) ?? 0) + 1);
+/** Returns a regular expression for the texts that look like a number in one of the formats. */
+function describeNumbers(formats) {
+  const describePart = part => {
+    if (!part.startsWith('{')) {
+      return part.replace(/[\\^$.*+?()[\]|]/g, '\\$&');
     }
-    isFirstColumn = /[\r\n]/.test(separator);
-    if (++fieldCount % batchSize === 0) {
+    return part.startsWith('{id') ? '\\d+' : (placeholderPatterns[part] ?? '\\d{2}');
+  };
+  // Try the formats with the most separators first, so that no number is cut short.
+  return formats
+    .toSorted((a, b) => b.split(/[,;]/).length - a.split(/[,;]/).length)
+    .map(format => format.replace(/\{[^}]*\}|[^{]+/g, describePart))
+    .join('|');
+}
+
+/** Undoes the apostrophes that Ordo's own export puts before text that a spreadsheet would read as a formula. */
+const unescapeFormulas = text => text.replace(/(^|[,;])'(?=[\s"]*[=+\-@'])/g, '$1');
+
+/**
+ * Returns how often each value occurs in the first column. A value without a digit is a header. The rules are those of
+ * `ordo seq check`, so a number in one of the formats needs no quotes even if it contains a separator.
+ */
+async function countNumbers(text, formats) {
+  const [number, quotedText, plainText] = [describeNumbers(formats), '(?:[^"]|"")*', '[^,;\\t\\r\\n]*'];
+  const firstColumn = `[ \\uFEFF]*(?:(${number}) *|"(${quotedText})" *|(${plainText}))`;
+  const otherColumns = `((?:[,;\\t](?: *"${quotedText}" *|${plainText}))*)`;
+  const row = new RegExp(`${firstColumn}${otherColumns}(?:[\\r\\n]+|$)`, 'g');
+  const wholeNumber = new RegExp(`^(?:${number})$`);
+  const counts = new Map();
+  let rowCount = 0;
+  for (const [line, bare, quoted, plain, rest] of text.matchAll(row)) {
+    const mayBeCut = plain && rest && formats.some(format => format.includes(rest[0]));
+    const cell = (mayBeCut ? line : (bare ?? plain ?? quoted.replaceAll('""', '"'))).trim();
+    if (/\d/.test(cell)) {
+      const value = wholeNumber.test(cell) ? cell : unescapeFormulas(cell);
+      counts.set(value, (counts.get(value) ?? 0) + 1);
+    }
+    if (++rowCount % batchSize === 0) {
       await new Promise(resolve => setTimeout(resolve));
     }
   }

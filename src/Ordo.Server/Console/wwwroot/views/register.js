@@ -52,7 +52,7 @@ export function Register({ name, query, permissions }) {
   const seriesChoices = [['', 'All series'], ...distinctChoices('series')];
   const actions = [
     linkButton('Periods and settings', link(['sequences', name])),
-    button('Check against a list', () => checkRegister(registerPath(name), query)),
+    button('Check against a list', () => checkRegister(sequencePath(name), query)),
     button('Export CSV', () => exportCsv(name, query)),
   ];
   const noRows =
@@ -98,14 +98,15 @@ async function loadPage(name, { search, period, series, voided, after }, signal)
     const [entry] = await read({ number: search }).catch(ignoreMissingNumber);
     // A lookup by number ignores the filters and the page, so read the same entry again by its ID.
     const isSelected = entry && (!period || period === entry.period) && (!series || series === entry.series);
-    return isSelected ? read({ period: entry.period, series: entry.series, from: entry.id, to: entry.id }) : [];
+    return isSelected ? read({ period: entry.period, series: entry.series, fromId: entry.id, toId: entry.id }) : [];
   };
   const isId = /^\d{1,18}$/.test(search);
   const byNumber = await readByNumber();
   if (byNumber.length > 0 && !isId) {
     return byNumber; // Skip the search for a key, which scans the whole register.
   }
-  const matches = await Promise.all([byNumber, isId ? read({ from: search, to: search }) : [], read({ key: search })]);
+  const byId = isId ? read({ fromId: search, toId: search }) : [];
+  const matches = await Promise.all([byNumber, byId, read({ key: search })]);
   const distinct = new Map(matches.flat().map(entry => [entry.number, entry]));
   return [...distinct.values()].sort(compareDescending);
 }
@@ -117,7 +118,7 @@ function compareDescending(a, b) {
 }
 
 function ignoreMissingNumber(error) {
-  if (['number-not-found', 'number-ambiguous', 'number-archived'].includes(error.code)) {
+  if (['number-not-found', 'number-archived'].includes(error.code)) {
     return [];
   }
   throw error;

@@ -168,30 +168,38 @@ function previewNumber(sequence) {
   });
 }
 
-function editSequence({ name, format, keyRetentionMs }) {
+function editSequence({ name, format, period, keyRetentionMs }) {
   const formatField = {
     label: 'Format',
     value: format,
     required: true,
     hint: 'Periods that have numbers keep their format.',
   };
+  const fromPeriodField = {
+    label: 'Use it from the period',
+    hint: 'Optional, such as 2027. By default, a change begins in the period after the last valid number.',
+  };
   openDialog({
     title: `Edit ${name}`,
     fields: {
       ...(format && { format: formatField }),
+      ...(period && { fromPeriod: fromPeriodField }),
       retention: { label: 'Keep idempotency keys for', value: formatDuration(keyRetentionMs), required: true },
     },
     submitText: 'Save',
     run: async values => {
       // The API changes one setting per request.
       const retentionMs = parseDuration(values.retention ?? '');
-      if (values.format !== format?.trim()) {
-        await send('PATCH', sequencePath(name), { json: { format: values.format } });
+      let changed;
+      if (values.format !== format?.trim() || values.fromPeriod) {
+        const json = { format: values.format, fromPeriod: values.fromPeriod };
+        changed = await send('PATCH', sequencePath(name), { json });
       }
       if (retentionMs !== keyRetentionMs) {
         await send('PATCH', sequencePath(name), { json: { keyRetentionMs: retentionMs } });
       }
-      return `Saved ${name}.`;
+      const start = changed?.formatFromPeriod;
+      return start ? `Saved ${name}. The format begins in ${start}.` : `Saved ${name}.`;
     },
   });
 }
