@@ -285,7 +285,7 @@ public sealed class RestoreFenceTests
         ApplyAndReloadFromSnapshot(ReleaseAllFencesCommand);
         Assert.Equal(FencedStatusName, IssueNumberOrGetStatusName(DecemberDate, "dig"));
 
-        ApplyAndReloadFromSnapshot(new ReleaseFenceCommand("dig", LastUsedId: 2026003));
+        ApplyAndReloadFromSnapshot(new ReleaseFenceCommand("dig") { LastUsedNumbers = ["2026003"] });
         Assert.Equal("2026004", IssueNumberOrGetStatusName(DecemberDate, "dig"));
     }
 
