@@ -24,6 +24,9 @@ internal static class StateReads
         new("ISequencesView.List", (state, _) =>
             JoinWithCommas(state.Sequences.List(CommandGenerator.GeneratedNamePrefix, MaxListedNames))
         ),
+        new("ISequencesView.EnumerateAfter", (state, _) =>
+            JoinWithCommas(state.Sequences.EnumerateAfter("").Take(MaxListedNames))
+        ),
         new("ISequencesView.ListActiveRestoreFences", (state, _) =>
             JoinWithCommas(state.Sequences.ListActiveRestoreFences())
         ),
@@ -41,6 +44,9 @@ internal static class StateReads
         new("IRegistersView.ReadPage", ReadRegisterPageAsText),
         new("ITopicsView.List", (state, _) =>
             JoinWithCommas(state.Topics.List("", MaxListedNames).Select(FormatTopic))
+        ),
+        new("ITopicsView.EnumerateAfter", (state, _) =>
+            JoinWithCommas(state.Topics.EnumerateAfter("").Take(MaxListedNames).Select(FormatTopic))
         ),
         new("ITopicsView.Contains", (state, random) => $"{state.Topics.Contains(PickTopicName(random))}"),
         new("ITopicsView.Find", (state, random) => FormatTopic(state.Topics.Find(PickTopicName(random)))),
