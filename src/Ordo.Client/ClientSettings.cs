@@ -1,3 +1,4 @@
+using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Ordo.Client.Connections;
@@ -31,10 +32,9 @@ internal sealed record ClientSettings(
     public X509ChainPolicy? TrustPolicy { get; init; }
 
     /// <summary>
-    /// How long a connection attempt may take before the client also tries the next member. RFC 8305 (Happy Eyeballs)
-    /// recommends this value for the same purpose.
+    /// How long a connection attempt may take before the client also tries the next address or member.
     /// </summary>
-    public TimeSpan ConnectionAttemptDelay { get; init; } = TimeSpan.FromMilliseconds(250);
+    public TimeSpan ConnectionAttemptDelay { get; init; } = HostConnector.DefaultAttemptDelay;
 
     /// <inheritdoc cref="OrdoClientOptions.UseSessions"/>
     public bool UseSessions { get; init; } = true;
@@ -51,11 +51,8 @@ internal sealed record ClientSettings(
     /// <summary>How long disposal waits for sessions to close. Sessions that stay open expire after a day.</summary>
     public TimeSpan CloseSessionTimeout { get; init; } = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>
-    /// The interval and the timeout of HTTP/2 pings, which detect a member that has died without closing the
-    /// connection. <see cref="SocketsHttpHandler"/> always measures them with the system clock.
-    /// </summary>
-    public TimeSpan PingInterval { get; init; } = TimeSpan.FromSeconds(10);
+    /// <summary>Returns the IP addresses of a host.</summary>
+    public Func<string, CancellationToken, Task<IPAddress[]>> ResolveHost { get; init; } = Dns.GetHostAddressesAsync;
 
     private readonly long _createdAt = Clock.GetTimestamp();
     private readonly long _realCreatedAt = ClientClock.WithoutPauses(Clock).GetTimestamp();

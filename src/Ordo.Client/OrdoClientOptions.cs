@@ -55,7 +55,8 @@ public sealed class OrdoClientOptions
     /// The default is 2 seconds.
     /// </summary>
     /// <remarks>
-    /// The client resends the pending requests to the new member. Each still takes effect at most once.
+    /// The client resends the pending requests to the new member. Each still takes effect at most once. The limit
+    /// also applies to subscriptions and other long waits, during which the client regularly probes the member.
     /// </remarks>
     public TimeSpan StallTimeout { get; set; } = TimeSpan.FromSeconds(2);
 

@@ -1,3 +1,4 @@
+using System.Net;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 using Ordo.Client;
@@ -42,8 +43,8 @@ internal sealed class FaultInjectingTransport(IClientTransport inner, OrdoFaults
         };
     }
 
-    public ITransportConnection Connect(Uri address) =>
-        new Connection(inner.Connect(address), new FaultInterceptor(_assignments));
+    public ITransportConnection Connect(Uri address, IPEndPoint? endPoint = null) =>
+        new Connection(inner.Connect(address, endPoint), new FaultInterceptor(_assignments));
 
     private sealed class Connection(ITransportConnection inner, Interceptor interceptor) : ITransportConnection
     {

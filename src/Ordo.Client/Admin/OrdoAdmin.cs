@@ -370,7 +370,7 @@ public sealed class OrdoAdmin
     {
         ArgumentNullException.ThrowIfNull(destination);
         var chunks = _client.StreamInvoker.ReadAsync(
-            static (member, options) => member.ClusterClient.Backup(new BackupRequest(), options),
+            static member => member.ClusterClient.Backup(new BackupRequest()),
             cancellationToken
         );
         long size = 0;

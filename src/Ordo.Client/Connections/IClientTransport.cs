@@ -1,3 +1,4 @@
+using System.Net;
 using Grpc.Core;
 
 namespace Ordo.Client.Connections;
@@ -27,14 +28,18 @@ internal interface IClientTransport
     /// <summary>
     /// Creates a connection to a member without blocking. The transport may delay connecting until the first gRPC call.
     /// </summary>
+    /// <param name="endPoint">One IP address of the host, or null to leave the choice to the transport.</param>
     /// <exception cref="MemberCallException">The member cannot be reached at the moment.</exception>
-    ITransportConnection Connect(Uri address);
+    ITransportConnection Connect(Uri address, IPEndPoint? endPoint = null);
 }
 
 /// <summary>One connection to one member. It never reconnects, and disposing of it aborts its calls.</summary>
 internal interface ITransportConnection : IDisposable
 {
     CallInvoker Invoker { get; }
+
+    /// <summary>A number that grows whenever data arrives. Only a transport that supports failover needs it.</summary>
+    long ReadCount => 0;
 
     /// <summary>Returns a tracker that reports whether the caller's next unary request was actually sent.</summary>
     /// <returns>Null if the connection cannot tell, in which case the request counts as sent.</returns>

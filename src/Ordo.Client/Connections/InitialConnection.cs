@@ -11,13 +11,17 @@ internal static class InitialConnection
         CancellationToken cancellationToken
     )
     {
+        invoker.ThrowIfClosed();
         var deadline = invoker.DeadlineForNewCall;
         TimeSpan? firstFailureAt = null;
         while (
-            await invoker.GetStreamingConnectionAsync(deadline, cancellationToken).ConfigureAwait(false) is null
+            await invoker.TryGetConnectionAsync(deadline, failsFast: false, cancellationToken).ConfigureAwait(false)
+                is null
             && connections.BootstrappingDescribeReply is null
         )
         {
+            invoker.ThrowIfClosed();
+
             // Measure retryFor from the end of the first attempt. That attempt can time out merely because this process
             // is still starting, and it should not use up the time for retries.
             firstFailureAt ??= settings.ElapsedSinceCreation;

@@ -11,7 +11,7 @@ internal sealed class LongPollInvoker(UnaryCallInvoker invoker, ClientSettings s
     /// </summary>
     private const int MaxConcurrentPolls = 500;
 
-    /// <summary>The longest that one call waits at a member. Only then can a silent member be detected.</summary>
+    /// <summary>The longest that one call waits at a member, or in the client for a slot.</summary>
     private const int MaxPollMs = 5000;
 
     private readonly SemaphoreSlim _slots = new(MaxConcurrentPolls);
@@ -69,16 +69,6 @@ internal sealed class LongPollInvoker(UnaryCallInvoker invoker, ClientSettings s
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellationToken.ThrowIfCancellationRequested();
         wait = slot.Granted.IsCompleted ? invoker.GetRemainingTime(waitUntil) : TimeSpan.Zero;
-        var request = createRequest((long)Math.Ceiling(wait.TotalMilliseconds));
-        return await invoker
-            .InvokeAsync(
-                method,
-                request,
-                invoker.DeadlineForNewCall + wait,
-                static _ => { },
-                cancellationToken,
-                attemptTimeout: settings.StallTimeout + wait
-            )
-            .ConfigureAwait(false);
+        return await invoker.InvokePollAsync(method, createRequest, wait, cancellationToken).ConfigureAwait(false);
     }
 }

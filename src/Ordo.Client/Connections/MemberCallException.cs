@@ -1,5 +1,6 @@
 using System.Security.Authentication;
 using Grpc.Core;
+using Ordo.Client.Requests;
 
 namespace Ordo.Client.Connections;
 
@@ -46,6 +47,12 @@ internal sealed class MemberCallException(StatusCode statusCode, string detail, 
     public bool IsHttp2RefusedStream =>
         GetInnerExceptions().Any(cause => cause is HttpProtocolException { ErrorCode: 7 });
 
+    /// <summary>Returns the exception for the caller if the member has rejected the request, or null.</summary>
+    public OrdoException? ToRejectionOrNull() =>
+        ErrorTable.TryParse(ReasonCode, out var code) && code == OrdoErrorCode.OffsetOutOfRange
+            ? ErrorTable.CreateException(code, Message, (InnerException as RpcException)?.Trailers)
+            : ProtocolMapper.ToRejectedExceptionOrNull(this);
+
     private IEnumerable<Exception> GetInnerExceptions()
     {
         for (var inner = InnerException; inner is not null; inner = inner.InnerException)
@@ -60,7 +67,6 @@ internal sealed class MemberCallException(StatusCode statusCode, string detail, 
             null => status.Detail,
             HttpProtocolException { ErrorCode: InadequateSecurity } =>
                 "This port requires TLS. Put https:// before the address.",
-            TimeoutException => "The connection attempt timed out.",
             ObjectDisposedException or HttpIOException { HttpRequestError: HttpRequestError.ResponseEnded } =>
                 "The connection closed unexpectedly. Check that the address is a member's API port (gRPC over HTTP/2).",
             var rootCause => rootCause.Message,

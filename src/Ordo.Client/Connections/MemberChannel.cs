@@ -6,8 +6,11 @@ namespace Ordo.Client.Connections;
 /// <summary>The gRPC services of one member, over one connection of any transport.</summary>
 internal sealed class MemberChannel : IDisposable
 {
+    private const string ClosedMessage = "The connection was closed.";
+
     private readonly ITransportConnection _connection;
     private readonly TimeProvider _clock;
+    private volatile string? _closeReason;
 
     public MemberChannel(ITransportConnection connection, TimeProvider clock)
     {
@@ -37,15 +40,40 @@ internal sealed class MemberChannel : IDisposable
     public Locks.LocksClient LocksClient { get; }
     public Tree.TreeClient TreeClient { get; }
 
-    /// <summary>Makes one attempt of a unary call.</summary>
+    /// <inheritdoc cref="ITransportConnection.ReadCount"/>
+    public long ReadCount => _connection.ReadCount;
+
+    /// <summary>Null while the client is still connecting, and if the transport has no other member.</summary>
+    public StallDetector? StallDetector { get; set; }
+
+    /// <summary>Makes one attempt of a unary call. It fails like <see cref="RunAsync"/>.</summary>
+    public Task<TReply> CallUnaryAsync<TRequest, TReply>(
+        UnaryRpc<TRequest, TReply> method,
+        TRequest request,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    ) => RunAsync((_, token) => SendAsync(method, request, token), timeout, isWatch: false, cancellationToken);
+
+    /// <summary>Sends a unary request. Use it as the body of a <see cref="CallAttempt{TReply}"/>.</summary>
+    public async Task<TReply> SendAsync<TRequest, TReply>(
+        UnaryRpc<TRequest, TReply> method,
+        TRequest request,
+        CancellationToken cancellationToken
+    )
+    {
+        using var call = method(this, request, new CallOptions(cancellationToken: cancellationToken));
+        return await call.ResponseAsync.ConfigureAwait(false);
+    }
+
+    /// <summary>Waits for a reply or for one message of a stream, while checking that the member is alive.</summary>
     /// <exception cref="MemberCallException">The attempt failed, or the channel was already closed.</exception>
     /// <exception cref="OperationCanceledException">
     /// The call was canceled. The inner <see cref="MemberCallException"/> says whether the request was sent.
     /// </exception>
-    public async Task<TReply> CallUnaryAsync<TRequest, TReply>(
-        UnaryRpc<TRequest, TReply> method,
-        TRequest request,
+    public async Task<TReply> RunAsync<TReply>(
+        CallAttempt<TReply> attempt,
         TimeSpan timeout,
+        bool isWatch,
         CancellationToken cancellationToken
     )
     {
@@ -55,21 +83,27 @@ internal sealed class MemberChannel : IDisposable
             timeoutSource.Token
         );
         var sendTracker = _connection.TrackNextCall();
+        var stallDetector = StallDetector;
+        stallDetector?.BeginWait(isWatch);
         try
         {
-            using var call = method(this, request, new CallOptions(cancellationToken: linkedSource.Token));
-            return await call.ResponseAsync.ConfigureAwait(false);
+            return await attempt(this, linkedSource.Token).ConfigureAwait(false);
         }
-        catch (ObjectDisposedException disposed)
+        catch (Exception failure)
+            when (failure is RpcException or OperationCanceledException or ObjectDisposedException)
         {
-            throw CreateClosedException(disposed);
-        }
-        catch (RpcException failure)
-        {
-            var wasCanceled = failure.StatusCode == StatusCode.Cancelled && linkedSource.IsCancellationRequested;
-            var error = wasCanceled
-                ? new MemberCallException(StatusCode.DeadlineExceeded, "The call timed out.", failure)
-                : new MemberCallException(failure);
+            var wasAborted = failure is not RpcException { StatusCode: not StatusCode.Cancelled };
+            var wasCanceled = wasAborted && linkedSource.IsCancellationRequested;
+            var error = failure switch
+            {
+                _ when wasCanceled => new MemberCallException(
+                    StatusCode.DeadlineExceeded,
+                    "The call timed out.",
+                    failure
+                ),
+                RpcException status when !wasAborted || _closeReason is null => new MemberCallException(status),
+                _ => new MemberCallException(StatusCode.Unavailable, _closeReason ?? ClosedMessage, failure),
+            };
             error =
                 (sendTracker?.CompleteAndCheckIfSent() ?? true) && !error.IsHttp2RefusedStream
                     ? error
@@ -77,6 +111,10 @@ internal sealed class MemberChannel : IDisposable
             throw wasCanceled && cancellationToken.IsCancellationRequested
                 ? new OperationCanceledException(error.Message, error, cancellationToken)
                 : error;
+        }
+        finally
+        {
+            stallDetector?.EndWait(isWatch);
         }
     }
 
@@ -89,17 +127,27 @@ internal sealed class MemberChannel : IDisposable
         }
         catch (ObjectDisposedException disposed)
         {
-            throw CreateClosedException(disposed);
+            throw new MemberCallException(StatusCode.Unavailable, ClosedMessage, disposed) { WasRequestSent = false };
         }
     }
 
     /// <summary>Closes the connection, which aborts its calls.</summary>
-    public void Dispose() => _connection.Dispose();
+    public void Dispose()
+    {
+        StallDetector?.Dispose();
+        _connection.Dispose();
+    }
 
-    /// <summary>Creates the error for a call that sent nothing because another call closed the connection.</summary>
-    private static MemberCallException CreateClosedException(ObjectDisposedException cause) =>
-        new(StatusCode.Unavailable, "The connection was closed.", cause) { WasRequestSent = false };
+    /// <summary>Closes a failed connection. The aborted calls report the reason.</summary>
+    public void Abort(string reason)
+    {
+        _closeReason = reason;
+        Dispose();
+    }
 }
+
+/// <summary>Waits for one response from a member, usually after sending a request.</summary>
+internal delegate Task<TReply> CallAttempt<TReply>(MemberChannel member, CancellationToken cancellationToken);
 
 /// <summary>Starts one unary rpc on a channel.</summary>
 internal delegate AsyncUnaryCall<TReply> UnaryRpc<TRequest, TReply>(

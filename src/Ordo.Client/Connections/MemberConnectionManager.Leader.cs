@@ -48,7 +48,7 @@ internal sealed partial class MemberConnectionManager
     private async Task FollowLeaderAsync(MemberConnection current)
     {
         // No member leads during an election, or if the cluster uses the etcd backend.
-        var status = await TryDescribeAsync(current).ConfigureAwait(false);
+        var status = await TryDescribeAsync(current, _settings.StallTimeout).ConfigureAwait(false);
         var shouldMove = status is { Leader: not 0 } && !IsFromLeader(status);
         foreach (var address in _configuredEndpoints.Where(address => address != current.Address))
         {
@@ -66,7 +66,7 @@ internal sealed partial class MemberConnectionManager
     {
         if (FindPreviousConnection(address) is { } previous)
         {
-            if (await TryDescribeAsync(previous).ConfigureAwait(false) is { } status)
+            if (await TryDescribeAsync(previous, _settings.StallTimeout).ConfigureAwait(false) is { } status)
             {
                 return IsFromLeader(status) && TryMove(current, previous);
             }
@@ -74,16 +74,16 @@ internal sealed partial class MemberConnectionManager
             ClosePreviousConnection(address);
         }
 
-        var candidate = new MemberConnection(address, OpenChannel(address));
+        var candidate = await TryOpenAsync(address, _settings.StallTimeout).ConfigureAwait(false);
         var hasMoved =
-            IsFromLeader(await TryDescribeAsync(candidate).ConfigureAwait(false)) && TryMove(current, candidate);
+            candidate is not null && IsFromLeader(candidate.Status) && TryMove(current, candidate.Connection);
         if (hasMoved)
         {
             OrdoClientTelemetry.RecordConnectionOpened(FormatAddress(address));
         }
         else
         {
-            candidate.Channel.Dispose();
+            candidate?.Dispose();
         }
 
         return hasMoved;
@@ -138,11 +138,11 @@ internal sealed partial class MemberConnectionManager
         && Guid.TryParse(status.ClusterId, out var clusterId)
         && clusterId == _expectedClusterId;
 
-    private async Task<DescribeReply?> TryDescribeAsync(MemberConnection connection)
+    private async Task<DescribeReply?> TryDescribeAsync(MemberConnection connection, TimeSpan timeout)
     {
         try
         {
-            return await DescribeClusterAsync(connection.Channel, _settings.StallTimeout).ConfigureAwait(false);
+            return await DescribeClusterAsync(connection.Channel, timeout, _clientClosingToken).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is MemberCallException or OperationCanceledException)
         {

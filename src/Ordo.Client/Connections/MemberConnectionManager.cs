@@ -1,3 +1,6 @@
+using System.Net;
+using System.Net.Sockets;
+using Grpc.Core;
 using Microsoft.Extensions.Logging;
 using Ordo.Protocol.V1;
 
@@ -15,6 +18,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     private readonly IClientTransport _transport;
     private readonly ILogger _logger;
     private readonly MemberSelector _memberSelector;
+    private readonly HostConnector _hostConnector;
     private readonly HashSet<Uri> _configuredEndpoints;
     private readonly Lock _lock = new();
     private readonly CancellationToken _clientClosingToken;
@@ -36,6 +40,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         _logger = logger;
         _expectedClusterId = settings.ClusterId;
         _memberSelector = new MemberSelector(settings.Random, settings.MaxBackoff);
+        _hostConnector = new HostConnector(settings.Clock) { AttemptDelay = settings.ConnectionAttemptDelay };
         _configuredEndpoints = [.. settings.Endpoints];
         foreach (var address in settings.Endpoints)
         {
@@ -142,12 +147,6 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         }
     }
 
-    /// <summary>
-    /// Opens a channel to a member, without checking which cluster the member belongs to. The caller must dispose of
-    /// the channel.
-    /// </summary>
-    private MemberChannel OpenChannel(Uri address) => new(_transport.Connect(address), _settings.Clock);
-
     /// <summary>Closes a failed connection. Further reports about the same connection are ignored.</summary>
     public void ReportFailureAndDisconnect(MemberConnection connection, string reason)
     {
@@ -171,7 +170,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         }
 
         LogConnectionLost(FormatAddress(connection.Address), reason);
-        connection.Channel.Dispose();
+        connection.Channel.Abort(reason);
     }
 
     /// <summary>Records that a member has processed a request, which resets its backoff.</summary>
@@ -277,7 +276,10 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     {
         try
         {
-            var connection = new MemberConnection(address, OpenChannel(address));
+            var connection = new MemberConnection(
+                address,
+                new MemberChannel(_transport.Connect(address), _settings.Clock)
+            );
             if (TrySetCurrentConnection(connection))
             {
                 return connection;
@@ -309,21 +311,22 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     private async Task<MemberConnection?> ConnectToFirstResponsiveMemberAsync(Uri first)
     {
         HashSet<Uri> tried = [first];
-        List<ConnectionAttempt> pending = [StartAttempt(first)];
+        using var race = CancellationTokenSource.CreateLinkedTokenSource(_clientClosingToken);
+        List<ConnectionAttempt> pending = [StartAttempt(first, race.Token)];
         try
         {
             while (pending.Count > 0)
             {
-                Task anyResponse = Task.WhenAny(pending.Select(attempt => attempt.Status));
+                Task anyResponse = Task.WhenAny(pending.Select(attempt => attempt.Opening));
                 var next = FindUntriedMember(tried);
                 var delay = next is null ? Timeout.InfiniteTimeSpan : _settings.ConnectionAttemptDelay;
                 await anyResponse
-                    .WaitAsync(delay, _settings.Clock)
+                    .WaitAsync(delay, _settings.Clock, CancellationToken.None)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                if (pending.Find(attempt => attempt.Status.IsCompleted) is not { } completed)
+                if (pending.Find(attempt => attempt.Opening.IsCompleted) is not { } completed)
                 {
                     tried.Add(next!);
-                    pending.Add(StartAttempt(next!));
+                    pending.Add(StartAttempt(next!, race.Token));
                     continue;
                 }
 
@@ -338,11 +341,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         }
         finally
         {
-            foreach (var attempt in pending)
-            {
-                attempt.Channel.Dispose();
-                await ((Task)attempt.Status).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
+            await HostConnector.AbandonAsync(pending.Select(attempt => attempt.Opening), race).ConfigureAwait(false);
         }
     }
 
@@ -357,37 +356,94 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         }
     }
 
-    private ConnectionAttempt StartAttempt(Uri address)
+    private ConnectionAttempt StartAttempt(Uri address, CancellationToken cancellationToken)
     {
         ClosePreviousConnection(address);
-        var channel = OpenChannel(address);
-        return new ConnectionAttempt(address, channel, DescribeClusterAsync(channel, _settings.ConnectTimeout));
+        return new ConnectionAttempt(address, OpenAsync(address, _settings.ConnectTimeout, cancellationToken));
+    }
+
+    /// <summary>
+    /// Connects to the first IP address of a member that returns the cluster status. A TCP handshake is not enough,
+    /// because the kernel completes it for a frozen process too. The caller must check the cluster ID.
+    /// </summary>
+    /// <param name="timeout">The time limit for resolving the name, and for each IP address.</param>
+    /// <exception cref="MemberCallException">No address returned the status.</exception>
+    private async Task<OpenedConnection> OpenAsync(Uri address, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var host = new DnsEndPoint(address.IdnHost, address.Port);
+            var addresses = await _settings
+                .ResolveHost(host.Host, cancellationToken)
+                .WaitAsync(timeout, _settings.Clock, cancellationToken)
+                .ConfigureAwait(false);
+            return await _hostConnector
+                .ConnectAsync(host, addresses, OpenAtAsync, cancellationToken)
+                .ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is SocketException or ArgumentException or TimeoutException)
+        {
+            var reason = failure is TimeoutException ? "The lookup of the host name timed out." : failure.Message;
+            throw new MemberCallException(StatusCode.Unavailable, reason, failure) { WasRequestSent = false };
+        }
+
+        async Task<OpenedConnection> OpenAtAsync(IPEndPoint endPoint, CancellationToken attemptToken)
+        {
+            var channel = new MemberChannel(_transport.Connect(address, endPoint), _settings.Clock);
+            try
+            {
+                var status = await DescribeClusterAsync(channel, timeout, attemptToken).ConfigureAwait(false);
+                var connection = new MemberConnection(address, channel);
+                channel.StallDetector = new StallDetector(
+                    _settings,
+                    () => channel.ReadCount,
+                    () => TryDescribeAsync(connection, Timeout.InfiniteTimeSpan),
+                    reason => ReportFailureAndDisconnect(connection, reason)
+                );
+                return new OpenedConnection(connection, status);
+            }
+            catch
+            {
+                channel.Dispose();
+                throw;
+            }
+        }
+    }
+
+    private async Task<OpenedConnection?> TryOpenAsync(Uri address, TimeSpan timeout)
+    {
+        try
+        {
+            return await OpenAsync(address, timeout, _clientClosingToken).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is MemberCallException or OperationCanceledException)
+        {
+            return null;
+        }
     }
 
     /// <summary>Makes an attempt the current connection if its member is usable, and otherwise closes it.</summary>
     private async Task<MemberConnection?> CompleteAttemptAsync(ConnectionAttempt attempt)
     {
-        var (address, channel, status) = attempt;
+        var (address, opening) = attempt;
+        OpenedConnection? opened = null;
         MemberConnection? connection = null;
         BootstrappingDescribeReply = null;
         try
         {
-            var description = await status.ConfigureAwait(false);
+            opened = await opening.ConfigureAwait(false);
             lock (_lock)
             {
                 _connectFailures.Remove(address);
             }
 
-            if (await ValidateMemberClusterIdAsync(address, description).ConfigureAwait(false) is { } reason)
+            if (await ValidateMemberClusterIdAsync(address, opened.Status).ConfigureAwait(false) is { } reason)
             {
                 RecordConnectFailure(address, reason);
                 return null;
             }
 
-            return connection = SetCurrentConnectionAndLearnMembers(
-                new MemberConnection(address, channel),
-                description
-            );
+            return connection = SetCurrentConnectionAndLearnMembers(opened.Connection, opened.Status);
         }
         catch (MemberCallException failure)
         {
@@ -408,7 +464,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         {
             if (connection is null)
             {
-                channel.Dispose();
+                opened?.Dispose();
             }
         }
     }
@@ -487,18 +543,9 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
 
     private async Task<(Uri Address, Guid? ClusterId)> QueryClusterIdAsync(Uri address)
     {
-        using var channel = OpenChannel(address);
-        try
-        {
-            var description = await DescribeClusterAsync(channel, _settings.ClusterIdCheckTimeout)
-                .ConfigureAwait(false);
-            return (address, Guid.TryParse(description.ClusterId, out var clusterId) ? clusterId : null);
-        }
-        catch (MemberCallException)
-        {
-            // Ignore an unreachable endpoint for now. Its cluster ID is checked if the client connects to it later.
-            return (address, null);
-        }
+        // Ignore an unreachable endpoint for now. Its cluster ID is checked if the client connects to it later.
+        using var opened = await TryOpenAsync(address, _settings.ClusterIdCheckTimeout).ConfigureAwait(false);
+        return (address, Guid.TryParse(opened?.Status.ClusterId, out var clusterId) ? clusterId : null);
     }
 
     private void LearnMembers(Uri source, DescribeReply description)
@@ -566,8 +613,11 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         );
     }
 
-    private Task<DescribeReply> DescribeClusterAsync(MemberChannel channel, TimeSpan timeout) =>
-        channel.CallUnaryAsync(UnaryCallInvoker.DescribeRpc, new DescribeRequest(), timeout, _clientClosingToken);
+    private static Task<DescribeReply> DescribeClusterAsync(
+        MemberChannel channel,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    ) => channel.CallUnaryAsync(UnaryCallInvoker.DescribeRpc, new DescribeRequest(), timeout, cancellationToken);
 
     private static string FormatAddress(Uri address) => address.GetLeftPart(UriPartial.Authority);
 
@@ -586,5 +636,10 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     [LoggerMessage(EventId = 5, Level = LogLevel.Information, Message = "Moved to the leader at {Address}.")]
     private partial void LogMovedToLeader(string address);
 
-    private sealed record ConnectionAttempt(Uri Address, MemberChannel Channel, Task<DescribeReply> Status);
+    private sealed record ConnectionAttempt(Uri Address, Task<OpenedConnection> Opening);
+
+    private sealed record OpenedConnection(MemberConnection Connection, DescribeReply Status) : IDisposable
+    {
+        public void Dispose() => Connection.Channel.Dispose();
+    }
 }

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Sockets;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
@@ -12,7 +13,8 @@ internal sealed class NetworkTransport(ClientSettings settings) : IClientTranspo
 
     public string? ShutdownReason => null;
 
-    public ITransportConnection Connect(Uri address) => new NetworkConnection(address, settings);
+    public ITransportConnection Connect(Uri address, IPEndPoint? endPoint = null) =>
+        new NetworkConnection(address, endPoint, settings);
 }
 
 /// <summary>A gRPC channel that uses exactly one TCP connection.</summary>
@@ -24,20 +26,22 @@ internal sealed class NetworkConnection : ITransportConnection
 {
     private readonly Lock _lock = new();
     private readonly GrpcChannel _channel;
+    private readonly EndPoint? _endPoint;
     private Socket? _socket;
+    private long _readCount;
     private bool _isDisposed;
 
-    public NetworkConnection(Uri address, ClientSettings settings)
+    public NetworkConnection(Uri address, IPEndPoint? endPoint, ClientSettings settings)
     {
+        _endPoint = endPoint;
+
+        // The handler has no timeouts or pings, because it would not measure them with the client's clock.
         var handler = new SocketsHttpHandler
         {
             UseProxy = false,
             UseCookies = false,
             AllowAutoRedirect = false,
             ConnectCallback = ConnectSocketOnceAsync,
-            KeepAlivePingDelay = settings.PingInterval,
-            KeepAlivePingTimeout = settings.PingInterval,
-            KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
             PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan,
         };
         handler.SslOptions.CertificateChainPolicy = settings.TrustPolicy?.Clone();
@@ -56,6 +60,8 @@ internal sealed class NetworkConnection : ITransportConnection
     }
 
     public CallInvoker Invoker { get; }
+
+    public long ReadCount => Volatile.Read(ref _readCount);
 
     public SendTrackingHandler.SendTracker? TrackNextCall() => SendTrackingHandler.BeginTracking();
 
@@ -93,13 +99,27 @@ internal sealed class NetworkConnection : ITransportConnection
 
         try
         {
-            await socket.ConnectAsync(context.DnsEndPoint, cancellationToken).ConfigureAwait(false);
-            return new NetworkStream(socket, ownsSocket: true);
+            await socket.ConnectAsync(_endPoint ?? context.DnsEndPoint, cancellationToken).ConfigureAwait(false);
+            return new ReadCountingStream(socket, this);
         }
         catch
         {
             socket.Dispose();
             throw;
+        }
+    }
+
+    /// <summary>
+    /// Counts reads when they start, which needs no continuation. HTTP/2 starts the next read as soon as data has
+    /// arrived, even if the application is not reading its responses.
+    /// </summary>
+    private sealed class ReadCountingStream(Socket socket, NetworkConnection owner)
+        : NetworkStream(socket, ownsSocket: true)
+    {
+        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+        {
+            Interlocked.Increment(ref owner._readCount);
+            return base.ReadAsync(buffer, cancellationToken);
         }
     }
 }

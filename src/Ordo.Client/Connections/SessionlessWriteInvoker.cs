@@ -153,7 +153,7 @@ internal sealed class SessionlessWriteInvoker(UnaryCallInvoker invoker, ClientSe
         var isOutcomeUnknown = false;
 
         // If a member does not respond within StallTimeout, the client resends an idempotent request to another member.
-        // Other requests are unsafe to resend, so they wait for the full CallTimeout.
+        // Other requests are unsafe to resend, so they wait for the full CallTimeout while the member is alive.
         var attemptTimeout = isIdempotent ? settings.StallTimeout : settings.CallTimeout;
         try
         {

@@ -5,6 +5,7 @@ using Ordo.Protocol.V1;
 namespace Ordo.Client.Connections;
 
 /// <summary>Makes unary calls, and retries them on any member until their deadline.</summary>
+/// <remarks>Writes, long polls and the starts of response streams all use <see cref="RetryAsync"/>.</remarks>
 internal sealed class UnaryCallInvoker(
     MemberConnectionManager connections,
     ClientSettings settings,
@@ -43,13 +44,11 @@ internal sealed class UnaryCallInvoker(
     public async Task<DescribeReply> DescribeClusterFailFastAsync(CancellationToken cancellationToken)
     {
         ThrowIfClosed();
-        return await InvokeAsync(
-                DescribeRpc,
-                new DescribeRequest(),
-                DeadlineForNewCall,
-                static _ => { },
-                cancellationToken,
-                waitForReady: false
+        var policy = new CallPolicy(DeadlineForNewCall, settings.StallTimeout) { FailsFast = true, IsLocalRead = true };
+        return await RetryAsync(
+                (member, token) => member.SendAsync(DescribeRpc, new DescribeRequest(), token),
+                policy,
+                cancellationToken
             )
             .ConfigureAwait(false);
     }
@@ -77,43 +76,69 @@ internal sealed class UnaryCallInvoker(
         }
     }
 
-    /// <summary>Repeats a call until it succeeds or is rejected, or until the retry policy gives up.</summary>
-    /// <param name="onFailure">Called for each failed or abandoned attempt. It can throw to end the call.</param>
-    /// <param name="waitForReady">Whether to keep trying after all known members have failed.</param>
-    /// <param name="attemptTimeout">How long one member may take. The default is the stall timeout.</param>
-    /// <exception cref="OrdoUnavailableException">
-    /// No attempt succeeded. For a write, the caller must decide whether the outcome is unknown.
-    /// </exception>
-    /// <exception cref="OrdoRejectedException">The request was rejected.</exception>
-    public async Task<TReply> InvokeAsync<TRequest, TReply>(
+    /// <summary>Makes a unary call. <see cref="CallPolicy"/> describes the parameters.</summary>
+    /// <inheritdoc cref="RetryAsync" path="/exception"/>
+    public Task<TReply> InvokeAsync<TRequest, TReply>(
         UnaryRpc<TRequest, TReply> method,
         TRequest request,
         TimeSpan deadline,
         Action<MemberCallException> onFailure,
         CancellationToken cancellationToken,
-        bool waitForReady = true,
         TimeSpan? attemptTimeout = null
+    )
+    {
+        var policy = new CallPolicy(deadline, attemptTimeout ?? settings.StallTimeout)
+        {
+            OnFailure = onFailure,
+            IsLocalRead = IsLocalRead(request),
+        };
+        return RetryAsync((member, token) => member.SendAsync(method, request, token), policy, cancellationToken);
+    }
+
+    /// <summary>Makes a read whose reply the member may delay. A retry waits only for the rest of the time.</summary>
+    /// <param name="createRequest">Creates the request, given how many milliseconds the member may wait.</param>
+    public Task<TReply> InvokePollAsync<TRequest, TReply>(
+        UnaryRpc<TRequest, TReply> method,
+        Func<long, TRequest> createRequest,
+        TimeSpan wait,
+        CancellationToken cancellationToken
+    )
+    {
+        var waitUntil = settings.ElapsedSinceCreation + wait;
+        var policy = new CallPolicy(DeadlineForNewCall + wait, settings.StallTimeout + wait)
+        {
+            IsWatch = wait > TimeSpan.Zero,
+        };
+        return RetryAsync(PollAsync, policy, cancellationToken);
+
+        Task<TReply> PollAsync(MemberChannel member, CancellationToken token)
+        {
+            var waitMs = (long)Math.Ceiling(GetRemainingTime(waitUntil).TotalMilliseconds);
+            return member.SendAsync(method, createRequest(waitMs), token);
+        }
+    }
+
+    /// <summary>Repeats an attempt until it succeeds or is rejected, or until the policy ends the call.</summary>
+    /// <exception cref="OrdoUnavailableException">
+    /// No attempt succeeded. For a write, the caller must decide whether the outcome is unknown.
+    /// </exception>
+    /// <exception cref="OrdoRejectedException">The request was rejected.</exception>
+    public async Task<TReply> RetryAsync<TReply>(
+        CallAttempt<TReply> attempt,
+        CallPolicy policy,
+        CancellationToken cancellationToken
     )
     {
         using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, closingToken);
         try
         {
-            return await InvokeWithRetriesAsync(
-                    method,
-                    request,
-                    deadline,
-                    onFailure,
-                    waitForReady,
-                    attemptTimeout ?? settings.StallTimeout,
-                    linkedSource.Token
-                )
-                .ConfigureAwait(false);
+            return await RunAttemptsAsync(attempt, policy, linkedSource.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException canceled)
         {
             if (canceled.InnerException is MemberCallException abandonedAttempt)
             {
-                onFailure(abandonedAttempt);
+                policy.OnFailure?.Invoke(abandonedAttempt);
             }
 
             cancellationToken.ThrowIfCancellationRequested();
@@ -190,18 +215,6 @@ internal sealed class UnaryCallInvoker(
         }
     }
 
-    /// <summary>Returns the connection for a streaming call, or null if one attempt to connect failed.</summary>
-    /// <exception cref="OrdoUnavailableException">The deadline has passed, or no member can be used.</exception>
-    /// <exception cref="OrdoRejectedException">Access was denied, or the members belong to another cluster.</exception>
-    public async Task<MemberConnection?> GetStreamingConnectionAsync(
-        TimeSpan deadline,
-        CancellationToken cancellationToken
-    )
-    {
-        ThrowIfClosed();
-        return await TryGetConnectionAsync(deadline, waitForReady: true, cancellationToken).ConfigureAwait(false);
-    }
-
     private string WithinTimeoutPhrase => $"within {settings.CallTimeout.TotalSeconds:0.###} s";
 
     public TimeSpan GetRemainingTime(TimeSpan deadline)
@@ -210,13 +223,9 @@ internal sealed class UnaryCallInvoker(
         return remaining > TimeSpan.Zero ? remaining : TimeSpan.Zero;
     }
 
-    private async Task<TReply> InvokeWithRetriesAsync<TRequest, TReply>(
-        UnaryRpc<TRequest, TReply> method,
-        TRequest request,
-        TimeSpan deadline,
-        Action<MemberCallException> onFailure,
-        bool waitForReady,
-        TimeSpan maxAttemptTime,
+    private async Task<TReply> RunAttemptsAsync<TReply>(
+        CallAttempt<TReply> attempt,
+        CallPolicy policy,
         CancellationToken cancellationToken
     )
     {
@@ -228,7 +237,7 @@ internal sealed class UnaryCallInvoker(
             MemberConnection? connection;
             try
             {
-                connection = await TryGetConnectionAsync(deadline, waitForReady, cancellationToken)
+                connection = await TryGetConnectionAsync(policy.Deadline, policy.FailsFast, cancellationToken)
                     .ConfigureAwait(false);
             }
             catch (OrdoUnavailableException failure)
@@ -252,15 +261,16 @@ internal sealed class UnaryCallInvoker(
                 continue;
             }
 
-            var remaining = GetRemainingTime(deadline);
-            var attemptTimeout = remaining < maxAttemptTime ? remaining : maxAttemptTime;
+            // An infinite timeout is negative, so the deadline does not shorten it.
+            var remaining = GetRemainingTime(policy.Deadline);
+            var attemptTimeout = remaining < policy.AttemptTimeout ? remaining : policy.AttemptTimeout;
             OrdoClientTelemetry.RecordRetries(wasSent ? 1 : 0);
             try
             {
                 var reply = await connection
-                    .Channel.CallUnaryAsync(method, request, attemptTimeout, cancellationToken)
+                    .Channel.RunAsync(attempt, attemptTimeout, policy.IsWatch, cancellationToken)
                     .ConfigureAwait(false);
-                ReportSuccessUnlessLocalRead(connection, request);
+                ReportSuccessUnlessLocalRead(connection, policy);
                 return reply;
             }
             catch (MemberCallException failure)
@@ -276,7 +286,7 @@ internal sealed class UnaryCallInvoker(
 
                 try
                 {
-                    onFailure(failure);
+                    policy.OnFailure?.Invoke(failure);
                 }
                 catch (OrdoOutcomeUnknownException)
                     when (failure.ReasonCode != ProtocolMapper.ResponseDiscardedReasonCode)
@@ -287,9 +297,9 @@ internal sealed class UnaryCallInvoker(
                     throw;
                 }
 
-                if (ProtocolMapper.ToRejectedExceptionOrNull(failure) is { } rejection)
+                if (failure.ToRejectionOrNull() is { } rejection)
                 {
-                    ReportSuccessUnlessLocalRead(connection, request);
+                    ReportSuccessUnlessLocalRead(connection, policy);
                     throw rejection;
                 }
 
@@ -299,7 +309,7 @@ internal sealed class UnaryCallInvoker(
                 // backoff.
                 if (failure.ReasonCode.Length > 0)
                 {
-                    await DelayBeforeRetryAsync(failure, retryCount++, deadline, cancellationToken)
+                    await DelayBeforeRetryAsync(failure, retryCount++, policy.Deadline, cancellationToken)
                         .ConfigureAwait(false);
                 }
             }
@@ -307,7 +317,7 @@ internal sealed class UnaryCallInvoker(
     }
 
     /// <exception cref="OrdoUnavailableException">The retry policy allows no further attempt.</exception>
-    public Task DelayBeforeRetryAsync(
+    private Task DelayBeforeRetryAsync(
         MemberCallException failure,
         int retryCount,
         TimeSpan deadline,
@@ -329,9 +339,9 @@ internal sealed class UnaryCallInvoker(
     /// <summary>
     /// Returns the connection, or null if one attempt failed. Throws if another attempt is pointless.
     /// </summary>
-    private async Task<MemberConnection?> TryGetConnectionAsync(
+    public async Task<MemberConnection?> TryGetConnectionAsync(
         TimeSpan deadline,
-        bool waitForReady,
+        bool failsFast,
         CancellationToken cancellationToken
     )
     {
@@ -350,7 +360,7 @@ internal sealed class UnaryCallInvoker(
             );
         }
 
-        if (!waitForReady && !connections.IsConnectedOrCanTrySoon)
+        if (failsFast && !connections.IsConnectedOrCanTrySoon)
         {
             throw new OrdoUnavailableException($"No member is available. Last error: {connections.LastFailureMessage}");
         }
@@ -374,21 +384,18 @@ internal sealed class UnaryCallInvoker(
         }
     }
 
-    private void ReportSuccessUnlessLocalRead(MemberConnection connection, object? request)
-    {
-        // A member answers a local read from its own state, without contacting a quorum. A successful local read
-        // therefore does not prove that the member is healthy.
-        if (
-            request
-            is not (
-                DescribeRequest
+    private static bool IsLocalRead(object? request) =>
+        request
+            is DescribeRequest
                 or GetCurrentUserRequest
                 or GetRequest { Level: Protocol.V1.ReadLevel.Local }
                 or GetKeyRequest { Level: Protocol.V1.ReadLevel.Local }
                 or ListRequest { Level: Protocol.V1.ReadLevel.Local }
-                or GetTopicRequest { Level: Protocol.V1.ReadLevel.Local }
-            )
-        )
+                or GetTopicRequest { Level: Protocol.V1.ReadLevel.Local };
+
+    private void ReportSuccessUnlessLocalRead(MemberConnection connection, CallPolicy policy)
+    {
+        if (!policy.IsLocalRead)
         {
             connections.ReportCallSuccess(connection);
         }
@@ -398,7 +405,7 @@ internal sealed class UnaryCallInvoker(
     /// Reports a failed attempt to the connection manager. A transport failure closes the connection. Error replies
     /// close it only after several in a row.
     /// </summary>
-    public void ReportCallFailure(MemberConnection connection, MemberCallException failure, bool isCallerDeadline)
+    private void ReportCallFailure(MemberConnection connection, MemberCallException failure, bool isCallerDeadline)
     {
         if (failure.ReasonCode.Length > 0)
         {

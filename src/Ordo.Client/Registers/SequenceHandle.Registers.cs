@@ -82,7 +82,7 @@ internal sealed partial class SequenceHandle
         }
 
         var pages = client.StreamInvoker.ReadAsync(
-            (member, options) => member.RegistersClient.ReadLines(request, options),
+            member => member.RegistersClient.ReadLines(request),
             cancellationToken
         );
         await foreach (var page in pages.ConfigureAwait(false))

@@ -146,6 +146,8 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
                 return;
             }
 
+            // The stall check below misses a dead member if every request expires before the stall timeout.
+            _connection?.Channel.StallDetector?.ExpectResponse();
             failed = RemoveFailedRequestsLocked(
                 static (stream, request, now) =>
                     request.Deadline <= now ? stream.CreateTimeoutException(request) : null,

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
 using Google.Protobuf;
-using Grpc.Core;
 using Ordo.Client.Connections;
 using Ordo.Client.Requests;
 using Ordo.Protocol.V1;
@@ -88,10 +87,22 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
         // first message could not detect that the topic was removed and created again in the meantime.
         var topicInfo = await GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
         var cursor = from.TopicId == 0 ? new TopicCursor(from.Offset, topicInfo?.Id ?? 0) : from;
-        using var subscription = new TopicSubscription(client, name, cursor, waitForTopic: !mustExist);
-        while (true)
+        var frames = client.StreamInvoker.FollowAsync(
+            member =>
+                member.TopicsClient.Subscribe(
+                    new SubscribeRequest
+                    {
+                        Topic = name,
+                        Next = cursor.Offset,
+                        TopicId = cursor.TopicId,
+                        WaitForTopic = !mustExist,
+                    }
+                ),
+            cancellationToken
+        );
+        await foreach (var frame in frames.ConfigureAwait(false))
         {
-            var frame = await subscription.ReadFrameAsync(cancellationToken).ConfigureAwait(false);
+            cursor = new TopicCursor(frame.Messages[^1].Offset + 1, frame.TopicId);
             foreach (var message in frame.Messages)
             {
                 yield return ProtocolMapper.ToTopicMessage(message, frame.TopicId);
@@ -123,39 +134,25 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
         );
         client.UnaryInvoker.ThrowIfClosed();
         var frame = await client
-            .UnaryInvoker.InvokeAsync(
+            .UnaryInvoker.InvokePollAsync(
                 read,
-                new ReadMessagesRequest
+                waitMs => new ReadMessagesRequest
                 {
                     Topic = name,
                     Next = from.Offset,
                     TopicId = from.TopicId,
                     Limit = (uint)maxCount,
-                    WaitMs = (uint)wait.TotalMilliseconds,
+                    WaitMs = (uint)waitMs,
                     Consumer = consumer ?? "",
                 },
-                client.UnaryInvoker.DeadlineForNewCall + wait,
-                ThrowIfOffsetOutOfRange,
-                cancellationToken,
-                attemptTimeout: client.Settings.StallTimeout + wait
+                wait,
+                cancellationToken
             )
             .ConfigureAwait(false);
         return new TopicMessagePage(
             [.. frame.Messages.Select(message => ProtocolMapper.ToTopicMessage(message, frame.TopicId))],
             new TopicCursor(frame.Next, frame.TopicId)
         );
-
-        static void ThrowIfOffsetOutOfRange(MemberCallException failure)
-        {
-            if (ErrorTable.TryParse(failure.ReasonCode, out var code) && code == OrdoErrorCode.OffsetOutOfRange)
-            {
-                throw ErrorTable.CreateException(
-                    code,
-                    failure.Message,
-                    (failure.InnerException as RpcException)?.Trailers
-                );
-            }
-        }
     }
 
     public async Task<TopicInfo> UpdateRetentionAsync(

@@ -1,3 +1,4 @@
+using System.Net;
 using Grpc.Core;
 using Ordo.Client;
 using Ordo.Client.Connections;
@@ -64,7 +65,7 @@ internal sealed class InProcessTransport : IClientTransport
     /// </summary>
     public void EndStreams() => _attachment?.Stopping.Cancel();
 
-    public ITransportConnection Connect(Uri address) =>
+    public ITransportConnection Connect(Uri address, IPEndPoint? endPoint = null) =>
         _attachment is { } attachment
             ? new Connection(attachment)
             : throw new MemberCallException(

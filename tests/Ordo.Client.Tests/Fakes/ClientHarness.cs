@@ -75,7 +75,6 @@ internal sealed class ClientHarness : IAsyncDisposable
             ConnectionAttemptDelay = LongTimeout,
             ClusterIdCheckTimeout = LongTimeout,
             CloseSessionTimeout = LongTimeout,
-            PingInterval = Timeout.InfiniteTimeSpan,
         };
     }
 

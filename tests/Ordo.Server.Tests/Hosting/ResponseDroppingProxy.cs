@@ -11,6 +11,7 @@ internal sealed class ResponseDroppingProxy : IAsyncDisposable
     private readonly CancellationTokenSource _shutdownTokenSource = new();
     private readonly Task _acceptLoopTask;
     private TaskCompletionSource? _breakConnectionsSignal;
+    private int _freezeCount;
 
     public ResponseDroppingProxy(int memberPort)
     {
@@ -24,6 +25,9 @@ internal sealed class ResponseDroppingProxy : IAsyncDisposable
     /// <summary>Drops all responses until <see cref="BreakConnections"/> is called.</summary>
     public void StartDroppingResponses() =>
         _breakConnectionsSignal = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Drops all further responses on the open connections. Later connections work normally.</summary>
+    public void FreezeOpenConnections() => Interlocked.Increment(ref _freezeCount);
 
     /// <summary>Closes the connections whose responses were dropped. Later connections work normally.</summary>
     public void BreakConnections() => Interlocked.Exchange(ref _breakConnectionsSignal, null)!.SetResult();
@@ -61,9 +65,15 @@ internal sealed class ResponseDroppingProxy : IAsyncDisposable
 
     private async Task ForwardResponsesAsync(NetworkStream source, NetworkStream destination)
     {
+        var freezeCountAtStart = Volatile.Read(ref _freezeCount);
         var buffer = new byte[4096];
         while (await source.ReadAsync(buffer, _shutdownTokenSource.Token) is > 0 and var count)
         {
+            if (Volatile.Read(ref _freezeCount) != freezeCountAtStart)
+            {
+                continue;
+            }
+
             if (Volatile.Read(ref _breakConnectionsSignal) is { } disconnectSignal)
             {
                 await disconnectSignal.Task.WaitAsync(_shutdownTokenSource.Token);

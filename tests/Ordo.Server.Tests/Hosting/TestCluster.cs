@@ -155,11 +155,9 @@ internal sealed class TestCluster : IAsyncDisposable
             StallTimeout = Eventually.DefaultTimeout,
         };
 
-        // SocketsHttpHandler would measure these two on the system clock.
         var settings = ClientSettings.FromOptions(options, Clock, Random.Shared) with
         {
             ConnectTimeout = Eventually.DefaultTimeout,
-            PingInterval = Timeout.InfiniteTimeSpan,
         };
         return new OrdoClient(settings);
     }

@@ -1,9 +1,11 @@
 using System.Net.Security;
+using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Microsoft.Extensions.Logging;
+using Ordo.Client.Connections;
 using Ordo.Replication;
 using Ordo.Server.Runtime;
 using Ordo.Shared;
@@ -57,7 +59,7 @@ internal sealed partial class EtcdConnection : IDisposable
                         new GrpcChannelOptions
                         {
                             MaxReceiveMessageSize = null,
-                            HttpClient = new HttpClient(CreateHttpHandler(options, _clientCertificate))
+                            HttpClient = new HttpClient(CreateHttpHandler(options, _clientCertificate, clock))
                             {
                                 Timeout = Timeout.InfiniteTimeSpan,
                             },
@@ -345,7 +347,11 @@ internal sealed partial class EtcdConnection : IDisposable
         return headers;
     }
 
-    private static SocketsHttpHandler CreateHttpHandler(EtcdBackendOptions options, X509Certificate2? certificate)
+    private static SocketsHttpHandler CreateHttpHandler(
+        EtcdBackendOptions options,
+        X509Certificate2? certificate,
+        TimeProvider clock
+    )
     {
         var tls = new SslClientAuthenticationOptions();
         if (options.ServerCaFile.Length > 0)
@@ -364,6 +370,7 @@ internal sealed partial class EtcdConnection : IDisposable
             tls.ClientCertificates = [certificate];
         }
 
+        var connector = new HostConnector(clock);
         return new SocketsHttpHandler
         {
             SslOptions = tls,
@@ -371,6 +378,15 @@ internal sealed partial class EtcdConnection : IDisposable
             UseCookies = false,
             AllowAutoRedirect = false,
             ActivityHeadersPropagator = null,
+            ConnectCallback = async (context, cancellation) =>
+            {
+                var socket = await connector.ConnectSocketAsync(
+                    context.DnsEndPoint,
+                    () => new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true },
+                    cancellation
+                );
+                return new NetworkStream(socket, ownsSocket: true);
+            },
             ConnectTimeout = CallTimeout,
             EnableMultipleHttp2Connections = true,
             KeepAlivePingDelay = TimeSpan.FromSeconds(10),

@@ -4,6 +4,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using Microsoft.Extensions.Logging;
+using Ordo.Client.Connections;
 using Ordo.Primitives;
 using Ordo.Replication;
 using Ordo.Replication.Wire;
@@ -80,15 +81,15 @@ internal sealed partial class PeerLink : IAsyncDisposable
 
     private async Task RunDialLoopAsync()
     {
+        var connector = new HostConnector(_clock);
         var retryDelay = InitialRetryDelay;
         while (!_disposeTokenSource.IsCancellationRequested)
         {
             var isReachable = false;
             try
             {
-                using var socket = CreateSocket();
                 using var timeout = new TimeoutSource(DialTimeout, _clock, _disposeTokenSource.Token);
-                await ConnectAsync(socket, CurrentEndpoint, timeout.Token);
+                using var socket = await ConnectAsync(connector, CurrentEndpoint, timeout.Token);
                 isReachable = true;
                 if (await OpenStreamAndHandshakeAsync(socket, timeout.Token) is { } stream)
                 {
@@ -140,9 +141,13 @@ internal sealed partial class PeerLink : IAsyncDisposable
     }
 
     /// <summary>
-    /// Connects the socket. Throws an <see cref="IOException"/> for a wildcard address or an invalid host name.
+    /// Connects a socket. Throws an <see cref="IOException"/> for a wildcard address or an invalid host name.
     /// </summary>
-    private static async Task ConnectAsync(Socket socket, DnsEndPoint address, CancellationToken cancellation)
+    private static async Task<Socket> ConnectAsync(
+        HostConnector connector,
+        DnsEndPoint address,
+        CancellationToken cancellation
+    )
     {
         if (IPAddress.TryParse(address.Host, out var ip) && (ip.Equals(IPAddress.Any) || ip.Equals(IPAddress.IPv6Any)))
         {
@@ -151,7 +156,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
 
         try
         {
-            await socket.ConnectAsync(address, cancellation);
+            return await connector.ConnectSocketAsync(address, CreateSocket, cancellation);
         }
         catch (ArgumentException failure)
         {
@@ -227,9 +232,8 @@ internal sealed partial class PeerLink : IAsyncDisposable
         var isReachable = false;
         try
         {
-            using var socket = CreateSocket();
             using var timeout = new CancellationTokenSource(DialTimeout, clock);
-            await ConnectAsync(socket, address, timeout.Token);
+            using var socket = await ConnectAsync(new HostConnector(clock), address, timeout.Token);
             isReachable = true;
             await using Stream plainStream = new NetworkStream(socket);
             await using var stream = certificates is null

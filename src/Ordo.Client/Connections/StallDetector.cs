@@ -1,0 +1,156 @@
+using Ordo.Protocol.V1;
+
+namespace Ordo.Client.Connections;
+
+/// <summary>Reports when the member of one connection is dead, frozen or cut off. It is thread-safe.</summary>
+/// <remarks>
+/// While calls wait, the detector probes the member by asking for the cluster status. Any received data shows that the
+/// member is alive, so a probe may be delayed by a long download. The detector counts its checks instead of measuring
+/// time. A pause of this process therefore counts as one check, and is not blamed on the member.
+/// </remarks>
+internal sealed class StallDetector : IDisposable
+{
+    public const int ChecksPerStallTimeout = 10;
+    public const int ChecksPerProbe = 4;
+
+    /// <summary>The silence has begun up to one interval before the last check that saw data.</summary>
+    private const int MaxSilentChecks = ChecksPerStallTimeout - 1;
+
+    /// <summary>One probe is not enough, because it may coincide with an election.</summary>
+    private const int MaxProbesWithoutQuorum = 2;
+
+    private readonly Func<long> _getReadCount;
+    private readonly Func<Task<DescribeReply?>> _probe;
+    private readonly Action<string> _onStall;
+    private readonly TimeSpan _checkInterval;
+    private readonly ITimer _timer;
+    private readonly Lock _lock = new();
+    private bool _isRunning;
+    private bool _isProbing;
+    private int _waitCount;
+    private int _watchCount;
+    private long _lastReadCount;
+    private int _silentChecks;
+    private int _checksSinceProbe;
+    private int _probesWithoutQuorum;
+
+    /// <param name="getReadCount">Returns <see cref="ITransportConnection.ReadCount"/>.</param>
+    /// <param name="probe">Returns the member's status, or null if the call fails.</param>
+    /// <param name="onStall">Receives the reason, and must close the connection.</param>
+    public StallDetector(
+        ClientSettings settings,
+        Func<long> getReadCount,
+        Func<Task<DescribeReply?>> probe,
+        Action<string> onStall
+    )
+    {
+        _getReadCount = getReadCount;
+        _probe = probe;
+        _onStall = onStall;
+        _checkInterval = settings.StallTimeout / ChecksPerStallTimeout;
+        _timer = DetachedExecutionContext.Run(() =>
+            settings.Clock.CreateTimer(_ => Check(), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan)
+        );
+    }
+
+    public bool HasWatches => Volatile.Read(ref _watchCount) > 0;
+
+    /// <summary>Checks the member until it sends something, even if the caller stops waiting earlier.</summary>
+    public void ExpectResponse()
+    {
+        lock (_lock)
+        {
+            if (!_isRunning)
+            {
+                _isRunning = true;
+                _lastReadCount = _getReadCount();
+                _checksSinceProbe = 0;
+                _probesWithoutQuorum = 0;
+                _timer.Change(_checkInterval, Timeout.InfiniteTimeSpan);
+            }
+        }
+    }
+
+    /// <summary>Checks the member at least until the matching call of <see cref="EndWait"/>.</summary>
+    /// <param name="isWatch">See <see cref="CallPolicy.IsWatch"/>.</param>
+    public void BeginWait(bool isWatch)
+    {
+        lock (_lock)
+        {
+            _waitCount++;
+            _watchCount += isWatch ? 1 : 0;
+            ExpectResponse();
+        }
+    }
+
+    public void EndWait(bool isWatch)
+    {
+        lock (_lock)
+        {
+            _waitCount--;
+            _watchCount -= isWatch ? 1 : 0;
+        }
+    }
+
+    public void Dispose() => _timer.Dispose();
+
+    private void Check()
+    {
+        bool isStalled;
+        bool shouldProbe;
+        lock (_lock)
+        {
+            var readCount = _getReadCount();
+            _silentChecks = readCount == _lastReadCount ? _silentChecks + 1 : 0;
+            _lastReadCount = readCount;
+            if (_waitCount == 0 && _silentChecks == 0)
+            {
+                _isRunning = false;
+                return;
+            }
+
+            isStalled = _silentChecks >= MaxSilentChecks;
+            _checksSinceProbe++;
+            shouldProbe = !_isProbing && _checksSinceProbe >= ChecksPerProbe;
+            if (shouldProbe)
+            {
+                _isProbing = true;
+                _checksSinceProbe = 0;
+            }
+        }
+
+        if (isStalled)
+        {
+            _onStall("The connection timed out, because the member has stopped responding.");
+            return;
+        }
+
+        if (shouldProbe)
+        {
+            _ = ProbeAsync();
+        }
+
+        _timer.Change(_checkInterval, Timeout.InfiniteTimeSpan);
+    }
+
+    private async Task ProbeAsync()
+    {
+        var status = await _probe().ConfigureAwait(false);
+        bool shouldLeave;
+        lock (_lock)
+        {
+            _isProbing = false;
+
+            // Both conditions are needed. The etcd backend has no leader, and a full disk also makes Raft unhealthy.
+            _probesWithoutQuorum = status is { Leader: 0, Backend.Healthy: false } ? _probesWithoutQuorum + 1 : 0;
+
+            // Only a watch is a reason to leave. For a write, the member's error is better than an unknown outcome.
+            shouldLeave = HasWatches && _probesWithoutQuorum >= MaxProbesWithoutQuorum;
+        }
+
+        if (shouldLeave)
+        {
+            _onStall(status!.Backend.Detail);
+        }
+    }
+}

@@ -1,0 +1,119 @@
+using Ordo.Client;
+using Ordo.Client.Connections;
+
+namespace Ordo.Server.Tests.Hosting;
+
+/// <summary>Freezes a client's connection under every kind of call. The next connection works.</summary>
+public sealed class FailoverTests : IAsyncLifetime
+{
+    private static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan CheckInterval = StallTimeout / StallDetector.ChecksPerStallTimeout;
+    private static readonly TimeSpan BackoffStep = TimeSpan.FromMilliseconds(1);
+    private static readonly LockOptions LongLease = new() { Ttl = TimeSpan.FromMinutes(5) };
+
+    private static readonly Dictionary<string, Func<OrdoClient, Task>> Requests = new()
+    {
+        ["read"] = client => client.GetSequence("ids").GetAsync(),
+        ["session stream"] = client => client.GetSequence("ids").NextAsync().AsTask(),
+        ["session write"] = client => client.GetSequence("new").CreateAsync(),
+        ["sessionless write with a key"] = client => client.GetSequence("ids").NextAsync("key").AsTask(),
+        ["sessionless write"] = client =>
+            Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => client.GetSequence("ids").NextAsync().AsTask()),
+        ["backup"] = client => client.Admin.BackupAsync(Stream.Null),
+        ["register listing"] = client => client.GetSequence("invoices").ReadRegisterAsync().ToListAsync().AsTask(),
+        ["checkpoint download"] = client => client.GetTopic("news").GetCheckpointAsync(),
+        ["checkpoint upload"] = client =>
+            client.GetTopic("news").SaveCheckpointAsync(new TopicCheckpoint(1, new byte[1], 0)),
+    };
+
+    private static readonly Dictionary<string, Func<OrdoClient, Task>> Watches = new()
+    {
+        ["subscription"] = client => client.GetTopic("news").ReadAsync(new TopicCursor(2, 0)).FirstAsync().AsTask(),
+        ["subscription with a backlog"] = async client =>
+            Assert.Equal(2, (await client.GetTopic("news").ReadAsync().ElementAtAsync(1)).Offset),
+        ["consumer"] = client => client.GetTopic("empty").ReadAsync(consumer: "billing").FirstAsync().AsTask(),
+        ["page"] = client => client.GetTopic("empty").ReadPageAsync(wait: TimeSpan.FromMinutes(5)),
+        ["lock"] = client => client.Lock("job", LongLease).AcquireAsync(),
+        ["lock observer"] = client => client.Lock("job").ObserveAsync().ElementAtAsync(1).AsTask(),
+        ["tree watch"] = client => client.Tree.WatchAsync("/node").FirstAsync(set => set.Changes.Count > 0).AsTask(),
+    };
+
+    private readonly TestCluster _cluster = new(1);
+    private readonly TestClock _clientClock = new();
+
+    public static TheoryData<string> Kinds => [.. Requests.Keys, .. Watches.Keys];
+
+    public async ValueTask InitializeAsync() => await _cluster.StartMemberAsync(1);
+
+    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task Call_leaves_a_frozen_member_within_the_stall_timeout(string kind)
+    {
+        var cancellation = TestContext.Current.CancellationToken;
+        await using var other = _cluster.CreateClient(1);
+        await other
+            .GetSequence("invoices")
+            .CreateAsync(new NumberFormat("{yyyy}-{id}", NumberPeriod.Year), cancellationToken: cancellation);
+        await other.GetTopic("empty").CreateAsync(cancellationToken: cancellation);
+        await other.GetTopic("news").PublishAsync("first", cancellationToken: cancellation);
+        var held = await other.Lock("job", LongLease).AcquireAsync(cancellationToken: cancellation);
+        await using var proxy = new ResponseDroppingProxy(_cluster.MemberConfigEntries[0].ApiPort);
+        await using var client = CreateClient(proxy, !kind.StartsWith("sessionless", StringComparison.Ordinal));
+        await client.GetSequence("ids").CreateAsync(cancellationToken: cancellation);
+        await client.GetSequence("ids").NextAsync(cancellationToken: cancellation);
+        var connection = client.ConnectionManager.CurrentConnection!;
+        var call = Watches.GetValueOrDefault(kind)?.Invoke(client);
+        await Eventually.TrueAsync("the watch waits", () =>
+            call is null || connection.Channel.StallDetector!.HasWatches
+        );
+
+        proxy.FreezeOpenConnections();
+        call ??= Requests[kind](client);
+        await other.GetTopic("news").PublishAsync("second", cancellationToken: cancellation);
+        await other.GetTopic("empty").PublishAsync("first", cancellationToken: cancellation);
+        await other.Tree.CreateAsync("/node", cancellationToken: cancellation);
+        await held.DisposeAsync();
+        if (kind == "sessionless write")
+        {
+            await Eventually.TrueAsync("the write arrives", async () =>
+                (await other.GetSequence("ids").GetAsync())!.LastId == 2
+            );
+        }
+
+        var silence = AdvanceUntilClientLeaves(client, connection);
+
+        Assert.InRange(silence, TimeSpan.Zero, StallTimeout);
+        await _clientClock.AdvanceUntilAsync(call, BackoffStep);
+    }
+
+    /// <summary>Returns the time since the last data, which may have been under way at the freeze.</summary>
+    private TimeSpan AdvanceUntilClientLeaves(OrdoClient client, MemberConnection connection)
+    {
+        var silence = TimeSpan.Zero;
+        var readCount = connection.Channel.ReadCount;
+        while (client.ConnectionManager.CurrentConnection == connection && silence <= StallTimeout)
+        {
+            _clientClock.Advance(CheckInterval);
+            var previousCount = readCount;
+            readCount = connection.Channel.ReadCount;
+            silence = readCount == previousCount ? silence + CheckInterval : TimeSpan.Zero;
+        }
+
+        return silence;
+    }
+
+    private OrdoClient CreateClient(ResponseDroppingProxy proxy, bool useSessions)
+    {
+        var options = new OrdoClientOptions
+        {
+            Endpoints = [proxy.ListenAddress],
+            UseSessions = useSessions,
+            Timeout = TimeSpan.FromMinutes(10),
+            ConnectTimeout = TimeSpan.FromMinutes(1),
+            StallTimeout = StallTimeout,
+        };
+        return new OrdoClient(ClientSettings.FromOptions(options, _clientClock, Random.Shared));
+    }
+}
