@@ -52,10 +52,15 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
         _closing = _closingTokenSource.Token;
         Logger = (ILogger?)loggerFactory?.CreateLogger<OrdoClient>() ?? NullLogger.Instance;
         ConnectionManager = new MemberConnectionManager(settings, transport, Logger, _closing);
-        StreamPool = new SessionStreamPool(ConnectionManager, settings, _closing);
+        SessionStream = new SessionStream(ConnectionManager, settings, _closing);
         UnaryInvoker = new UnaryCallInvoker(ConnectionManager, settings, _closing);
         SessionlessInvoker = new SessionlessWriteInvoker(UnaryInvoker, settings);
-        WriteInvoker = new SessionWriteInvoker(UnaryInvoker, settings.UseSessions ? null : SessionlessInvoker);
+        WriteInvoker = new SessionWriteInvoker(
+            UnaryInvoker,
+            new IdleAcknowledger(ConnectionManager, settings, _closing),
+            settings,
+            settings.UseSessions ? null : SessionlessInvoker
+        );
         StreamInvoker = new ServerStreamInvoker(UnaryInvoker, ConnectionManager, settings);
         LongPollInvoker = new LongPollInvoker(UnaryInvoker, settings);
         var leaseConnector = new LeaseConnector(transport, ConnectionManager, settings, Logger);
@@ -79,7 +84,7 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
     internal ServerStreamInvoker StreamInvoker { get; }
 
     internal MemberConnectionManager ConnectionManager { get; }
-    internal SessionStreamPool StreamPool { get; }
+    internal SessionStream SessionStream { get; }
     internal UnaryCallInvoker UnaryInvoker { get; }
     internal SessionWriteInvoker WriteInvoker { get; }
     internal LongPollInvoker LongPollInvoker { get; }
@@ -219,7 +224,7 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
                 .ConfigureAwait(false)
         );
 
-    /// <summary>Closes the client's sessions and its connection.</summary>
+    /// <summary>Closes the client's sessions, its unused leases and its connection.</summary>
     /// <remarks>
     /// Pending calls end with <see cref="OrdoUnavailableException"/> or <see cref="OrdoOutcomeUnknownException"/>.
     /// Later calls throw <see cref="ObjectDisposedException"/>. Locks that are still held are lost. Others can get them
@@ -237,19 +242,14 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
 
         await _closingTokenSource.CancelAsync().ConfigureAwait(false);
         Leases.MarkAllLost();
-        await StreamPool.CloseAsync().ConfigureAwait(false);
-        await Task.WhenAll(CloseSessionsAsync(), Leases.CloseUnusedAsync()).ConfigureAwait(false);
-        await ConnectionManager.DisposeAsync().ConfigureAwait(false);
-        _settings.ClientCertificate?.Dispose();
-        _closingTokenSource.Dispose();
+        SessionStream.Close();
+        await ReleaseResourcesAsync().ConfigureAwait(false);
     }
 
-    /// <summary>
-    /// Closes the connection immediately. Prefer <see cref="DisposeAsync"/>, which also closes the sessions.
-    /// </summary>
+    /// <summary>Works like <see cref="DisposeAsync"/>, but blocks the calling thread.</summary>
     /// <remarks>
-    /// Pending and later calls throw the same exceptions as after <see cref="DisposeAsync"/>. The cluster expires the
-    /// sessions after a day.
+    /// It waits at most half a second. If the cluster or the thread pool is slower, the client finishes closing in the
+    /// background.
     /// </remarks>
     public void Dispose()
     {
@@ -260,15 +260,29 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
 
         _closingTokenSource.Cancel();
         Leases.MarkAllLost();
-        StreamPool.Close();
-        ConnectionManager.Close();
+        SessionStream.Close();
+
+        // Unlike the task itself, the result of WhenAny never throws.
+        var released = Task.WhenAny(DetachedExecutionContext.RunAsync(ReleaseResourcesAsync));
+#pragma warning disable VSTHRD002, RS0030 // A timer could not end this wait while the thread pool is starved.
+        released.Wait(_settings.CloseSessionTimeout, CancellationToken.None);
+#pragma warning restore VSTHRD002, RS0030
+    }
+
+    private async Task ReleaseResourcesAsync()
+    {
+        // Once the receive loop has ended, it cannot open another session.
+        await SessionStream.ReceiveLoopTask.ConfigureAwait(false);
+        await Task.WhenAll(CloseSessionsAsync(), Leases.CloseUnusedAsync())
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ConnectionManager.DisposeAsync().ConfigureAwait(false);
         _settings.ClientCertificate?.Dispose();
         _closingTokenSource.Dispose();
     }
 
     /// <summary>Makes one brief attempt to close the client's sessions, without disposing of the client.</summary>
     internal Task CloseSessionsAsync() =>
-        UnaryInvoker.CloseSessionsAsync([.. StreamPool.SessionIds, WriteInvoker.SessionId]);
+        UnaryInvoker.CloseSessionsAsync([SessionStream.SessionId, WriteInvoker.SessionId]);
 
     /// <summary>Queues a request for IDs. Any failure is reported through the request's task.</summary>
     internal PendingRequest EnqueueNextIdRequest(
@@ -392,7 +406,7 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
         }
         else if (_settings.UseSessions)
         {
-            StreamPool.SubmitRequest(request);
+            SessionStream.SubmitRequest(request);
         }
         else
         {

@@ -44,7 +44,11 @@ public sealed class OrdoClientOptions
     /// <summary>
     /// The timeout of a call, including its retries, from 10 ms to 10 minutes. The default is 10 seconds.
     /// </summary>
-    /// <remarks>The client's timeouts do not count time in which the application's thread pool is blocked.</remarks>
+    /// <remarks>
+    /// In a burst, calls wait in the client until earlier calls have completed. For such a call, the timeout starts
+    /// again whenever an earlier call gets its result. The client's timeouts also do not count time in which the
+    /// application's thread pool is blocked. Use a cancellation token to limit the total time.
+    /// </remarks>
     public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>The timeout for connecting to one member, from 10 ms to 1 minute. The default is 2 seconds.</summary>
@@ -74,7 +78,7 @@ public sealed class OrdoClientOptions
     /// <summary>Whether writes use a client session, which makes every retry safe. The default is true.</summary>
     /// <remarks>
     /// A session is a record in the cluster that deduplicates the client's retries. Turn sessions off in a short-lived
-    /// tool. The tool then leaves no record behind, and works even if the session quota is exhausted. Without sessions,
+    /// tool. The tool then leaves no record behind. Without sessions,
     /// requests are not batched, and only idempotent writes are retried after a lost response. Examples are writes with
     /// an idempotency key, and a consumer's acknowledgments. Other writes, including changes of settings, fail with
     /// <see cref="OrdoOutcomeUnknownException"/>.

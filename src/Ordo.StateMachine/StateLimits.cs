@@ -30,13 +30,28 @@ public sealed record StateLimits
     /// </summary>
     public int MaxRetainedRegisterNumbers { get; init; } = LimitedByMemory;
 
-    /// <summary>The maximum number of open sessions. An idle session uses about 200 bytes.</summary>
+    /// <summary>The maximum number of open sessions. An idle session uses about 300 bytes.</summary>
     public int MaxSessions { get; init; } = 65_536;
 
     /// <summary>
     /// How many responses all client sessions together may store for retries. A response uses about 60 bytes.
     /// </summary>
     public int MaxStoredResponses { get; init; } = 1_048_576;
+
+    /// <summary>
+    /// How many bytes of sessions, and how many of stored responses, each user may hold even if the cluster's quota is
+    /// full. A user cannot evict the sessions that other users have abandoned, and must not be locked out by them.
+    /// </summary>
+    public int GuaranteedSessionBytesPerUser { get; init; } = 8 * 1024;
+
+    /// <summary>
+    /// How long a session must be unused before it is evicted to free its responses. With the default options, a live
+    /// client retries or acknowledges sooner, and a client that needs the space waits longer.
+    /// </summary>
+    public long SessionIdleAfterMs { get; init; } = 5_000;
+
+    /// <summary>The maximum number of sessions that one command evicts to free one quota.</summary>
+    public int MaxSessionsEvictedPerCommand { get; init; } = 16;
 
     /// <summary>
     /// The maximum number of topics. The same limit applies separately to the total number of consumers.

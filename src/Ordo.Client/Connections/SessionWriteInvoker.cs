@@ -11,7 +11,12 @@ namespace Ordo.Client.Connections;
 /// Null if the client uses sessions. Otherwise, this class forwards all writes to the given invoker.
 /// </param>
 #pragma warning disable CA1001 // The semaphore needs no disposal, because its wait handle is never created.
-internal sealed class SessionWriteInvoker(UnaryCallInvoker invoker, SessionlessWriteInvoker? sessionless = null)
+internal sealed class SessionWriteInvoker(
+    UnaryCallInvoker invoker,
+    IdleAcknowledger acknowledger,
+    ClientSettings settings,
+    SessionlessWriteInvoker? sessionless = null
+)
 #pragma warning restore CA1001
 {
     private readonly SemaphoreSlim _writeLock = new(1);
@@ -39,19 +44,10 @@ internal sealed class SessionWriteInvoker(UnaryCallInvoker invoker, SessionlessW
         await invoker.WaitForSemaphoreAsync(_writeLock, deadline, cancellationToken).ConfigureAwait(false);
         try
         {
-            while (true)
+            for (var retryCount = 0; ; retryCount++)
             {
                 await EnsureSessionAsync(deadline, cancellationToken).ConfigureAwait(false);
-                _lastRequestNumber++;
-                setSession(
-                    request,
-                    new SessionRequest
-                    {
-                        SessionId = SessionId,
-                        Number = _lastRequestNumber,
-                        LowestPending = _lastRequestNumber,
-                    }
-                );
+                setSession(request, NumberNextRequest());
                 var attempts = new WriteOutcomeTracker();
                 try
                 {
@@ -61,7 +57,7 @@ internal sealed class SessionWriteInvoker(UnaryCallInvoker invoker, SessionlessW
                 }
                 catch (SessionEndedException) when (!attempts.IsOutcomeUnknown)
                 {
-                    // The session has expired and no attempt took effect, so a retry in a new session is safe.
+                    // The session has ended and no attempt took effect, so a retry in a new session is safe.
                     SessionId = 0;
                 }
                 catch (SessionEndedException)
@@ -80,13 +76,34 @@ internal sealed class SessionWriteInvoker(UnaryCallInvoker invoker, SessionlessW
                         failure
                     );
                 }
+                catch (OrdoRejectedException rejection) when (CanWaitForQuota(rejection, retryCount, deadline))
+                {
+                    var delay = settings.RetryPolicy.GetDelay(retryCount);
+                    await Task.Delay(delay, settings.Clock, cancellationToken).ConfigureAwait(false);
+                }
             }
         }
         finally
         {
+            acknowledger.Schedule(SessionId, _lastRequestNumber + 1);
             _writeLock.Release();
         }
     }
+
+    private SessionRequest NumberNextRequest()
+    {
+        _lastRequestNumber++;
+        return new SessionRequest
+        {
+            SessionId = SessionId,
+            Number = _lastRequestNumber,
+            LowestPending = _lastRequestNumber,
+        };
+    }
+
+    private bool CanWaitForQuota(OrdoRejectedException rejection, int retryCount, TimeSpan deadline) =>
+        rejection.ErrorCode == OrdoErrorCode.ResponseQuotaExceeded
+        && settings.RetryPolicy.AllowsRetry(retryCount, deadline - settings.ElapsedSinceCreation);
 
     private async Task EnsureSessionAsync(TimeSpan deadline, CancellationToken cancellationToken)
     {

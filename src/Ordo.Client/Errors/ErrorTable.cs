@@ -41,7 +41,12 @@ internal static class ErrorTable
             OrdoErrorCode.UserLimitExceeded => NotStored("user-limit-exceeded", 503, ResourceExhausted),
 
             // Client sessions and idempotency keys.
-            OrdoErrorCode.SessionNotFound => NotStored("session-not-found", 409, FailedPrecondition),
+            OrdoErrorCode.SessionNotFound => new(
+                "session-not-found",
+                409,
+                FailedPrecondition,
+                ErrorKind.OutcomeUnknown
+            ),
             OrdoErrorCode.SessionWindowExceeded => NotStored("session-window-exceeded", 409, FailedPrecondition),
             OrdoErrorCode.RequestNumberReused => NotStored("request-number-reused", 422, FailedPrecondition),
             OrdoErrorCode.ResponseDiscarded => new(

@@ -38,7 +38,9 @@ public enum OrdoErrorCode
     /// <summary>The cluster has the maximum number of users.</summary>
     UserLimitExceeded = 9,
 
-    /// <summary>The client session has ended, or belongs to another user.</summary>
+    /// <summary>
+    /// The client session has ended, or belongs to another user. The outcome of earlier attempts is unknown.
+    /// </summary>
     SessionNotFound = 10,
 
     /// <summary>

@@ -29,6 +29,9 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
     /// </summary>
     public IMessage? Payload { get; private set; }
 
+    /// <summary>The encoded size of the payload.</summary>
+    public int PayloadBytes { get; private set; }
+
     /// <summary>The offset that the first published message must get, or null for any.</summary>
     public long? ExpectedOffset { get; private set; }
 
@@ -56,6 +59,12 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
 
     /// <summary>The requests that shared an item with this one in its latest attempt, including this one.</summary>
     public RequestGroup Group { get; set; }
+
+    /// <summary>The request's node in the stream's backlog, or null if the request is not waiting there.</summary>
+    public LinkedListNode<PendingRequest>? BacklogNode { get; set; }
+
+    /// <summary>Whether backpressure has delayed the next attempt of this request.</summary>
+    public bool IsHeldBack { get; set; }
 
     public long Deadline { get; set; }
     public long StartedAt { get; private set; }
@@ -121,9 +130,11 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
             idempotencyKey,
             mustExist
         );
+        PayloadBytes = payload?.CalculateSize() ?? 0;
         ExpectedOffset = expectedOffset;
         Fence = fence;
         IsAwaitingReply = false;
+        IsHeldBack = false;
         Group = default;
         (StartedAt, Deadline, CancellationToken) = (startedAt, deadline, cancellationToken);
         TraceParent = Activity.Current is { Recorded: true, IdFormat: ActivityIdFormat.W3C } activity

@@ -10,6 +10,7 @@ internal static class ProtocolMapper
 {
     /// <summary>The error code for a session that was closed or has expired.</summary>
     public const string SessionNotFoundReasonCode = "session-not-found";
+    public const string ResponseQuotaReasonCode = "response-quota-exceeded";
 
     /// <summary>The error code for an attempt that had no effect and will have none later.</summary>
     public const string UnavailableReasonCode = "unavailable";
@@ -160,10 +161,7 @@ internal static class ProtocolMapper
             return isRejection ? new OrdoRejectedException(OrdoErrorCode.Rejected, detail) : null;
         }
 
-        // A missing session is not reported as a rejection, because the client recovers by opening a new session.
-        return
-            code != OrdoErrorCode.SessionNotFound
-            && ErrorTable.Get(code).Kind is ErrorKind.Rejected or ErrorKind.OffsetOutOfRange
+        return ErrorTable.Get(code).Kind is ErrorKind.Rejected or ErrorKind.OffsetOutOfRange
             ? new OrdoRejectedException(code, detail)
             : null;
     }

@@ -92,5 +92,5 @@ internal sealed class RequestFrameBuilder
         + request.SequenceOrTopicName.Length
         + (request.IdempotencyKey?.Length ?? 0)
         + (request.Fence?.Length ?? 0)
-        + (request.Payload?.CalculateSize() ?? 0);
+        + request.PayloadBytes;
 }

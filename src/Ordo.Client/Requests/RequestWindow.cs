@@ -11,7 +11,14 @@ internal sealed class RequestWindow
     /// <remarks>The cluster stores at most this many responses for one session.</remarks>
     public const int Capacity = 1024;
 
+    /// <summary>
+    /// The window is also full when its payloads reach this size. A burst of large messages would otherwise exceed a
+    /// member's memory for requests.
+    /// </summary>
+    private const int MaxPayloadBytes = 4 * 1024 * 1024;
+
     private readonly PendingRequest?[] _requests = new PendingRequest?[Capacity];
+    private int _payloadBytes;
 
     /// <summary>
     /// The request number of the oldest pending request, or <see cref="NextRequestNumber"/> if the window is empty.
@@ -20,7 +27,8 @@ internal sealed class RequestWindow
 
     public ulong NextRequestNumber { get; private set; } = 1;
     public int Count { get; private set; }
-    public bool HasCapacity => NextRequestNumber - LowestPendingRequestNumber < Capacity;
+    public bool HasCapacity =>
+        NextRequestNumber - LowestPendingRequestNumber < Capacity && _payloadBytes < MaxPayloadBytes;
 
     /// <summary>Adds a request and assigns it the next request number.</summary>
     public void Add(PendingRequest request)
@@ -34,6 +42,7 @@ internal sealed class RequestWindow
         _requests[NextRequestNumber % Capacity] = request;
         NextRequestNumber++;
         Count++;
+        _payloadBytes += request.PayloadBytes;
     }
 
     /// <summary>Returns the pending request with this number, or null.</summary>
@@ -64,6 +73,7 @@ internal sealed class RequestWindow
 
         _requests[request.RequestNumber % Capacity] = null;
         Count--;
+        _payloadBytes -= request.PayloadBytes;
         while (
             LowestPendingRequestNumber < NextRequestNumber && _requests[LowestPendingRequestNumber % Capacity] is null
         )

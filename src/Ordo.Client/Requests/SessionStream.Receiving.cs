@@ -297,6 +297,7 @@ internal sealed partial class SessionStream
         var isUnavailable = false;
         var hasClientMoved = _connectionManager.CurrentConnection is { } current && current != connection;
         bool keepStreamOpen;
+        bool startSendLoop;
         lock (_lock)
         {
             _lastReplyAt = _settings.Clock.GetTimestamp();
@@ -318,11 +319,18 @@ internal sealed partial class SessionStream
             }
 
             _outcomeCountInLastReplyFrame = _undeliveredOutcomes.Count;
+            RecordProgress(_undeliveredOutcomes.Count);
 
             // Before it follows the client to the leader, the stream stops sending and awaits its replies. New requests
             // could otherwise overtake those that the follower is still forwarding.
             _isMovingToNewConnection |= hasClientMoved;
             keepStreamOpen = !(_isSessionLost || _isMovingToNewConnection) || HasRequestsInFlight();
+            startSendLoop = TryClaimSendLoop();
+        }
+
+        if (startSendLoop)
+        {
+            StartSendLoop(runInline: false);
         }
 
         if (_undeliveredOutcomes.Count > 0)
@@ -374,6 +382,9 @@ internal sealed partial class SessionStream
                 request.UnresolvedAttemptCount--;
                 request.LastUnavailableMessage = item.Detail;
                 ScheduleRetry(request);
+                break;
+            case StatusCode.ResourceExhausted when item.Reason == ProtocolMapper.ResponseQuotaReasonCode:
+                Throttle(request, item);
                 break;
             case StatusCode.FailedPrecondition when item.Reason == ProtocolMapper.SessionNotFoundReasonCode:
                 _isSessionLost = true;

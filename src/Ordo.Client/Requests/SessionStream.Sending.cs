@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Grpc.Core;
 using Ordo.Client.Connections;
 using Ordo.Protocol.V1;
@@ -10,6 +11,18 @@ internal sealed partial class SessionStream
     // On the thread pool, the send loop is queued behind the callers that have just received results. Those callers can
     // therefore add their next requests first, and the loop sends the requests in one batch.
     void IThreadPoolWorkItem.Execute() => _ = SendLoopAsync();
+
+    [MemberNotNullWhen(true, nameof(_requestStream))]
+    private bool CanSend => _requestStream is not null && !_isSessionLost && !_isMovingToNewConnection && !IsThrottled;
+
+    /// <summary>Returns true if the caller must start the send loop after it has released the lock.</summary>
+    private bool TryClaimSendLoop()
+    {
+        var hasWork = _nextRequestNumberToSend < EndOfSendableRequests || _dueRetries.Count > 0;
+        var mustStart = hasWork && CanSend && !_isSendLoopRunning;
+        _isSendLoopRunning |= mustStart;
+        return mustStart;
+    }
 
     private void StartSendLoop(bool runInline)
     {
@@ -106,7 +119,7 @@ internal sealed partial class SessionStream
     {
         lock (_lock)
         {
-            if (_requestStream is null || _isSessionLost || _isMovingToNewConnection)
+            if (!CanSend)
             {
                 _isSendLoopRunning = false;
                 return null;
@@ -127,7 +140,7 @@ internal sealed partial class SessionStream
             }
 
             _dueRetries.Clear();
-            for (; _nextRequestNumberToSend < _requestWindow.NextRequestNumber; _nextRequestNumberToSend++)
+            for (var end = EndOfSendableRequests; _nextRequestNumberToSend < end; _nextRequestNumberToSend++)
             {
                 // A request that awaits a reply was sent in the group of an earlier one.
                 if (_requestWindow.Find(_nextRequestNumberToSend) is { IsAwaitingReply: false } request)
@@ -179,21 +192,23 @@ internal sealed partial class SessionStream
 
     private void RecordAttempt(PendingRequest request, RequestGroup group)
     {
+        UpdateDeadline(request);
         _resentRequestCountInFrame += request.WasSent ? 1 : 0;
         _scheduledRetryCount -= request.RetryAt != 0 ? 1 : 0;
         request.RetryAt = 0;
         request.Group = group;
         request.WasSent = true;
+        request.IsHeldBack = false;
         request.IsAwaitingReply = true;
         request.UnresolvedAttemptCount++;
     }
 
-    /// <summary>Collects the requests whose retry delay has passed, and returns whether there are any.</summary>
-    private bool CollectDueRetries(long now)
+    /// <summary>Collects the requests whose retry delay has passed.</summary>
+    private void CollectDueRetries(long now)
     {
         if (_scheduledRetryCount == 0)
         {
-            return false;
+            return;
         }
 
         _dueRetries.Clear();
@@ -208,7 +223,5 @@ internal sealed partial class SessionStream
                 _dueRetries.Add(request);
             }
         }
-
-        return _dueRetries.Count > 0;
     }
 }

@@ -16,6 +16,11 @@ namespace Ordo.Client.Requests;
 /// </remarks>
 internal sealed partial class SessionStream : IThreadPoolWorkItem
 {
+    /// <summary>How often the timer checks for expired requests and for retries that are due.</summary>
+    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(20);
+
+    private readonly ITimer _tickTimer;
+    private readonly IdleAcknowledger _acknowledger;
     private readonly MemberConnectionManager _connectionManager;
     private readonly ClientSettings _settings;
     private readonly Lock _lock = new();
@@ -34,6 +39,7 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
     private bool _isMovingToNewConnection;
     private bool _isSendLoopRunning;
     private bool _isReceiveLoopRunning;
+    private bool _isTimerRunning;
     private bool _isClosed;
     private MemberConnection? _connection;
     private Task _receiveLoopTask = Task.CompletedTask;
@@ -43,6 +49,15 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
         _connectionManager = connections;
         _settings = settings;
         _clientClosingToken = closingToken;
+        _acknowledger = new IdleAcknowledger(connections, settings, closingToken);
+        _tickTimer = DetachedExecutionContext.Run(() =>
+            settings.Clock.CreateTimer(
+                static stream => ((SessionStream)stream!).OnTimerTick(),
+                this,
+                Timeout.InfiniteTimeSpan,
+                Timeout.InfiniteTimeSpan
+            )
+        );
     }
 
     /// <summary>The ID of the session, or 0 if none is open.</summary>
@@ -56,26 +71,57 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
         {
             lock (_lock)
             {
-                return _requestWindow.Count;
+                return _requestWindow.Count + _backlog.Count;
             }
         }
     }
 
-    public bool IsIdle => PendingRequestCount == 0;
+    /// <summary>Adds a request. It fails if the client is closed or has too many pending requests.</summary>
+    public void SubmitRequest(PendingRequest request)
+    {
+        if (TryAddRequest(request))
+        {
+            request.RegisterCancellation(this);
+        }
+        else if (_clientClosingToken.IsCancellationRequested)
+        {
+            request.SetException(new ObjectDisposedException(typeof(OrdoClient).FullName));
+        }
+        else
+        {
+            request.SetException(
+                new OrdoUnavailableException(
+                    $"The client has reached its limit of {MaxBacklogCount} waiting requests. "
+                        + "Retry after some have completed."
+                )
+            );
+        }
+    }
 
-    /// <summary>Adds a request. Returns false if the window is full or the client is closed.</summary>
-    public bool TryAddRequest(PendingRequest request)
+    private bool TryAddRequest(PendingRequest request)
     {
         bool startSendLoop;
         bool runInline;
         lock (_lock)
         {
-            if (_isClosed || !_requestWindow.HasCapacity)
+            if (_isClosed || _backlog.Count == MaxBacklogCount)
             {
                 return false;
             }
 
+            request.IsHeldBack = !_requestWindow.HasCapacity || IsThrottled || _sendLimit < RequestWindow.Capacity;
+            if (!_requestWindow.HasCapacity)
+            {
+                request.BacklogNode = _backlog.AddLast(request);
+                return true;
+            }
+
             _requestWindow.Add(request);
+            if (!_isTimerRunning)
+            {
+                _isTimerRunning = true;
+                _tickTimer.Change(TickInterval, TickInterval);
+            }
 
             // Send immediately on this thread only if there seems to be a single caller. If the last batch of replies
             // completed several calls, more requests are likely to follow, and it is better to batch them.
@@ -91,8 +137,7 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
                 _receiveLoopTask = DetachedExecutionContext.RunAsync(RunReceiveLoopAndHandleFaultAsync);
             }
 
-            startSendLoop = _requestStream is not null && !_isSendLoopRunning && !_isSessionLost;
-            _isSendLoopRunning |= startSendLoop;
+            startSendLoop = TryClaimSendLoop();
         }
 
         if (startSendLoop)
@@ -109,7 +154,7 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
         Exception exception;
         lock (_lock)
         {
-            if (!ReferenceEquals(_requestWindow.Find(request.RequestNumber), request))
+            if (request.BacklogNode is null && !ReferenceEquals(_requestWindow.Find(request.RequestNumber), request))
             {
                 return; // The request has already completed.
             }
@@ -117,6 +162,7 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
             if (request.UnresolvedAttemptCount == 0)
             {
                 RemoveRequest(request);
+                RefillWindow();
                 exception = new OperationCanceledException(
                     "The call was canceled before its request was executed. Nothing was changed in the cluster.",
                     request.CancellationToken
@@ -134,8 +180,9 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
     /// <summary>
     /// Fails expired requests, sends the retries that are due, and disconnects from a stalled member.
     /// </summary>
-    public void ProcessTimeoutsAndRetries(long now)
+    private void OnTimerTick()
     {
+        var now = _settings.Clock.GetTimestamp();
         List<(PendingRequest Request, Exception Failure)>? failed = null;
         MemberConnection? stalledConnection = null;
         var startSendLoop = false;
@@ -143,6 +190,9 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
         {
             if (_requestWindow.Count == 0)
             {
+                _isTimerRunning = false;
+                _tickTimer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+                _acknowledger.Schedule(_sessionId, _requestWindow.NextRequestNumber);
                 return;
             }
 
@@ -150,15 +200,16 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
             _connection?.Channel.StallDetector?.ExpectResponse();
             failed = RemoveFailedRequestsLocked(
                 static (stream, request, now) =>
-                    request.Deadline <= now ? stream.CreateTimeoutException(request) : null,
+                    stream.UpdateDeadline(request) <= now ? stream.CreateTimeoutException(request) : null,
                 now
             );
             if (_requestStream is not null && _requestWindow.Count > 0)
             {
+                ResumeSendingIfDue(now);
                 stalledConnection =
                     _settings.Clock.GetElapsedTime(_lastReplyAt, now) > _settings.StallTimeout ? _connection : null;
-                startSendLoop = CollectDueRetries(now) && !_isSendLoopRunning && !_isSessionLost;
-                _isSendLoopRunning |= startSendLoop;
+                CollectDueRetries(now);
+                startSendLoop = TryClaimSendLoop();
             }
         }
 
@@ -174,12 +225,14 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
         }
     }
 
+    /// <summary>Fails the pending requests, and accepts no new ones.</summary>
     public void Close()
     {
         List<(PendingRequest Request, Exception Failure)>? failed;
         lock (_lock)
         {
             _isClosed = true;
+            _tickTimer.Dispose();
             failed = RemoveFailedRequestsLocked(static (_, request, _) => CreateClosedException(request), now: 0);
         }
 
@@ -187,6 +240,7 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
     }
 
     /// <summary>Removes each request for which <paramref name="getFailure"/> returns an exception.</summary>
+    /// <remarks>The backlog can be long, so its search ends at the first request that does not fail.</remarks>
     private List<(PendingRequest Request, Exception Failure)>? RemoveFailedRequestsLocked(
         Func<SessionStream, PendingRequest, long, Exception?> getFailure,
         long now
@@ -209,6 +263,13 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
             }
         }
 
+        while (_backlog.First?.Value is { } waiting && getFailure(this, waiting, now) is { } failure)
+        {
+            RemoveRequest(waiting);
+            (failed ??= []).Add((waiting, failure));
+        }
+
+        RefillWindow();
         return failed;
     }
 
@@ -251,6 +312,13 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
 
     private bool RemoveRequest(PendingRequest request)
     {
+        if (request.BacklogNode is { } node)
+        {
+            _backlog.Remove(node);
+            request.BacklogNode = null;
+            return true;
+        }
+
         if (request.RetryAt != 0)
         {
             _scheduledRetryCount--;

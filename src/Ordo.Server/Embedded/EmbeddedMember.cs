@@ -103,7 +103,7 @@ internal sealed partial class EmbeddedMember(
     public async Task StoppedAsync(CancellationToken cancellationToken)
     {
         // Stop the client from opening new sessions, and close its existing ones. A session that is not closed stays in
-        // the cluster for a day.
+        // the cluster for up to a day.
         Transport.BeginShutdown("The member in this process is stopping or has stopped.");
         if (_client is { } client)
         {
@@ -128,8 +128,7 @@ internal sealed partial class EmbeddedMember(
         if (_client is not null)
         {
             await _client
-                .StreamPool.WaitUntilDrainedAsync()
-                .WaitAsync(Options.Timeout, Options.Clock, cancellationToken)
+                .SessionStream.ReceiveLoopTask.WaitAsync(Options.Timeout, Options.Clock, cancellationToken)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

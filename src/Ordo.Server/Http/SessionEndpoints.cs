@@ -8,7 +8,7 @@ using Ordo.Server.Operations;
 
 namespace Ordo.Server.Http;
 
-/// <summary>The routes that open and close client sessions.</summary>
+/// <summary>The routes that manage client sessions.</summary>
 internal static class SessionEndpoints
 {
     public static void Map(IEndpointRouteBuilder routes)
@@ -21,7 +21,8 @@ internal static class SessionEndpoints
             .WithSummary("Open a client session")
             .WithDescription(
                 "Requests in a session are numbered, so that the cluster executes each request only once, "
-                    + "even if you retry it. A session expires after 24 hours without a request."
+                    + "even if you retry it. A session expires after 24 hours without a request. "
+                    + "An idle session can end earlier if its user needs the quota."
             );
         routes
             .MapDelete("/v1/sessions/{id}", CloseAsync)
@@ -29,6 +30,11 @@ internal static class SessionEndpoints
             .WithMetadata(ErrorTable.Get(OrdoErrorCode.SessionNotFound, ErrorVariant.ClosingSession))
             .WithName("closeSession")
             .WithSummary("Close a client session and discard the responses that were stored for retries");
+        routes
+            .MapPost("/v1/sessions/{id}/acknowledge", AcknowledgeAsync)
+            .Calls(SessionOperations.AcknowledgeResponses)
+            .WithName("acknowledgeResponses")
+            .WithSummary("Discard the stored responses that the client has received");
     }
 
     private static async Task<IResult> OpenAsync(RestCall call) =>
@@ -42,6 +48,16 @@ internal static class SessionEndpoints
         [IntegerRange(1), Description("The session.")] long id,
         RestCall call
     ) => call.RunAsync(SessionOperations.CloseSession, new() { SessionId = (ulong)id });
+
+    private static Task<NoContentResult> AcknowledgeAsync(
+        [IntegerRange(1), Description("The session.")] long id,
+        [IntegerRange(1), Description("The lowest request number whose response is still needed.")] long lowestPending,
+        RestCall call
+    ) =>
+        call.RunAsync(
+            SessionOperations.AcknowledgeResponses,
+            new() { SessionId = (ulong)id, LowestPending = (ulong)lowestPending }
+        );
 }
 
 [Description("The ID of a new client session.")]

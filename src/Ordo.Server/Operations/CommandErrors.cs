@@ -157,7 +157,8 @@ internal static class CommandErrors
             ),
             CommandStatus.SessionNotFound => new(
                 OrdoErrorCode.SessionNotFound,
-                "The session was closed, was idle for 24 hours, or belongs to another user. Open a new session."
+                "The session was closed, has expired, was evicted, or belongs to another user. This attempt was not "
+                    + "executed. If you have sent the request before, its outcome is unknown. Open a new session."
             ),
             CommandStatus.SessionWindowExceeded => new(
                 OrdoErrorCode.SessionWindowExceeded,

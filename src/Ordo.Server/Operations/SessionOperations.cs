@@ -4,7 +4,7 @@ using static Ordo.Client.OrdoErrorCode;
 
 namespace Ordo.Server.Operations;
 
-/// <summary>Opens and closes client sessions, which deduplicate a client's requests.</summary>
+/// <summary>Manages client sessions, which deduplicate a client's requests.</summary>
 internal static class SessionOperations
 {
     public static readonly CommandOperation<OpenSessionRequest, OpenSessionReply> OpenSession = new(
@@ -24,6 +24,16 @@ internal static class SessionOperations
     )
     {
         ToCommand = request => new CloseSessionCommand(request.SessionId),
+        Session = _ => null,
+        Errors = [SessionNotFound, OutcomeUnknown],
+    };
+
+    public static readonly CommandOperation<
+        AcknowledgeResponsesRequest,
+        AcknowledgeResponsesReply
+    > AcknowledgeResponses = new(Sequences.Descriptor, nameof(AcknowledgeResponses))
+    {
+        ToCommand = request => new AcknowledgeResponsesCommand(request.SessionId, request.LowestPending),
         Session = _ => null,
         Errors = [SessionNotFound, OutcomeUnknown],
     };

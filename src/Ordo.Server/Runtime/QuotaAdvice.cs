@@ -16,7 +16,7 @@ internal static class QuotaAdvice
                 "Wait for idempotency keys to expire. To keep keys for a shorter time, such as one day, "
                     + "run 'ordo seq set NAME --key-retention 1d'. To raise the quota, give all members more memory.",
             QuotaResource.Registers => "Archive a large register with 'ordo seq register NAME --archive FILE'.",
-            QuotaResource.Sessions => "Close sessions, or wait for idle ones to expire.",
+            QuotaResource.Sessions => "Reuse clients, and close sessions that are no longer needed.",
             QuotaResource.Responses =>
                 "The cluster stores each response until the client confirms receiving it. HTTP clients confirm "
                     + "responses with the Ordo-Lowest-Awaited header. For example, send 'Ordo-Lowest-Awaited: 8' to "

@@ -41,7 +41,7 @@ public sealed class OrdoState : IStateView
 
     /// <summary>Creates an empty state.</summary>
     public OrdoState(ModuleSet modules)
-        : this(modules, StateLimits.Default) { }
+        : this(modules, modules.Limits) { }
 
     internal OrdoState(StateLimits limits)
         : this(OrdoModules.Default, limits) { }

@@ -123,7 +123,7 @@ public sealed class ResourceLeakTests
     }
 
     private static bool HasNoStreamsOrPendingRequests(OrdoClient client) =>
-        (client.StreamPool.RunningStreamCount, client.StreamPool.PendingRequestCount) == (0, 0);
+        client.SessionStream is { ReceiveLoopTask.IsCompleted: true, PendingRequestCount: 0 };
 
     private static async Task ListSequencesAsync(OrdoClient client, CancellationToken cancellation)
     {

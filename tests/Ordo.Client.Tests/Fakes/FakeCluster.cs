@@ -30,6 +30,9 @@ internal sealed class FakeCluster
     /// <summary>The TTLs of the open leases by ID. These leases never expire.</summary>
     public ConcurrentDictionary<ulong, long> LeaseTtlsMs { get; } = new();
 
+    /// <summary>The lowest pending request numbers that idle sessions have reported.</summary>
+    public ConcurrentDictionary<ulong, ulong> AcknowledgedNumbersBySessionId { get; } = new();
+
     public int OpenSessionCount
     {
         get

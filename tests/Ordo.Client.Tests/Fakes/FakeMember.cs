@@ -343,6 +343,15 @@ internal sealed class FakeMember : IAsyncDisposable
                     : throw FakeCluster.CreateRpcException(StatusCode.NotFound, "session-not-found")
             );
 
+        public override Task<AcknowledgeResponsesReply> AcknowledgeResponses(
+            AcknowledgeResponsesRequest request,
+            ServerCallContext context
+        )
+        {
+            _cluster.AcknowledgedNumbersBySessionId[request.SessionId] = request.LowestPending;
+            return Task.FromResult(new AcknowledgeResponsesReply());
+        }
+
         public override Task<NextReply> Next(NextRequest request, ServerCallContext context) =>
             member.HandleUnaryCallAsync(context, () => new NextReply
                 {

@@ -22,6 +22,7 @@ public sealed class GrpcContractTests
                 "GetKey",
                 "OpenSession",
                 "CloseSession",
+                "AcknowledgeResponses",
                 "DescribeKey",
             ],
             SequencesReflection.Descriptor.Services.Single().Methods.Select(FormatMethodNameWithStreaming)

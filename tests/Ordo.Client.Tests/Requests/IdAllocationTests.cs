@@ -40,35 +40,6 @@ public sealed class IdAllocationTests
     }
 
     [Fact]
-    public async Task Opens_more_sessions_when_the_request_window_is_full()
-    {
-        await using var harness = await ClientHarness.StartAsync();
-        var member = harness.FakeMembers[0];
-        var receivedCount = 0;
-        var allReceived = new TaskCompletionSource();
-        var orders = harness.Client.GetSequence("orders");
-        member.OnNextIdRequestReceived = item =>
-        {
-            if (Interlocked.Add(ref receivedCount, Math.Max((int)item.Count, 1)) == 3000)
-            {
-                allReceived.SetResult();
-            }
-        };
-        member.NextIdHandlingSelector = _ => NextIdRequestHandling.ApplyWithoutReply;
-        var calls = Enumerable.Range(0, 3000).Select(_ => orders.NextAsync().AsTask()).ToList();
-        // The client has no reason to retry, so the member has received 3,000 different requests.
-        await allReceived.Task;
-        Assert.Equal(3, harness.Cluster.OpenSessionCount);
-        member.NextIdHandlingSelector = _ => NextIdRequestHandling.Apply;
-        member.AbortConnections();
-        Assert.Equal(
-            Enumerable.Range(1, 3000).Select(id => (long)id),
-            (await harness.Client.SkipBackoffsAsync(Task.WhenAll(calls))).Order()
-        );
-        Assert.Equal(3000, harness.Cluster.GetIssuedIdCount("orders"));
-    }
-
-    [Fact]
     public async Task Disposal_closes_sessions_and_fails_pending_calls()
     {
         await using var harness = await ClientHarness.StartAsync();

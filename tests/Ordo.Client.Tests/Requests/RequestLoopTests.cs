@@ -149,7 +149,7 @@ public sealed class RequestLoopTests
             now + harness.Client.Settings.CallTimeoutInTimestampTicks,
             CancellationToken.None
         );
-        harness.Client.StreamPool.SubmitRequest(invalidRequest);
+        harness.Client.SessionStream.SubmitRequest(invalidRequest);
         await harness.Client.WaitForReconnectBackoffAsync();
         harness.Clock.Advance(ClientHarness.LongTimeout);
         await Assert.ThrowsAnyAsync<OrdoException>(() => call);

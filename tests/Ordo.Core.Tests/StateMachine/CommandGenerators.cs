@@ -101,6 +101,10 @@ internal static class CommandGenerators
                 random.NextInRange(IdempotencyKeyRules.MinRetentionMs, IdempotencyKeyRules.MaxRetentionMs)
             ),
             4 => new OpenSessionCommand(),
+            5 when random.NextBool(0.5) => new AcknowledgeResponsesCommand(
+                NextPositiveUInt64(random),
+                NextPositiveUInt64(random)
+            ),
             5 => new CloseSessionCommand(NextPositiveUInt64(random)),
             6 => new RaiseFeatureLevelCommand(OrdoModules.MaxFeatureLevel),
             7 => new SetTopicCommand(

@@ -50,7 +50,6 @@ public sealed class QuotaTests
                 $"R{n}",
                 new string('x', 500)
             )),
-            ["sessions"] = (QuotaResource.Sessions, _ => new OpenSessionCommand()),
             ["leases"] = (QuotaResource.Leases, _ => new GrantLeaseCommand(1000)),
             ["leases with passwords"] = (QuotaResource.Leases, _ => new GrantLeaseCommand(1000, new byte[32])),
             ["nodes"] = (QuotaResource.Tree, n => new UpdateTreeCommand(
@@ -217,6 +216,19 @@ public sealed class QuotaTests
 
         Assert.Equal(new ExceededQuota(QuotaResource.Locks, QuotaScope.User).ToResult(), rejection);
         Assert.Equal(CommandStatus.Ok, _driver.Apply(new AcquireLockCommand("a", _driver.GrantLease())).Status);
+    }
+
+    [Fact]
+    public void Size_estimate_of_sessions_is_close_to_actual_memory()
+    {
+        var heapBefore = MeasureHeapBytes(_driver.State);
+        for (var i = 0; i < 1000; i++)
+        {
+            _driver.OpenSession();
+        }
+
+        var heap = MeasureHeapBytes(_driver.State) - heapBefore;
+        Assert.InRange((double)heap / _driver.State.Quotas.GetUsage(QuotaResource.Sessions).MemoryBytes, 0.7, 1.4);
     }
 
     [Fact]

@@ -25,7 +25,8 @@ internal sealed class RandomCommandWorkload(ulong seed, bool topicsOnly = false)
             MaxSequences = 4,
             MaxIdempotencyKeys = 12,
             MaxSessions = 4,
-            MaxStoredResponses = 12,
+            MaxStoredResponses = 6,
+            GuaranteedSessionBytesPerUser = 0,
             MaxTopics = 3,
             MaxMessagesExpiredPerCommand = 2,
             MaxIdempotencyKeysExpiredPerCommand = 2,
@@ -154,6 +155,10 @@ internal sealed class RandomCommandWorkload(ulong seed, bool topicsOnly = false)
                     ? new RaiseFeatureLevelCommand(2)
                     : new IncrementCounterCommand(),
                 0 or 1 => new OpenSessionCommand(),
+                2 when _random.NextBool(0.5) => new AcknowledgeResponsesCommand(
+                    PickRecentSessionId(),
+                    PickRandomRequestNumber()
+                ),
                 2 => new CloseSessionCommand(PickRecentSessionId()),
                 3 => new RemoveSequenceCommand(NextSequenceName()),
                 6 => new SetKeyRetentionCommand(NextSequenceName(), _random.NextInRange(1000, 20_000)),

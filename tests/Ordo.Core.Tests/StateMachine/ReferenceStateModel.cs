@@ -13,6 +13,7 @@ internal sealed class ReferenceStateModel(StateLimits limits)
     private readonly Dictionary<ulong, ModelSession> _sessions = [];
     private int _featureLevel = 1;
     private long _counter;
+    private long _sessionUseCount;
 
     public Dictionary<string, ModelSequence> Sequences { get; } = [];
 
@@ -122,6 +123,7 @@ internal sealed class ReferenceStateModel(StateLimits limits)
         }
 
         session.LastUsedAtMs = ClusterTimeMs;
+        session.LastUseNumber = ++_sessionUseCount;
         if (request.RequestNumber < session.LowestPendingRequestNumber)
         {
             return CommandResult.FromStatus(CommandStatus.ResponseDiscarded);
@@ -132,19 +134,7 @@ internal sealed class ReferenceStateModel(StateLimits limits)
             return CommandResult.FromStatus(CommandStatus.SessionWindowExceeded);
         }
 
-        session.LowestPendingRequestNumber = Math.Max(
-            session.LowestPendingRequestNumber,
-            request.LowestPendingRequestNumber
-        );
-        foreach (
-            var number in session
-                .ResponsesByRequestNumber.Keys.Where(number => number < session.LowestPendingRequestNumber)
-                .ToList()
-        )
-        {
-            session.ResponsesByRequestNumber.Remove(number);
-        }
-
+        session.Acknowledge(request.LowestPendingRequestNumber);
         if (session.ResponsesByRequestNumber.TryGetValue(request.RequestNumber, out var response))
         {
             return response.Request.HasSameEncodedBodyAs(envelope.Command)
@@ -157,18 +147,62 @@ internal sealed class ReferenceStateModel(StateLimits limits)
                 : CommandResult.FromStatus(CommandStatus.RequestNumberReused);
         }
 
-        if (_sessions.Values.Sum(other => other.ResponsesByRequestNumber.Count) >= limits.MaxStoredResponses)
+        if (!TryAdmit(session, request.RequestNumber))
         {
             return new ExceededQuota(QuotaResource.Responses, QuotaScope.Cluster).ToResult();
         }
 
         var result = Execute(envelope);
-        if (result.Status != CommandStatus.QuotaExceeded)
+        if (result.Status != CommandStatus.QuotaExceeded && request.RequestNumber >= session.LowestPendingRequestNumber)
         {
             session.ResponsesByRequestNumber[request.RequestNumber] = (envelope.Command, result);
         }
 
         return result;
+    }
+
+    private bool IsResponseQuotaFull =>
+        _sessions.Values.Sum(session => session.ResponsesByRequestNumber.Count) >= limits.MaxStoredResponses;
+
+    private bool TryAdmit(ModelSession session, ulong number)
+    {
+        if (session.ThrottledNumber >= session.LowestPendingRequestNumber && number > session.ThrottledNumber)
+        {
+            return false;
+        }
+
+        foreach (var (id, other) in _sessions.OrderBy(entry => entry.Value.LastUseNumber).ToList())
+        {
+            var isIdle = ClusterTimeMs - other.LastUsedAtMs > limits.SessionIdleAfterMs;
+            if (IsResponseQuotaFull && isIdle && other.ResponsesByRequestNumber.Count > 0)
+            {
+                _sessions.Remove(id);
+            }
+        }
+
+        if (IsResponseQuotaFull && session.ResponsesByRequestNumber.Keys.Any(stored => stored < number))
+        {
+            session.ThrottledNumber = number;
+            return false;
+        }
+
+        if (session.ThrottledNumber == number)
+        {
+            session.ThrottledNumber = null;
+        }
+
+        return true;
+    }
+
+    private CommandResult Acknowledge(AcknowledgeResponsesCommand command)
+    {
+        if (!_sessions.TryGetValue(command.SessionId, out var session))
+        {
+            return CommandResult.FromStatus(CommandStatus.SessionNotFound);
+        }
+
+        session.Acknowledge(command.LowestPendingRequestNumber);
+        return CommandResult.Ok();
     }
 
     private CommandResult Execute(CommandEnvelope envelope) =>
@@ -180,6 +214,7 @@ internal sealed class ReferenceStateModel(StateLimits limits)
             SetKeyRetentionCommand set => SetIdempotencyKeyRetention(set),
             OpenSessionCommand => OpenSession(),
             CloseSessionCommand close => CloseSession(close),
+            AcknowledgeResponsesCommand acknowledgment => Acknowledge(acknowledgment),
             IncrementCounterCommand => CommandResult.Ok(new CounterValue(++_counter)),
             RaiseFeatureLevelCommand raise => RaiseFeatureLevel(raise),
             var command => Topics.Execute(
@@ -311,10 +346,10 @@ internal sealed class ReferenceStateModel(StateLimits limits)
     {
         if (_sessions.Count >= limits.MaxSessions)
         {
-            return new ExceededQuota(QuotaResource.Sessions, QuotaScope.Cluster).ToResult();
+            _sessions.Remove(_sessions.MinBy(entry => entry.Value.LastUseNumber).Key);
         }
 
-        _sessions.Add(Position, new ModelSession { LastUsedAtMs = ClusterTimeMs });
+        _sessions.Add(Position, new ModelSession { LastUsedAtMs = ClusterTimeMs, LastUseNumber = ++_sessionUseCount });
         return CommandResult.Ok(new OpenedSession(Position));
     }
 
@@ -375,5 +410,18 @@ internal sealed class ReferenceStateModel(StateLimits limits)
         public ulong LowestPendingRequestNumber { get; set; } = 1;
 
         public Dictionary<ulong, (Command Request, CommandResult Result)> ResponsesByRequestNumber { get; } = [];
+
+        public long LastUseNumber { get; set; }
+
+        public ulong? ThrottledNumber { get; set; }
+
+        public void Acknowledge(ulong lowestPending)
+        {
+            LowestPendingRequestNumber = Math.Max(LowestPendingRequestNumber, lowestPending);
+            foreach (var number in ResponsesByRequestNumber.Keys.Where(number => number < lowestPending).ToList())
+            {
+                ResponsesByRequestNumber.Remove(number);
+            }
+        }
     }
 }

@@ -28,6 +28,7 @@ public sealed class ReferenceStateModelTests
         Assert.Contains(seen, entry => entry.Result is { Status: CommandStatus.Ok, IsReplayed: true });
         QuotaResource[] outsideModel =
         [
+            QuotaResource.Sessions,
             QuotaResource.Registers,
             QuotaResource.Leases,
             QuotaResource.Locks,

@@ -37,22 +37,11 @@ public sealed class StateLimitsTests
     }
 
     [Fact]
-    public void Session_limit_rejects_new_sessions_but_not_existing_ones()
-    {
-        var driver = new StateMachineDriver(new StateLimits { MaxSessions = 2 });
-        var first = driver.OpenSession();
-        driver.OpenSession();
-
-        Assert.Equal(QuotaResource.Sessions, driver.Apply(new OpenSessionCommand()).ExhaustedResource);
-        Assert.Equal(CommandStatus.Ok, driver.Apply(new NextIdsCommand("a"), new SessionRequestId(first, 1, 1)).Status);
-        driver.ClusterTimeMs += StateMachineDriver.DayMs + 1;
-        Assert.Equal(CommandStatus.Ok, driver.Apply(new OpenSessionCommand()).Status);
-    }
-
-    [Fact]
     public void Stored_response_limit_is_shared_and_freed_by_acknowledgments()
     {
-        var driver = new StateMachineDriver(new StateLimits { MaxStoredResponses = 3 });
+        var driver = new StateMachineDriver(
+            new StateLimits { MaxStoredResponses = 3, GuaranteedSessionBytesPerUser = 0 }
+        );
         var greedy = driver.OpenSession();
         var modest = driver.OpenSession();
         SendRequest(greedy, 1, 1);

@@ -191,24 +191,6 @@ public sealed class StateSnapshotTests
                 state.ToSnapshotBytes(),
                 RandomCommandWorkload.SmallStateLimits with
                 {
-                    MaxSessions = state.Sessions.Count - 1,
-                }
-            )
-        );
-        Assert.Throws<StateCorruptException>(() =>
-            SnapshotHelpers.LoadStateFromSnapshot(
-                state.ToSnapshotBytes(),
-                RandomCommandWorkload.SmallStateLimits with
-                {
-                    MaxStoredResponses = state.Sessions.StoredResponseCount - 1,
-                }
-            )
-        );
-        Assert.Throws<StateCorruptException>(() =>
-            SnapshotHelpers.LoadStateFromSnapshot(
-                state.ToSnapshotBytes(),
-                RandomCommandWorkload.SmallStateLimits with
-                {
                     MaxTopics = state.Topics.Count - 1,
                 }
             )
@@ -273,7 +255,7 @@ public sealed class StateSnapshotTests
             SectionHeaderHex("quotas"),
             DefaultQuotasRecordHex,
             SectionHeaderHex("sessions"),
-            "01 0200000000000000 E803000000000000 0600000000000000 00",
+            "01 0200000000000000 E803000000000000 0600000000000000 00 00",
             $"02 0700000000000000 {digest} 01 00 10 14 1E 0A F02E 00",
             SectionHeaderHex("sequences"),
             "01 02 6162 0A00000000000000 0500000000000000 0F00000000000000 D007000000000000 00 00",
@@ -400,7 +382,7 @@ public sealed class StateSnapshotTests
             .Append($"FF {FormatUInt64AsHex((ulong)records.Length)} {FormatUInt64AsHex(state.Hash.ContentHash)}")
             .Select(record => record.Replace(" ", ""))
             .Select(record => $"{record.Length / 2:X2}{record}");
-        Assert.Equal("0A" + string.Concat(expected), Convert.ToHexString(state.ToSnapshotBytes()));
+        Assert.Equal("0B" + string.Concat(expected), Convert.ToHexString(state.ToSnapshotBytes()));
     }
 
     private static string SectionHeaderHex(string name) =>

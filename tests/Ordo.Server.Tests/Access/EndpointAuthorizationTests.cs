@@ -157,6 +157,7 @@ public sealed class EndpointAuthorizationTests
                 "Leases.Grant",
                 "Leases.KeepAlive",
                 "Locks.List",
+                "Sequences.AcknowledgeResponses",
                 "Sequences.CloseSession",
                 "Sequences.List",
                 "Sequences.NextStream",

@@ -139,7 +139,9 @@ public sealed class FailureContractTests : IAsyncLifetime
 
         using var cancellation = new CancellationTokenSource();
         var call = sequence.NextAsync(cancellation.Token).AsTask();
-        await Eventually.TrueAsync("the request is sent", () => ((OrdoClient)client).StreamPool.HasRequestsInFlight);
+        await Eventually.TrueAsync("the request is sent", () =>
+            ((OrdoClient)client).SessionStream.HasRequestsInFlight()
+        );
         await cancellation.CancelAsync();
         return await Assert.ThrowsAsync<OrdoCanceledException>(() => call);
     }

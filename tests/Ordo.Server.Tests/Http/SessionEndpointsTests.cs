@@ -24,6 +24,21 @@ public sealed class SessionEndpointsTests(SingleMemberFixture member) : IClassFi
     }
 
     [Fact]
+    public async Task An_acknowledgment_discards_the_stored_response()
+    {
+        var session = await OpenSessionAsync();
+        await PostNextIdInSessionAsync("acknowledged", session, requestNumber: 1, lowestPending: 1);
+        var path = $"/v1/sessions/{session}/acknowledge";
+
+        Assert.Equal(HttpStatusCode.BadRequest, (await _api.PostAsync(path)).Status);
+        Assert.Equal(HttpStatusCode.BadRequest, (await _api.PostAsync($"{path}?lowestPending=-1")).Status);
+        Assert.Equal(HttpStatusCode.NoContent, (await _api.PostAsync($"{path}?lowestPending=2")).Status);
+
+        var retry = await PostNextIdInSessionAsync("acknowledged", session, requestNumber: 1, lowestPending: 1);
+        Assert.Equal("response-discarded", retry.ErrorCode);
+    }
+
+    [Fact]
     public async Task Rejects_a_request_number_reused_for_a_different_request()
     {
         var session = await OpenSessionAsync();

@@ -46,6 +46,25 @@ public sealed class WorkloadTests
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
+    public void Simulated_clients_are_throttled_and_retry_executed_requests_in_evicted_sessions()
+    {
+        var counters = new SimulationCounters();
+        for (ulong seed = 1; seed <= 40 && !IsComplete(); seed++)
+        {
+            var profile = SimulationProfile.CreateRandom(new SeededRandom(seed), "restarts") with { ClientCount = 14 };
+            var world = new Simulation.SimulationWorld(seed, profile);
+            var violation = InvariantViolationException.RunAndCaptureViolation(world.Run);
+            Assert.True(violation is null, $"seed {seed}: {violation}");
+            counters.Add(world.Counters);
+        }
+
+        Assert.True(IsComplete(), "No request was throttled, or none was retried in an evicted session.");
+
+        bool IsComplete() => counters is { RequestsThrottled: > 0, ExecutedRequestsRetriedAfterEviction: > 0 };
+    }
+
+    [Fact]
     public void Every_public_method_of_a_view_is_among_the_simulated_reads()
     {
         var methods = typeof(IStateView)

@@ -14,6 +14,7 @@ internal sealed class ExactlyOnceChecker
     private readonly Dictionary<(MemberId Member, ulong Incarnation), ulong> _lastCommandNumberByIncarnation = [];
     private readonly Dictionary<(string Name, string Key), CommandExecution> _executionsByIdempotencyKey = [];
     private readonly Dictionary<(ulong Session, ulong Number), CommandExecution> _executionsBySessionRequest = [];
+    private readonly HashSet<ulong> _endedSessionIds = [];
     private readonly Dictionary<
         (MemberId Member, ulong Incarnation, string Name, int Count),
         AtMostOnceRequestCounts
@@ -111,6 +112,10 @@ internal sealed class ExactlyOnceChecker
         return CheckSameResult(original, result, description);
     }
 
+    /// <summary>Returns whether a request in a client session has taken effect.</summary>
+    public bool WasExecuted(SessionRequestId request) =>
+        _executionsBySessionRequest.ContainsKey((request.SessionId, request.RequestNumber));
+
     /// <summary>
     /// Runs when the cluster rejects an idempotency key as reused. Checks that an earlier command really used the key.
     /// </summary>
@@ -206,18 +211,22 @@ internal sealed class ExactlyOnceChecker
 
     private void OnAppliedInSession(SessionRequestId request, CommandExecution execution)
     {
-        if (execution.Result.IsReplayed)
+        if (execution.Result.Status == CommandStatus.SessionNotFound)
+        {
+            _endedSessionIds.Add(request.SessionId);
+        }
+        else if (_endedSessionIds.Contains(request.SessionId))
+        {
+            throw CreateViolation($"session {request.SessionId} accepted a request after it had ended");
+        }
+        else if (execution.Result.IsReplayed)
         {
             CheckResponse(request, execution.Result);
         }
         else if (
-            execution.Result.Status
-                is not (
-                    CommandStatus.SessionNotFound
-                    or CommandStatus.SessionWindowExceeded
-                    or CommandStatus.ResponseDiscarded
-                )
+            execution.Result.Status is not (CommandStatus.SessionWindowExceeded or CommandStatus.ResponseDiscarded)
             && !execution.Result.ExceedsMessageQuota
+            && !execution.Result.ExceedsResponseQuota
             && !_executionsBySessionRequest.TryAdd((request.SessionId, request.RequestNumber), execution)
         )
         {

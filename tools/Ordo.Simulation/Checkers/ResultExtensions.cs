@@ -12,5 +12,7 @@ internal static class ResultExtensions
         public PublishedOffsets Offsets => result.GetPayload<PublishedOffsets>();
 
         public bool ExceedsMessageQuota => result.Payload is ExceededQuota { Resource: QuotaResource.Messages };
+
+        public bool ExceedsResponseQuota => result.Payload is ExceededQuota { Resource: QuotaResource.Responses };
     }
 }

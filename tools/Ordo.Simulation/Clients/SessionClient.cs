@@ -5,7 +5,7 @@ namespace Ordo.Simulation;
 /// <summary>
 /// A client that uses a session, which lets the cluster deduplicate retries. The client sends up to three concurrent
 /// requests, and retries each until a result arrives. Some requests create or remove the client's own sequences. The
-/// client sometimes replaces its session.
+/// client sometimes closes its session, or abandons it as a killed process would. The cluster may evict the session.
 /// </summary>
 internal sealed class SessionClient(SimulationWorld world, int number) : SimulatedClient(world, number)
 {
@@ -14,6 +14,7 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
     private readonly SortedDictionary<ulong, Request> _pendingRequests = [];
     private ulong _sessionId;
     private ulong _lastRequestNumber;
+    private bool _isSessionEvicted;
     private int _scratchSequenceIndex;
 
     private sealed class Request(ulong number, Command command, ulong startPosition)
@@ -26,18 +27,25 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
 
         public int AttemptsInFlight { get; set; }
 
+        public int AttemptCount { get; set; }
+
         public bool HasReceivedResult { get; set; }
     }
 
     protected override void SendNextRequest()
     {
-        if (_sessionId == 0)
+        if (_sessionId == 0 || _isSessionEvicted || Random.Next(15) == 0)
         {
             OpenSession();
         }
         else if (Random.Next(60) == 0)
         {
             CloseSession();
+        }
+        else if (Random.Next(15) == 0)
+        {
+            var acknowledgment = new AcknowledgeResponsesCommand(_sessionId, _lastRequestNumber + 1);
+            SendCommand(PickHost(), acknowledgment, sessionRequestId: null, (_, _, _) => ScheduleNextRequest());
         }
         else
         {
@@ -60,6 +68,7 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
                 );
                 _sessionId = result.GetPayload<OpenedSession>().SessionId;
                 _lastRequestNumber = 0;
+                _isSessionEvicted = false;
             }
             else if (IsStopping)
             {
@@ -95,6 +104,7 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
     private void SendAttempt(Request request)
     {
         request.AttemptsInFlight++;
+        request.AttemptCount++;
         var requestId = new SessionRequestId(_sessionId, request.Number, _pendingRequests.Keys.First());
         SendCommand(PickHost(), request.Command, requestId, (_, outcome, result) =>
             OnAttemptCompleted(request, requestId, outcome, result)
@@ -134,12 +144,7 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
 
     private void CheckResponse(Request request, SessionRequestId requestId, in CommandResult result)
     {
-        if (
-            result.Status
-            is CommandStatus.SessionNotFound
-                or CommandStatus.SessionWindowExceeded
-                or CommandStatus.ResponseDiscarded
-        )
+        if (result.Status is CommandStatus.SessionWindowExceeded or CommandStatus.ResponseDiscarded)
         {
             throw new InvariantViolationException(
                 nameof(ExactlyOnceChecker),
@@ -147,7 +152,19 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
             );
         }
 
+        if (result.ExceedsResponseQuota)
+        {
+            World.Counters.RequestsThrottled++;
+            return;
+        }
+
         request.HasReceivedResult = true;
+        if (result.Status == CommandStatus.SessionNotFound)
+        {
+            OnSessionEvicted(request, requestId);
+            return;
+        }
+
         if (result.ExceedsMessageQuota)
         {
             return; // The command had no effect, and its result is not stored.
@@ -159,6 +176,27 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
             execution.Position,
             $"request {requestId.RequestNumber} of session {requestId.SessionId}"
         );
+    }
+
+    /// <summary>Checks that a request with a single attempt could safely be repeated in a new session.</summary>
+    private void OnSessionEvicted(Request request, SessionRequestId requestId)
+    {
+        _isSessionEvicted = true;
+        World.Counters.RequestsInEvictedSessions++;
+        if (!World.Checkers.ExactlyOnceChecker.WasExecuted(requestId))
+        {
+            return;
+        }
+
+        World.Counters.ExecutedRequestsRetriedAfterEviction++;
+        if (request.AttemptCount == 1)
+        {
+            throw new InvariantViolationException(
+                nameof(ExactlyOnceChecker),
+                $"request {requestId.RequestNumber} of session {requestId.SessionId} took effect, although its only "
+                    + "attempt did not find the session"
+            );
+        }
     }
 
     private Command PickTopicCommand() =>

@@ -66,6 +66,7 @@ internal sealed class CommandGenerator
             (1, _ => new SetAutoCreateCommand(IsEnabled: !IsOnlyWorkload || _random.NextBool(0.7))),
             (1, _ => new OpenSessionCommand()),
             (1, _ => new CloseSessionCommand(PickSessionId())),
+            (1, _ => new AcknowledgeResponsesCommand(PickSessionId(), (ulong)_random.NextInRange(1, 6))),
             (1, GenerateRaiseFeatureLevel),
             (3, _ => GenerateSetAccess()),
             (1, GenerateSetQuotas),

@@ -39,6 +39,9 @@ internal sealed class SimulationCounters
     public long LinearizableReadsSucceeded;
     public long LocalReads;
     public long TopicQuotaRejections;
+    public long RequestsThrottled;
+    public long RequestsInEvictedSessions;
+    public long ExecutedRequestsRetriedAfterEviction;
     public long StateReadsServed;
     public long TopicMessagesRead;
     public long OffsetOutOfRangeReads;

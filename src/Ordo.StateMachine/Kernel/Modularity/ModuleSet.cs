@@ -43,6 +43,9 @@ public sealed class ModuleSet
     /// <summary>The highest feature level that a member with these modules supports.</summary>
     public int MaxFeatureLevel { get; }
 
+    /// <summary>The limits of the states that are created from this set.</summary>
+    internal StateLimits Limits { get; private init; } = StateLimits.Default;
+
     /// <summary>The definitions of all commands, including built-in commands such as opening a session.</summary>
     internal IEnumerable<CommandDefinition> Commands => _commandsByKind.OfType<CommandDefinition>();
 
@@ -52,5 +55,8 @@ public sealed class ModuleSet
 
     /// <summary>Returns a set that has one more module.</summary>
     internal ModuleSet With(int maxFeatureLevel, Func<ModuleServices, StateModule> createModule) =>
-        new(maxFeatureLevel, services => [.. _createModules(services), createModule(services)]);
+        new(maxFeatureLevel, services => [.. _createModules(services), createModule(services)]) { Limits = Limits };
+
+    /// <summary>Returns a set whose states have other limits.</summary>
+    internal ModuleSet WithLimits(StateLimits limits) => new(MaxFeatureLevel, _createModules) { Limits = limits };
 }

@@ -10,7 +10,7 @@ namespace Ordo.StateMachine;
 /// The responses are in a list that is sorted by request number. This is efficient because a client typically has at
 /// most a few dozen pending requests, which arrive almost in order.
 /// </remarks>
-internal sealed class Session(SessionRow row)
+internal sealed class Session(SessionRow row, UserSessions owner)
 {
     private readonly List<StoredResponse> _responses = [];
 
@@ -37,6 +37,17 @@ internal sealed class Session(SessionRow row)
 
     /// <summary>The session's node in the least-recently-used list, or null after the session has ended.</summary>
     public LinkedListNode<Session>? LruNode { get; set; }
+
+    /// <summary>All sessions of the user who opened this one.</summary>
+    public UserSessions Owner => owner;
+
+    /// <summary>The session's node in its owner's list of all sessions.</summary>
+    public LinkedListNode<Session> OwnerNode => field ??= new(this);
+
+    /// <summary>The session's node in its owner's list of the sessions that store responses.</summary>
+    public LinkedListNode<Session>? ResponseHolderNode { get; set; }
+
+    public bool HasResponseBelow(ulong number) => _responses.Count > 0 && _responses[0].RequestNumber < number;
 
     public bool TryFindResponse(ulong number, out StoredResponse response)
     {
@@ -124,11 +135,16 @@ internal sealed class Session(SessionRow row)
 /// The lowest request number for which the client still needs a response.
 /// </param>
 /// <param name="OwnerUserId">The user who opened the session, or 0. No other user can use or close the session.</param>
+/// <param name="ThrottledRequestNumber">
+/// The request that was rejected because its response could not be stored, or 0. Later requests are rejected too until
+/// this one is executed or given up, so that they cannot overtake it.
+/// </param>
 internal readonly record struct SessionRow(
     ulong Id,
     long LastUsedAtMs,
     ulong LowestPendingRequestNumber,
-    ulong OwnerUserId
+    ulong OwnerUserId,
+    ulong ThrottledRequestNumber = 0
 ) : IStateRecord
 {
     public void WriteTo(ByteWriter writer)
@@ -138,6 +154,7 @@ internal readonly record struct SessionRow(
         writer.WriteUInt64((ulong)LastUsedAtMs);
         writer.WriteUInt64(LowestPendingRequestNumber);
         writer.WriteVarUInt64(OwnerUserId);
+        writer.WriteVarUInt64(ThrottledRequestNumber);
     }
 
     public static SessionRow Read(ref ByteReader reader)
@@ -146,6 +163,7 @@ internal readonly record struct SessionRow(
             reader.ReadUInt64(),
             (long)reader.ReadUInt64(),
             reader.ReadUInt64(),
+            reader.ReadVarUInt64(),
             reader.ReadVarUInt64()
         );
         if (row.Id == 0 || row.LastUsedAtMs < 0 || row.LowestPendingRequestNumber == 0)

@@ -33,6 +33,31 @@ public sealed record CloseSessionCommand(ulong SessionId) : Command
     internal override void WriteFields(ByteWriter writer) => writer.WriteVarUInt64(SessionId);
 }
 
+/// <summary>Discards the stored responses to the requests below a number. An idle client sends this command.</summary>
+public sealed record AcknowledgeResponsesCommand(ulong SessionId, ulong LowestPendingRequestNumber) : Command
+{
+    internal static CommandDefinition<AcknowledgeResponsesCommand> Definition { get; } =
+        new(kind: 18, Permission.None, static (_, ref reader) => new(reader.ReadVarUInt64(), reader.ReadVarUInt64()));
+
+    public override string? Validate() =>
+        SessionId == 0 || LowestPendingRequestNumber == 0
+            ? "The session ID and the lowest pending request number must both be at least 1."
+            : null;
+
+    public override IEnumerable<(string Name, object Value)> DescribeFields() =>
+        [("id", (long)SessionId), ("lowestPending", (long)LowestPendingRequestNumber)];
+
+    public override long EstimateWork(IStateView state) => CommandWork.Moderate;
+
+    internal override CommandDefinition GetDefinition() => Definition;
+
+    internal override void WriteFields(ByteWriter writer)
+    {
+        writer.WriteVarUInt64(SessionId);
+        writer.WriteVarUInt64(LowestPendingRequestNumber);
+    }
+}
+
 /// <summary>The result of a successful <see cref="OpenSessionCommand"/>.</summary>
 /// <param name="SessionId">
 /// The ID of the new session. It is the log position of the command that opened the session, so it is never reused.

@@ -1,7 +1,6 @@
 using System;
 using System.Collections.Generic;
 using System.Diagnostics.CodeAnalysis;
-using System.Linq;
 using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
@@ -16,7 +15,7 @@ internal enum SessionRecordKind : byte
 /// <summary>
 /// The client sessions and their stored responses, which let a client retry a request without repeating its effect.
 /// </summary>
-internal sealed class SessionTable(
+internal sealed partial class SessionTable(
     IncrementalStateHash contentHash,
     StateLimits limits,
     QuotaTable quotas,
@@ -28,6 +27,7 @@ internal sealed class SessionTable(
 
     private readonly Dictionary<ulong, Session> _byId = [];
     private readonly LinkedList<Session> _byLastUse = [];
+    private readonly Dictionary<ulong, UserSessions> _byOwnerId = [];
     private readonly ByteWriter _scratch = new();
 
     public override string SectionName => "sessions";
@@ -55,6 +55,7 @@ internal sealed class SessionTable(
     {
         registry.AddCommand(OpenSessionCommand.Definition, OpenSession);
         registry.AddCommand(CloseSessionCommand.Definition, CloseSession);
+        registry.AddCommand(AcknowledgeResponsesCommand.Definition, AcknowledgeResponses);
         registry.AddResults(OpenedSession.Definition);
     }
 
@@ -73,7 +74,7 @@ internal sealed class SessionTable(
     /// <summary>Opens a session. The log position of the current command becomes the session ID.</summary>
     private CommandResult OpenSession(OpenSessionCommand command, CommandContext context)
     {
-        if (quotas.CheckQuota(QuotaResource.Sessions, context.User, MemoryFootprint.PerSession) is { } quotaRejection)
+        if (FreeSpaceForSession(context) is { } quotaRejection)
         {
             return quotaRejection;
         }
@@ -100,6 +101,17 @@ internal sealed class SessionTable(
         return CommandResult.Ok();
     }
 
+    private CommandResult AcknowledgeResponses(AcknowledgeResponsesCommand command, CommandContext context)
+    {
+        if (!TryFindSessionAndRemoveIfExpired(command.SessionId, context, out var session))
+        {
+            return CommandResult.FromStatus(CommandStatus.SessionNotFound);
+        }
+
+        Acknowledge(session, command.LowestPendingRequestNumber, session.Row.LastUsedAtMs);
+        return CommandResult.Ok();
+    }
+
     /// <summary>
     /// Returns the session if the request should be executed. Returns null if the request was already executed or is
     /// rejected. In that case, <paramref name="result"/> holds the stored result or the rejection.
@@ -118,11 +130,9 @@ internal sealed class SessionTable(
         }
 
         var rejection = CheckRequestNumber(session, request);
-        TouchAndDropAcknowledgedResponses(
-            session,
-            context.ClusterTimeMs,
-            rejection == CommandStatus.None ? request.LowestPendingRequestNumber : 0
-        );
+        var lowestPendingNumber = rejection == CommandStatus.None ? request.LowestPendingRequestNumber : 0;
+        Acknowledge(session, lowestPendingNumber, context.ClusterTimeMs);
+        MarkUsed(session);
         if (rejection == CommandStatus.None && session.TryFindResponse(request.RequestNumber, out var stored))
         {
             result = stored.ReadResultIfDigestMatches(digest, resultCodec);
@@ -134,17 +144,7 @@ internal sealed class SessionTable(
             return null;
         }
 
-        // The size of the response is not known before the command runs. The stored responses can therefore exceed
-        // their quota by one response.
-        if (
-            rejection == CommandStatus.None
-            && quotas.CheckQuota(
-                QuotaResource.Responses,
-                context.User,
-                MemoryFootprint.ForStoredResponse(recordLength: 0)
-            )
-                is { } quotaRejection
-        )
+        if (rejection == CommandStatus.None && Throttle(session, request.RequestNumber, context) is { } quotaRejection)
         {
             result = quotaRejection;
             return null;
@@ -154,10 +154,10 @@ internal sealed class SessionTable(
         return rejection == CommandStatus.None ? session : null;
     }
 
-    /// <summary>Stores the result of an executed request, unless the command has closed the session.</summary>
+    /// <summary>Stores the result of a request, unless its own command has made the result unreachable.</summary>
     internal void StoreResult(Session session, ulong number, ulong digest, in CommandResult result)
     {
-        if (session.LruNode is not null)
+        if (session.LruNode is not null && number >= session.Row.LowestPendingRequestNumber)
         {
             StoreResponse(session, StoredResponse.Create(_scratch, resultCodec, number, digest, result));
         }
@@ -238,8 +238,7 @@ internal sealed class SessionTable(
     private bool TryLoadSession(in SessionRow row, CommandContext context)
     {
         var isValid =
-            _byId.Count < limits.MaxSessions
-            && row.Id <= context.LogPosition
+            row.Id <= context.LogPosition
             && row.LastUsedAtMs <= context.ClusterTimeMs
             && (_byLastUse.Last is not { } newest || newest.Value.Row.LastUsedAtMs <= row.LastUsedAtMs)
             && !_byId.ContainsKey(row.Id);
@@ -259,7 +258,6 @@ internal sealed class SessionTable(
     {
         if (
             _byLastUse.Last?.Value is not { } session
-            || StoredResponseCount >= limits.MaxStoredResponses
             || !StoredResponse.TryRead(bytes, resultCodec, out var response)
             || response.RequestNumber < session.Row.LowestPendingRequestNumber
             || response.RequestNumber - session.Row.LowestPendingRequestNumber >= SessionRequestId.RequestWindowSize
@@ -276,18 +274,25 @@ internal sealed class SessionTable(
     private void StoreResponse(Session session, StoredResponse response)
     {
         contentHash.Add(session.AddResponse(response));
-        quotas.AddUsage(
-            QuotaResource.Responses,
-            session.Row.OwnerUserId,
-            MemoryFootprint.ForStoredResponse(response.Bytes.Length)
-        );
+        var usage = MemoryFootprint.ForStoredResponse(response.Bytes.Length);
+        quotas.AddUsage(QuotaResource.Responses, session.Row.OwnerUserId, usage);
+        session.Owner.OnResponseStored(session, usage.MemoryBytes);
+    }
+
+    private void RefundResponses(Session session, QuotaUsage usage)
+    {
+        quotas.SubtractUsage(QuotaResource.Responses, session.Row.OwnerUserId, usage);
+        session.Owner.OnResponsesDiscarded(session, usage.MemoryBytes);
     }
 
     /// <summary>Ends the sessions of one user.</summary>
     internal void CloseAllOwnedBy(ulong owner)
     {
-        contentHash.Work.CountScan(Count);
-        _byLastUse.Where(session => session.Row.OwnerUserId == owner).ToList().ForEach(Remove);
+        var sessions = _byOwnerId.GetValueOrDefault(owner);
+        while (sessions?.LeastRecentlyUsed is { } session)
+        {
+            Remove(session);
+        }
     }
 
     private static bool HasIdleTimeoutExpired(Session session, long timeMs) =>
@@ -328,12 +333,12 @@ internal sealed class SessionTable(
         return false;
     }
 
-    /// <summary>Marks the session as used now, and discards the responses that the client has acknowledged.</summary>
-    private void TouchAndDropAcknowledgedResponses(Session session, long timeMs, ulong lowestPendingNumber)
+    /// <summary>Updates the session's record, and discards the responses that the client has acknowledged.</summary>
+    private void Acknowledge(Session session, ulong lowestPendingNumber, long lastUsedAtMs)
     {
         var row = session.Row with
         {
-            LastUsedAtMs = timeMs,
+            LastUsedAtMs = lastUsedAtMs,
             LowestPendingRequestNumber = Math.Max(session.Row.LowestPendingRequestNumber, lowestPendingNumber),
         };
 
@@ -344,19 +349,31 @@ internal sealed class SessionTable(
             var (dropped, hashSum) = session.RemoveResponsesBelow(row.LowestPendingRequestNumber);
             contentHash.Remove(hashSum);
             contentHash.Work.CountBytes(dropped.MemoryBytes);
-            quotas.SubtractUsage(QuotaResource.Responses, row.OwnerUserId, dropped);
+            RefundResponses(session, dropped);
         }
+    }
 
+    private void MarkUsed(Session session)
+    {
         if (session.LruNode is { Next: not null } node)
         {
             _byLastUse.Remove(node);
             _byLastUse.AddLast(node);
         }
+
+        session.Owner.MarkUsed(session);
     }
 
     private void Add(in SessionRow row)
     {
-        var session = new Session(row);
+        if (!_byOwnerId.TryGetValue(row.OwnerUserId, out var owner))
+        {
+            owner = new UserSessions();
+            _byOwnerId.Add(row.OwnerUserId, owner);
+        }
+
+        var session = new Session(row, owner);
+        owner.MarkUsed(session);
         _byId.Add(row.Id, session);
         session.LruNode = _byLastUse.AddLast(session);
         contentHash.Add(row);
@@ -367,10 +384,15 @@ internal sealed class SessionTable(
     {
         contentHash.Remove(session.Row);
         contentHash.Remove(session.ResponsesHashSum);
-        quotas.SubtractUsage(QuotaResource.Responses, session.Row.OwnerUserId, session.ResponseQuotaUsage);
+        RefundResponses(session, session.ResponseQuotaUsage);
         quotas.SubtractUsage(QuotaResource.Sessions, session.Row.OwnerUserId, MemoryFootprint.PerSession);
         _byId.Remove(session.Row.Id);
         _byLastUse.Remove(session.LruNode!);
         session.LruNode = null;
+        session.Owner.Remove(session);
+        if (session.Owner.Count == 0)
+        {
+            _byOwnerId.Remove(session.Row.OwnerUserId);
+        }
     }
 }

@@ -1,0 +1,93 @@
+using System.Collections.Generic;
+
+namespace Ordo.StateMachine;
+
+/// <summary>Decides what happens when the quota for sessions or for stored responses is full.</summary>
+/// <remarks>
+/// A killed process leaves its sessions behind, so a user's command may evict that user's sessions. Eviction cannot
+/// cause a second execution, because a session ID is never reused and a request in an unknown session is not executed.
+/// </remarks>
+internal sealed partial class SessionTable
+{
+    /// <summary>
+    /// The oldest request of a session may exceed the response quota by this much. Each client can then still complete
+    /// one request at a time while a burst fills the quota.
+    /// </summary>
+    private const int OldestRequestExtraPercent = 10;
+
+    /// <summary>Evicts the sessions that have been idle longest. Returns a rejection if there are none.</summary>
+    private CommandResult? FreeSpaceForSession(CommandContext context)
+    {
+        var owner = _byOwnerId.GetValueOrDefault(context.OwnerUserId);
+        for (var evictedCount = 0; evictedCount < limits.MaxSessionsEvictedPerCommand; evictedCount++)
+        {
+            var ownedBytes = (owner?.Count ?? 0) * MemoryFootprint.PerSession.MemoryBytes;
+            var rejection = CheckQuota(QuotaResource.Sessions, context.User, ownedBytes, MemoryFootprint.PerSession);
+            if (rejection is null || owner?.LeastRecentlyUsed is not { } oldest)
+            {
+                return rejection;
+            }
+
+            Remove(oldest);
+        }
+
+        // The usage may still exceed a quota that was lowered, but this command has not increased it.
+        return null;
+    }
+
+    /// <summary>Returns a rejection if a new request must wait for space, or for an earlier request that does.</summary>
+    private CommandResult? Throttle(Session session, ulong number, CommandContext context)
+    {
+        var throttledNumber = session.Row.ThrottledRequestNumber;
+        if (throttledNumber >= session.Row.LowestPendingRequestNumber && number > throttledNumber)
+        {
+            var scope = context.User is { EffectiveQuotaPercent: < 100 } ? QuotaScope.User : QuotaScope.Cluster;
+            return new ExceededQuota(QuotaResource.Responses, scope).ToResult();
+        }
+
+        var rejection = FreeSpaceForResponse(session, number, context);
+        if (rejection is not null || number == throttledNumber)
+        {
+            var row = session.Row with { ThrottledRequestNumber = rejection is null ? 0 : number };
+            contentHash.ReplaceRecordAndUpdateHash(ref session.Row, row);
+        }
+
+        return rejection;
+    }
+
+    /// <summary>Evicts idle sessions that store responses. Returns a rejection if that frees too little.</summary>
+    private CommandResult? FreeSpaceForResponse(Session session, ulong number, CommandContext context)
+    {
+        // The size of the response is not known before the command runs. The stored responses can therefore exceed
+        // their limit by one response.
+        var needed = MemoryFootprint.ForStoredResponse(recordLength: 0);
+        var owner = session.Owner;
+        var remainingEvictions = limits.MaxSessionsEvictedPerCommand;
+        while (CheckQuota(QuotaResource.Responses, context.User, owner.ResponseBytes, needed) is { } rejection)
+        {
+            if (remainingEvictions == 0 || FindIdleResponseHolder(owner, context.ClusterTimeMs) is not { } idle)
+            {
+                var bytesOnly = needed with { RecordCount = 0 };
+                return session.HasResponseBelow(number)
+                    ? rejection
+                    : quotas.CheckQuota(QuotaResource.Responses, context.User, bytesOnly, OldestRequestExtraPercent);
+            }
+
+            Remove(idle);
+            remainingEvictions--;
+        }
+
+        return null;
+    }
+
+    private Session? FindIdleResponseHolder(UserSessions owner, long timeMs) =>
+        owner.LeastRecentlyUsedWithResponses is { } oldest
+        && timeMs - oldest.Row.LastUsedAtMs > limits.SessionIdleAfterMs
+            ? oldest
+            : null;
+
+    private CommandResult? CheckQuota(QuotaResource resource, AccessUser? user, long ownedBytes, QuotaUsage needed) =>
+        ownedBytes < limits.GuaranteedSessionBytesPerUser
+            ? quotas.CheckUserQuota(resource, user, needed)
+            : quotas.CheckQuota(resource, user, needed);
+}

@@ -1,0 +1,119 @@
+namespace Ordo.StateMachine.Tests;
+
+/// <summary>Tests what happens when the quota for sessions or for stored responses is full.</summary>
+public sealed class SessionEvictionTests
+{
+    private StateMachineDriver _driver = new();
+
+    public SessionEvictionTests() => _driver.Apply(new SetQuotasCommand(new Quotas(0, 600_000)));
+
+    [Fact]
+    public void Abandoned_sessions_are_evicted_and_a_busy_one_is_kept()
+    {
+        var busy = _driver.OpenSession();
+        var abandoned = _driver.OpenSession();
+        Send(abandoned, 1);
+
+        for (ulong number = 1; number <= 200; number++)
+        {
+            _driver.OpenSession();
+            Assert.Equal(CommandStatus.Ok, Send(busy, number, lowestPending: number));
+        }
+
+        Assert.Equal(CommandStatus.SessionNotFound, Send(abandoned, 1));
+        Assert.Equal(201, _driver.GetSequence().LastId);
+        Assert.InRange(_driver.State.Quotas.GetFractionUsed(QuotaResource.Sessions), 0.9, 1);
+    }
+
+    [Fact]
+    public void Sessions_of_another_user_are_not_evicted_and_do_not_lock_a_user_out()
+    {
+        var admin = _driver.CreateOrUpdateUserWithPermission("root", Permission.Admin);
+        var user = _driver.CreateOrUpdateUserWithPermission("user", Permission.Write);
+        var quotas = _driver.State.Quotas;
+        _driver.SenderPrincipal = admin.TokenPrincipal;
+        AbandonSessions(100);
+        FillResponseQuota(_driver.OpenSession());
+        var adminUsage = quotas.GetUsage(QuotaResource.Sessions, admin);
+        _driver.ClusterTimeMs += StateMachineDriver.HourMs;
+
+        _driver.SenderPrincipal = user.TokenPrincipal;
+        AbandonSessions(100);
+
+        Assert.InRange(FillResponseQuota(_driver.OpenSession()), 100UL, 200UL);
+        Assert.Equal(adminUsage, quotas.GetUsage(QuotaResource.Sessions, admin));
+        Assert.Equal(_driver.State.Hash, _driver.Restart().State.Hash);
+    }
+
+    [Fact]
+    public void Only_an_idle_session_that_stores_responses_is_evicted_for_a_response()
+    {
+        var empty = _driver.OpenSession();
+        var killed = _driver.OpenSession();
+        var live = _driver.OpenSession();
+        FillResponseQuota(killed);
+
+        _driver.ClusterTimeMs += StateLimits.Default.SessionIdleAfterMs;
+        Assert.Equal(CommandStatus.Ok, Send(live, 1));
+        Assert.Equal(CommandStatus.QuotaExceeded, Send(live, 2));
+
+        _driver = _driver.Restart();
+        _driver.ClusterTimeMs++;
+        Assert.Equal(CommandStatus.Ok, Send(live, 2));
+        Assert.Equal(CommandStatus.SessionNotFound, Send(killed, 1));
+        Assert.Equal(CommandStatus.Ok, Send(empty, 1));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_throttled_request_is_not_overtaken_until_it_is_executed_or_given_up(bool isGivenUp)
+    {
+        var session = _driver.OpenSession();
+        var throttled = FillResponseQuota(session);
+        _driver.Apply(new AcknowledgeResponsesCommand(session, throttled));
+        _driver = _driver.Restart();
+
+        Assert.Equal(0, _driver.State.Sessions.StoredResponseCount);
+        Assert.Equal(CommandStatus.QuotaExceeded, Send(session, throttled + 2));
+        var next = isGivenUp ? throttled + 1 : throttled;
+        Assert.Equal(CommandStatus.Ok, Send(session, next, lowestPending: next));
+        Assert.Equal(CommandStatus.Ok, Send(session, throttled + 2));
+    }
+
+    [Fact]
+    public void One_command_evicts_a_limited_number_of_sessions_after_the_quota_was_lowered()
+    {
+        _driver.Apply(new SetQuotasCommand(Quotas.Default));
+        AbandonSessions(500);
+        _driver.Apply(new SetQuotasCommand(new Quotas(0, 600_000)));
+
+        _driver.OpenSession();
+
+        Assert.Equal(501 - StateLimits.Default.MaxSessionsEvictedPerCommand, _driver.State.Sessions.Count);
+    }
+
+    private void AbandonSessions(int count)
+    {
+        for (var i = 0; i < count; i++)
+        {
+            Assert.Equal(CommandStatus.Ok, Send(_driver.OpenSession(), 1));
+        }
+    }
+
+    /// <summary>Returns the number of the first request that is rejected.</summary>
+    private ulong FillResponseQuota(ulong session)
+    {
+        ulong number = 1;
+        while (Send(session, number) == CommandStatus.Ok)
+        {
+            number++;
+        }
+
+        Assert.Equal(CommandStatus.QuotaExceeded, Send(session, number));
+        return number;
+    }
+
+    private CommandStatus Send(ulong session, ulong number, ulong lowestPending = 1) =>
+        _driver.Apply(new NextIdsCommand("a"), new SessionRequestId(session, number, lowestPending)).Status;
+}
