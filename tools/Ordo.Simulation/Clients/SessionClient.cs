@@ -34,7 +34,7 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
 
     protected override void SendNextRequest()
     {
-        if (_sessionId == 0 || _isSessionEvicted || Random.Next(15) == 0)
+        if (_sessionId == 0 || _isSessionEvicted || ShouldBecomeIdle())
         {
             OpenSession();
         }
@@ -42,7 +42,7 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
         {
             CloseSession();
         }
-        else if (Random.Next(15) == 0)
+        else if (ShouldBecomeIdle())
         {
             var acknowledgment = new AcknowledgeResponsesCommand(_sessionId, _lastRequestNumber + 1);
             SendCommand(PickHost(), acknowledgment, sessionRequestId: null, (_, _, _) => ScheduleNextRequest());
@@ -55,6 +55,8 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
             }
         }
     }
+
+    private bool ShouldBecomeIdle() => World.Profile.HasIdleSessions && Random.Next(15) == 0;
 
     private void OpenSession() =>
         SendCommand(PickHost(), new OpenSessionCommand(), sessionRequestId: null, (attempt, outcome, result) =>

@@ -118,6 +118,7 @@ internal sealed class LabExperiment
             MaxWorkPerStep = MemberOptions.DefaultMaxWorkPerStep,
             HasTopicClients = true,
             HasRollingUpgrade = false,
+            HasIdleSessions = false,
             TopicQuotaBytes = Quotas.Default.MaxTotalTopicBytes,
             FaultTheme = FaultTheme.FromName("all"),
         };

@@ -35,7 +35,7 @@ internal sealed partial class SessionTable
         return null;
     }
 
-    /// <summary>Returns a rejection if a new request must wait for space, or for an earlier request that does.</summary>
+    /// <summary>Returns a rejection if a new request must wait for space or for an earlier request.</summary>
     private CommandResult? Throttle(Session session, ulong number, CommandContext context)
     {
         var throttledNumber = session.Row.ThrottledRequestNumber;
