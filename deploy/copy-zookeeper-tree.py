@@ -14,10 +14,12 @@ Not preserved:
 
 If any node has a restrictive ACL, set SOURCE_AUTH and TARGET_AUTH to the USER:PASSWORD of each side's super user.
 On an Ordo cluster with users, set TARGET_AUTH to the USER:TOKEN of an administrator.
+This script does not use TLS. Connect through loopback, for example with an SSH tunnel, or pass --allow-insecure-token.
 """
 
 import argparse
 import contextlib
+import ipaddress
 import os
 import posixpath
 import sys
@@ -27,6 +29,7 @@ import warnings
 from kazoo.client import KazooClient
 from kazoo.exceptions import KazooException, RolledBackError
 from kazoo.handlers.threading import KazooTimeoutError
+from kazoo.hosts import collect_hosts
 
 NODES_PER_BATCH = 200
 # Half of the packet limit. This also keeps a multi below Ordo's limit of 10,000 operations.
@@ -40,6 +43,21 @@ def exit_on_error(action):
         yield
     except (KazooException, KazooTimeoutError) as error:
         sys.exit(f"Could not {action}: {type(error).__name__}. The copy is incomplete. See --help.")
+
+
+def is_loopback(host):
+    try:
+        return ipaddress.ip_address(host).is_loopback
+    except ValueError:
+        return host == "localhost"
+
+
+def read_credentials(variable, hosts, allow_insecure):
+    credentials = os.environ.get(variable)
+    addresses, _ = collect_hosts(hosts)
+    if credentials and not allow_insecure and not all(is_loopback(host) for host, _ in addresses):
+        sys.exit(f"{variable} would be sent to {hosts} without TLS. Use a tunnel, or pass --allow-insecure-token.")
+    return credentials
 
 
 def connect(hosts, credentials):
@@ -118,10 +136,13 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("source", help="ZooKeeper's connection string, such as zk1:2181, or zk1:2181/app for a subtree")
     parser.add_argument("target", help="the connection string for Ordo's ZooKeeper port, which may also end in a path")
+    parser.add_argument("--allow-insecure-token", action="store_true", help="send credentials to other machines")
     arguments = parser.parse_args()
+    source_credentials = read_credentials("SOURCE_AUTH", arguments.source, arguments.allow_insecure_token)
+    target_credentials = read_credentials("TARGET_AUTH", arguments.target, arguments.allow_insecure_token)
     warnings.filterwarnings("ignore", "No chroot path exists")  # The path of the target is created below.
-    source = connect(arguments.source, os.environ.get("SOURCE_AUTH"))
-    target = connect(arguments.target, os.environ.get("TARGET_AUTH"))
+    source = connect(arguments.source, source_credentials)
+    target = connect(arguments.target, target_credentials)
 
     with exit_on_error("prepare the target"):
         target.ensure_path("/")

@@ -27,6 +27,7 @@ internal static class EnvironmentVariableChecker
         ConnectionResolver.ContextVariable,
         ConnectionResolver.ServerVariable,
         ConnectionResolver.TokenVariable,
+        ConnectionResolver.AllowInsecureTokenVariable,
         ConnectionResolver.CaVariable,
         ConnectionResolver.CertificateVariable,
         ConnectionResolver.CertificateKeyVariable,

@@ -39,14 +39,25 @@ internal static class GlobalOptions
             $"Read the token from this file. [{ConnectionResolver.TokenVariable} holds the token itself]"
         );
 
+    public static Option<bool> AllowInsecureToken { get; } =
+        new("--allow-insecure-token")
+        {
+            Description =
+                "Allow sending the token to other machines without TLS. "
+                + $"[{ConnectionResolver.AllowInsecureTokenVariable}]",
+            Arity = ArgumentArity.Zero,
+            Recursive = true,
+        };
+
     public static Option<string> Ca { get; } =
-        Create("--ca", "FILE", $"Trust only the CA certificates in this PEM file. [{ConnectionResolver.CaVariable}]");
+        Create("--ca", "FILE", $"Use TLS, and trust only the CAs in this PEM file. [{ConnectionResolver.CaVariable}]");
 
     public static Option<long?> Timeout { get; } =
         DurationOption.ForTimeout("How long each request may take, including retries. Default: 12s.");
 
     /// <summary>The options of the commands that connect to a cluster.</summary>
-    public static IReadOnlyList<Option> ForClients { get; } = [Context, Server, TokenFile, Ca, Timeout, Json];
+    public static IReadOnlyList<Option> ForClients { get; } =
+    [Context, Server, TokenFile, AllowInsecureToken, Ca, Timeout, Json];
 
     extension(ParseResult parsed)
     {
@@ -58,6 +69,7 @@ internal static class GlobalOptions
             {
                 Server = parsed.GetValue(Server),
                 Token = parsed.GetValue(TokenFile) is { } path ? ReadToken(path) : null,
+                AllowInsecureToken = parsed.GetValue(AllowInsecureToken) ? true : null,
                 Ca = parsed.GetValue(Ca) is { } ca ? Path.GetFullPath(ca) : null,
                 TimeoutMs = parsed.GetValue(Timeout),
             };

@@ -26,6 +26,9 @@ internal sealed record ClientSettings(
     /// <summary>The bearer token, or null.</summary>
     public string? AccessToken { get; init; }
 
+    /// <inheritdoc cref="OrdoClientOptions.AllowInsecureToken"/>
+    public bool AllowInsecureToken { get; init; }
+
     public X509Certificate2? ClientCertificate { get; init; }
 
     /// <summary>The CAs that verify the members, or null for the system's trust store.</summary>
@@ -81,12 +84,7 @@ internal sealed record ClientSettings(
     /// </summary>
     public static List<string> Validate(OrdoClientOptions options) =>
         [
-            .. options
-                .Endpoints.Where(endpoint => !MemberAddress.TryParse(endpoint, out _))
-                .Select(endpoint =>
-                    $"Endpoints contains the invalid address '{endpoint}'. "
-                    + "Use host:port, http://host:port or https://host:port."
-                ),
+            .. EndpointPolicy.Validate(options),
             .. ValidateClientCertificate(options),
             .. ValidateCaCertificate(options),
             .. ValidateDurationRange(nameof(options.Timeout), options.Timeout, MinTimeout, MaxTimeout),
@@ -113,15 +111,8 @@ internal sealed record ClientSettings(
             throw new ArgumentException(string.Join(" ", errors), nameof(options));
         }
 
-        var endpoints = new List<Uri>();
-        foreach (var endpoint in options.Endpoints.Count == 0 ? MemberAddress.DefaultEndpoints : [.. options.Endpoints])
-        {
-            _ = MemberAddress.TryParse(endpoint, out var address);
-            endpoints.Add(address);
-        }
-
         return new ClientSettings(
-            endpoints,
+            EndpointPolicy.Resolve(options),
             options.ClusterId,
             options.Timeout,
             options.ConnectTimeout,
@@ -132,6 +123,7 @@ internal sealed record ClientSettings(
         )
         {
             AccessToken = options.Token,
+            AllowInsecureToken = options.AllowInsecureToken,
             UseSessions = options.UseSessions,
             TrustPolicy = LoadTrustPolicy(options),
             ClientCertificate = string.IsNullOrEmpty(options.Certificate)

@@ -1,3 +1,5 @@
+using Ordo.Client.Connections;
+
 namespace Ordo.Client;
 
 /// <summary>
@@ -10,6 +12,7 @@ public sealed class OrdoClientOptions
 
     /// <summary>
     /// API addresses of one or more members: <c>host:port</c>, <c>http://host:port</c> or <c>https://host:port</c>.
+    /// All of them use TLS if one does, or if <see cref="CaCertificate"/> or <see cref="Certificate"/> is set.
     /// </summary>
     /// <remarks>
     /// The client discovers the other members. An empty list selects the members that <c>ordo up</c> starts, on ports
@@ -26,8 +29,18 @@ public sealed class OrdoClientOptions
     public Guid? ClusterId { get; set; }
 
     /// <summary>The bearer token that authenticates the client, or null for none.</summary>
-    /// <remarks>Use it only with <c>https://</c> endpoints. Otherwise, the token is sent unencrypted.</remarks>
+    /// <remarks>Without TLS, it is sent only to loopback addresses. See <see cref="AllowInsecureToken"/>.</remarks>
     public string? Token { get; set; }
+
+    /// <summary>
+    /// Whether <see cref="Token"/> may be sent without TLS to addresses other than loopback. The default is false.
+    /// </summary>
+    /// <remarks>
+    /// While this is false, such an endpoint is an error, and the client ignores such a member if it discovers one.
+    /// Anyone who can read the network traffic can use a token that is sent without TLS. This option never turns TLS
+    /// off.
+    /// </remarks>
+    public bool AllowInsecureToken { get; set; }
 
     /// <summary>The path of a PEM file with the certificate that authenticates the client, or null for none.</summary>
     public string? Certificate { get; set; }
@@ -84,4 +97,12 @@ public sealed class OrdoClientOptions
     /// <see cref="OrdoOutcomeUnknownException"/>.
     /// </remarks>
     public bool UseSessions { get; set; } = true;
+
+    /// <summary>Returns the URLs to which a client with these options connects. It does not use the network.</summary>
+    /// <returns>The endpoints in their order, each with the scheme that the client uses.</returns>
+    /// <exception cref="InvalidOperationException">An endpoint is invalid, or must not receive the token.</exception>
+    public IReadOnlyList<Uri> GetEndpointUrls() =>
+        EndpointPolicy.Validate(this).FirstOrDefault() is { } error
+            ? throw new InvalidOperationException(error)
+            : EndpointPolicy.Resolve(this);
 }

@@ -54,6 +54,16 @@ internal sealed class LogReplay
         ulong baseIncarnation = 0
     )
     {
+        var incarnation = new IncarnationRecord(
+            IncarnationRecord.GetNextIncarnation(Math.Max(_incarnation, baseIncarnation), random),
+            firstRecord
+        );
+        return new RecoveredState(BuildRaftState(snapshot, member), state, incarnation, _metadata);
+    }
+
+    /// <summary>Combines the log with the latest snapshot.</summary>
+    public RaftRecoveredState BuildRaftState(SnapshotPart? snapshot, MemberId member)
+    {
         var index = snapshot?.Index ?? default;
         var term = snapshot?.Term ?? default;
         if (_baseIndex > index)
@@ -65,16 +75,7 @@ internal sealed class LogReplay
             );
         }
 
-        var incarnation = new IncarnationRecord(
-            IncarnationRecord.GetNextIncarnation(Math.Max(_incarnation, baseIncarnation), random),
-            firstRecord
-        );
-        return new RecoveredState(
-            new RaftRecoveredState(_term, _votedFor, index, term, GetEntriesAfter(index, term), _commitIndex),
-            state,
-            incarnation,
-            _metadata
-        );
+        return new RaftRecoveredState(_term, _votedFor, index, term, GetEntriesAfter(index, term), _commitIndex);
     }
 
     /// <summary>

@@ -58,14 +58,11 @@ public sealed class MemberStorage : IDisposable
         _snapshotPartBytes = Math.Min(MaxSnapshotPartBytes, options.SegmentBytes);
         var replay = new LogReplay();
         _snapshotStore = SnapshotStore.Open(disk, identity);
-        var state = LoadStateFromSnapshot();
+        using var snapshot = _snapshotStore.TryOpenLatest();
+        var state = LoadState(snapshot, modules, _snapshotPartBytes);
         _wal = WriteAheadLog.Open(disk, identity, options, (number, segmentGeneration, payload) =>
         {
-            var record = LogRecord.TryRead(payload.ToArray())
-                ?? throw new MemberInvariantException(
-                    $"Log record {number} has a valid checksum, but this version of Ordo cannot read it. "
-                        + "Run the version that wrote it."
-                );
+            var record = DecodeRecord(number, payload);
             replay.ReplayRecord(record);
             TrackRecordAndSegmentBounds(segmentGeneration, record);
         });
@@ -143,6 +140,21 @@ public sealed class MemberStorage : IDisposable
 
         storage.FlushLog();
         return storage;
+    }
+
+    /// <summary>Reads the latest snapshot and the log entries after it, without changing the directory.</summary>
+    public static (OrdoState State, ReadOnlyMemory<RaftEntry> Entries) Read(IDisk disk, StorageIdentity identity)
+    {
+        using var snapshot = SnapshotStore.TryReadLatest(disk, identity);
+        var state = LoadState(snapshot, OrdoModules.Default, MaxSnapshotPartBytes);
+        var replay = new LogReplay();
+        foreach (var record in WriteAheadLog.ReadRecords(disk, identity))
+        {
+            replay.ReplayRecord(DecodeRecord(record.RecordNumber, record.Payload));
+        }
+
+        var position = snapshot is null ? null : CreateSnapshotPart(snapshot.Info, offset: 0, default);
+        return (state, replay.BuildRaftState(position, identity.Member).Entries);
     }
 
     /// <summary>
@@ -383,17 +395,23 @@ public sealed class MemberStorage : IDisposable
             bytes
         );
 
-    /// <summary>Loads the latest snapshot, or returns an empty state if no snapshot exists.</summary>
-    private OrdoState LoadStateFromSnapshot()
+    private static LogRecord DecodeRecord(ulong number, ReadOnlyMemory<byte> payload) =>
+        LogRecord.TryRead(payload.ToArray())
+        ?? throw new MemberInvariantException(
+            $"Log record {number} has a valid checksum, but this version of Ordo cannot read it. "
+                + "Run the version that wrote it."
+        );
+
+    /// <summary>Loads a snapshot, or returns an empty state if no snapshot exists.</summary>
+    private static OrdoState LoadState(SnapshotReader? reader, ModuleSet modules, int bufferBytes)
     {
-        using var reader = _snapshotStore.TryOpenLatest();
         if (reader is null)
         {
-            return new OrdoState(_modules);
+            return new OrdoState(modules);
         }
 
-        var loader = new StateSnapshotLoader(_modules);
-        var bytes = new byte[_snapshotPartBytes];
+        var loader = new StateSnapshotLoader(modules);
+        var bytes = new byte[bufferBytes];
         for (var offset = 0L; offset < reader.Info.StateSizeBytes; )
         {
             var count = reader.Read(offset, bytes);

@@ -146,10 +146,6 @@ internal static class KestrelSetup
         }
     }
 
-    /// <summary>Formats a member's address for use in HOST:PORT. An IPv6 address is put in brackets.</summary>
-    public static string FormatHost(ClusterFileMember member) =>
-        member.Address.Contains(':', StringComparison.Ordinal) ? $"[{member.Address}]" : member.Address;
-
     /// <summary>Converts a failure to open a port into a one-line error for the operator.</summary>
     public static ServerStartException CreateBindException(
         Exception failure,

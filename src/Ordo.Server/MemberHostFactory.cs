@@ -55,6 +55,6 @@ internal static class MemberHostFactory
         new(
             member.Id,
             new DnsEndPoint(member.Address, member.PeerPort),
-            member.ApiPort == 0 ? "" : $"{KestrelSetup.FormatHost(member)}:{member.ApiPort}"
+            member.ApiPort == 0 ? "" : $"{member.UrlHost}:{member.ApiPort}"
         );
 }

@@ -96,14 +96,9 @@ internal static class ServerProcess
         );
         if (!server.MemberStopReasonTask.IsCompleted)
         {
-            var host = KestrelSetup.FormatHost(
-                options.ListenAddress.Length > 0
-                    ? options.SelfMemberEntry with
-                    {
-                        Address = options.ListenAddress,
-                    }
-                    : options.SelfMemberEntry
-            );
+            var self = options.SelfMemberEntry;
+            var listener = options.ListenAddress.Length > 0 ? self with { Address = options.ListenAddress } : self;
+            var host = listener.UrlHost;
             onListening(
                 new ListenAddresses(
                     options.MemberId,

@@ -35,8 +35,8 @@ public enum CommandStatus
     IdempotencyKeyReused = 6,
 
     /// <summary>
-    /// The resource cannot be created, because it already exists with different settings. For a sequence, the payload
-    /// is <see cref="SequenceSettings"/>.
+    /// The resource cannot be created, because it already exists with different settings. The payload is
+    /// <see cref="SettingMismatch"/>.
     /// </summary>
     ConfigurationMismatch = 7,
 

@@ -27,7 +27,8 @@ internal sealed record ApiServerAddress(string Host, int Port, bool UsesTls = fa
             );
             var address = scheme is null ? item : item[scheme.Length..].TrimEnd('/');
             var colon = address.LastIndexOf(':');
-            (host, isSecure) = colon < 0 ? (host, isSecure) : (address[..colon].Trim('[', ']'), scheme == HttpsPrefix);
+            host = colon < 0 ? host : address[..colon].Trim('[', ']');
+            isSecure = scheme == HttpsPrefix || (colon < 0 && isSecure);
             if (
                 Uri.CheckHostName(host) == UriHostNameType.Unknown
                 || !int.TryParse(

@@ -92,10 +92,27 @@ internal static class ClientFactory
     public static OrdoClient CreateWithSessions(ConnectionSettings connection) =>
         Create(connection, new OrdoClientOptions());
 
-    private static OrdoClient Create(ConnectionSettings connection, OrdoClientOptions options)
+    /// <summary>Returns whether the client library uses TLS with these settings.</summary>
+    /// <exception cref="CommandException">The library refuses to send the token to these servers.</exception>
+    public static bool UsesTls(ConnectionSettings connection)
+    {
+        var options = new OrdoClientOptions();
+        CopySettings(connection, options);
+        try
+        {
+            return options.GetEndpointUrls()[0].Scheme == Uri.UriSchemeHttps;
+        }
+        catch (InvalidOperationException failure)
+        {
+            throw new CommandException(failure.Message, CommandException.UsageExitCode);
+        }
+    }
+
+    private static void CopySettings(ConnectionSettings connection, OrdoClientOptions options)
     {
         options.Endpoints = [.. connection.Servers.Select(server => server.Url)];
         options.Token = connection.Token;
+        options.AllowInsecureToken = connection.AllowInsecureToken;
         options.CaCertificate = connection.CaPath;
         options.Certificate = connection.CertificatePath;
         options.CertificateKey = connection.CertificateKeyPath;
@@ -104,7 +121,11 @@ internal static class ClientFactory
             options.Timeout = timeout;
             options.StallTimeout = timeout / 2 < options.StallTimeout ? timeout / 2 : options.StallTimeout;
         }
+    }
 
+    private static OrdoClient Create(ConnectionSettings connection, OrdoClientOptions options)
+    {
+        CopySettings(connection, options);
         try
         {
             return new OrdoClient(options);

@@ -10,6 +10,7 @@ internal static class ConnectionResolver
     public const string ContextVariable = "ORDO_CONTEXT";
     public const string ServerVariable = "ORDO_SERVER";
     public const string TokenVariable = "ORDO_TOKEN";
+    public const string AllowInsecureTokenVariable = "ORDO_ALLOW_INSECURE_TOKEN";
     public const string CaVariable = "ORDO_CA";
     public const string CertificateVariable = "ORDO_CERTIFICATE";
     public const string CertificateKeyVariable = "ORDO_CERTIFICATE_KEY";
@@ -33,7 +34,7 @@ internal static class ConnectionResolver
         var servers = ParseServers(options.Server, "--server")
             ?? ParseServers(Variable(ServerVariable), ServerVariable);
         var contextServers = ParseServers(context?.Server ?? DefaultServers, $"The server of the context '{name}'")!;
-        if (servers?.Except(contextServers).FirstOrDefault() is { } unlisted)
+        if (servers?.FirstOrDefault(server => !IsListed(server, contextServers)) is { } unlisted)
         {
             if (namedContext is not null)
             {
@@ -49,9 +50,13 @@ internal static class ConnectionResolver
         var token = options.Token ?? Variable(TokenVariable)?.Trim() ?? context?.Token;
         ValidateToken(token);
         var certificate = Variable(CertificateVariable);
-        return new ConnectionSettings(servers ?? contextServers)
+        var connection = new ConnectionSettings(servers ?? contextServers)
         {
             Token = token,
+            AllowInsecureToken = options.AllowInsecureToken
+                ?? ParseAllowInsecureToken(Variable(AllowInsecureTokenVariable))
+                ?? context?.AllowInsecureToken
+                ?? false,
             CaPath = options.Ca ?? Variable(CaVariable) ?? context?.Ca,
             CertificatePath = certificate ?? context?.Certificate,
             CertificateKeyPath = certificate is null ? context?.CertificateKey : Variable(CertificateKeyVariable),
@@ -59,9 +64,42 @@ internal static class ConnectionResolver
             ContextName = name,
             IgnoredContextName = name is null ? file.Current : null,
         };
+        return WithFinalSchemes(connection, context is null ? [] : contextServers);
 
         string? Variable(string variable) => namedContext is null ? NullIfEmpty(getVariable(variable)) : null;
     }
+
+    /// <summary>The user may add https:// to an address of a context, but not remove it.</summary>
+    private static bool IsListed(ApiServerAddress server, IReadOnlyList<ApiServerAddress> contextServers) =>
+        contextServers.Contains(server) || contextServers.Contains(server with { UsesTls = false });
+
+    /// <summary>
+    /// Gives each server the scheme that the client library chooses for all servers together. A command therefore keeps
+    /// TLS when it contacts the members individually, or when <c>--server</c> selects a part of a context.
+    /// </summary>
+    private static ConnectionSettings WithFinalSchemes(
+        ConnectionSettings connection,
+        IReadOnlyList<ApiServerAddress> contextServers
+    )
+    {
+        var usesTls = ClientFactory.UsesTls(connection with { Servers = [.. connection.Servers, .. contextServers] });
+        return connection with
+        {
+            Servers = [.. connection.Servers.Select(server => server with { UsesTls = usesTls })],
+        };
+    }
+
+    private static bool? ParseAllowInsecureToken(string? text) =>
+        text?.ToLowerInvariant() switch
+        {
+            null => null,
+            "true" or "1" => true,
+            "false" or "0" => false,
+            _ => throw new CommandException(
+                $"{AllowInsecureTokenVariable} must be true or false.",
+                CommandException.UsageExitCode
+            ),
+        };
 
     private static string? NullIfEmpty(string? text) => text is "" ? null : text;
 

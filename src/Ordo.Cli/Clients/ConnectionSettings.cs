@@ -5,6 +5,8 @@ internal sealed record ConnectionSettings(IReadOnlyList<ApiServerAddress> Server
 {
     public string? Token { get; init; }
 
+    public bool AllowInsecureToken { get; init; }
+
     public string? CaPath { get; init; }
 
     public string? CertificatePath { get; init; }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Ordo.Cli.Files;
 using Ordo.CommandLine;
 using Ordo.Storage;
 
@@ -12,7 +13,8 @@ internal sealed record CliContext(
     string? Ca = null,
     string? Certificate = null,
     string? CertificateKey = null,
-    long? TimeoutMs = null
+    long? TimeoutMs = null,
+    bool? AllowInsecureToken = null
 );
 
 /// <summary>The user's named contexts. The file contains tokens, so only its owner can read it.</summary>
@@ -49,6 +51,10 @@ internal sealed partial record ContextFile(Dictionary<string, CliContext> Contex
                 ? file
                 : throw new JsonException("The field 'contexts' must map each name to an object.");
         }
+        catch (FileNotFoundException)
+        {
+            return new ContextFile([]); // The path is a symbolic link to a file that does not exist yet.
+        }
         catch (JsonException failure)
         {
             throw new CommandException($"The file '{FilePath}' is invalid. Repair or delete it. {failure.Message}");
@@ -59,17 +65,12 @@ internal sealed partial record ContextFile(Dictionary<string, CliContext> Contex
     public static ContextFile Update(Func<ContextFile, ContextFile> change)
     {
         OwnerOnlyFiles.CreateDirectory(Path.GetDirectoryName(FilePath)!);
-        using var exclusive = File.Open($"{FilePath}.lock", FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
+        var path = OutputTarget.ResolveRegularFile(FilePath).FullPath;
+        using var exclusive = File.Open($"{path}.lock", FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
         var changed = change(Load());
-        var temporary = $"{FilePath}.new";
-        File.Delete(temporary);
-        using (var output = OwnerOnlyFiles.CreateFile(temporary))
-        {
-            JsonSerializer.Serialize(output, changed, FileJsonContext.Default.ContextFile);
-            output.FlushToDisk();
-        }
-
-        File.Move(temporary, FilePath, overwrite: true);
+        using var output = new PendingFile(path, isSecret: true);
+        JsonSerializer.Serialize(output.Stream, changed, FileJsonContext.Default.ContextFile);
+        output.Commit();
         return changed;
     }
 

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Ordo.Cli.Clients;
+using Ordo.Cli.Files;
 using Ordo.Client;
 using Ordo.CommandLine;
 using Ordo.Replication;
@@ -13,7 +14,6 @@ namespace Ordo.Cli.Commands;
 /// <summary><c>ordo backup FILE|DIR</c>: backs up a running cluster, once or periodically.</summary>
 internal static class BackupCommand
 {
-    private const string StandardOutputArgument = "-";
     private const string FileNamePrefix = "ordo-";
     private const string FileNameSuffix = ".backup";
     private const string FileNameTimeFormat = "yyyyMMdd'T'HHmmss'Z'";
@@ -26,8 +26,8 @@ internal static class BackupCommand
         var path = new Argument<string>("path")
         {
             Description =
-                "A file, a directory, or - for standard output. An existing file is replaced once the backup is "
-                + "complete. In a directory, each backup gets a file name with a timestamp.",
+                "A file, a directory, a pipe, a device, or - for standard output. An existing file is replaced once "
+                + "the backup is complete. In a directory, each backup gets a file name with a timestamp.",
             HelpName = "FILE|DIR",
             Arity = ArgumentArity.ZeroOrOne, // The subcommand has its own argument.
 
@@ -67,15 +67,22 @@ internal static class BackupCommand
                     (int?)parsed.GetValue(keep)
                 );
                 var isDirectory =
-                    destination != StandardOutputArgument
+                    destination != OutputTarget.StandardOutputArgument
                     && (Path.EndsInDirectorySeparator(destination) || Directory.Exists(destination));
                 if (!isDirectory && (interval ?? keepCount) is not null)
                 {
                     throw new CommandException(
                         "--every and --keep require a directory, such as "
-                            + $"'{(destination == StandardOutputArgument ? "backups" : destination)}/'.",
+                            + $"'{(destination == OutputTarget.StandardOutputArgument ? "backups" : destination)}/'.",
                         CommandException.UsageExitCode
                     );
+                }
+
+                // A stream needs no cleanup and can block forever, so signals keep their default effect.
+                if (!isDirectory && OutputTarget.Resolve(destination) is { IsStream: true } stream)
+                {
+                    await BackUpToStreamAsync(parsed, stream);
+                    return 0;
                 }
 
                 using var stop = new ShutdownSignals();
@@ -114,18 +121,36 @@ internal static class BackupCommand
     );
 
     private static string GetDestination(ParseResult parsed, Argument<string> path) =>
-        parsed.GetValue(path) switch
+        parsed.GetValue(path)
+        ?? throw new CommandException("FILE|DIR is missing; see 'ordo backup --help'.", CommandException.UsageExitCode);
+
+    private static async Task BackUpToStreamAsync(ParseResult parsed, OutputTarget stream)
+    {
+        var path = stream.FullPath;
+        if (stream.IsStandardOutput && parsed.WantsJson)
         {
-            null => throw new CommandException(
-                "FILE|DIR is missing; see 'ordo backup --help'.",
+            throw new CommandException(
+                $"--json cannot be combined with {path}, because the backup goes to standard output.",
                 CommandException.UsageExitCode
-            ),
-            StandardOutputArgument when parsed.WantsJson => throw new CommandException(
-                "--json cannot be combined with -, because the backup goes to standard output.",
-                CommandException.UsageExitCode
-            ),
-            var destination => destination,
-        };
+            );
+        }
+
+        var connection = parsed.GetConnection();
+        long bytes;
+        try
+        {
+            bytes = await stream.WriteStreamAsync(output => DownloadAsync(connection, output, CancellationToken.None));
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            throw new CommandException($"No backup was written to '{path}': {failure.Message}");
+        }
+
+        if (!stream.IsStandardOutput)
+        {
+            parsed.PrintResult($"wrote {path}, {bytes} bytes", new() { ["file"] = path, ["bytes"] = bytes });
+        }
+    }
 
     private static async Task BackUpPeriodicallyAsync(BackupOptions job, TimeSpan interval, CancellationToken stop)
     {
@@ -156,27 +181,9 @@ internal static class BackupCommand
                     + FileNameSuffix
             )
             : job.DestinationPath;
+        var bytes = await WriteBackupFileAsync(job.Connection, file, stop);
         try
         {
-            if (file == StandardOutputArgument)
-            {
-                await using var output = StandardOutput.OpenStream();
-                await DownloadAsync(job.Connection, output, stop);
-                return;
-            }
-
-            await WriteBackupFileAsync(job.Connection, file, stop);
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or InvalidDataException)
-        {
-            throw new CommandException($"No backup was written to '{file}': {failure.Message}");
-        }
-
-        try
-        {
-            // The rename must be durable before older backups are removed.
-            new PosixDisk(Path.GetDirectoryName(Path.GetFullPath(file))!).FlushDirectory();
-            var bytes = new FileInfo(file).Length;
             job.PrintResult($"wrote {file}, {bytes} bytes", new() { ["file"] = file, ["bytes"] = bytes });
             if (job is { IsDestinationDirectory: true, KeepCount: { } keep })
             {
@@ -186,7 +193,7 @@ internal static class BackupCommand
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             throw new CommandException(
-                $"The backup '{file}' was written, but flushing its directory or removing "
+                $"The backup '{file}' was written, but printing the result or removing "
                     + $"older backups failed: {failure.Message}"
             );
         }
@@ -201,14 +208,14 @@ internal static class BackupCommand
         }
     }
 
-    private static async Task DownloadAsync(ConnectionSettings connection, Stream output, CancellationToken stop)
+    private static async Task<long> DownloadAsync(ConnectionSettings connection, Stream output, CancellationToken stop)
     {
         try
         {
             using var client = ClientFactory.CreateForCommand(connection);
             await ClientFactory.ConnectAsync(client, connection, stop);
             using var progress = new DownloadProgress();
-            await client.Admin.BackupAsync(output, progress, stop);
+            return await client.Admin.BackupAsync(output, progress, stop);
         }
         catch (OrdoException failure)
         {
@@ -236,23 +243,24 @@ internal static class BackupCommand
     /// Downloads a backup to a temporary file, verifies and flushes it, and then renames it. A failed download
     /// therefore never replaces an existing backup.
     /// </summary>
-    private static async Task WriteBackupFileAsync(ConnectionSettings connection, string file, CancellationToken stop)
+    private static async Task<long> WriteBackupFileAsync(
+        ConnectionSettings connection,
+        string file,
+        CancellationToken stop
+    )
     {
-        var partial = $"{file}.{Guid.NewGuid():N}.partial";
-        var directory = Path.GetDirectoryName(Path.GetFullPath(file))!;
-        OwnerOnlyFiles.CreateDirectory(directory);
-        await using var output = OwnerOnlyFiles.CreateFile(partial);
         try
         {
-            await DownloadAsync(connection, output, stop);
-            BackupFile.VerifyAndReadClusterId(output);
-            output.FlushToDisk();
-            File.Move(partial, file, overwrite: true);
+            PosixDisk.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(file))!);
+            using var output = new PendingFile(file, isSecret: true);
+            var bytes = await DownloadAsync(connection, output.Stream, stop);
+            BackupFile.VerifyAndReadClusterId(output.Stream);
+            output.Commit();
+            return bytes;
         }
-        catch
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or InvalidDataException)
         {
-            File.Delete(partial);
-            throw;
+            throw new CommandException($"No backup was written to '{file}': {failure.Message}");
         }
     }
 

@@ -2,8 +2,11 @@ using System.CommandLine;
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text;
 using System.Text.Json.Nodes;
+using Ordo.Cli.Files;
 using Ordo.CommandLine;
+using Ordo.Storage;
 
 namespace Ordo.Cli.Commands;
 
@@ -184,8 +187,7 @@ internal static class CertsCommand
             DateTimeOffset.UtcNow.AddHours(-1),
             DateTimeOffset.UtcNow.AddDays(CaValidityDays)
         );
-        WritePemFile(key, keyPair.ExportPkcs8PrivateKeyPem(), isSecret: true);
-        WritePemFile(certificate, ca.ExportCertificatePem(), isSecret: false);
+        Save(Path.Combine(directory, "ca"), ca, keyPair);
         return ca;
     }
 
@@ -251,8 +253,7 @@ internal static class CertsCommand
             notAfter < caNotAfter ? notAfter : caNotAfter,
             RandomNumberGenerator.GetBytes(16)
         );
-        WritePemFile(Path.Combine(directory, $"{name}.key"), keyPair.ExportPkcs8PrivateKeyPem(), isSecret: true);
-        WritePemFile(Path.Combine(directory, $"{name}.pem"), certificate.ExportCertificatePem(), isSecret: false);
+        Save(Path.Combine(directory, name), certificate, keyPair);
     }
 
     /// <summary>
@@ -274,24 +275,18 @@ internal static class CertsCommand
         return next;
     }
 
-    /// <summary>Replaces a file atomically, so that a member that reloads it never reads a partial file.</summary>
-    private static void WritePemFile(string path, string pem, bool isSecret)
+    /// <summary>
+    /// Writes a certificate and its key. Both are on disk before either replaces an old file, so that a full disk does
+    /// not leave a new key beside an old certificate.
+    /// </summary>
+    private static void Save(string basePath, X509Certificate2 certificate, ECDsa key)
     {
-        var tempPath = path + ".new";
-        File.Delete(tempPath);
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = isSecret
-                ? UnixFileMode.UserRead | UnixFileMode.UserWrite
-                : UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
-        }
-
-        using (var file = new StreamWriter(tempPath, options))
-        {
-            file.WriteLine(pem);
-        }
-
-        File.Move(tempPath, path, overwrite: true);
+        using var keyFile = new PendingFile($"{basePath}.key", isSecret: true);
+        using var certificateFile = new PendingFile($"{basePath}.pem", isSecret: false);
+        keyFile.Stream.Write(Encoding.ASCII.GetBytes($"{key.ExportPkcs8PrivateKeyPem()}\n"));
+        certificateFile.Stream.Write(Encoding.ASCII.GetBytes($"{certificate.ExportCertificatePem()}\n"));
+        certificateFile.Stream.FlushToDisk();
+        keyFile.Commit();
+        certificateFile.Commit();
     }
 }

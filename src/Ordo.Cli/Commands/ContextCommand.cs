@@ -44,7 +44,7 @@ internal static class ContextCommand
         };
         var command = new CliCommand(
             "add",
-            "Saves --server, --ca, --timeout and the token from --token-file as a context. The first context "
+            "Saves the connection options, including the token from --token-file, as a context. The first context "
                 + "becomes the current one.",
             AddExample,
             "ordo context add local"
@@ -191,6 +191,7 @@ internal static class ContextCommand
                 { Certificate: not null } => "certificate",
                 _ => "none",
             },
+            ["allowInsecureToken"] = context.AllowInsecureToken ?? false,
             ["ca"] = context.Ca,
             ["timeoutMs"] = context.TimeoutMs,
         };

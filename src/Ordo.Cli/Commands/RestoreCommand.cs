@@ -47,8 +47,7 @@ internal static class RestoreCommand
         {
             Description =
                 "The data directory of the surviving member, which must be stopped. The command copies the "
-                + "member's data to the --data directory. It also needs write access to the old directory, to "
-                + "update metadata.",
+                + "member's data to the --data directory. The old directory is not changed, and may be read-only.",
             HelpName = "DIR",
         };
         return AddRestoreOptionsAndAction(
@@ -159,6 +158,7 @@ internal static class RestoreCommand
     {
         // The report contains warnings, so it is also printed with --json.
         var report = json ? Console.Error : Console.Out;
+        var isRestored = false;
         try
         {
             var target = createTarget();
@@ -202,6 +202,7 @@ internal static class RestoreCommand
                     )
                 );
             });
+            isRestored = true;
             var backupTime = DateTimeOffset.FromUnixTimeMilliseconds(state.ClusterTimeMs);
             report.WriteLine(
                 $"restored the state that cluster {sourceClusterId} had at {backupTime:yyyy-MM-dd HH:mm:ss} "
@@ -257,6 +258,10 @@ internal static class RestoreCommand
                     }
                 );
             }
+        }
+        catch (IOException failure) when (isRestored)
+        {
+            throw new CommandException($"The cluster was restored, but the report is incomplete: {failure.Message}");
         }
         catch (RestoreCommandRejectedException rejection) when (rejection.Command is ReleaseFenceCommand release)
         {
@@ -392,7 +397,6 @@ internal static class RestoreCommand
                 if (ConfigPathToWrite is not null)
                 {
                     ClusterFile.Save(ConfigPathToWrite);
-                    new PosixDisk(DataDirectory).FlushDirectory();
                 }
 
                 restore.Complete();

@@ -58,7 +58,7 @@ internal sealed class DemoRun(
 
     private async Task<DemoResult> RunAsync(CancellationToken stop)
     {
-        var endpoints = cluster.Members.Select(member => $"{member.Address}:{member.ApiPort}").ToList();
+        var endpoints = cluster.Members.Select(member => $"{member.UrlHost}:{member.ApiPort}").ToList();
         await using var observer = new OrdoClient(
             new OrdoClientOptions
             {

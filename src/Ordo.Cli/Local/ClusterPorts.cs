@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using Ordo.CommandLine;
-using Ordo.Server;
 using Ordo.Server.Options;
 
 namespace Ordo.Cli.Local;
@@ -43,7 +42,7 @@ internal static class ClusterPorts
     {
         var addresses = members
             .Where(member => member.ZooKeeperPort > 0)
-            .Select(member => $"{KestrelSetup.FormatHost(member)}:{member.ZooKeeperPort}")
+            .Select(member => $"{member.UrlHost}:{member.ZooKeeperPort}")
             .ToList();
         return addresses.Count == 0 ? null : string.Join(',', addresses);
     }

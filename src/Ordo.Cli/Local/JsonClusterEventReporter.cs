@@ -12,14 +12,14 @@ internal sealed class JsonClusterEventReporter(string dataDirectory) : IClusterE
             {
                 ["event"] = "started",
                 ["data"] = dataDirectory,
-                ["url"] = $"http://{members[0].Member.Address}:{members[0].Member.ApiPort}/",
+                ["url"] = $"http://{members[0].Member.UrlHost}:{members[0].Member.ApiPort}/",
                 ["zookeeper"] = ClusterPorts.GetZooKeeperConnectionString(members.Select(entry => entry.Member)),
                 ["members"] = new JsonArray([
                     .. members.Select(entry => new JsonObject
                     {
                         ["id"] = entry.Member.Id,
-                        ["api"] = $"{entry.Member.Address}:{entry.Member.ApiPort}",
-                        ["peers"] = $"{entry.Member.Address}:{entry.Member.PeerPort}",
+                        ["api"] = $"{entry.Member.UrlHost}:{entry.Member.ApiPort}",
+                        ["peers"] = $"{entry.Member.UrlHost}:{entry.Member.PeerPort}",
                         ["process"] = entry.ProcessId,
                     }),
                 ]),
@@ -32,7 +32,7 @@ internal sealed class JsonClusterEventReporter(string dataDirectory) : IClusterE
             {
                 ["event"] = "ready",
                 ["members"] = new JsonArray([.. ready.Select(member => member.Id)]),
-                ["console"] = $"http://{ready[0].Address}:{ready[0].ApiPort}/",
+                ["console"] = $"http://{ready[0].UrlHost}:{ready[0].ApiPort}/",
             }
         );
 

@@ -65,16 +65,7 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
             }
 
             var disk = PosixDisk.CreateDirectory(directory);
-            return OpenOrCreateUnderLock(
-                disk,
-                path,
-                members,
-                basePort,
-                voters,
-                etcd,
-                etcdPrefix,
-                StorageLock.Acquire(disk)
-            );
+            return OpenOrCreateUnderLock(path, members, basePort, voters, etcd, etcdPrefix, StorageLock.Acquire(disk));
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
@@ -93,7 +84,6 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
     public void Dispose() => storageLock.Dispose();
 
     private static LocalClusterDirectory OpenOrCreateUnderLock(
-        PosixDisk disk,
         string path,
         int? members,
         int? basePort,
@@ -151,8 +141,7 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
             ClusterPorts.EnsureFree((cluster ?? BuildClusterFileFromOptions(members, basePort)).Members);
             return new LocalClusterDirectory(
                 path,
-                cluster
-                    ?? Bootstrap(disk, path, BuildClusterFileFromOptions(members, basePort), voters, etcd, etcdPrefix),
+                cluster ?? Bootstrap(path, BuildClusterFileFromOptions(members, basePort), voters, etcd, etcdPrefix),
                 storageLock
             );
         }
@@ -259,7 +248,6 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
     /// that file is missing after a crash, nothing has been committed, so it is safe to bootstrap again.
     /// </summary>
     private static ClusterFile Bootstrap(
-        PosixDisk disk,
         string path,
         ClusterFile cluster,
         int? voters,
@@ -276,7 +264,6 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
         }
 
         cluster.Save(path, etcd, etcdPrefix);
-        disk.FlushDirectory();
         return cluster;
     }
 }

@@ -19,8 +19,8 @@ internal sealed class TextClusterEventReporter(string dataDirectory) : IClusterE
             var process = processId == 0 ? "-" : $"{processId}";
             table.AddRow(
                 $"{member.Id}",
-                $"{member.Address}:{member.ApiPort}",
-                $"{member.Address}:{member.PeerPort}",
+                $"{member.UrlHost}:{member.ApiPort}",
+                $"{member.UrlHost}:{member.PeerPort}",
                 process
             );
         }
@@ -40,14 +40,14 @@ internal sealed class TextClusterEventReporter(string dataDirectory) : IClusterE
         var isDefault = _members[0].ApiPort == ClusterFile.DefaultBasePort + 10 && !File.Exists(ContextFile.FilePath);
         var server = isDefault
             ? ""
-            : $" --server {first.Address}:{string.Join(',', _members.Select(member => member.ApiPort))}";
+            : $" --server {first.UrlHost}:{string.Join(',', _members.Select(member => member.ApiPort))}";
         var lateSuffix =
             late.Count == 0 ? "" : $" (without member {string.Join(", ", late.Select(member => member.Id))})";
-        WriteLine($"ready{lateSuffix}: http://{first.Address}:{first.ApiPort}/");
-        WriteLine($"web console: http://{first.Address}:{first.ApiPort}/");
+        WriteLine($"ready{lateSuffix}: http://{first.UrlHost}:{first.ApiPort}/");
+        WriteLine($"web console: http://{first.UrlHost}:{first.ApiPort}/");
         WriteLine("try these commands in another terminal:");
         WriteLine($"  {ProgramName.AsInvoked} next tickets --count 3{server}");
-        WriteLine($"  curl -d '' http://{first.Address}:{first.ApiPort}/v1/sequences/tickets/next");
+        WriteLine($"  curl -d '' http://{first.UrlHost}:{first.ApiPort}/v1/sequences/tickets/next");
         WriteLine($"  {ProgramName.AsInvoked} cluster status{server}");
     }
 

@@ -1,7 +1,7 @@
 using Ordo.Cli.Clients;
+using Ordo.Cli.Files;
 using Ordo.Client;
 using Ordo.CommandLine;
-using Ordo.Storage;
 
 namespace Ordo.Cli.Registers;
 
@@ -11,6 +11,7 @@ namespace Ordo.Cli.Registers;
 internal static class RegisterArchiver
 {
     private const int MaxAttempts = 3;
+    private const int BufferSizeInChars = 16 * 1024;
 
     /// <summary>Archives all entries, or those of one period.</summary>
     /// <remarks>
@@ -23,7 +24,7 @@ internal static class RegisterArchiver
         string file
     )
     {
-        EnsureValidDestination(file);
+        var path = ResolveDestination(file);
 
         // Turn Ctrl-C into a cancellation instead of an immediate exit, so that the partial file is deleted.
         using var stop = new ShutdownSignals();
@@ -43,7 +44,7 @@ internal static class RegisterArchiver
             {
                 // A rejection guarantees that no entry was removed, so the file can be deleted. After any other
                 // failure, the file may be the only copy of the entries.
-                File.Delete(file);
+                File.Delete(path);
                 if (rejection.ErrorCode != OrdoErrorCode.RegisterChanged)
                 {
                     throw;
@@ -66,33 +67,32 @@ internal static class RegisterArchiver
         );
     }
 
-    private static void EnsureValidDestination(string file)
+    /// <summary>Checks that the archive will be a new regular file, and returns its full path.</summary>
+    private static string ResolveDestination(string file)
     {
-        if (file == "-")
+        var directory = Path.GetDirectoryName(Path.GetFullPath(file));
+        if (!Directory.Exists(directory))
         {
             throw new CommandException(
-                "--archive needs a file and cannot write to standard output. The numbers must be on disk before "
-                    + "they are removed from the register. To print the numbers, use --csv."
+                $"There is no directory '{directory}' for the archive. Create the directory first."
             );
         }
 
-        if (Path.Exists(file))
-        {
-            throw new CommandException($"'{file}' already exists and was not changed. Choose another name.");
-        }
-
-        if (!Directory.Exists(GetParentDirectory(file)))
+        var target = OutputTarget.Resolve(file);
+        if (target.IsStream)
         {
             throw new CommandException(
-                $"There is no directory '{GetParentDirectory(file)}' for the archive. Create the directory first."
+                "--archive needs a file and cannot write to standard output, a pipe or a device. The numbers must be "
+                    + "on disk before they are removed from the register. To print the numbers, use --csv."
             );
         }
+
+        return Path.Exists(target.FullPath)
+            ? throw new CommandException($"'{file}' already exists and was not changed. Choose another name.")
+            : target.FullPath;
     }
 
-    /// <summary>
-    /// Writes the register to a temporary file, flushes it, and renames it to <paramref name="file"/>. The rename fails
-    /// if that file exists.
-    /// </summary>
+    /// <summary>Writes the register durably to a file, which must not exist.</summary>
     private static async Task<(ulong Position, long Count)> WriteFileAsync(
         ISequence sequence,
         string? period,
@@ -100,17 +100,14 @@ internal static class RegisterArchiver
         CancellationToken stop
     )
     {
-        var partial = $"{file}.{Guid.NewGuid():N}.partial";
         try
         {
-            await using var output = OwnerOnlyFiles.CreateFile(partial);
-            await using var writer = new StreamWriter(output, leaveOpen: true);
+            using var output = new PendingFile(file, isSecret: true);
+            await using var writer = new StreamWriter(output.Stream, bufferSize: BufferSizeInChars, leaveOpen: true);
             var pages = sequence.ReadRegisterAsync(new RegisterFilter { Period = period }, cancellationToken: stop);
             var written = await RegisterCsvFile.WriteAsync(pages, writer);
             await writer.FlushAsync(stop);
-            output.FlushToDisk();
-            File.Move(partial, file);
-            new PosixDisk(GetParentDirectory(file)).FlushDirectory();
+            output.Commit(overwrite: false);
             return written;
         }
         catch (Exception failure)
@@ -125,11 +122,5 @@ internal static class RegisterArchiver
                 $"'{file}' was not written, and nothing was removed from the register: {failure.Message}"
             );
         }
-        finally
-        {
-            File.Delete(partial);
-        }
     }
-
-    private static string GetParentDirectory(string file) => Path.GetDirectoryName(Path.GetFullPath(file))!;
 }

@@ -554,7 +554,10 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         {
             foreach (var member in description.Members)
             {
-                if (MemberAddress.TryParse(member.Address, source, out var address))
+                if (
+                    MemberAddress.TryParse(member.Address, source, out var address)
+                    && EndpointPolicy.Allows(address, _settings.AccessToken, _settings.AllowInsecureToken)
+                )
                 {
                     _memberSelector.AddMember(address);
                 }

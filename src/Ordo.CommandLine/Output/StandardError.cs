@@ -20,7 +20,7 @@ public static class StandardError
 
         // If the caller has closed standard error, the runtime reuses its number and sets the close-on-exec flag.
         var isInherited = Libc.Fcntl(FileDescriptor, Libc.GetDescriptorFlags) == 0;
-        var stream = isInherited ? new StandardOutputStream(FileDescriptor) : Stream.Null;
+        var stream = isInherited ? new DescriptorStream(FileDescriptor) : Stream.Null;
         Console.SetError(new StreamWriter(stream) { AutoFlush = true });
     }
 

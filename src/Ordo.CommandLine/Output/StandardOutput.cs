@@ -13,6 +13,8 @@ public sealed class OutputClosedException() : IOException("Standard output was c
 /// </remarks>
 public static class StandardOutput
 {
+    public const int Descriptor = 1;
+
     private const int BufferSizeInChars = 16 * 1024; // The buffer holds a few thousand IDs.
 
     /// <summary>Replaces <see cref="Console.Out"/> with a writer that flushes after each call.</summary>
@@ -30,21 +32,25 @@ public static class StandardOutput
 
     /// <summary>Opens an unbuffered stream for binary output.</summary>
     public static Stream OpenStream() =>
-        OperatingSystem.IsWindows() ? Console.OpenStandardOutput() : new StandardOutputStream();
+        OperatingSystem.IsWindows() ? Console.OpenStandardOutput() : new DescriptorStream(Descriptor);
 
     private static StreamWriter CreateWriter(bool autoFlush) =>
-        new(new StandardOutputStream(), new UTF8Encoding(encoderShouldEmitUTF8Identifier: false), BufferSizeInChars)
+        new(
+            new DescriptorStream(Descriptor),
+            new UTF8Encoding(encoderShouldEmitUTF8Identifier: false),
+            BufferSizeInChars
+        )
         {
             AutoFlush = autoFlush,
         };
 }
 
-/// <summary>Writes to the file descriptor of standard output or standard error at its current offset.</summary>
+/// <summary>Writes to a Unix file descriptor at its current offset, and leaves the descriptor open.</summary>
 /// <remarks>
 /// This class does not use <see cref="FileStream"/>, which tracks its own offset. With separate offsets, two commands
 /// that are redirected to the same file would overwrite each other's output.
 /// </remarks>
-internal sealed partial class StandardOutputStream(int descriptor = 1) : Stream
+public sealed partial class DescriptorStream(int descriptor) : Stream
 {
     private const int InterruptedErrno = 4;
     private const int BrokenPipeErrno = 32;
@@ -90,7 +96,7 @@ internal sealed partial class StandardOutputStream(int descriptor = 1) : Stream
 
     public override void SetLength(long value) => throw new NotSupportedException();
 
-    private static void ThrowIfNotRetryable(int error)
+    private void ThrowIfNotRetryable(int error)
     {
         var wouldBlock = OperatingSystem.IsLinux() ? 11 : 35;
         if (error == wouldBlock)
@@ -99,6 +105,11 @@ internal sealed partial class StandardOutputStream(int descriptor = 1) : Stream
         }
         else if (error != InterruptedErrno)
         {
+            if (descriptor != StandardOutput.Descriptor)
+            {
+                throw new IOException(Marshal.GetPInvokeErrorMessage(error));
+            }
+
             throw error == BrokenPipeErrno
                 ? new OutputClosedException()
                 : new IOException($"The standard output cannot be written: {Marshal.GetPInvokeErrorMessage(error)}");

@@ -42,7 +42,7 @@ internal static class OtlpConfiguration
             .AddService(
                 "ordo",
                 serviceVersion: ProductVersion.InformationalVersion,
-                serviceInstanceId: $"{KestrelSetup.FormatHost(options.SelfMemberEntry)}:{options.SelfMemberEntry.ApiPort}"
+                serviceInstanceId: $"{options.SelfMemberEntry.UrlHost}:{options.SelfMemberEntry.ApiPort}"
             )
             .AddEnvironmentVariableDetector();
 }

@@ -508,32 +508,45 @@ internal static class CommandErrors
 
     private static string DescribeMismatch(in CommandResult result, Command? command, string name)
     {
-        if (command is AcquireLockCommand acquire)
+        var (setting, existing, requested) = result.GetPayload<SettingMismatch>();
+        var difference = $"{FormatSetting(setting, existing)}, but the request has {FormatSetting(setting, requested)}";
+        return command switch
         {
-            return $"The lock '{name}' is in use with a limit other than {acquire.Limit}. Use the same limit as its "
-                + "current holders. 'ordo locks' shows that limit.";
-        }
-
-        if (command is TopicCommand)
-        {
-            return $"The topic '{name}' exists with other limits. Update the retention limits of the existing topic, "
-                + "or omit the limits from this request.";
-        }
-
-        if (command is CreateRegisterCommand)
-        {
-            return $"The sequence '{name}' already exists, but with another format, period, maximum length, first ID "
-                + $"or retention time for idempotency keys. Run 'ordo seq show {name}' to see its settings.";
-        }
-
-        var settings = result.GetPayload<SequenceSettings>();
-        return settings.Template is { } template
-            ? $"The sequence '{name}' already exists and issues formatted numbers, such as "
-                + $"{template.Format(1)}. Choose another name for a sequence of plain IDs."
-            : $"The sequence '{name}' exists with start {settings.StartId}, step {settings.Step} and a key "
-                + $"retention of {settings.KeyRetentionMs} ms. The request has different settings. Use the existing "
-                + "settings, or choose another name.";
+            AcquireLockCommand => $"The lock '{name}' is in use with {difference}. Use the same limit as its holders.",
+            TopicCommand =>
+                $"The topic '{name}' exists with {difference}. Use the existing retention, or update the topic.",
+            _ => $"The sequence '{name}' exists with {difference}. Use the existing settings, which "
+                + $"'ordo seq show {name}' lists, or choose another name.",
+        };
     }
+
+#pragma warning disable CS8524 // The payload's decoder accepts only defined settings.
+    private static string FormatSetting(ResourceSetting setting, string value) =>
+        (setting, value) switch
+        {
+            (ResourceSetting.Start, _) => $"start {value}",
+            (ResourceSetting.Step, _) => $"step {value}",
+            (ResourceSetting.KeyRetentionMs, _) => $"a key retention of {value} ms",
+            (ResourceSetting.Format, "") => "no format",
+            (ResourceSetting.Format, _) => $"the format '{value}'",
+            (ResourceSetting.Period, "") => "no period",
+            (ResourceSetting.Period, _) => $"the period '{value}'",
+            (ResourceSetting.YearStart, _) => $"a year that begins on {value}",
+            (ResourceSetting.Chronological, _) => $"'chronological' set to {value.ToLowerInvariant()}",
+            (ResourceSetting.MaxLength, "0") => "no maximum length",
+            (ResourceSetting.MaxLength, _) => $"a maximum length of {value}",
+            (ResourceSetting.PeriodStartId, "") => "no separate start for that period",
+            (ResourceSetting.PeriodStartId, _) => $"start {value}",
+            (ResourceSetting.MaxMessages, "0") => "no limit on messages",
+            (ResourceSetting.MaxMessages, _) => $"a maximum of {value} messages",
+            (ResourceSetting.MaxBytes, "0") => "no limit on bytes",
+            (ResourceSetting.MaxBytes, _) => $"a maximum of {value} bytes",
+            (ResourceSetting.MaxAgeMs, "0") => "no maximum age",
+            (ResourceSetting.MaxAgeMs, _) => $"a maximum age of {value} ms",
+            (ResourceSetting.RequireCheckpoint, _) => $"'require checkpoint' set to {value.ToLowerInvariant()}",
+            (ResourceSetting.Limit, _) => $"limit {value}",
+        };
+#pragma warning restore CS8524
 
     private static string DescribeFence(in CommandResult result, Command? command, string name)
     {

@@ -7,26 +7,45 @@ using Ordo.Server.Backends.Etcd;
 namespace Ordo.Server.Options;
 
 /// <summary>An entry in the member list of a cluster.</summary>
-/// <param name="Id">The member's ID, from 1 to 255.</param>
-/// <param name="Address">The host name or IP address at which clients and other members reach it.</param>
-/// <param name="ApiPort">The port for REST, gRPC and metrics. For an embedded member, 0 means none.</param>
-/// <param name="PeerPort">The port for other members. For an embedded member without peers, 0 means none.</param>
-/// <param name="Data">
-/// The data directory. A relative path starts at the directory of <c>ordo.json</c>, or at the content root if the
-/// member is embedded.
-/// </param>
-public sealed record ClusterFileMember(
-    [property: Setting("id"), Range(1, ClusterFile.MaxMembers, ErrorMessage = "a number from {1} to {2}")] int Id,
-    [property: Setting("address"), Required(ErrorMessage = "a host name or an IP address")] string Address,
-    [property: Setting("apiPort"), Range(0, 65_535, ErrorMessage = "a port from 1 to {2}")] int ApiPort,
-    [property: Setting("peerPort"), Range(0, 65_535, ErrorMessage = "a port from 1 to {2}")] int PeerPort,
-    [property: Setting("data"), Required(ErrorMessage = "a directory")] string Data
-)
+public sealed record ClusterFileMember(int Id, string Address, int ApiPort, int PeerPort, string Data)
 {
+    /// <summary>The member's ID, from 1 to 255.</summary>
+    [Setting("id"), Range(1, ClusterFile.MaxMembers, ErrorMessage = "a number from {1} to {2}")]
+    public int Id { get; init; } = Id;
+
+    /// <summary>
+    /// The host name or IP address at which clients and other members reach the member. Brackets around an IPv6 address
+    /// are removed.
+    /// </summary>
+    [Setting("address"), Required(ErrorMessage = "a host name or an IP address")]
+    public string Address
+    {
+        get;
+        init => field = RemoveBrackets(value);
+    } = RemoveBrackets(Address);
+
+    /// <summary>The port for REST, gRPC and metrics. For an embedded member, 0 means none.</summary>
+    [Setting("apiPort"), Range(0, 65_535, ErrorMessage = "a port from 1 to {2}")]
+    public int ApiPort { get; init; } = ApiPort;
+
+    /// <summary>The port for other members. For an embedded member without peers, 0 means none.</summary>
+    [Setting("peerPort"), Range(0, 65_535, ErrorMessage = "a port from 1 to {2}")]
+    public int PeerPort { get; init; } = PeerPort;
+
+    /// <summary>
+    /// The data directory. A relative path starts at the directory of <c>ordo.json</c>, or at the content root if the
+    /// member is embedded.
+    /// </summary>
+    [Setting("data"), Required(ErrorMessage = "a directory")]
+    public string Data { get; init; } = Data;
+
     /// <summary>The port for ZooKeeper clients. The default, 0, means none.</summary>
     [Setting(SettingKeys.ZooKeeperPort), Range(0, 65_535, ErrorMessage = "{1} to {2} (0 for none)")]
     [JsonPropertyName(SettingKeys.ZooKeeperPort)]
     public int ZooKeeperPort { get; init; }
+
+    /// <summary>The address for use in HOST:PORT. An IPv6 address is put in brackets.</summary>
+    internal string UrlHost => Address.Contains(':', StringComparison.Ordinal) ? $"[{Address}]" : Address;
 
     /// <summary>Returns the ports that the member opens, each with the key of its setting.</summary>
     internal IEnumerable<(string Key, int Number)> GetOpenPorts()
@@ -39,6 +58,8 @@ public sealed record ClusterFileMember(
         ];
         return ports.Where(port => port.Number > 0);
     }
+
+    private static string RemoveBrackets(string address) => address is ['[', .. var inner, ']'] ? inner : address;
 }
 
 /// <summary>The member list in an <c>ordo.json</c>. <c>ordo up</c> creates it and <c>ordo serve</c> reads it.</summary>

@@ -63,7 +63,7 @@ internal sealed class MemberOptionsValidator(SettingScope scope, SettingErrorFor
         var endpoints =
             from member in members
             from port in member.GetOpenPorts()
-            select $"{member.Address}:{port.Number}";
+            select $"{member.UrlHost}:{port.Number}";
         return FindDuplicate(endpoints) is { } endpoint
             ? errors.Invalid(
                 SettingKeys.Members,
@@ -132,21 +132,21 @@ internal sealed class MemberOptionsValidator(SettingScope scope, SettingErrorFor
         };
 
     /// <summary>
-    /// Returns an error if the member would reach a remote etcd without TLS although a password or certificate is set.
-    /// The password would cross the network in clear text, and the member would silently ignore the certificate.
+    /// Returns an error if the member would reach a remote etcd without TLS although a password, a certificate or an
+    /// https address is set. The password and the log would cross the network in clear text.
     /// </summary>
     private string? CheckEtcdUsesTls(OrdoMemberOptions options)
     {
         var etcd = options.EtcdOptions;
         var hasCredentials =
             etcd.UserAndPassword.Length > 0 || etcd.ServerCaFile.Length > 0 || etcd.ClientCertificateFile.Length > 0;
-        var usesRemoteCleartext = etcd.ServerAddresses.Any(server =>
-            EtcdBackendOptions.ParseServer(server) is { Scheme: "http", IsLoopback: false }
-        );
+        var urls = etcd.ServerAddresses.Select(EtcdBackendOptions.ParseServer).ToList();
+        var expectsTls = hasCredentials || urls.Exists(url => url is { Scheme: "https" });
+        var usesRemoteCleartext = urls.Exists(url => url is { Scheme: "http", IsLoopback: false });
         var allowed =
-            $"only https://host:port, because {SettingKeys.EtcdUser} or a certificate for etcd is set. To send the "
-            + $"password and all data in clear text, set {SettingKeys.EtcdInsecure} to true";
-        return hasCredentials && usesRemoteCleartext && !options.AllowsInsecureEtcd
+            $"only https://host:port, because {SettingKeys.EtcdUser}, a certificate for etcd or an https address is "
+            + $"set. To send the password and all data in clear text, set {SettingKeys.EtcdInsecure} to true";
+        return expectsTls && usesRemoteCleartext && !options.AllowsInsecureEtcd
             ? Invalid(options, SettingKeys.EtcdServers, allowed)
             : null;
     }

@@ -64,13 +64,17 @@ internal static class DataDirectories
     /// Rebuilds the state from a stopped member's snapshot and log, so that a lost cluster can be restored.
     /// </summary>
     /// <remarks>
-    /// Entries that are not known to be committed are included, because a quorum may have acknowledged them.
+    /// Entries that are not known to be committed are included, because a quorum may have acknowledged them. The
+    /// directory is not changed, so it may be read-only.
     /// </remarks>
     /// <exception cref="MemberInvariantException">The directory holds no member, or its log is missing.</exception>
     public static (Guid Cluster, OrdoState State) RecoverStateIncludingUncommitted(string path)
     {
         var disk = new PosixDisk(path);
-        if (MemberDirectory.LoadIdentity(disk) is not { HasEverStarted: true } identity)
+
+        // A running member has a lock file. A copy of its directory may lack one, and then needs no lock.
+        using var directoryLock = disk.ListFiles().Contains(StorageLock.FileName) ? StorageLock.Acquire(disk) : null;
+        if (MemberDirectory.LoadAndValidateIdentity(disk, path) is not { HasEverStarted: true } identity)
         {
             throw new MemberInvariantException(
                 $"{path} is not the directory of a previously started member. "
@@ -78,10 +82,17 @@ internal static class DataDirectories
             );
         }
 
-        using var directory = Open(disk, path, identity.Member);
-        using var storage = directory.OpenStorage(new WalOptions());
-        var state = storage.RecoveredState.StateMachineState;
-        foreach (var entry in storage.RecoveredState.RaftState.Entries.Span)
+        if (!WriteAheadLog.Exists(disk))
+        {
+            throw new MemberInvariantException(
+                $"Member {identity.Member} has used {path}, but its log is missing. Put the log files back, or recover "
+                    + "from another member."
+            );
+        }
+
+        var clusterId = identity.Configuration!.ClusterId;
+        var (state, entries) = MemberStorage.Read(disk, new StorageIdentity(clusterId, identity.Member));
+        foreach (var entry in entries.Span)
         {
             if (entry.Kind == EntryKind.Command)
             {
@@ -93,6 +104,6 @@ internal static class DataDirectories
             }
         }
 
-        return (identity.Configuration!.ClusterId, state);
+        return (clusterId, state);
     }
 }

@@ -247,7 +247,8 @@ internal sealed class MembershipRequests(RequestGateway gateway, PeerHost peers,
             return (null, reason);
         }
 
-        return (new MembershipChange.AddMember(handshake with { PeerAddress = address }, isLearner), null);
+        var peerAddress = MemberAddress.Format(endpoint);
+        return (new MembershipChange.AddMember(handshake with { PeerAddress = peerAddress }, isLearner), null);
     }
 
     private async Task<Failure?> CatchUpAsync(Instant deadline)

@@ -93,7 +93,7 @@ public sealed class PosixDisk : IDisk
 
         try
         {
-            return OpenHandle(name, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+            return OpenHandle(name, FileMode.OpenOrCreate, FileAccess.Read, FileShare.None);
         }
         catch (IOException) when (File.Exists(GetPath(name)))
         {

@@ -68,6 +68,17 @@ public sealed partial class WriteAheadLog
         return log;
     }
 
+    /// <summary>Returns the records that <see cref="Open"/> would report, without changing the directory.</summary>
+    /// <remarks>A payload is valid only until the next record is read.</remarks>
+    /// <exception cref="CorruptLogException">A flushed record is missing or damaged.</exception>
+    public static IEnumerable<ScannedRecord> ReadRecords(IDisk disk, StorageIdentity identity)
+    {
+        var scanner = new LogScanner(disk, identity);
+        return scanner.SegmentHeaderError is { } error
+            ? throw error
+            : scanner.Scan().OfType<ScannedRecord>().Where(record => !record.Payload.IsEmpty);
+    }
+
     private void StartFirstSegment()
     {
         while (_spareSegments.PreallocateNextChunkIfNeeded() is var state && state != SpareSegmentState.Ready)

@@ -17,6 +17,10 @@ public sealed class SnapshotStore
         _disk = disk;
         _identity = identity;
         _retainCount = retainCount;
+        if (disk.ListFiles().LastOrDefault(SnapshotInfo.IsSnapshotFileName) is { } latest)
+        {
+            _latest = ReadAndVerifyHeader(latest);
+        }
     }
 
     /// <summary>The newest snapshot; null when there is none yet.</summary>
@@ -34,12 +38,6 @@ public sealed class SnapshotStore
         ArgumentNullException.ThrowIfNull(disk);
         ArgumentOutOfRangeException.ThrowIfLessThan(retainCount, 1);
         var store = new SnapshotStore(disk, identity, retainCount);
-        var latest = disk.ListFiles().LastOrDefault(SnapshotInfo.IsSnapshotFileName);
-        if (latest is not null)
-        {
-            store._latest = store.ReadAndVerifyHeader(latest);
-        }
-
         foreach (var unfinished in disk.ListFiles().Where(IsTemporarySnapshotFile))
         {
             disk.DeleteFile(unfinished);
@@ -48,6 +46,11 @@ public sealed class SnapshotStore
         store.DeleteOldSnapshots();
         return store;
     }
+
+    /// <summary>Opens the newest snapshot without changing the directory. Returns null if there is none.</summary>
+    /// <exception cref="CorruptSnapshotException">The snapshot is damaged.</exception>
+    public static SnapshotReader? TryReadLatest(IDisk disk, StorageIdentity identity) =>
+        new SnapshotStore(disk, identity, retainCount: 1).TryOpenLatest();
 
     /// <summary>Starts a snapshot that the caller writes incrementally.</summary>
     public SnapshotWriter CreateWriter(ulong index, ulong term)

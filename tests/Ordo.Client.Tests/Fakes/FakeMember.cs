@@ -86,6 +86,9 @@ internal sealed class FakeMember : IAsyncDisposable
     /// <summary>Whether the reply to Describe lists the other members.</summary>
     public bool AdvertisesPeers { get; set; } = true;
 
+    /// <summary>The address of this member in replies to Describe, or null for its real address.</summary>
+    public string? AdvertisedAddress { get; set; }
+
     public int TotalAcceptedConnectionCount => Volatile.Read(ref _totalAcceptedConnectionCount);
 
     public int OpenConnectionCount => _openConnections.Count;
@@ -213,7 +216,7 @@ internal sealed class FakeMember : IAsyncDisposable
                         Id = (uint)member._memberId,
                         Role = member._memberId == _cluster.LeaderId ? "leader" : "follower",
                         Voter = true,
-                        Address = member.Address,
+                        Address = member.AdvertisedAddress ?? member.Address,
                     }),
             },
         };

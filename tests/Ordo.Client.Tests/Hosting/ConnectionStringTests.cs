@@ -7,22 +7,27 @@ namespace Ordo.Client.Tests.Hosting;
 public sealed class ConnectionStringTests
 {
     [Theory]
-    [InlineData("http://a:1,b:2", null)]
-    [InlineData("Endpoints=http://a:1,b:2;Token=secret==", "secret==")]
-    [InlineData(" token = secret ; ENDPOINTS = http://a:1 , b:2 ; ", "secret")]
-    [InlineData("http://a:1,b:2;Token=secret", "secret")]
+    [InlineData("https://a:1,b:2", null)]
+    [InlineData("Endpoints=https://a:1,b:2;Token=secret==", "secret==")]
+    [InlineData(" token = secret ; ENDPOINTS = https://a:1 , b:2 ; ", "secret")]
+    [InlineData("https://a:1,b:2;Token=secret", "secret")]
     public void Sets_the_endpoints_and_the_token(string connectionString, string? token)
     {
         var options = Load(serviceKey: null, $"ConnectionStrings:ordo={connectionString}");
-        Assert.Equal(["http://a:1", "b:2"], options.Endpoints);
+        Assert.Equal(["https://a:1", "b:2"], options.Endpoints);
         Assert.Equal(token, options.Token);
     }
 
     [Fact]
     public void Keyed_client_combines_its_own_connection_string_and_section()
     {
-        var options = Load("eu", "ConnectionStrings:ordo=a:1", "ConnectionStrings:eu=b:2", "Ordo:eu:Token=secret");
-        Assert.Equal(["b:2"], options.Endpoints);
+        var options = Load(
+            "eu",
+            "ConnectionStrings:ordo=a:1",
+            "ConnectionStrings:eu=https://b:2",
+            "Ordo:eu:Token=secret"
+        );
+        Assert.Equal(["https://b:2"], options.Endpoints);
         Assert.Equal("secret", options.Token);
     }
 
@@ -36,6 +41,7 @@ public sealed class ConnectionStringTests
     [InlineData("a:1;Token=secret;Token=secret", "Setting 3 of")]
     [InlineData("a:1;Token=secret", "Both ConnectionStrings:ordo and Ordo:Endpoints", "Ordo:Endpoints:0=b:2")]
     [InlineData("a:1;Token=secret", "Both ConnectionStrings:ordo and Ordo:Token", "Ordo:Token=secret")]
+    [InlineData("a:1;Token=secret", "Ordo:Token would be sent without TLS")]
     [InlineData("", "must be a list", "Ordo:Endpoints=a:1,b:2")]
     public void Errors_locate_the_mistake_without_the_token(
         string connectionString,

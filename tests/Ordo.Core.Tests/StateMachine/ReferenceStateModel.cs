@@ -327,19 +327,15 @@ internal sealed class ReferenceStateModel(StateLimits limits)
             LastId = create.StartId - create.Step,
             IdempotencyKeyRetentionMs = create.IdempotencyKeyRetentionMs ?? 7 * StateMachineDriver.DayMs,
         };
-        var isSameConfiguration =
-            (sequence.StartId, sequence.IdIncrement, sequence.IdempotencyKeyRetentionMs)
-            == (create.StartId, create.Step, create.IdempotencyKeyRetentionMs ?? sequence.IdempotencyKeyRetentionMs);
+        var retentionMs = create.IdempotencyKeyRetentionMs ?? sequence.IdempotencyKeyRetentionMs;
+        var mismatch = SettingMismatch.Find(ResourceSetting.Start, sequence.StartId, create.StartId)
+            ?? SettingMismatch.Find(ResourceSetting.Step, sequence.IdIncrement, create.Step)
+            ?? SettingMismatch.Find(ResourceSetting.KeyRetentionMs, sequence.IdempotencyKeyRetentionMs, retentionMs);
         var removedEntry = RemovedSequenceTombstones.Find(removed => removed.Name == create.Name);
         RemovedSequenceTombstones.Remove(removedEntry);
         EvictOldestRemovedSequenceNames();
-        return CommandResult.FromStatus(
-            isSameConfiguration ? CommandStatus.Ok : CommandStatus.ConfigurationMismatch,
-            sequence.ToSettings(existed) with
-            {
-                NextIdBeforeRemoval = removedEntry.NextId,
-            }
-        );
+        return mismatch?.ToResult()
+            ?? CommandResult.Ok(sequence.ToSettings(existed) with { NextIdBeforeRemoval = removedEntry.NextId });
     }
 
     private CommandResult OpenSession()

@@ -299,9 +299,16 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits)
             topic.TrimMessages(context.ClusterTimeMs);
         }
 
-        return topic.Retention == set.Retention
-            ? CommandResult.Ok(new ConfiguredTopic(AlreadyExisted: true))
-            : CommandResult.FromStatus(CommandStatus.ConfigurationMismatch);
+        var (existing, requested) = (topic.Retention, set.Retention);
+        var mismatch = SettingMismatch.Find(ResourceSetting.MaxMessages, existing.MaxMessages, requested.MaxMessages)
+            ?? SettingMismatch.Find(ResourceSetting.MaxBytes, existing.MaxBytes, requested.MaxBytes)
+            ?? SettingMismatch.Find(ResourceSetting.MaxAgeMs, existing.MaxAgeMs, requested.MaxAgeMs)
+            ?? SettingMismatch.Find(
+                ResourceSetting.RequireCheckpoint,
+                existing.RequireCheckpoint,
+                requested.RequireCheckpoint
+            );
+        return mismatch?.ToResult() ?? CommandResult.Ok(new ConfiguredTopic(AlreadyExisted: true));
     }
 
     private CommandResult SetConsumerOffset(ModelTopic topic, SetConsumerOffsetCommand setOffset)

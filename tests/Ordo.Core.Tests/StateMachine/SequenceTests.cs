@@ -79,7 +79,7 @@ public sealed class SequenceTests
     [InlineData(6, 2, null)]
     [InlineData(5, 3, null)]
     [InlineData(5, 2, 1000L)]
-    public void Creating_with_different_settings_fails_and_returns_the_existing_ones(
+    public void Creating_with_different_settings_fails_and_keeps_the_existing_ones(
         long start,
         long step,
         long? retentionMs
@@ -90,10 +90,8 @@ public sealed class SequenceTests
         var result = _driver.Apply(new CreateSequenceCommand("a", start, step, retentionMs));
 
         Assert.Equal(CommandStatus.ConfigurationMismatch, result.Status);
-        Assert.Equal(
-            (5, 2, IdempotencyKeyRules.DefaultRetentionMs),
-            (result.Settings.StartId, result.Settings.Step, result.Settings.KeyRetentionMs)
-        );
+        var original = new CreateSequenceCommand("a", 5, 2, IdempotencyKeyRules.DefaultRetentionMs);
+        Assert.Equal(CommandStatus.Ok, _driver.Apply(original).Status);
     }
 
     [Fact]

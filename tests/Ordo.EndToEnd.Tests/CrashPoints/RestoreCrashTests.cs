@@ -54,7 +54,7 @@ public sealed class RestoreCrashTests
         await using var cluster = await StartClusterAsync(1, etcd);
         var workload = await PopulateAndBackUpAsync(cluster);
         string[] recover = ["cluster", "recover", "survivor", .. MemberTarget];
-        await CrashPointExplorer.ExploreAsync($"recover-{backend}", "survivor", async run =>
+        await CrashPointExplorer.ExploreAsync($"recover-{backend}", "restoring", async run =>
         {
             etcd?.ConfigureAsOrdoBackend(cluster, ("prefix", $"{Guid.NewGuid()}/"));
             cluster.CopyTemplateTo(cluster.GetPath("survivor"));

@@ -405,7 +405,7 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
             ResultPayload? payload = status switch
             {
                 CommandStatus.QuotaExceeded => new ExceededQuota(QuotaResource.Keys, QuotaScope.Cluster),
-                CommandStatus.ConfigurationMismatch => new SequenceSettings(1, 1, 0, 1000, AlreadyExisted: true),
+                CommandStatus.ConfigurationMismatch => new SettingMismatch(ResourceSetting.Step, "1", "2"),
                 CommandStatus.SequenceRemoved => new RemovedSequence(NextId: 1),
                 CommandStatus.FencedAfterRestore => new FencedSequence(BackupTimeMs: 0, NextId: 1),
                 CommandStatus.SeriesConflict => new ConflictingSeries("a", "A"),

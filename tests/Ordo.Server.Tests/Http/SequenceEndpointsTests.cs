@@ -38,14 +38,14 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
     }
 
     [Fact]
-    public async Task Create_with_different_settings_reports_the_existing_ones()
+    public async Task Create_with_different_settings_names_the_difference()
     {
         await _api.PutAsync("/v1/sequences/there", """{"start":2,"step":3}""");
         var response = await _api.PutAsync("/v1/sequences/there", """{"start":2,"step":4}""");
         Assert.Equal((HttpStatusCode.Conflict, "configuration-mismatch"), (response.Status, response.ErrorCode));
         Assert.Equal(
-            "The sequence 'there' exists with start 2, step 3 and a key retention of 604800000 ms. The request has "
-                + "different settings. Use the existing settings, or choose another name.",
+            "The sequence 'there' exists with step 3, but the request has step 4. Use the existing settings, "
+                + "which 'ordo seq show there' lists, or choose another name.",
             (string?)response.BodyJson["detail"]
         );
     }

@@ -344,6 +344,31 @@ public sealed class ServerConfigurationTests : IDisposable
         );
     }
 
+    [Fact]
+    public void One_https_address_requires_TLS_for_every_remote_etcd()
+    {
+        (string, string)[] values = [("member", "1"), ("backend", "etcd"), ("etcd:servers", "https://a:2379,b:2379")];
+
+        var error = Assert.Throws<ConfigurationException>(() =>
+            WriteAndReadConfiguration(CreateConfigFileJson(""), values).ToOptions()
+        );
+
+        Assert.Contains("etcd:insecure", error.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("::1")]
+    [InlineData("[::1]")]
+    public void IPv6_address_means_the_same_with_and_without_brackets(string address)
+    {
+        (string, string)[] values = [("member", "1"), ("cluster:members:0:address", address)];
+
+        var member = WriteAndReadConfiguration(CreateConfigFileJson(""), values).ToOptions().SelfMemberEntry;
+
+        Assert.Equal(("::1", "[::1]"), (member.Address, member.UrlHost));
+        Assert.Equal("::1", new ClusterFileMember(1, address, 1, 2, "data").Address);
+    }
+
     [Theory]
     [InlineData("https://etcd1:2379")]
     [InlineData("127.0.0.1:2379,localhost:2379,[::1]:2379")]

@@ -54,7 +54,7 @@ internal sealed class CoreModule : StateModule
     public override void Register(ModuleRegistry registry)
     {
         registry.AddCommand(RaiseFeatureLevelCommand.Definition, RaiseFeatureLevel);
-        registry.AddResults(ReusedIdempotencyKey.Definition);
+        registry.AddResults(ReusedIdempotencyKey.Definition, SettingMismatch.Definition);
     }
 
     public void SetClusterConfiguration(ReadOnlySpan<byte> configuration)

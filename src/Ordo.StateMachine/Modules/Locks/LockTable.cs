@@ -130,9 +130,12 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
             return LeaseTable.NotFound;
         }
 
-        if (_locks.TryGet(command.LockName, out var state) && state.Limit != command.Limit)
+        if (
+            _locks.TryGet(command.LockName, out var state)
+            && SettingMismatch.Find(ResourceSetting.Limit, state.Limit, command.Limit) is { } mismatch
+        )
         {
-            return CommandResult.FromStatus(CommandStatus.ConfigurationMismatch);
+            return mismatch.ToResult();
         }
 
         var existing = FindNode(command.LockName, lease.Id);

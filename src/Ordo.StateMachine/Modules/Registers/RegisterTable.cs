@@ -208,29 +208,58 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
             : CheckQuota(RegisterFootprint.ForVoidedNumber(nameLength, command.Reason.Length), context);
     }
 
+    private static SettingMismatch? FindMismatch(Sequence sequence, CreateRegisterCommand create)
+    {
+        // An earlier format also matches, so that an application still starts after the format was changed.
+        var register = sequence.NumberRegister;
+        if (register is null || !register.FormatRows.Any(format => format.FormatPattern == create.FormatPattern))
+        {
+            var latest = register?.FormatRows[^1].FormatPattern ?? "";
+            return new SettingMismatch(ResourceSetting.Format, latest, create.FormatPattern);
+        }
+
+        var row = sequence.Row;
+        var rule = register.Row.PeriodRule;
+        var retentionMs = create.IdempotencyKeyRetentionMs ?? row.IdempotencyKeyRetentionMs;
+        return SettingMismatch.Find(ResourceSetting.Period, rule.KindText, create.PeriodRule.KindText)
+            ?? SettingMismatch.Find(ResourceSetting.YearStart, rule.YearStartText, create.PeriodRule.YearStartText)
+            ?? SettingMismatch.Find(
+                ResourceSetting.Chronological,
+                register.Row.EnforcesDateOrder,
+                create.IsChronological
+            )
+            ?? SettingMismatch.Find(ResourceSetting.MaxLength, register.Row.MaxLength, create.MaxLength)
+            ?? SettingMismatch.Find(ResourceSetting.Start, row.StartId, create.StartId)
+            ?? SettingMismatch.Find(ResourceSetting.KeyRetentionMs, row.IdempotencyKeyRetentionMs, retentionMs)
+            ?? FindPeriodStartMismatch(register, create);
+    }
+
+    private static SettingMismatch? FindPeriodStartMismatch(Register register, CreateRegisterCommand create)
+    {
+        var startIds = create.StartIdsByPeriodName ?? NoPeriodStartIds;
+        foreach (var (name, requested) in startIds.OrderBy(start => start.Key, StringComparer.Ordinal))
+        {
+            var existing = create.PeriodRule.TryParsePeriodName(name, out var periodStart)
+                ? register.FindSharedPeriod(periodStart)?.Row.StartId
+                : null;
+            if (existing != requested)
+            {
+                var existingText = existing is null ? "" : $"{name}={existing}";
+                return new SettingMismatch(ResourceSetting.PeriodStartId, existingText, $"{name}={requested}");
+            }
+        }
+
+        return null;
+    }
+
     private CommandResult CreateRegister(CreateRegisterCommand create, CommandContext context)
     {
         var rule = create.PeriodRule;
         if (_sequences.Find(create.RegisterName) is { } sequence)
         {
             sequence.NumberRegister?.CountSearch();
-            var row = sequence.Row;
-            var isSame =
-                sequence.NumberRegister is { } register
-                && register.Row.PeriodRule == rule
-                && register.Row.EnforcesDateOrder == create.IsChronological
-                && register.Row.MaxLength == create.MaxLength
-                && row.StartId == create.StartId
-                && register.FormatRows.Any(format => format.FormatPattern == create.FormatPattern)
-                && (create.StartIdsByPeriodName ?? NoPeriodStartIds).All(start =>
-                    rule.TryParsePeriodName(start.Key, out var periodStart)
-                    && register.FindSharedPeriod(periodStart)?.Row.StartId == start.Value
-                )
-                && (create.IdempotencyKeyRetentionMs ?? row.IdempotencyKeyRetentionMs) == row.IdempotencyKeyRetentionMs;
-            return CommandResult.FromStatus(
-                isSame ? CommandStatus.Ok : CommandStatus.ConfigurationMismatch,
-                sequence.GetSettings(alreadyExisted: true)
-            );
+            return FindMismatch(sequence, create)?.ToResult()
+                ?? CommandResult.Ok(sequence.GetSettings(alreadyExisted: true));
         }
 
         var nameLength = create.RegisterName.Length;

@@ -46,18 +46,13 @@ public sealed record IssuedIds(
 /// <param name="NextIdBeforeRemoval">
 /// The ID that a removed sequence with the same name would have issued next, or 0 if there was no such sequence.
 /// </param>
-/// <param name="Template">
-/// A sample of the existing number format. It is set if the command requested a sequence without a format, but the
-/// existing sequence has a format.
-/// </param>
 public sealed record SequenceSettings(
     long StartId,
     long Step,
     long LastId,
     long KeyRetentionMs,
     bool AlreadyExisted,
-    long NextIdBeforeRemoval = 0,
-    NumberTemplate? Template = null
+    long NextIdBeforeRemoval = 0
 ) : ResultPayload
 {
     internal static ResultDefinition Definition { get; } = new(kind: 17, Read);
@@ -72,7 +67,6 @@ public sealed record SequenceSettings(
         writer.WriteVarInt64(KeyRetentionMs);
         writer.WriteBool(AlreadyExisted);
         writer.WriteVarInt64(NextIdBeforeRemoval);
-        NumberTemplate.WriteOptional(writer, Template);
     }
 
     private static SequenceSettings Read(ref ByteReader reader) =>
@@ -82,8 +76,7 @@ public sealed record SequenceSettings(
             reader.ReadVarInt64(),
             reader.ReadVarInt64(),
             reader.ReadBool(),
-            reader.ReadVarInt64(),
-            NumberTemplate.ReadOptional(ref reader)
+            reader.ReadVarInt64()
         );
 }
 

@@ -168,19 +168,13 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         if (Find(name) is { } sequence)
         {
             var row = sequence.Row;
-            var isSame =
-                row.StartId == request.StartId
-                && row.Step == request.Step
-                && row.IdempotencyKeyRetentionMs == (request.IdempotencyKeyRetentionMs ?? row.IdempotencyKeyRetentionMs)
-                && sequence.NumberRegister is null;
-            var settings = sequence.GetSettings(alreadyExisted: true) with
-            {
-                Template = sequence.NumberRegister?.GetNumberTemplate(
-                    PeriodRule.MinDocumentDate,
-                    sequence.NumberRegister.HasSeries ? "A" : ""
-                ),
-            };
-            return CommandResult.FromStatus(isSame ? CommandStatus.Ok : CommandStatus.ConfigurationMismatch, settings);
+            var format = sequence.NumberRegister?.FormatRows[^1].FormatPattern;
+            var requestedMs = request.IdempotencyKeyRetentionMs ?? row.IdempotencyKeyRetentionMs;
+            var mismatch = SettingMismatch.Find(ResourceSetting.Format, format, requested: null)
+                ?? SettingMismatch.Find(ResourceSetting.Start, row.StartId, request.StartId)
+                ?? SettingMismatch.Find(ResourceSetting.Step, row.Step, request.Step)
+                ?? SettingMismatch.Find(ResourceSetting.KeyRetentionMs, row.IdempotencyKeyRetentionMs, requestedMs);
+            return mismatch?.ToResult() ?? CommandResult.Ok(sequence.GetSettings(alreadyExisted: true));
         }
 
         if (CheckQuota(name.Length, context) is { } rejection)

@@ -205,9 +205,20 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
 
         if (!request.IsUpdate)
         {
-            return topic.Row.Retention == request.Retention
-                ? CommandResult.Ok(new ConfiguredTopic(AlreadyExisted: true))
-                : CommandResult.FromStatus(CommandStatus.ConfigurationMismatch);
+            var (existing, requested) = (topic.Row.Retention, request.Retention);
+            var mismatch = SettingMismatch.Find(
+                ResourceSetting.MaxMessages,
+                existing.MaxMessages,
+                requested.MaxMessages
+            )
+                ?? SettingMismatch.Find(ResourceSetting.MaxBytes, existing.MaxBytes, requested.MaxBytes)
+                ?? SettingMismatch.Find(ResourceSetting.MaxAgeMs, existing.MaxAgeMs, requested.MaxAgeMs)
+                ?? SettingMismatch.Find(
+                    ResourceSetting.RequireCheckpoint,
+                    existing.RequireCheckpoint,
+                    requested.RequireCheckpoint
+                );
+            return mismatch?.ToResult() ?? CommandResult.Ok(new ConfiguredTopic(AlreadyExisted: true));
         }
 
         SetRetention(topic, request.Retention, context);

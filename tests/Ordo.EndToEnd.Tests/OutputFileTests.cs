@@ -1,0 +1,136 @@
+namespace Ordo.EndToEnd.Tests;
+
+/// <summary>Tests the commands that write files with links, pipes, devices, other owners and full disks.</summary>
+/// <remarks>The scripts use their own link instead of /dev/stdout, so that a defect cannot harm the machine.</remarks>
+public sealed class OutputFileTests(SharedMember shared)
+{
+    [Fact]
+    public Task Backup_writes_only_its_data_to_pipes_and_descriptors() =>
+        RunAsync(
+            """
+            ln -s /dev/fd/1 stdout
+            ordo backup stdout | cat > piped
+            echo header > appended
+            ordo backup stdout >> appended
+            tail -n +2 appended > after-header
+            ordo backup /dev/fd/3 3> third
+            mkfifo fifo
+            cat fifo > received &
+            ordo backup fifo
+            test -p fifo -a -L stdout
+            wait
+            for file in piped after-header third received; do ordo backup verify $file; done
+            fails_with 'is not open' ordo backup /dev/fd/4
+            fails_with 'cannot be combined' ordo backup stdout --json
+            fails_with 'No space left' ordo backup /dev/fd/3 3> /dev/full
+            """
+        );
+
+    [Fact]
+    public Task Commands_write_through_symbolic_links() =>
+        RunAsync(
+            """
+            mkdir -p real/inner
+            ln -s real/inner linked
+            for file in backup member.key contexts; do ln -s ../$file linked/$file; done
+            ordo backup linked/backup
+            ordo certs dev --out linked
+            ORDO_CONTEXT_FILE=linked/contexts ordo context add local
+            for file in backup member.key contexts; do test -L linked/$file -a -s real/$file; done
+            """
+        );
+
+    [Fact]
+    public Task Commands_that_need_a_regular_file_reject_a_pipe() =>
+        RunAsync(
+            """
+            mkfifo member.pem
+            ordo seq create $NAME --format 'N{id}'
+            ordo next $NAME --date 2026-06-01
+            fails_with 'needs a file' ordo seq register $NAME --archive member.pem
+            ordo seq register $NAME --csv | grep ^N1
+            fails_with 'not a regular file' ordo certs dev --out .
+            ORDO_CONTEXT_FILE=member.pem fails_with 'not a regular file' ordo context add local
+            test -p member.pem -a "$(echo member.*)" = member.pem
+            """
+        );
+
+    [Fact]
+    public Task Replaced_file_keeps_its_owner_unless_anyone_could_have_created_it() =>
+        RunAsRootAsync(
+            """
+            ordo certs dev --out .
+            chown 12:34 member.key
+            chmod 640 member.key
+            ordo certs dev --out .
+            test "$(stat -c '%u %g %a' member.key)" = '12 34 640'
+            chmod 1777 .
+            fails_with 'another user' ordo backup member.key
+            """
+        );
+
+    [Fact]
+    public Task Full_disk_leaves_the_old_files_unchanged() =>
+        RunAsRootAsync(
+            """
+            mkdir small
+            mount -t tmpfs -o nr_blocks=5 none small # There is space for a new key, but not for its certificate.
+            ordo certs dev --out small
+            before=$(cksum small/*)
+            fails_with 'No space left' ordo certs dev --out small
+            echo > small/.filler
+            fails_with 'No space left' ordo backup small/member.pem
+            test "$(cksum small/*)" = "$before"
+            """
+        );
+
+    [Fact]
+    public Task Read_only_directory_can_be_read_unless_it_is_locked() =>
+        RunAsRootAsync(
+            """
+            ordo backup first
+            ordo restore first --data old --members 1
+            cp -r old/member-1 old/without-lock
+            rm old/without-lock/lock
+            mv first old
+            mount --bind -o ro old old
+            fails_with 'Nothing was restored' flock old/member-1/lock "$ORDO" cluster recover old/member-1 --data a
+            ordo cluster recover old/member-1 --data b
+            ordo cluster recover old/without-lock --data c
+            ordo wal old/member-1
+            ordo backup verify old/first
+            restore_to_full_output() { ordo restore old/first --data d > /dev/full; }
+            fails_with 'The cluster was restored' restore_to_full_output
+            """
+        );
+
+    private Task RunAsRootAsync(string script)
+    {
+        Prerequisite.Require(Environment.IsPrivilegedProcess, "root");
+        Prerequisite.RequirePrograms("unshare", "mount", "flock");
+        return RunAsync(script, "unshare", "--mount");
+    }
+
+    /// <summary>Runs a script in an empty directory. Every command in the script must succeed.</summary>
+    private async Task RunAsync(string script, params string[] launcher)
+    {
+        const string prelude = """
+            set -euo pipefail
+            trap 'echo "failed: $BASH_COMMAND" >&2' ERR
+            ordo() { "$ORDO" "$@"; }
+            fails_with() { ! message=$("${@:2}" 2>&1) && echo "$message" >&2 && [[ $message == *"$1"* ]]; }
+            """;
+        var cluster = await shared.GetClusterAsync();
+        using var folder = new TemporaryFolder();
+        var environment = new Dictionary<string, string>(cluster.ClientEnvironmentVariables)
+        {
+            ["ORDO"] = Repository.OrdoExecutablePath,
+            ["NAME"] = SharedMember.CreateUniqueName(),
+        };
+        string[] command = [.. launcher, "/bin/bash", "-c", $"{prelude}\n{script}"];
+
+        var result = await TestChildProcess.RunAsync(folder.Path, command[0], command[1..], environment);
+
+        Assert.True(result.ExitCode == 0, string.Join('\n', result.ErrorLines));
+    }
+}
