@@ -45,8 +45,9 @@ public sealed record StateLimits
     public int GuaranteedSessionBytesPerUser { get; init; } = 8 * 1024;
 
     /// <summary>
-    /// How long a session must be unused before it is evicted to free its responses. With the default options, a live
-    /// client retries or acknowledges sooner, and a client that needs the space waits longer.
+    /// How long a session must be unused before it is evicted to free its responses. With the default options, a
+    /// client usually retries or acknowledges sooner, and a client that needs the space waits longer. A slower retry
+    /// gets an unknown outcome.
     /// </summary>
     public long SessionIdleAfterMs { get; init; } = 5_000;
 

@@ -6,8 +6,8 @@ internal sealed class LongPollInvoker(UnaryCallInvoker invoker, ClientSettings s
 #pragma warning restore CA1001
 {
     /// <summary>
-    /// Half of the concurrent calls that a member allows on one connection. If long polls used all of them, keep-alives
-    /// could not be sent and the client would lose its locks.
+    /// Half of the concurrent calls that a member allows on one connection. If long polls used all of them, no other
+    /// call or probe could be sent.
     /// </summary>
     private const int MaxConcurrentPolls = 500;
 

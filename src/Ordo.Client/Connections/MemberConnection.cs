@@ -1,3 +1,5 @@
+using System.Net;
+
 namespace Ordo.Client.Connections;
 
 /// <summary>The client's current connection, and the recent health of its member. It is thread-safe.</summary>
@@ -14,6 +16,9 @@ internal sealed class MemberConnection(Uri address, MemberChannel channel)
     private TimeSpan _unavailableSince;
 
     public Uri Address { get; } = address;
+
+    /// <summary>What the address resolved to, or null for a member in this process.</summary>
+    public IPEndPoint? EndPoint { get; init; }
     public MemberChannel Channel { get; } = channel;
 
     /// <summary>Records that the member has processed a request.</summary>

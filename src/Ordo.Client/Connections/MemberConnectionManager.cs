@@ -203,7 +203,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     }
 
     /// <summary>Closes all connections. A connection that is still being established closes itself.</summary>
-    public void Close() => DetachConnections().ForEach(connection => connection.Channel.Dispose());
+    private void Close() => DetachConnections().ForEach(connection => connection.Channel.Dispose());
 
     public async ValueTask DisposeAsync()
     {
@@ -393,7 +393,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
             try
             {
                 var status = await DescribeClusterAsync(channel, timeout, attemptToken).ConfigureAwait(false);
-                var connection = new MemberConnection(address, channel);
+                var connection = new MemberConnection(address, channel) { EndPoint = endPoint };
                 channel.StallDetector = new StallDetector(
                     _settings,
                     () => channel.ReadCount,

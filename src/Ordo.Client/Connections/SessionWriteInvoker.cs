@@ -76,10 +76,10 @@ internal sealed class SessionWriteInvoker(
                         failure
                     );
                 }
-                catch (OrdoRejectedException rejection) when (CanWaitForQuota(rejection, retryCount, deadline))
+                catch (OrdoRejectedException rejection)
+                    when (rejection.ErrorCode == OrdoErrorCode.ResponseQuotaExceeded)
                 {
-                    var delay = settings.RetryPolicy.GetDelay(retryCount);
-                    await Task.Delay(delay, settings.Clock, cancellationToken).ConfigureAwait(false);
+                    await WaitForQuotaAsync(rejection, retryCount, deadline, cancellationToken).ConfigureAwait(false);
                 }
             }
         }
@@ -101,9 +101,18 @@ internal sealed class SessionWriteInvoker(
         };
     }
 
-    private bool CanWaitForQuota(OrdoRejectedException rejection, int retryCount, TimeSpan deadline) =>
-        rejection.ErrorCode == OrdoErrorCode.ResponseQuotaExceeded
-        && settings.RetryPolicy.AllowsRetry(retryCount, deadline - settings.ElapsedSinceCreation);
+    private Task WaitForQuotaAsync(
+        Exception rejection,
+        int retryCount,
+        TimeSpan deadline,
+        CancellationToken cancellationToken
+    )
+    {
+        var remaining = invoker.GetRemainingTime(deadline);
+        return settings.RetryPolicy.AllowsRetry(retryCount, remaining)
+            ? Task.Delay(settings.RetryPolicy.GetDelay(retryCount, remaining), settings.Clock, cancellationToken)
+            : throw new OrdoUnavailableException(rejection.Message, rejection);
+    }
 
     private async Task EnsureSessionAsync(TimeSpan deadline, CancellationToken cancellationToken)
     {

@@ -200,7 +200,7 @@ internal sealed partial class SessionStream
                 (_, request, now) =>
                 {
                     request.LastUnavailableMessage = reason;
-                    var remaining = _settings.Clock.GetElapsedTime(now, request.Deadline);
+                    var remaining = _settings.Clock.GetElapsedTime(now, UpdateDeadline(request));
                     var mayRetry = _settings.RetryPolicy.AllowsRetry(request.RetryCount++, remaining);
                     return mayRetry ? null : CreateTimeoutException(request);
                 },

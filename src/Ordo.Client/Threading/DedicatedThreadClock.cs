@@ -45,9 +45,11 @@ internal sealed class DedicatedThreadClock : TimeProvider
             {
                 timer.Fire();
             }
-            catch (TaskSchedulerException)
+#pragma warning disable CA1031 // The other timers must still fire, because they report lost leases.
+            catch (Exception)
+#pragma warning restore CA1031
             {
-                // The callback could not start a thread. The other timers must still fire, because they report losses.
+                // A callback fails, for example, if the process cannot start another thread.
             }
         }
     }

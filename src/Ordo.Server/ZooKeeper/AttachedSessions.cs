@@ -51,7 +51,7 @@ internal sealed class AttachedSessions : IStateListener
             {
                 if (FindLease(session, state) is { } lease)
                 {
-                    session.OnLeaseChanged(lease);
+                    session.OnLeaseChanged(lease.TtlMs);
                 }
                 else
                 {

@@ -123,7 +123,13 @@ internal sealed class ZooKeeperSession(
         }
     }
 
-    public void OnLeaseChanged(LeaseState lease) => _isLeaseShortened = lease.TtlMs < timeout.TotalMilliseconds;
+    public void OnLeaseChanged(long ttlMs)
+    {
+        if (ttlMs < timeout.TotalMilliseconds)
+        {
+            _isLeaseShortened = true;
+        }
+    }
 
     /// <summary>Records that a request has arrived, which keeps the session alive.</summary>
     public void RecordRequest() => _hasRequestSinceRenewal = true;
@@ -133,14 +139,14 @@ internal sealed class ZooKeeperSession(
     public async ValueTask EnsureRenewedAsync()
     {
         _ = client.GetAccess();
-        if (_isLeaseShortened)
-        {
-            throw new DisconnectException("The session has moved to a connection with a shorter timeout.");
-        }
-
         if (services.Host.Clock.GetElapsedTime(Volatile.Read(ref _renewedAt)) > timeout / 4 && !await RenewAsync())
         {
             throw new DisconnectException("The session has ended.");
+        }
+
+        if (_isLeaseShortened)
+        {
+            throw new DisconnectException("The session has moved to a connection with a shorter timeout.");
         }
     }
 
@@ -249,9 +255,11 @@ internal sealed class ZooKeeperSession(
         _hasRequestSinceRenewal = false;
         var submittedAt = services.Host.Clock.GetTimestamp();
         var outcome = await SubmitAsync(new RenewLeasesCommand([Id]));
-        var isAlive = outcome.Result.GetPayload<RenewedLeases>().TtlsMs[0] > 0;
+        var ttlMs = outcome.Result.GetPayload<RenewedLeases>().TtlsMs[0];
+        var isAlive = ttlMs > 0;
         if (isAlive)
         {
+            OnLeaseChanged(ttlMs);
             Volatile.Write(ref _renewedAt, submittedAt);
         }
 

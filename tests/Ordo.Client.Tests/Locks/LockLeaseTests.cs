@@ -209,6 +209,25 @@ public sealed class LockLeaseTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Renewal_needs_no_DNS_while_the_client_is_connected()
+    {
+        var options = ClientHarness.CreateClientOptions(_member);
+        options.Endpoints = [$"ordo.invalid:{_member.Port}"];
+        var settings = ClientHarness.CreateSettings(options, clock: _clock) with
+        {
+            // Only the main connection uses this resolver.
+            ResolveHost = (_, _) => Task.FromResult<IPAddress[]>([IPAddress.Loopback]),
+        };
+        await using var client = new OrdoClient(settings);
+        await AcquireAsync(client);
+        PauseCalls("KeepAlive");
+
+        AdvanceTo(seconds: 25);
+
+        (await WaitForPausedCallAsync()).SetResult();
+    }
+
+    [Fact]
     public async Task Lease_is_not_renewed_at_a_member_of_another_cluster()
     {
         await using var client = CreateClient();

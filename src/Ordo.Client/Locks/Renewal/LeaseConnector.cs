@@ -26,33 +26,52 @@ internal sealed partial class LeaseConnector(
 
     /// <summary>Connects to the first member of the client's cluster that answers. Returns null if none does.</summary>
     /// <param name="attemptDelay">How long an attempt may take before the next one starts.</param>
-    public ILeaseConnection? TryConnect(TimeSpan attemptDelay, CancellationToken cancellationToken)
+    public ILeaseConnection? TryConnect(TimeSpan attemptDelay, TimeSpan timeout, CancellationToken cancellationToken)
     {
         if (!transport.SupportsFailover)
         {
             return TryConnectInProcess();
         }
 
-        var race = new ConnectionRace(settings.RealClock, attemptDelay, settings.ConnectTimeout);
+        var race = new ConnectionRace(settings.RealClock, attemptDelay, timeout);
         using var registration = cancellationToken.Register(() => race.End());
         var addresses = connections.GetKnownAddresses().OrderBy(_lastFailureByAddress.GetValueOrDefault);
-        race.Run(addresses, address => race.Run(Resolve(address), endPoint => Attempt(race, address, endPoint)));
+        try
+        {
+            race.Run(addresses, address =>
+                race.Run(GetEndPoints(address), endPoint => Attempt(race, address, endPoint))
+            );
+        }
+        catch (TaskSchedulerException)
+        {
+            // The process cannot start another thread at the moment. The renewer will try again.
+        }
+
         return race.End();
     }
 
     /// <summary>Closes a connection whose call has failed.</summary>
-    public void Abandon(ILeaseConnection connection, RpcException failure)
+    public void Abandon(ILeaseConnection connection, Exception failure)
     {
         if (connection is NetworkLeaseConnection network)
         {
             var failureNumber = Interlocked.Increment(ref _failureCount);
             _lastFailureByAddress[network.Address] = failureNumber;
             _lastFailureByEndPoint[network.EndPoint] = failureNumber;
-            LogFailure(logger, network.Address, failure.Status.Detail);
+            LogFailure(logger, network.Address, failure.Message);
         }
 
         connection.Dispose();
     }
+
+    public void ReportRepeatedFailures() => LogRepeatedFailures(logger);
+
+    [LoggerMessage(
+        EventId = 51,
+        Level = LogLevel.Warning,
+        Message = "Renewing leases keeps failing, so locks may be lost. Check the cluster and the credentials."
+    )]
+    private static partial void LogRepeatedFailures(ILogger logger);
 
     [LoggerMessage(EventId = 50, Level = LogLevel.Debug, Message = "Cannot renew leases at {Address}: {Reason}")]
     private static partial void LogFailure(ILogger logger, Uri address, string reason);
@@ -66,6 +85,31 @@ internal sealed partial class LeaseConnector(
         catch (MemberCallException)
         {
             return null; // The member is not running.
+        }
+    }
+
+    /// <summary>Includes the IP address of the client's main connection, so that leases survive a DNS outage.</summary>
+    private IEnumerable<IPEndPoint> GetEndPoints(Uri address)
+    {
+        var main = connections.CurrentConnection;
+        var known = main?.Address == address ? main.EndPoint : null;
+        var hasFailedLast =
+            known is not null
+            && _lastFailureByEndPoint.TryGetValue(known, out var failureNumber)
+            && failureNumber == _lastFailureByAddress.GetValueOrDefault(address);
+        if (known is not null && !hasFailedLast)
+        {
+            yield return known;
+        }
+
+        foreach (var endPoint in Resolve(address).Where(endPoint => !endPoint.Equals(known)))
+        {
+            yield return endPoint;
+        }
+
+        if (hasFailedLast)
+        {
+            yield return known!;
         }
     }
 

@@ -1,4 +1,3 @@
-using Grpc.Core;
 using Ordo.Protocol.V1;
 
 namespace Ordo.Client;
@@ -19,6 +18,7 @@ internal sealed class LeaseRenewer(
 {
     private const int MaxLeasesPerKeepAlive = 1000;
     private const int MinAttemptsPerInterval = 8;
+    private const int FailuresBeforeWarning = 5;
     private static readonly TimeSpan InitialBackoff = TimeSpan.FromMilliseconds(10);
 
     private readonly object _monitor = new();
@@ -149,15 +149,17 @@ internal sealed class LeaseRenewer(
     private (TReply Reply, TimeSpan SentAt)? TryCall<TReply>(Func<ILeaseConnection, CancellationToken, TReply> call)
     {
         // A member that does not answer must be abandoned early enough to try others before any lease's deadline.
-        var attemptTimeout = Min(getShortestInterval(), settings.StallTimeout);
-        _connection ??= connector.TryConnect(Min(attemptTimeout / 2, settings.ConnectionAttemptDelay), _stopping.Token);
+        // If all members are that slow, later attempts get more time, so that leases with longer TTLs survive.
+        var allowedTime = getShortestInterval() * Math.Max(_failureCount, 1);
+        var attemptDelay = Min(getShortestInterval() / 2, settings.ConnectionAttemptDelay);
+        _connection ??= connector.TryConnect(attemptDelay, Min(allowedTime, settings.ConnectTimeout), _stopping.Token);
         if (_connection is null)
         {
             _failureCount++;
             return null;
         }
 
-        using var timeout = new CancellationTokenSource(attemptTimeout, settings.RealClock);
+        using var timeout = new CancellationTokenSource(Min(allowedTime, settings.StallTimeout), settings.RealClock);
         using var abort = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, _stopping.Token);
         try
         {
@@ -166,7 +168,9 @@ internal sealed class LeaseRenewer(
             _failureCount = 0;
             return (reply, sentAt);
         }
-        catch (RpcException failure)
+#pragma warning disable CA1031 // No failure may end the thread, because all leases depend on it.
+        catch (Exception failure)
+#pragma warning restore CA1031
         {
             connector.Abandon(_connection, failure);
             _connection = null;
@@ -181,6 +185,11 @@ internal sealed class LeaseRenewer(
         if (_failureCount <= 1)
         {
             return;
+        }
+
+        if (_failureCount == FailuresBeforeWarning)
+        {
+            connector.ReportRepeatedFailures();
         }
 
         var limit = Min(getShortestInterval() / MinAttemptsPerInterval, settings.MaxBackoff);
