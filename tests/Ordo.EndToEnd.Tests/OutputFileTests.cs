@@ -41,6 +41,19 @@ public sealed class OutputFileTests(SharedMember shared)
         );
 
     [Fact]
+    public Task Backup_prunes_the_directory_that_it_writes_to_and_keeps_the_new_file() =>
+        RunAsync(
+            """
+            mkdir -p backups real/inner real/backups
+            ln -s real/inner linked
+            touch backups/ordo-{2020,2999}0101T000000Z.backup
+            ordo backup linked/../backups/ --keep 1
+            test "$(find . -type f | wc -l)" = 1
+            ordo backup verify backups/*
+            """
+        );
+
+    [Fact]
     public Task Commands_that_need_a_regular_file_reject_a_pipe() =>
         RunAsync(
             """

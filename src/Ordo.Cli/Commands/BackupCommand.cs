@@ -187,7 +187,7 @@ internal static class BackupCommand
             job.PrintResult($"wrote {file}, {bytes} bytes", new() { ["file"] = file, ["bytes"] = bytes });
             if (job is { IsDestinationDirectory: true, KeepCount: { } keep })
             {
-                PruneOldFiles(job.DestinationPath, keep);
+                PruneOldFiles(job.DestinationPath, Path.GetFileName(file), keep);
             }
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
@@ -199,10 +199,13 @@ internal static class BackupCommand
         }
     }
 
-    private static void PruneOldFiles(string directory, int keep)
+    /// <summary>The new backup is always kept, even if a wrong clock has given other backups later names.</summary>
+    private static void PruneOldFiles(string directory, string newFileName, int keep)
     {
-        var backups = Directory.GetFiles(directory).Where(IsGeneratedFileName);
-        foreach (var old in backups.OrderDescending(StringComparer.Ordinal).Skip(keep))
+        var others = Directory
+            .GetFiles(directory)
+            .Where(path => IsGeneratedFileName(path) && Path.GetFileName(path) != newFileName);
+        foreach (var old in others.OrderDescending(StringComparer.Ordinal).Skip(keep - 1))
         {
             File.Delete(old);
         }

@@ -37,7 +37,9 @@ internal sealed record OutputTarget(
         }
 
         var standardOutput = UnixFiles.GetStatus(StandardOutputPath);
-        var status = path == StandardOutputArgument ? standardOutput : UnixFiles.GetStatus(path);
+
+        // .NET reads "link/.." as ".", unlike the kernel. A command must write where its other calls list and read.
+        var status = path == StandardOutputArgument ? standardOutput : UnixFiles.GetStatus(Path.GetFullPath(path));
         return path == StandardOutputArgument || status?.IsSameFile(standardOutput) == true
             ? new OutputTarget(path, IsStream: true, status, StandardOutput.Descriptor)
             : FollowLinks(path, status);
@@ -98,7 +100,7 @@ internal sealed record OutputTarget(
     private static OutputTarget FollowLinks(string path, UnixFileStatus? status)
     {
         var descriptors = Directory.Exists(DescriptorDirectory) ? UnixFiles.GetRealPath(DescriptorDirectory) : null;
-        var current = Path.Combine(".", path);
+        var current = Path.GetFullPath(path);
         for (var links = 0; links <= MaxLinks; links++)
         {
             var directory = Path.GetDirectoryName(current) ?? current;

@@ -18,9 +18,8 @@ public static class StandardError
             return;
         }
 
-        // If the caller has closed standard error, the runtime reuses its number and sets the close-on-exec flag.
-        var isInherited = Libc.Fcntl(FileDescriptor, Libc.GetDescriptorFlags) == 0;
-        var stream = isInherited ? new DescriptorStream(FileDescriptor) : Stream.Null;
+        // If the caller has closed standard error, the runtime reuses its number.
+        var stream = UnixFiles.IsInherited(FileDescriptor) ? new DescriptorStream(FileDescriptor) : Stream.Null;
         Console.SetError(new StreamWriter(stream) { AutoFlush = true });
     }
 

@@ -28,7 +28,6 @@ internal static partial class Libc
     public const nint IgnoreSignalHandler = 1; // SIG_IGN
     public const int LinuxSentByKernel = 0x80; // SI_KERNEL
     public const int SetChildSubreaper = 36; // PR_SET_CHILD_SUBREAPER
-    public const int GetDescriptorFlags = 1; // F_GETFD
     public const int LinuxOpenFileLimit = 7; // RLIMIT_NOFILE
     public const int SpawnWithDefaultSignals = 4; // POSIX_SPAWN_SETSIGDEF
     public const int SpawnWithSignalMask = 8; // POSIX_SPAWN_SETSIGMASK
@@ -71,9 +70,6 @@ internal static partial class Libc
 
     [LibraryImport("libc", EntryPoint = "prctl")]
     public static partial int Prctl(int operation, nuint value);
-
-    [LibraryImport("libc", EntryPoint = "fcntl")]
-    public static partial int Fcntl(int descriptor, int operation);
 
     [LibraryImport("libc", EntryPoint = "getrlimit")]
     public static partial int GetLimit(int resource, out ResourceLimit limit);

@@ -60,6 +60,17 @@ public sealed partial class MachineIndependenceTests
     }
 
     [Fact]
+    public void The_comparer_of_a_nested_class_is_checked_before_the_state_contains_an_instance()
+    {
+        var failure = Assert.Throws<ArgumentException>(() =>
+            new CheckpointCodec<Holder<Dictionary<int, Names>>>(serializer: null)
+        );
+        Assert.Matches("Names.Sorted .*culture", failure.Message);
+
+        _ = new CheckpointCodec<Holder<Dictionary<int, OrdinalNames>>>(serializer: null);
+    }
+
+    [Fact]
     public void A_command_that_sorts_strings_is_rejected_at_start()
     {
         var failure = Assert.Throws<ArgumentException>(() =>
@@ -116,6 +127,13 @@ public sealed partial class MachineIndependenceTests
     {
         public SortedSet<string> Sorted { get; init; } = [];
     }
+
+    private abstract class OrdinalNames
+    {
+        public SortedSet<string> Sorted { get; } = new(StringComparer.Ordinal);
+    }
+
+    private sealed class CustomerNames : OrdinalNames;
 
     private sealed class NamesSerializer : IReplicaSerializer<Names>
     {

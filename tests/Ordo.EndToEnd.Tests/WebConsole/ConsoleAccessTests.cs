@@ -8,6 +8,24 @@ namespace Ordo.EndToEnd.Tests.WebConsole;
 public sealed class ConsoleAccessTests(ChromiumFixture chromium) : ConsoleTest(chromium)
 {
     [Fact]
+    public async Task A_token_is_sent_in_clear_text_only_with_consent()
+    {
+        await using var admin = await OpenAsync("users");
+        await admin.ShowsAsync("There are no users");
+        var token = await GrantAsync(admin, ("Name", "boss"));
+
+        // This address reaches the member, but the browser does not count it as loopback.
+        await using var remote = await OpenAsync("users", $"[::ffff:7f00:1]:{Address.Split(':')[^1]}");
+        await remote.ShowsAsync("does not use HTTPS");
+        await remote.SignInAsync(token);
+        Assert.Equal(0, await remote.Page.EvaluateAsync<int>("sessionStorage.length"));
+
+        await remote.Page.GetByLabel("Sign in without encryption").CheckAsync();
+        await remote.SignInAsync(token);
+        await remote.ListsAsync("boss (you)");
+    }
+
+    [Fact]
     public async Task Each_user_is_offered_only_what_the_permissions_allow()
     {
         foreach (var name in new[] { "a.one", "secret", "shop.one" })

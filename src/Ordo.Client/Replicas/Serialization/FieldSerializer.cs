@@ -85,7 +85,7 @@ internal sealed partial class FieldSerializer : IValueSerializer
     }
 
     /// <summary>
-    /// An error message for the first field whose declared type cannot be saved, or null if there is no such field.
+    /// An error message for the first field whose declared type or initial comparer cannot be saved, or null.
     /// </summary>
     public string? UnsupportedTypeError { get; private set; }
 
@@ -113,6 +113,12 @@ internal sealed partial class FieldSerializer : IValueSerializer
         foreach (var field in shape.SerializedFields)
         {
             RegisterAndValidateType(field.FieldInfo.FieldType, field.GetFieldForErrorMessage(owner));
+
+            // A new state may not contain an instance of this type yet, so saving it would not reveal the comparer.
+            if (shape.InitiallySortsByCulture(field))
+            {
+                UnsupportedTypeError ??= CultureDependence.CreateException(field.ToString()).Message;
+            }
         }
 
         foreach (var related in GetItemOrImplementationTypes(shape))

@@ -54,9 +54,9 @@ internal sealed class ObjectGraphComparer
 
     private void CompareOrEnqueue(object? original, object? copy, StateField? owner)
     {
-        if (!_isComparingCommands && original is not null)
+        if (!_isComparingCommands && original is not null && TypeShape.HasCultureDependentComparer(original))
         {
-            ThrowIfCultureDependent(original, owner);
+            throw CultureDependence.CreateException(owner?.ToString() ?? TypeShape.FormatTypeName(original.GetType()));
         }
 
         if (ReferenceEquals(original, copy) || (_isComparingCommands && copy is JsonElement or JsonNode))
@@ -75,18 +75,6 @@ internal sealed class ObjectGraphComparer
         else if (!ScalarSerializer.AreEqual(original, copy))
         {
             RecordFirstDifference(owner, "has a different value");
-        }
-    }
-
-    private static void ThrowIfCultureDependent(object value, StateField? owner)
-    {
-        var type = value.GetType();
-        if (
-            TypeShape.ForType(type).CollectionShape is { UsesComparer: true } collection
-            && CultureDependence.Affects(type, collection.GetConstructorArguments(value)[0])
-        )
-        {
-            throw CultureDependence.CreateException(owner?.ToString() ?? TypeShape.FormatTypeName(type));
         }
     }
 

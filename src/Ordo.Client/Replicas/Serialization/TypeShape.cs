@@ -177,8 +177,25 @@ internal sealed class TypeShape
             return false;
         }
 
+        return IdentifyComparer(GetInitialValue(field)) is { } initial && !initial.Equals(comparer);
+    }
+
+    /// <summary>Whether the parameterless constructor gives a field a collection that sorts by a culture.</summary>
+    public bool InitiallySortsByCulture(StateField field) =>
+        _parameterlessConstructor is not null
+        && !Type.IsAbstract
+        && CultureDependence.Affects(field.FieldInfo.FieldType, comparer: null)
+        && GetInitialValue(field) is { } value
+        && HasCultureDependentComparer(value);
+
+    public static bool HasCultureDependentComparer(object value) =>
+        ForType(value.GetType()).CollectionShape is { UsesComparer: true } collection
+        && CultureDependence.Affects(value.GetType(), collection.GetConstructorArguments(value)[0]);
+
+    private object? GetInitialValue(StateField field)
+    {
         _initialInstance ??= CreateInstance();
-        return IdentifyComparer(field.FieldInfo.GetValue(_initialInstance)) is { } initial && !initial.Equals(comparer);
+        return field.FieldInfo.GetValue(_initialInstance);
     }
 
     /// <summary>Returns equal objects for collections with the same kind of comparer, and null without one.</summary>

@@ -44,6 +44,12 @@ function App() {
   return html`<main class="card sign-in">${brand()} ${content}</main>`;
 }
 
+/** The browser submits the form only if the box is checked. HTTPS and loopback are secure contexts, and need no box. */
+const clearTextConsent = () => html`
+  <p class="alert warning">This page does not use HTTPS. Anyone who can read the network traffic can use your token.</p>
+  <label class="field checkbox">Sign in without encryption <input type="checkbox" required /></label>
+`;
+
 function SignIn({ error }) {
   const input = useRef();
   useLayoutEffect(() => input.current.focus(), []);
@@ -56,6 +62,7 @@ function SignIn({ error }) {
       <form onSubmit=${signIn}>
         <label class="field">Token <input ref=${input} type="password" pattern="[ -~]+" required /></label>
         <p class="muted">An admin creates a token in the Users view, or with <code>ordo access grant</code>.</p>
+        ${!isSecureContext && clearTextConsent()}
         ${error && html`<p class="alert bad" role="alert">${error.message}</p>`}
         <button class="primary">Sign in</button>
       </form>
