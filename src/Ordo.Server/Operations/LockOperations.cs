@@ -59,7 +59,10 @@ internal static class LockOperations
         Run = GetAsync,
     };
 
-    public static readonly ListOperation<LockDescription, ListLocksReply> List = new(Locks.Descriptor, nameof(List))
+    public static readonly UnaryOperation<ListRequest, ListLocksReply> List = new ListOperation<
+        LockDescription,
+        ListLocksReply
+    >(Locks.Descriptor, nameof(List))
     {
         Level = request => request.Level,
         Validate = request => ValidateList(request, "lock"),

@@ -90,7 +90,10 @@ internal static class SequenceOperations
         Errors = [SequenceNotFound],
     };
 
-    public static readonly ListOperation<SequenceState, ListReply> List = new(Sequences.Descriptor, nameof(List))
+    public static readonly UnaryOperation<ListRequest, ListReply> List = new ListOperation<SequenceState, ListReply>(
+        Sequences.Descriptor,
+        nameof(List)
+    )
     {
         Level = request => request.Level,
         Validate = request => ValidateList(request, "sequence"),

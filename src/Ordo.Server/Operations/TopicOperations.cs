@@ -82,7 +82,10 @@ internal static class TopicOperations
         Errors = [TopicNotFound],
     };
 
-    public static readonly ListOperation<TopicDescription, ListTopicsReply> List = new(Topics.Descriptor, nameof(List))
+    public static readonly UnaryOperation<ListRequest, ListTopicsReply> List = new ListOperation<
+        TopicDescription,
+        ListTopicsReply
+    >(Topics.Descriptor, nameof(List))
     {
         Level = request => request.Level,
         Validate = request => ValidateList(request, "topic"),

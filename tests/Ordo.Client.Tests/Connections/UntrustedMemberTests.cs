@@ -32,9 +32,11 @@ public sealed class UntrustedMemberTests
     {
         await using var first = await FakeMember.StartAsync(new FakeCluster());
         await using var second = await FakeMember.StartAsync(new FakeCluster());
-        var options = CreateOptionsWithHttpsEndpoints(first);
-        options.Endpoints.Add(second.Address);
-        await using var client = ClientHarness.CreateClient(options);
+        var settings = ClientHarness.CreateSettings(CreateOptionsWithHttpsEndpoints(first));
+
+        // A cleartext endpoint stands for the trusted member. The public options cannot mix the two schemes.
+        settings = settings with { Endpoints = [.. settings.Endpoints, new Uri($"http://{second.Address}")] };
+        await using var client = new OrdoClient(settings);
         for (var call = 1; call <= 10; call++)
         {
             Assert.Equal(call, await client.SkipBackoffsAsync(client.GetSequence("orders").NextAsync()));

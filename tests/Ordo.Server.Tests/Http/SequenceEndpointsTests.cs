@@ -205,7 +205,7 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
     [InlineData("{}")]
     [InlineData(
         """{"keyRetentionMs":1000,"step":1}""",
-        "Unknown field 'step'. Allowed fields: keyRetentionMs, format."
+        "Unknown field 'step'. Allowed fields: keyRetentionMs, format, fromPeriod."
     )]
     [InlineData(
         """{"keyRetentionMs":"7d"}""",
