@@ -68,7 +68,7 @@ public static class BackupFile
             || !header.StartsWith(Magic[..^1])
         )
         {
-            throw new InvalidDataException("The file is not an Ordo backup.");
+            throw new InvalidDataException("The file is not an Ordo backup. If it is compressed, decompress it.");
         }
 
         if (!header.StartsWith(Magic))

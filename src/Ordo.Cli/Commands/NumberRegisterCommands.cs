@@ -188,7 +188,7 @@ internal static partial class NumberRegisterCommands
                         new VoidJson(sequence.Name, voided.Number, voided.Id),
                         RegisterJsonContext.Default.VoidJson
                     )
-                    : $"{voided.Number} is void"
+                    : $"{voided.Number} is void (ID {voided.Id})"
             );
         });
         return command;

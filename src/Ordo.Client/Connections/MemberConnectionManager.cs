@@ -49,7 +49,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     }
 
     /// <summary>Why the last connection failed. This text is included in timeout errors.</summary>
-    public string LastFailureMessage { get; private set; } = "No member has been contacted yet.";
+    public string LastFailureMessage { get; private set; } = "The first attempt to connect has not completed.";
 
     /// <summary>The members whose latest connection attempt failed, and why.</summary>
     public IReadOnlyDictionary<Uri, MemberCallException> ConnectFailures

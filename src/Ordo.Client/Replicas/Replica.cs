@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
 
@@ -137,11 +138,12 @@ internal sealed partial class Replica<TState>(
         }
         catch (OrdoException failure)
             when (failure is OrdoRejectedException or OrdoUnavailableException
-                && _currentStall is { OccurredWhileLoadingCheckpoint: false } stall
+                && _currentStall is { OccurredWhileLoadingCheckpoint: false, Cause: not JsonException } stall
             )
         {
             // A command in the topic threw an exception, which has already been logged. Finish starting the replica
-            // with the state just before that command, so that the application can at least read.
+            // with the state just before that command, so that the application can at least read. A command that
+            // this version cannot even parse fails the start instead, because other versions may be far beyond it.
             await WaitUntilAppliedAsync(stall.Cursor with { Offset = stall.Cursor.Offset - 1 })
                 .WaitAsync(cancellationToken)
                 .ConfigureAwait(false);

@@ -246,8 +246,8 @@ internal static class CommandErrors
             ),
             CommandStatus.NumberNotFound => new(
                 OrdoErrorCode.NumberNotFound,
-                $"'{name}' has issued no {DescribeNumber(command, number)}. Specify the full formatted number, such "
-                    + "as INV-2026-00017."
+                $"'{name}' has issued no {DescribeNumber(command, number)}. Specify the full formatted number as "
+                    + "the register lists it, or select the number by its ID (--id)."
             ),
             CommandStatus.NumberAmbiguous => new(
                 OrdoErrorCode.NumberAmbiguous,

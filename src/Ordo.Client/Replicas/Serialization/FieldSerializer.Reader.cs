@@ -325,7 +325,7 @@ internal sealed partial class FieldSerializer
                     owner,
                     $"{TypeShape.FormatTypeName(shape.Type)} has no field or property {property.Name}",
                     "Declare exactly one under that name, or run the version that saved the checkpoint. To discard "
-                        + "the data, declare the field and mark it [NonSerialized]."
+                        + "the data, mark the field [NonSerialized], or the property [field: NonSerialized]."
                 );
 
             // Other fields may refer to objects within the value.
