@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Grpc.Core;
 using Ordo.Protocol.V1;
 
@@ -7,6 +8,9 @@ namespace Ordo.Client.Connections;
 internal sealed class MemberChannel : IDisposable
 {
     private const string ClosedMessage = "The connection was closed.";
+
+    /// <summary>From this size on, a request can delay a probe by seconds on a slow link.</summary>
+    private const int MinUploadBytes = 16 * 1024;
 
     private readonly ITransportConnection _connection;
     private readonly TimeProvider _clock;
@@ -61,8 +65,18 @@ internal sealed class MemberChannel : IDisposable
         CancellationToken cancellationToken
     )
     {
-        using var call = method(this, request, new CallOptions(cancellationToken: cancellationToken));
-        return await call.ResponseAsync.ConfigureAwait(false);
+        var isUpload = request is IMessage message && message.CalculateSize() >= MinUploadBytes;
+        var stallDetector = isUpload ? StallDetector : null;
+        stallDetector?.BeginUpload();
+        try
+        {
+            using var call = method(this, request, new CallOptions(cancellationToken: cancellationToken));
+            return await call.ResponseAsync.ConfigureAwait(false);
+        }
+        finally
+        {
+            stallDetector?.EndUpload();
+        }
     }
 
     /// <summary>Waits for a reply or for one message of a stream, while checking that the member is alive.</summary>

@@ -23,12 +23,14 @@ internal sealed class StallDetector : IDisposable
     private readonly Func<Task<DescribeReply?>> _probe;
     private readonly Action<string> _onStall;
     private readonly TimeSpan _checkInterval;
+    private readonly int _maxSilentChecksDuringUpload;
     private readonly ITimer _timer;
     private readonly Lock _lock = new();
     private bool _isRunning;
     private bool _isProbing;
     private int _waitCount;
     private int _watchCount;
+    private int _uploadCount;
     private long _lastReadCount;
     private int _silentChecks;
     private int _checksSinceProbe;
@@ -48,6 +50,7 @@ internal sealed class StallDetector : IDisposable
         _probe = probe;
         _onStall = onStall;
         _checkInterval = settings.StallTimeout / ChecksPerStallTimeout;
+        _maxSilentChecksDuringUpload = Math.Max(MaxSilentChecks, (int)(settings.CallTimeout / _checkInterval));
         _timer = DetachedExecutionContext.Run(() =>
             settings.Clock.CreateTimer(_ => Check(), state: null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan)
         );
@@ -92,6 +95,15 @@ internal sealed class StallDetector : IDisposable
         }
     }
 
+    /// <summary>Tolerates silence for as long as a call may take, until <see cref="EndUpload"/> is called.</summary>
+    /// <remarks>
+    /// On a slow link, a probe waits behind a large request, and a healthy member has nothing to send in the meantime.
+    /// Completed writes would not show progress, because the buffers on the way can hold the whole request.
+    /// </remarks>
+    public void BeginUpload() => Interlocked.Increment(ref _uploadCount);
+
+    public void EndUpload() => Interlocked.Decrement(ref _uploadCount);
+
     public void Dispose() => _timer.Dispose();
 
     private void Check()
@@ -100,6 +112,7 @@ internal sealed class StallDetector : IDisposable
         bool shouldProbe;
         lock (_lock)
         {
+            var maxSilentChecks = Volatile.Read(ref _uploadCount) > 0 ? _maxSilentChecksDuringUpload : MaxSilentChecks;
             var readCount = _getReadCount();
             _silentChecks = readCount == _lastReadCount ? _silentChecks + 1 : 0;
             _lastReadCount = readCount;
@@ -109,7 +122,7 @@ internal sealed class StallDetector : IDisposable
                 return;
             }
 
-            isStalled = _silentChecks >= MaxSilentChecks;
+            isStalled = _silentChecks >= maxSilentChecks;
             _checksSinceProbe++;
             shouldProbe = !_isProbing && _checksSinceProbe >= ChecksPerProbe;
             if (shouldProbe)

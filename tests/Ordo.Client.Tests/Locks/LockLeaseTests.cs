@@ -212,7 +212,8 @@ public sealed class LockLeaseTests : IAsyncLifetime
     public async Task Renewal_needs_no_DNS_while_the_client_is_connected()
     {
         var options = ClientHarness.CreateClientOptions(_member);
-        options.Endpoints = [$"ordo.invalid:{_member.Port}"];
+        _member.AdvertisedAddress = $"ordo.invalid:{_member.Port}";
+        options.Endpoints = [_member.AdvertisedAddress];
         var settings = ClientHarness.CreateSettings(options, clock: _clock) with
         {
             // Only the main connection uses this resolver.
@@ -225,6 +226,19 @@ public sealed class LockLeaseTests : IAsyncLifetime
         AdvanceTo(seconds: 25);
 
         (await WaitForPausedCallAsync()).SetResult();
+        Assert.Equal(2, _member.TotalAcceptedConnectionCount);
+    }
+
+    [Fact]
+    public async Task Lease_is_renewed_although_no_new_connection_can_be_opened()
+    {
+        await using var client = CreateClient();
+        var lease = await client.Leases.RentAsync(Options.Ttl, CancellationToken.None);
+        _member.UnaryCallErrorSelector = method =>
+            method == "Describe" ? FakeCluster.CreateRpcException(StatusCode.Unavailable, "unavailable") : null;
+        AdvanceTo(seconds: 25);
+
+        await Wait.UntilTrueAsync(() => lease.ExpiresAt == TimeSpan.FromSeconds(25 + 90));
     }
 
     [Fact]

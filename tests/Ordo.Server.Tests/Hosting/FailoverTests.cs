@@ -88,6 +88,29 @@ public sealed class FailoverTests : IAsyncLifetime
         await _clientClock.AdvanceUntilAsync(call, BackoffStep);
     }
 
+    [Fact]
+    public async Task Silence_is_not_a_stall_while_a_large_write_is_pending_that_cannot_be_retried()
+    {
+        var cancellation = TestContext.Current.CancellationToken;
+        await using var other = _cluster.CreateClient(1);
+        await using var proxy = new ResponseDroppingProxy(_cluster.MemberConfigEntries[0].ApiPort);
+        await using var client = CreateClient(proxy, useSessions: false);
+        await other.GetSequence("ids").NextAsync(cancellationToken: cancellation);
+        await client.GetSequence("ids").NextAsync(cancellationToken: cancellation);
+        var connection = client.ConnectionManager.CurrentConnection!;
+        using var abandon = new CancellationTokenSource();
+
+        proxy.FreezeOpenConnections();
+        var upload = client.Tree.CreateAsync("/large", new byte[100_000], cancellationToken: abandon.Token);
+        await Eventually.TrueAsync("the write arrives", async () => await other.Tree.GetAsync("/large") is not null);
+        AdvanceUntilClientLeaves(client, connection);
+        Assert.Same(connection, client.ConnectionManager.CurrentConnection);
+
+        await abandon.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => upload);
+        Assert.InRange(AdvanceUntilClientLeaves(client, connection), TimeSpan.Zero, StallTimeout);
+    }
+
     /// <summary>Returns the time since the last data, which may have been under way at the freeze.</summary>
     private TimeSpan AdvanceUntilClientLeaves(OrdoClient client, MemberConnection connection)
     {

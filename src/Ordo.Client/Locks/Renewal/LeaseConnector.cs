@@ -24,6 +24,9 @@ internal sealed partial class LeaseConnector(
     private readonly ConcurrentDictionary<IPEndPoint, long> _lastFailureByEndPoint = new();
     private long _failureCount;
 
+    /// <summary>The network connection of the client's other calls, if it is open. It needs the thread pool.</summary>
+    public MemberChannel? SharedChannel => transport.SupportsFailover ? connections.CurrentConnection?.Channel : null;
+
     /// <summary>Connects to the first member of the client's cluster that answers. Returns null if none does.</summary>
     /// <param name="attemptDelay">How long an attempt may take before the next one starts.</param>
     public ILeaseConnection? TryConnect(TimeSpan attemptDelay, TimeSpan timeout, CancellationToken cancellationToken)

@@ -1,3 +1,4 @@
+using Ordo.Client.Connections;
 using Ordo.Protocol.V1;
 
 namespace Ordo.Client;
@@ -30,6 +31,7 @@ internal sealed class LeaseRenewer(
     // Only the dedicated thread uses these fields.
     private ILeaseConnection? _connection;
     private int _failureCount;
+    private Task _fallback = Task.CompletedTask;
 
     /// <summary>Renews the leases as soon as possible, and keeps trying for as long as they are valid.</summary>
     public void Renew(IEnumerable<ClientLease> leases)
@@ -115,12 +117,56 @@ internal sealed class LeaseRenewer(
     private void SendKeepAlive(ClientLease[] leases)
     {
         var request = new KeepAliveRequest { Ids = { leases.Select(lease => lease.Id) } };
-        if (TryCall((connection, timeout) => connection.KeepAlive(request, timeout)) is not var (reply, sentAt))
+        if (TryCall((connection, timeout) => connection.KeepAlive(request, timeout)) is var (reply, sentAt))
         {
-            Renew(leases);
+            ApplyReply(leases, reply, sentAt);
             return;
         }
 
+        Renew(leases);
+        if (_fallback.IsCompleted && connector.SharedChannel is { } channel)
+        {
+            _fallback = DetachedExecutionContext.RunAsync(() => SendFallbackAsync(channel, request, leases));
+        }
+    }
+
+    /// <summary>Sends a keep-alive over the connection of the client's other calls, on the thread pool.</summary>
+    /// <remarks>
+    /// That connection may still work when no new one can be opened, for example at a member's connection limit or
+    /// while DNS is down. The dedicated thread does not wait for the result.
+    /// </remarks>
+    private async Task SendFallbackAsync(MemberChannel channel, KeepAliveRequest request, ClientLease[] leases)
+    {
+        var sentAt = settings.RealTime;
+        try
+        {
+            var reply = await channel
+                .CallUnaryAsync(
+                    static (member, request, options) => member.LeasesClient.KeepAliveAsync(request, options),
+                    request,
+                    settings.StallTimeout,
+                    _stopping.Token
+                )
+                .ConfigureAwait(false);
+            ApplyReply(leases, reply, sentAt);
+        }
+        catch (Exception failure) when (failure is MemberCallException or OperationCanceledException)
+        {
+            return;
+        }
+
+        // After a late reply, the leases are already due again.
+        if (settings.RealTime - sentAt < getShortestInterval())
+        {
+            lock (_monitor)
+            {
+                _dueLeases.ExceptWith(leases);
+            }
+        }
+    }
+
+    private static void ApplyReply(ClientLease[] leases, KeepAliveReply reply, TimeSpan sentAt)
+    {
         foreach (var (lease, ttlMs) in leases.Zip(reply.TtlsMs))
         {
             if (ttlMs == 0)
