@@ -10,6 +10,8 @@ internal sealed record RetryPolicy(Random Random)
 {
     private static readonly TimeSpan InitialDelay = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan MaxDelay = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan InitialSessionDelay = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan MaxSessionDelay = TimeSpan.FromSeconds(2);
 
     /// <summary>
     /// The maximum number of times that a call is retried after an error reply. By default, a call is retried until its
@@ -38,6 +40,16 @@ internal sealed record RetryPolicy(Random Random)
     /// <summary>Whether a call that has been retried <paramref name="retryCount"/> times may try again.</summary>
     public bool AllowsRetry(int retryCount, TimeSpan remainingTime) =>
         retryCount < MaxRetries && remainingTime > MinTimeForAttempt;
+
+    /// <summary>Returns the delay before opening a session, after this many have ended without a new result.</summary>
+    /// <remarks>
+    /// Losing one session is normal for a client that has been idle. Further losses mean that more clients are active
+    /// than the quota allows. Without a random delay, they would keep evicting each other's sessions before using them.
+    /// </remarks>
+    public TimeSpan GetDelayBeforeNewSession(int lostSessionCount) =>
+        lostSessionCount < 2
+            ? TimeSpan.Zero
+            : ComputeBackoff(InitialSessionDelay, MaxSessionDelay, lostSessionCount - 2, Random);
 
     /// <summary>Returns the delay before the next retry of a call without a deadline.</summary>
     public TimeSpan GetDelay(int retryCount) => ComputeBackoff(InitialDelay, MaxDelay, retryCount, Random);

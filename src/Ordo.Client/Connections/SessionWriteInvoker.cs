@@ -44,9 +44,10 @@ internal sealed class SessionWriteInvoker(
         await invoker.WaitForSemaphoreAsync(_writeLock, deadline, cancellationToken).ConfigureAwait(false);
         try
         {
+            var lostSessionCount = 0;
             for (var retryCount = 0; ; retryCount++)
             {
-                await EnsureSessionAsync(deadline, cancellationToken).ConfigureAwait(false);
+                await EnsureSessionAsync(lostSessionCount, deadline, cancellationToken).ConfigureAwait(false);
                 setSession(request, NumberNextRequest());
                 var attempts = new WriteOutcomeTracker();
                 try
@@ -59,6 +60,7 @@ internal sealed class SessionWriteInvoker(
                 {
                     // The session has ended and no attempt took effect, so a retry in a new session is safe.
                     SessionId = 0;
+                    lostSessionCount++;
                 }
                 catch (SessionEndedException)
                 {
@@ -114,10 +116,20 @@ internal sealed class SessionWriteInvoker(
             : throw new OrdoUnavailableException(rejection.Message, rejection);
     }
 
-    private async Task EnsureSessionAsync(TimeSpan deadline, CancellationToken cancellationToken)
+    private async Task EnsureSessionAsync(int lostSessionCount, TimeSpan deadline, CancellationToken cancellationToken)
     {
         if (SessionId == 0)
         {
+            var delay = settings.RetryPolicy.GetDelayBeforeNewSession(lostSessionCount);
+            if (delay > TimeSpan.Zero && settings.ElapsedSinceCreation + delay >= deadline)
+            {
+                throw new OrdoUnavailableException(
+                    $"The cluster evicted {lostSessionCount} sessions in a row before the request was executed. "
+                        + "Use fewer clients at the same time, or raise the user's quota."
+                );
+            }
+
+            await Task.Delay(delay, settings.Clock, cancellationToken).ConfigureAwait(false);
             SessionId = (
                 await invoker
                     .InvokeAsync(

@@ -34,6 +34,7 @@ internal sealed partial class SessionStream
         {
             _lastProgressAt = _lastReplyAt;
             _throttleCountSinceProgress = 0;
+            _lostSessionCountSinceProgress = 0;
             _sendLimit = Math.Min(_sendLimit + outcomeCount, RequestWindow.Capacity);
             RefillWindow();
         }

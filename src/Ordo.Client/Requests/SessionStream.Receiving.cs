@@ -9,6 +9,7 @@ internal sealed partial class SessionStream
 {
     private readonly Queue<(PendingRequest Request, IdRange Ids, Exception? Failure)> _undeliveredOutcomes = new();
     private int _openSessionRetryCount;
+    private int _lostSessionCountSinceProgress;
 
     /// <summary>
     /// Runs the receive loop. If the loop throws because of a bug in this library, all pending requests fail. The next
@@ -151,6 +152,8 @@ internal sealed partial class SessionStream
     /// </remarks>
     private async Task<bool> TryOpenSessionAsync(MemberConnection connection)
     {
+        var delay = _settings.RetryPolicy.GetDelayBeforeNewSession(_lostSessionCountSinceProgress);
+        await Task.Delay(delay, _settings.Clock, _clientClosingToken).ConfigureAwait(false);
         try
         {
             _sessionId = (
@@ -277,6 +280,7 @@ internal sealed partial class SessionStream
             {
                 _isSessionLost = false;
                 _sessionId = 0;
+                _lostSessionCountSinceProgress++;
                 failed = RemoveFailedRequestsLocked(
                     static (_, request, _) =>
                         request.UnresolvedAttemptCount > 0 ? CreateSessionEndedException(request) : null,
@@ -388,6 +392,7 @@ internal sealed partial class SessionStream
                 break;
             case StatusCode.FailedPrecondition when item.Reason == ProtocolMapper.SessionNotFoundReasonCode:
                 _isSessionLost = true;
+                request.LastUnavailableMessage = item.Detail;
                 request.UnresolvedAttemptCount--;
                 if (request.UnresolvedAttemptCount > 0)
                 {

@@ -104,6 +104,45 @@ public sealed class SessionQuotaTests
         Assert.Equal(2, attempts);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_client_backs_off_if_its_new_session_is_evicted_too(bool isUnary)
+    {
+        await using var harness = await ClientHarness.StartAsync();
+        var attempts = 0;
+        harness.FakeMembers[0].NextIdHandlingSelector = _ =>
+        {
+            EvictTwice();
+            return NextIdRequestHandling.Apply;
+        };
+        harness.FakeMembers[0].OnUnaryCallReceived = method =>
+        {
+            if (method == "Create")
+            {
+                EvictTwice();
+            }
+        };
+        var orders = harness.Client.GetSequence("orders");
+        var maxBackoff = TimeSpan.FromMilliseconds(250);
+
+        Task call = isUnary ? orders.CreateAsync() : orders.NextAsync().AsTask();
+        await Wait.UntilTrueAsync(() =>
+            harness.Clock.PendingDelays.Any(delay => delay >= maxBackoff / 2 && delay <= maxBackoff)
+        );
+
+        Assert.Equal(2, attempts);
+        await harness.Clock.AdvanceUntilAsync(call, maxBackoff);
+
+        void EvictTwice()
+        {
+            if (++attempts <= 2)
+            {
+                harness.Cluster.EndAllSessions();
+            }
+        }
+    }
+
     [Fact]
     public async Task An_idle_client_acknowledges_the_responses_of_both_sessions()
     {
