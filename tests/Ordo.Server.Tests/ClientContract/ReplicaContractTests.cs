@@ -124,6 +124,11 @@ public sealed class ReplicaContractTests(ClientContractFixture clients) : IClass
         var rejection = await Assert.ThrowsAsync<OrdoRejectedException>(() => replica.SyncAsync(TestCancellationToken));
         Assert.Equal(OrdoErrorCode.InvalidRequest, rejection.ErrorCode);
         Assert.Contains("reason", rejection.Message, StringComparison.Ordinal);
+
+        // A new replica must not start with the state before that command, as if nothing were wrong.
+        await Assert.ThrowsAsync<OrdoRejectedException>(() =>
+            topic.JoinAsync<CounterState>(cancellationToken: TestCancellationToken)
+        );
     }
 
     [Theory]

@@ -4,7 +4,7 @@ namespace Ordo.TestKit;
 public static class OlderVersionBuild
 {
     /// <summary>The commit to upgrade from. It must use the current storage and peer formats.</summary>
-    private const string BaselineCommit = "153ac40cf37ca7f75ef24c7b79de1768f1c3b27c";
+    private const string BaselineCommit = "d16e8bf28c231467a1af5afb3e4a7e266719f33e";
 
     /// <summary>
     /// Returns the path of the older executable, and builds it if necessary. As a <see cref="Prerequisite"/>, the Git
