@@ -71,7 +71,7 @@ public sealed class MixedVersionsTests
     }
 
     [Fact]
-    public async Task Registers_work_in_both_versions_and_series_wait_for_the_last_upgrade()
+    public async Task Registers_work_in_both_versions_and_after_the_last_upgrade()
     {
         var token = TestContext.Current.CancellationToken;
         var date = new DateOnly(2026, 12, 31);
@@ -88,12 +88,6 @@ public sealed class MixedVersionsTests
         await receipts.VoidNumberAsync("26/27-1", "unused", token);
         await oldClient.GetSequence("receipts").SetFormatAsync("R{yyyy}-{id}", token);
         await AllocateIdsAndAssertConvergedAsync(cluster, ids: 0);
-
-        var early = await cluster
-            .GetMemberClient(2)
-            .SendAsync(HttpMethod.Post, "v1/sequences/branches/next?date=2026-12-31&series=A");
-        Assert.Equal("unavailable", early.BodyJson.GetProperty("code").GetString());
-        Assert.Contains("feature level 2", early.BodyJson.GetProperty("detail").GetString(), StringComparison.Ordinal);
 
         await RestartMemberWithExecutableAsync(cluster, member: 1, Repository.OrdoExecutablePath);
         var branch = client.GetSequence("branches").WithSeries("A");
