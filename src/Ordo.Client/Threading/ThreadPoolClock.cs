@@ -26,7 +26,7 @@ internal sealed class ThreadPoolClock : TimeProvider
     private TimeSpan _probeUntil;
 
     /// <param name="queueWork">
-    /// Adds work to the end of the pool's queue. A timer alone is no probe, because it can overtake the queue.
+    /// Adds work to the end of the pool's queue. A timer is not enough, because it can overtake the queue.
     /// </param>
     public ThreadPoolClock(TimeProvider realClock, Action<Action> queueWork)
     {

@@ -246,8 +246,8 @@ internal static class CommandErrors
             ),
             CommandStatus.NumberNotFound => new(
                 OrdoErrorCode.NumberNotFound,
-                $"'{name}' has issued no {DescribeNumber(command, number)}. Specify the full formatted number as "
-                    + "the register lists it, or select the number by its ID (--id)."
+                $"'{name}' has issued no {DescribeNumber(command, number)}. To list the issued numbers, "
+                    + $"run 'ordo seq register {name}'."
             ),
             CommandStatus.NumberAmbiguous => new(
                 OrdoErrorCode.NumberAmbiguous,

@@ -247,12 +247,12 @@ public sealed class LockLeaseTests : IAsyncLifetime
         await using var client = CreateClient();
         await AcquireAsync(client);
         await _member.StopAsync();
-        await using var stranger = await FakeMember.StartAsync(new FakeCluster(), port: _member.Port);
+        await using var foreign = await FakeMember.StartAsync(new FakeCluster(), port: _member.Port);
         var wasRenewed = false;
-        stranger.OnUnaryCallReceived = method => wasRenewed |= method == "KeepAlive";
+        foreign.OnUnaryCallReceived = method => wasRenewed |= method == "KeepAlive";
         AdvanceTo(seconds: 25);
 
-        await Wait.UntilTrueAsync(() => wasRenewed || stranger.TotalAcceptedConnectionCount >= 2);
+        await Wait.UntilTrueAsync(() => wasRenewed || foreign.TotalAcceptedConnectionCount >= 2);
         Assert.False(wasRenewed);
     }
 

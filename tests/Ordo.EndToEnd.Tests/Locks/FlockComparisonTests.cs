@@ -106,7 +106,7 @@ public sealed class FlockComparisonTests(SharedMember shared)
             ordo: expected
         );
 
-    /// <summary>A signal terminates flock and leaves its command running. Nobody would renew a lease then.</summary>
+    /// <summary>A signal terminates flock and leaves its command running. A lease would then expire.</summary>
     [Theory]
     [InlineData("", "HUP", 129)]
     [InlineData("", "INT", 130)]
