@@ -9,14 +9,14 @@ public sealed record EtcdServer(string Name, string DataDirectory, string Client
     /// <summary>Returns the arguments with which <c>etcd</c> runs this server as a part of a cluster.</summary>
     public string[] GetArguments(IEnumerable<EtcdServer> cluster) =>
         [
-            .. GetBootstrapArguments(cluster),
+            .. GetIdentityArguments(cluster),
             $"--listen-client-urls={ClientUrl}",
             $"--advertise-client-urls={ClientUrl}",
             $"--listen-peer-urls={PeerUrl}",
         ];
 
     /// <summary>Returns the arguments that <c>etcd</c> and <c>etcdctl snapshot restore</c> have in common.</summary>
-    internal string[] GetBootstrapArguments(IEnumerable<EtcdServer> cluster) =>
+    internal string[] GetIdentityArguments(IEnumerable<EtcdServer> cluster) =>
         [
             $"--name={Name}",
             $"--data-dir={DataDirectory}",

@@ -251,7 +251,7 @@ public sealed class EtcdTestCluster : IAsyncDisposable
     {
         await KillServerAsync(0);
         Directory.Delete(_servers[0].DataDirectory, recursive: true);
-        string[] arguments = ["snapshot", "restore", snapshot, .. _servers[0].GetBootstrapArguments(_servers)];
+        string[] arguments = ["snapshot", "restore", snapshot, .. _servers[0].GetIdentityArguments(_servers)];
         (await RunEtcdctlOnceAsync(arguments)).AssertSuccess();
         StartServer(0);
         await WaitUntilReadyAsync();

@@ -10,6 +10,9 @@ public sealed record MemberHttpResponse(HttpStatusCode StatusCode, string Body)
     /// <summary>The body as JSON.</summary>
     public JsonElement BodyJson => JsonDocument.Parse(Body).RootElement;
 
+    /// <summary>The error code, or null if the status is 200.</summary>
+    public string? ErrorCode => StatusCode == HttpStatusCode.OK ? null : BodyJson.GetProperty("code").GetString();
+
     /// <summary>The first issued ID. Throws if the request failed.</summary>
     public long FirstIssuedId =>
         StatusCode == HttpStatusCode.OK

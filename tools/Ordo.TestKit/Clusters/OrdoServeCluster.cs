@@ -64,8 +64,9 @@ public sealed class OrdoServeCluster : IAsyncDisposable
     private string ConfigPath => Path.Combine(_folder.Path, "ordo.json");
 
     /// <summary>
-    /// Starts a new cluster and waits until the started members are ready. <paramref name="prepare"/> runs before any
-    /// member starts. If <paramref name="membersToStart"/> is set, only that many members start.
+    /// Starts the members of a new cluster, initializes it, and waits until they are ready. <paramref name="prepare"/>
+    /// runs before any member starts. If <paramref name="membersToStart"/> is set, only that many members start, and
+    /// <c>ordo.json</c> must list no others. If it is 0, the test starts and initializes the cluster itself.
     /// </summary>
     public static Task<OrdoServeCluster> StartAsync(
         int members,
@@ -84,7 +85,12 @@ public sealed class OrdoServeCluster : IAsyncDisposable
                     .Select(member => member.MemberId)
                     .ToList();
                 initialMembers.ForEach(member => cluster.StartMember(member));
-                await (initialMembers.Count > 0 ? cluster.WaitUntilReadyAsync(initialMembers) : Task.CompletedTask);
+                if (initialMembers.Count > 0)
+                {
+                    await cluster.InitializeAsync();
+                    await cluster.WaitUntilReadyAsync(initialMembers);
+                }
+
                 return cluster;
             }
             catch
@@ -117,14 +123,6 @@ public sealed class OrdoServeCluster : IAsyncDisposable
         File.WriteAllText(ConfigPath, file.ToJsonString());
     }
 
-    /// <summary>Sets <c>cluster:name</c>. Call this before the first start.</summary>
-    public void SetClusterName(string name)
-    {
-        var file = JsonNode.Parse(File.ReadAllText(ConfigPath))!;
-        file["cluster"]!["name"] = name;
-        File.WriteAllText(ConfigPath, file.ToJsonString());
-    }
-
     /// <summary>Prevents elections during stalls of a few seconds. In return, a failover takes longer.</summary>
     public void UseLongElectionTimeouts() =>
         SetConfigSection(
@@ -145,7 +143,7 @@ public sealed class OrdoServeCluster : IAsyncDisposable
     }
 
     /// <summary>
-    /// Removes the last member from <c>ordo.json</c>, so that the cluster bootstraps without that member. Saves the
+    /// Removes the last member from <c>ordo.json</c>, so that the cluster is created without that member. Saves the
     /// full configuration as <c>ordo-all.json</c>, which the last member uses to join later.
     /// </summary>
     public void LimitConfigToInitialMembers(int count)
@@ -178,8 +176,9 @@ public sealed class OrdoServeCluster : IAsyncDisposable
     public void SetMemberExecutable(string executable, int member) => _executablePathsByMember[member] = executable;
 
     /// <summary>Starts a member that is not running.</summary>
+    /// <param name="config">The configuration file, relative to <see cref="WorkingDirectory"/>.</param>
     /// <param name="launcher">A program with arguments that is put in front of the member's command line.</param>
-    public TestChildProcess StartMember(int id, bool bootstrap = true, IReadOnlyList<string>? launcher = null)
+    public TestChildProcess StartMember(int id, string config = "ordo.json", IReadOnlyList<string>? launcher = null)
     {
         string[] command =
         [
@@ -187,12 +186,41 @@ public sealed class OrdoServeCluster : IAsyncDisposable
             _executablePathsByMember.GetValueOrDefault(id, ExecutablePath),
             "serve",
             "--config",
-            bootstrap ? ConfigPath : Path.Combine(WorkingDirectory, "ordo-all.json"),
+            Path.Combine(WorkingDirectory, config),
             "--member",
             $"{id}",
-            .. bootstrap ? ["--bootstrap"] : Array.Empty<string>(),
         ];
         return _processesByMemberId[id] = TestChildProcess.Start(_folder.Path, command[0], command[1..]);
+    }
+
+    /// <summary>
+    /// Initializes the cluster through member 1, with the admin token in <c>ordo.json</c> if there is one. All
+    /// configured members must have been started. The request uses HTTP, which is much faster than starting the CLI.
+    /// </summary>
+    public async Task InitializeAsync()
+    {
+        var token = (string?)JsonNode.Parse(File.ReadAllText(ConfigPath))!["access"]?["admin"];
+        (string, string)[] headers = token is null ? [] : [("Authorization", $"Bearer {token}")];
+        MemberHttpResponse? response = null;
+        await Eventually.TrueAsync(
+            () => $"the cluster is initialized (last response: {response?.Body})",
+            async () =>
+            {
+                foreach (var process in _processesByMemberId.Values)
+                {
+                    process.ThrowIfExited();
+                }
+
+                response = await GetMemberClient(1).TrySendAsync(HttpMethod.Post, "v1/cluster/init", headers);
+                return response is { IsRetryable: false };
+            }
+        );
+
+        // An attempt that timed out may have succeeded.
+        if (response!.ErrorCode is not (null or "already-initialized"))
+        {
+            throw new TestKitException($"The cluster was not initialized: {response.Body}");
+        }
     }
 
     /// <summary>Kills a member's process to simulate a crash.</summary>
