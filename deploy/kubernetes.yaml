@@ -1,5 +1,7 @@
 # A cluster of three members, each with its own node and volume. It requires Kubernetes 1.28 or later.
 # Deploy it with: kubectl apply -f kubernetes.yaml
+# When all pods are running, create the cluster once: kubectl exec ordo-1 -- ordo cluster init
+# Do not automate that step. After the loss of all volumes, a new cluster would issue the same numbers again.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -95,9 +97,6 @@ spec:
             - name: ORDO_MEMBER
               valueFrom:
                 fieldRef: { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" }
-            # For the first start only. If it stays, pods that lose their volumes start an empty cluster that issues the
-            # same numbers again. Once the pods are ready, delete it here and apply this file again.
-            - { name: ORDO_BOOTSTRAP, value: "true" }
           ports:
             - { name: api, containerPort: 7410 }
             - { name: peers, containerPort: 7412 }

@@ -73,7 +73,7 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
                     );
                 }
 
-                // A cluster briefly has no leader after bootstrap and during an election.
+                // A cluster briefly has no leader after it starts and during an election.
                 if (FindLatestLeaderId(infos) is { } leader)
                 {
                     // If the leader is not among the listed members, use the first member instead.

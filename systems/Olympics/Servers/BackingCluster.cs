@@ -54,7 +54,6 @@ internal sealed class BackingCluster : IAsyncDisposable
         void Configure(OrdoMemberOptions member)
         {
             member.MemberId = Array.IndexOf(hosts, address) + 1;
-            member.ClusterName = "olympics";
             member.DataDirectory = Path.GetFullPath(Path.Combine(settings.ClusterPath, $"server-{member.MemberId}"));
             member.Timeout = RequestTimeout;
             foreach (var (index, host) in hosts.Index())
@@ -94,7 +93,8 @@ internal sealed class BackingCluster : IAsyncDisposable
             {
                 StandardError.WriteLine(
                     "Waiting until at least two of the three cluster members (the database server, front "
-                        + $"end 0 and front end 1) are available. The last attempt failed: {failure.Message}"
+                        + "end 0 and front end 1) are available. The first start needs all three. "
+                        + $"The last attempt failed: {failure.Message}"
                 );
             }
         }
@@ -106,7 +106,8 @@ internal sealed class BackingCluster : IAsyncDisposable
         CancellationToken cancellation
     )
     {
-        var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings());
+        // In the Development environment, the members initialize their cluster once all three are running.
+        var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { EnvironmentName = Environments.Development });
         builder.Services.AddSingleton<IHostLifetime, NoOpHostLifetime>();
         builder
             .Logging.AddSimpleConsole(console => console.SingleLine = true)
