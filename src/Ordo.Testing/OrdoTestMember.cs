@@ -112,7 +112,6 @@ public sealed class OrdoTestMember : IAsyncDisposable
                 SelfId = MemberId,
                 Members = [new ConfiguredMember(MemberId, new DnsEndPoint("localhost", 0), "")],
                 DataDirectory = "memory",
-                AllowsBootstrap = true,
                 Clock = clock,
                 UsesWallClockForClusterTime = true,
                 SegmentBytes = 9 * 1024 * 1024, // Just enough for the largest log record.
@@ -127,6 +126,11 @@ public sealed class OrdoTestMember : IAsyncDisposable
     {
         var host = OpenHost(_disk, _clock);
         host.Start();
+        if (host.ClusterId == Guid.Empty)
+        {
+            await EmbeddedInitializer.InitializeSingleMemberAsync(host, "memory", CancellationToken.None);
+        }
+
         await Task.WhenAny(host.StartupFinishedTask, host.StopReasonTask);
         if (host.StopReasonTask.IsCompleted)
         {

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Logging.Abstractions;
 using Ordo.Client;
 using Ordo.Client.Declarations;
 using Ordo.Server;
@@ -20,7 +21,8 @@ public static class OrdoTestServiceCollectionExtensions
     /// </summary>
     /// <remarks>
     /// It replaces the member of <c>AddOrdoMember()</c> or the client of <c>AddOrdoClient()</c>, and opens no file or
-    /// port. It also registers <see cref="OrdoFaults"/> as a service.
+    /// port. The member initializes itself in every environment. This method also registers
+    /// <see cref="OrdoFaults"/> as a service.
     /// </remarks>
     /// <param name="services">
     /// The application's services. Call this method after the application has registered them, for example in
@@ -46,6 +48,7 @@ public static class OrdoTestServiceCollectionExtensions
         services.Replace(
             ServiceDescriptor.Singleton<MemberHostOpener>((_, _) => OrdoTestMember.OpenHost(new MemoryDisk(), clock))
         );
+        services.Replace(ServiceDescriptor.Singleton(new EmbeddedInitializer(isAutomatic: true, NullLogger.Instance)));
         services.Replace(ServiceDescriptor.Singleton(provider => new OrdoFaults(() => CreateLeaseFaults(provider))));
         services.Replace(
             ServiceDescriptor.KeyedSingleton(ClientKey, (provider, _) =>

@@ -128,7 +128,7 @@ public sealed class BackupTests(SharedMember shared)
 
     [Fact]
     [Part(TestPart.Variants)]
-    public async Task Separately_started_members_bootstrap_from_the_restored_member()
+    public async Task Separately_started_members_join_the_restored_member()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(3);
         Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstIssuedId);

@@ -9,7 +9,7 @@ namespace Ordo.EndToEnd.Tests;
 /// Checks the Ordo configuration and health probes in <c>deploy/Dockerfile</c> and <c>deploy/kubernetes.yaml</c>
 /// against the executable, without running a container.
 /// </summary>
-public sealed class DockerAndKubernetesFilesTests(SharedMember shared)
+public sealed class DockerAndKubernetesFilesTests
 {
     private const string ConfigPathInContainer = "/etc/ordo/ordo.json";
 
@@ -30,7 +30,6 @@ public sealed class DockerAndKubernetesFilesTests(SharedMember shared)
         {
             var settings = await GetEffectiveConfigAsync(folder, pod);
             Assert.Equal(($"{pod}", "environment"), settings["member"]);
-            Assert.Equal(("true", "environment"), settings["bootstrap"]);
             Assert.Contains(ContainerSpec["volumeMounts"]!.AsArray(), mount =>
                 (string)mount!["mountPath"]! == settings["data"].Value
             );
@@ -49,17 +48,32 @@ public sealed class DockerAndKubernetesFilesTests(SharedMember shared)
     }
 
     [Fact]
-    public async Task Member_responds_to_the_readiness_and_liveness_probes()
+    public async Task New_member_is_live_and_becomes_ready_after_the_documented_command()
     {
-        var cluster = await shared.GetClusterAsync();
-        foreach (var probe in new[] { "readinessProbe", "livenessProbe" })
-        {
-            var path = (string)ContainerSpec[probe]!["httpGet"]!["path"]!;
-            Assert.Equal(
-                HttpStatusCode.OK,
-                (await cluster.GetMemberClient(1).SendAsync(HttpMethod.Get, path)).StatusCode
-            );
-        }
+        await using var cluster = await OrdoServeCluster.StartAsync(1, membersToStart: 0);
+        var member = cluster.GetMemberClient(1);
+        cluster.StartMember(1);
+        await Eventually.TrueAsync("the member listens", () =>
+            cluster.GetMemberStderrLines(1).Any(line => line.Contains("listens at", StringComparison.Ordinal))
+        );
+        Assert.Equal(HttpStatusCode.OK, await ProbeAsync("livenessProbe"));
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, await ProbeAsync("readinessProbe"));
+
+        // The manifest mentions initialization only in a comment.
+        var comment = Assert.Single(File.ReadLines(Repository.GetFullPath("deploy/kubernetes.yaml")), line =>
+            line.Contains(" init", StringComparison.Ordinal)
+        );
+        Assert.StartsWith("#", comment, StringComparison.Ordinal);
+        var arguments = comment.Split(" -- ordo ")[1].Split(' ');
+        (
+            await TestChildProcess.RunOrdoAsync(cluster.WorkingDirectory, [.. arguments, "--server", member.ApiAddress])
+        ).AssertSuccess();
+        await Eventually.TrueAsync("the member is ready", async () =>
+            await ProbeAsync("readinessProbe") == HttpStatusCode.OK
+        );
+
+        async Task<HttpStatusCode> ProbeAsync(string probe) =>
+            (await member.SendAsync(HttpMethod.Get, (string)ContainerSpec[probe]!["httpGet"]!["path"]!)).StatusCode;
     }
 
     /// <summary>

@@ -103,7 +103,7 @@ public sealed class MembershipTests(SharedMember shared)
             $"No member answers at {address}"
         );
 
-        cluster.StartMember(4, bootstrap: false);
+        cluster.StartMember(4, "ordo-all.json");
         await Eventually.TrueAsync("member 4 has found the cluster", () =>
             IsRejectedByMember4Async(cluster, $"ordo cluster add {address}")
         );
@@ -195,7 +195,7 @@ public sealed class MembershipTests(SharedMember shared)
             TestContext.Current.CancellationToken
         );
 
-        cluster.StartMember(3, bootstrap: false);
+        cluster.StartMember(3, "ordo-all.json");
         using var movedMember = new MemberHttpClient(3, $"127.0.0.1:{newPort}");
         await Eventually.TrueAsync("the member is ready at its new address", movedMember.IsReadyAsync);
         Assert.Equal(1, (await movedMember.NextIdsAsync("invoices")).FirstIssuedId);
@@ -235,7 +235,7 @@ public sealed class MembershipTests(SharedMember shared)
         for (var id = 1; id <= 3; id++)
         {
             await cluster.KillMemberAsync(id);
-            cluster.StartMember(id, bootstrap: false);
+            cluster.StartMember(id, "ordo-all.json");
             await Eventually.TrueAsync($"member {id} listens", () =>
                 cluster.GetMemberStderrLines(id).Any(line => line.Contains("listens at", StringComparison.Ordinal))
             );

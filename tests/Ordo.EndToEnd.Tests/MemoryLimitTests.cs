@@ -24,8 +24,12 @@ public sealed class MemoryLimitTests
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
         var message = new byte[900_000];
 
-        await using (await StartAsync())
+        await using (StartMember())
         {
+            (
+                await TestChildProcess.RunOrdoAsync(folder.Path, "cluster", "init", "--server", api.ApiAddress)
+            ).AssertSuccess();
+
             // The member must start rejecting messages before 400 have been published. The size of 400 messages would
             // exceed both the default topic quota of 256 MiB and the heap limit.
             var attempts = 0;
@@ -35,8 +39,11 @@ public sealed class MemoryLimitTests
             }
         }
 
-        await using (await StartAsync())
+        await using (var restarted = StartMember())
         {
+            await Eventually.TrueAsync("the member is ready", async () =>
+                restarted.ExitCodeTask.IsCompleted || await api.IsReadyAsync()
+            );
             Assert.True(await IsRejectedAsFullAsync(), "The restarted member must still enforce the quota.");
             Assert.InRange(
                 (await api.SendAsync(HttpMethod.Get, "v1/topics/t")).BodyJson.GetProperty("last").GetInt64(),
@@ -45,19 +52,15 @@ public sealed class MemoryLimitTests
             );
         }
 
-        async Task<TestChildProcess> StartAsync()
+        TestChildProcess StartMember()
         {
             var environment = new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = "0x18000000" };
-            var process = TestChildProcess.Start(
+            return TestChildProcess.Start(
                 folder.Path,
                 Repository.OrdoExecutablePath,
-                ["serve", "--member", "1", "--bootstrap"],
+                ["serve", "--member", "1"],
                 environment
             );
-            await Eventually.TrueAsync("the member is ready", async () =>
-                process.ExitCodeTask.IsCompleted || await api.IsReadyAsync()
-            );
-            return process;
         }
 
         async Task<bool> IsRejectedAsFullAsync()

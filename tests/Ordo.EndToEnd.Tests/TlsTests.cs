@@ -20,13 +20,10 @@ public sealed class TlsTests
             """,
             TestContext.Current.CancellationToken
         );
-        await using var member = TestChildProcess.StartOrdo(folder.Path, "serve", "--member", "1", "--bootstrap");
-        await Eventually.TrueAsync("the member leads", () =>
-            member.ErrorLines.Any(line => line.Contains("Leader", StringComparison.Ordinal))
-            || member.ExitCodeTask.IsCompleted
-        );
-
+        await using var member = TestChildProcess.StartOrdo(folder.Path, "serve", "--member", "1");
         var httpsUrl = $"https://127.0.0.1:{port}";
+        (await RunWithTrustedCertificateAsync("cluster", "init", "--server", httpsUrl)).AssertSuccess();
+
         Assert.Equal(
             ["1"],
             (await RunWithTrustedCertificateAsync("next", "orders", "--server", httpsUrl)).AssertSuccess()
@@ -124,11 +121,8 @@ public sealed class TlsTests
         );
         await RunAsync(admin, "certs", "dev");
         await RunAsync(admin, "certs", "dev", "--user", "shop");
-        await using var member = TestChildProcess.StartOrdo(folder.Path, "serve", "--member", "1", "--bootstrap");
-        string[] probe = ["--fail", "--insecure", "--noproxy", "*", $"https://127.0.0.1:{port}/health/ready"];
-        await Eventually.TrueAsync("the member is ready", async () =>
-            (await TestChildProcess.RunAsync(folder.Path, "curl", probe)).ExitCode == 0
-        );
+        await using var member = TestChildProcess.StartOrdo(folder.Path, "serve", "--member", "1");
+        (await RunAsync(admin, "cluster", "init")).AssertSuccess();
         (await GrantAsync()).AssertSuccess();
         (await RunAsync(shop, "seq", "ls")).AssertSuccess();
 

@@ -175,32 +175,17 @@ internal static class UpCommand
         using var loggers = ServerLogging.CreateLoggerFactory(LogLevel.Warning, TimeProvider.System);
         await using var traces = processes
             ? null
-            : TraceExporter.Start(LoadMemberOptions(folder, folder.ClusterFile.Members[0]));
+            : TraceExporter.Start(folder.LoadMemberOptions(folder.ClusterFile.Members[0]));
         Func<ClusterFileMember, Task<IRunningMember>> start = processes
             ? member => Task.FromResult<IRunningMember>(MemberProcess.Start(commandLine, member))
-            : member => InProcessMember.StartAsync(LoadMemberOptions(folder, member), loggers);
+            : member => InProcessMember.StartAsync(folder.LoadMemberOptions(member), loggers);
         var monitor = new ClusterStartupMonitor(
             folder.ClusterFile.Members,
             MemberReadiness.WaitUntilReadyAsync,
             reporter,
             TimeProvider.System
         );
-        await new LocalCluster(folder.ClusterFile.Members, start, commandLine, reporter, monitor, restart).RunAsync(
-            stop.ShutdownToken
-        );
-    }
-
-    private static OrdoMemberOptions LoadMemberOptions(LocalClusterDirectory folder, ClusterFileMember member)
-    {
-        try
-        {
-            var options = ServerConfiguration.Read(folder.ConfigPath, [new("member", $"{member.Id}")]).ToOptions();
-            options.Bootstrap |= folder.ShouldBootstrapInEtcd;
-            return options;
-        }
-        catch (ConfigurationException failure)
-        {
-            throw new CommandException(failure.Message);
-        }
+        var cluster = new LocalCluster(folder.ClusterFile.Members, start, commandLine, reporter, monitor, restart);
+        await LocalClusterInitializer.RunAsync(folder, cluster.RunAsync, stop.ShutdownToken);
     }
 }

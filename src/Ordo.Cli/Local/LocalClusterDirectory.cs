@@ -18,19 +18,30 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
     public ClusterFile ClusterFile => cluster;
 
     /// <summary>
-    /// Whether the members may create a new, empty cluster in etcd. False if any member already has a snapshot, for
-    /// example after a restore.
+    /// Whether this is a new cluster on etcd, which <see cref="LocalClusterInitializer"/> must initialize once its
+    /// members run. The directories of a Raft cluster are initialized when they are created.
     /// </summary>
-    public bool ShouldBootstrapInEtcd { get; } =
+    public bool NeedsInitialization { get; } =
         ReadEtcdServers(configPath) is not null
-        && !cluster
-            .Members.Select(member => ClusterFile.GetDataDirectory(configPath, member))
-            .Any(directory => Directory.Exists(directory) && Directory.EnumerateFiles(directory, "*.snap").Any());
+        && cluster.Members.All(member => IsUninitialized(ClusterFile.GetDataDirectory(configPath, member)));
 
-    public MemberCommandLine CreateMemberCommandLine() => new(configPath, ShouldBootstrapInEtcd);
+    public MemberCommandLine CreateMemberCommandLine() => new(configPath);
+
+    /// <exception cref="CommandException">The configuration is invalid.</exception>
+    public OrdoMemberOptions LoadMemberOptions(ClusterFileMember member)
+    {
+        try
+        {
+            return ServerConfiguration.Read(configPath, [new("member", $"{member.Id}")]).ToOptions();
+        }
+        catch (ConfigurationException failure)
+        {
+            throw new CommandException(failure.Message);
+        }
+    }
 
     /// <summary>
-    /// Opens the directory of a cluster, and bootstraps a cluster if the directory contains none. An existing cluster
+    /// Opens the directory of a cluster, and creates a cluster if the directory contains none. An existing cluster
     /// is replaced only if it never started and has a different size or different ports.
     /// </summary>
     /// <param name="members">
@@ -141,7 +152,8 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
             ClusterPorts.EnsureFree((cluster ?? BuildClusterFileFromOptions(members, basePort)).Members);
             return new LocalClusterDirectory(
                 path,
-                cluster ?? Bootstrap(path, BuildClusterFileFromOptions(members, basePort), voters, etcd, etcdPrefix),
+                cluster
+                    ?? CreateCluster(path, BuildClusterFileFromOptions(members, basePort), voters, etcd, etcdPrefix),
                 storageLock
             );
         }
@@ -149,6 +161,19 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
         {
             storageLock.Dispose();
             throw;
+        }
+    }
+
+    private static bool IsUninitialized(string directory)
+    {
+        try
+        {
+            return !Directory.Exists(directory)
+                || MemberDirectory.LoadAndValidateIdentity(new PosixDisk(directory), directory)?.Configuration is null;
+        }
+        catch (Exception failure) when (failure is StorageException or MemberInvariantException)
+        {
+            return false; // The member reports its damaged directory, and the other members can still run.
         }
     }
 
@@ -245,9 +270,9 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
 
     /// <summary>
     /// Creates the files of a new cluster. <c>ordo.json</c> is written last, and members cannot start without it. If
-    /// that file is missing after a crash, nothing has been committed, so it is safe to bootstrap again.
+    /// that file is missing after a crash, nothing has been committed, so it is safe to start over.
     /// </summary>
-    private static ClusterFile Bootstrap(
+    private static ClusterFile CreateCluster(
         string path,
         ClusterFile cluster,
         int? voters,
@@ -257,7 +282,7 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
     {
         if (etcd is null)
         {
-            DataDirectories.BootstrapCluster(
+            DataDirectories.InitializeCluster(
                 cluster.Members.ToDictionary(member => member.Id, member => ClusterFile.GetDataDirectory(path, member)),
                 voters
             );

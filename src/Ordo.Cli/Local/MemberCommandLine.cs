@@ -4,7 +4,7 @@ using Ordo.Server.Options;
 namespace Ordo.Cli.Local;
 
 /// <summary>The command line that runs one member of a local cluster as a process of its own.</summary>
-internal sealed class MemberCommandLine(string configPath, bool shouldBootstrap = false)
+internal sealed class MemberCommandLine(string configPath)
 {
     /// <summary>
     /// Starts the member as a child process, and forwards its output to standard error. In quiet mode, the child's own
@@ -12,7 +12,7 @@ internal sealed class MemberCommandLine(string configPath, bool shouldBootstrap 
     /// </summary>
     public ChildProcess StartProcess(ClusterFileMember member, bool isQuiet, string? executable) =>
         ChildProcess.Start(
-            shouldBootstrap ? [.. GetArguments(member), "--bootstrap"] : GetArguments(member),
+            GetArguments(member),
             Console.Error.WriteLine,
             isQuiet,
             ChildRuntimeSettings.OptimizeWithoutDelay,

@@ -55,7 +55,11 @@ internal sealed class TemporaryCluster(LocalClusterDirectory folder, string? exe
             StartMember(member);
         }
 
-        return Task.WhenAll(Members.Select(member => WaitUntilMemberReadyAsync(member, stop)));
+        return LocalClusterInitializer.RunAsync(
+            folder,
+            token => Task.WhenAll(Members.Select(member => WaitUntilMemberReadyAsync(member, token))),
+            stop
+        );
     }
 
     /// <summary>Returns the process ID of a member, or 0 if it is not running.</summary>

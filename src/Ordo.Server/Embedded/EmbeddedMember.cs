@@ -22,6 +22,7 @@ internal sealed partial class EmbeddedMember(
     IHostEnvironment environment,
     IHostApplicationLifetime lifetime,
     MemberHostOpener openHost,
+    EmbeddedInitializer initializer,
     ILoggerFactory loggerFactory,
     DeclarationService? declarations = null
 ) : IHostedLifecycleService, IAsyncDisposable, IDisposable
@@ -52,32 +53,34 @@ internal sealed partial class EmbeddedMember(
     /// <summary>Opens the data directory and the configured ports, and starts the member.</summary>
     public async Task StartingAsync(CancellationToken cancellationToken)
     {
+        if (InitArgument.IsPresent)
+        {
+            InitArgument.RunAndExit(configuration, () => InitializeOnRequestAsync(cancellationToken));
+        }
+
         var options = Options;
         WarnAboutConflictingSettings(options);
-        var opensPorts = options.SelfMemberEntry.GetOpenPorts().Any();
-        var address = opensPorts ? KestrelSetup.ResolveListenAddress(options) : null;
-        options.Certificate = ReloadingCertificateProvider.Load(options.TlsFiles, loggerFactory, options.Clock);
-        var host = openHost(options, loggerFactory);
-        _memberHost = host;
-        if (address is not null)
+        if (!Directory.Exists(options.DataDirectory))
         {
-            _webHost = MemberWebHost.Build(host, options, address, new InnerHostLoggerFactory(loggerFactory), _ => { });
-            await _webHost.StartAsync(cancellationToken);
+            // Fail before the directory is created. It would be in the way of the original directory or a restore.
+            initializer.ThrowIfInitArgumentIsRequired(options);
         }
 
-        host.Start();
-        _ = StartupSecurity.ProposeFirstAdminAsync(host, options.FirstAdminToken);
-        if (options.Members.Count == 1)
+        var host = OpenMember();
+        if (host.ClusterId == Guid.Empty)
         {
-            // A single-member cluster bootstraps after a short delay and depends on no other process. Wait for that
-            // here, so that the member can serve requests as soon as the application has started.
-            await Task.WhenAny(host.BootstrapDecidedTask, host.StopReasonTask).WaitAsync(cancellationToken);
+            initializer.ThrowIfInitArgumentIsRequired(options);
         }
 
-        // Wait for startup only if this member already belongs to a cluster, and never wait for a leader. Bootstrapping
-        // and elections need the other members. If the application's instances start one at a time, waiting for either
-        // would block the first instance forever.
-        if (host.BootstrapState == BootstrapState.Bootstrapped)
+        await StartMemberAsync(host, cancellationToken);
+        if (host.ClusterId == Guid.Empty)
+        {
+            await initializer.OnStartedWithoutClusterAsync(host, options, cancellationToken);
+        }
+
+        // Wait for startup only if this member already belongs to a cluster, and never wait for a leader. If the
+        // application's instances start one at a time, waiting for the others would block the first instance forever.
+        if (host.DirectoryState == DirectoryState.Admitted)
         {
             await Task.WhenAny(host.StartupFinishedTask, host.StopReasonTask).WaitAsync(cancellationToken);
         }
@@ -148,6 +151,51 @@ internal sealed partial class EmbeddedMember(
     }
 
     public void Dispose() => Task.Run(async () => await DisposeAsync()).GetAwaiter().GetResult();
+
+    private MemberHost OpenMember()
+    {
+        Options.Certificate = ReloadingCertificateProvider.Load(Options.TlsFiles, loggerFactory, Options.Clock);
+        return _memberHost = openHost(Options, loggerFactory);
+    }
+
+    private async Task StartMemberAsync(MemberHost host, CancellationToken cancellationToken)
+    {
+        if (Options.SelfMemberEntry.GetOpenPorts().Any())
+        {
+            var address = KestrelSetup.ResolveListenAddress(Options);
+            _webHost = MemberWebHost.Build(host, Options, address, new InnerHostLoggerFactory(loggerFactory), _ => { });
+            await _webHost.StartAsync(cancellationToken);
+        }
+
+        host.Start();
+        _ = StartupSecurity.ProposeFirstAdminAsync(host, Options.FirstAdminToken);
+    }
+
+    /// <summary>Runs the member until it is initialized, and returns the path of its data directory.</summary>
+    private async Task<string> InitializeOnRequestAsync(CancellationToken cancellationToken)
+    {
+        if (Options.Members.Count > 1)
+        {
+            throw new ServerStartException(
+                $"{InitArgument.Name} initializes a single member, but {Options.Members.Count} members are configured. "
+                    + "Start all instances without it. If the cluster is new, then run 'ordo cluster init'."
+            );
+        }
+
+        var host = OpenMember();
+        if (host.ClusterId != Guid.Empty)
+        {
+            throw new ServerStartException(
+                $"The Ordo member in {Options.DataDirectory} is already initialized. "
+                    + $"Start the application without {InitArgument.Name}."
+            );
+        }
+
+        await StartMemberAsync(host, cancellationToken);
+        await EmbeddedInitializer.InitializeSingleMemberAsync(host, Options.DataDirectory, cancellationToken);
+        await DisposeAsync();
+        return Options.DataDirectory;
+    }
 
     private void WarnAboutConflictingSettings(OrdoMemberOptions options)
     {

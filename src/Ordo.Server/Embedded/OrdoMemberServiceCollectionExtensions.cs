@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using Ordo.Client;
 using Ordo.Client.Hosting;
 using Ordo.Server;
@@ -16,8 +17,8 @@ public static class OrdoMemberServiceCollectionExtensions
     /// Embeds a member in the application, and registers a singleton <see cref="IOrdoClient"/> that calls it
     /// in-process.
     /// </summary>
-    /// <remarks>Without configuration, the member forms a single-member cluster, opens no port, and stores its data in
-    /// <c>ordo-data/member-1</c> under the content root. For its lifetime and startup errors, see
+    /// <remarks>Without configuration, the member is a single-member cluster, opens no port, and stores its data in
+    /// <c>ordo-data/member-1</c> under the content root. For its initialization, lifetime and startup errors, see
     /// <see cref="AddOrdoMember(IServiceCollection, Action{OrdoMemberOptions})"/>.</remarks>
     /// <typeparam name="TBuilder">The type of the application builder.</typeparam>
     /// <param name="builder">The application builder.</param>
@@ -54,10 +55,15 @@ public static class OrdoMemberServiceCollectionExtensions
     /// <paramref name="configure"/> callback, but no second member.
     /// </para>
     /// <para>
+    /// A member initializes a new cluster itself only in the Development environment. Elsewhere, initialize a single
+    /// member by running the application once with <c>--ordo-init</c> as its last argument. That process exits before
+    /// any other hosted service starts. Several members wait for <c>ordo cluster init</c>.
+    /// </para>
+    /// <para>
     /// Starting the host throws <see cref="ConfigurationException"/> for invalid options,
-    /// <see cref="ServerStartException"/> for an unusable data directory, certificate or port, and
-    /// <see cref="MemberStoppedException"/> if the member stops during startup. If the member fails later, it stops the
-    /// application with exit code 1.
+    /// <see cref="ServerStartException"/> for an uninitialized single member or an unusable data directory, certificate
+    /// or port, and <see cref="MemberStoppedException"/> if the member stops during startup. If the member fails later,
+    /// it stops the application with exit code 1.
     /// </para>
     /// </remarks>
     /// <param name="services">The services of the application.</param>
@@ -99,6 +105,10 @@ public static class OrdoMemberServiceCollectionExtensions
         }
 
         services.TryAddSingleton<MemberHostOpener>(MemberHostFactory.Open);
+        services.AddSingleton(provider => new EmbeddedInitializer(
+            isAutomatic: provider.GetRequiredService<IHostEnvironment>().IsDevelopment(),
+            provider.GetRequiredService<ILogger<EmbeddedMember>>()
+        ));
         services.AddSingleton<EmbeddedMember>();
         ServiceRegistrations.AddMemberHostedService(services, provider =>
             provider.GetRequiredService<EmbeddedMember>()

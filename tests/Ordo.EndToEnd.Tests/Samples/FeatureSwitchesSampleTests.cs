@@ -6,7 +6,9 @@ namespace Ordo.Samples.Tests;
 public sealed class FeatureSwitchesSampleTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
-    private readonly int _basePort = TestPortAllocator.AllocateTcpRange(6);
+    private readonly int _basePort = TestPortAllocator.AllocateTcpRange(7);
+
+    private int ApiPort => _basePort + 6;
 
     private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
@@ -14,6 +16,9 @@ public sealed class FeatureSwitchesSampleTests : IDisposable
     public async Task Switch_is_replicated_and_survives_a_kill_and_a_full_restart()
     {
         var programs = Enumerable.Range(1, 3).Select(StartSampleApp).ToArray();
+        (
+            await TestChildProcess.RunOrdoAsync(_folder.Path, "cluster", "init", "--server", $"127.0.0.1:{ApiPort}")
+        ).AssertSuccess();
         var clients = await WaitForStartAndCreateClientsAsync(programs);
         Assert.Equal("false", await SetFeatureSwitchAsync(clients[0], "dark-mode", on: true));
         await WaitForFeatureSwitchValueAsync(clients, "true");
@@ -42,6 +47,8 @@ public sealed class FeatureSwitchesSampleTests : IDisposable
             _folder[$"{member}"],
             [
                 $"--Ordo:member={member}",
+                $"--Ordo:cluster:members:0:apiPort={ApiPort}",
+                "--environment=Production",
                 "--urls",
                 $"http://127.0.0.1:{_basePort + 2 + member}",
                 .. Enumerable

@@ -18,12 +18,19 @@ internal sealed class SampleAppProcess : IAsyncDisposable
     public static SampleAppProcess Start(string name, string folder, params IReadOnlyList<string> arguments) =>
         StartProgram(Repository.GetExecutablePath(name, name), folder, arguments);
 
-    /// <summary>Starts a sample by the path of its executable.</summary>
+    /// <summary>Starts a sample by the path of its executable. The default environment is Development.</summary>
     public static SampleAppProcess StartProgram(
         string program,
         string folder,
         params IReadOnlyList<string> arguments
-    ) => new(TestChildProcess.Start(Directory.CreateDirectory(folder).FullName, program, arguments));
+    ) =>
+        new(
+            TestChildProcess.Start(
+                Directory.CreateDirectory(folder).FullName,
+                program,
+                ["--environment=Development", .. arguments]
+            )
+        );
 
     /// <summary>Recreates a sequence so that it starts at the highest possible ID.</summary>
     public static async Task RecreateSequenceWithOneIdLeftAsync(int apiPort, string sequence)

@@ -19,7 +19,7 @@ public sealed class ConsoleClusterTests(ChromiumFixture chromium) : IClassFixtur
             },
             membersToStart: 3
         );
-        var newMember = cluster.StartMember(4, bootstrap: false);
+        var newMember = cluster.StartMember(4, "ordo-all.json");
         var follower = (await cluster.WaitForLeaderIdAsync() % 3) + 1;
         var other = (follower % 3) + 1;
         await using var console = await ConsolePage.OpenAsync(

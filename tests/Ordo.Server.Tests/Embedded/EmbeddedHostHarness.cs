@@ -12,6 +12,9 @@ internal sealed class EmbeddedHostHarness : IAsyncDisposable
     private readonly TemporaryFolder _temporaryFolder = new();
     private readonly List<IHost> _hosts = [];
 
+    /// <summary>The environment of the hosts that are built from now on.</summary>
+    public string EnvironmentName { get; set; } = Environments.Development;
+
     /// <summary>Creates and returns the content root directory of a host.</summary>
     public string GetContentRoot(int hostNumber = 1) =>
         Directory.CreateDirectory(_temporaryFolder[$"program-{hostNumber}"]).FullName;
@@ -25,7 +28,11 @@ internal sealed class EmbeddedHostHarness : IAsyncDisposable
     )
     {
         var builder = Host.CreateEmptyApplicationBuilder(
-            new HostApplicationBuilderSettings { ContentRootPath = GetContentRoot(hostNumber) }
+            new HostApplicationBuilderSettings
+            {
+                ContentRootPath = GetContentRoot(hostNumber),
+                EnvironmentName = EnvironmentName,
+            }
         );
         builder.Configuration.AddInMemoryCollection(configuration ?? []);
         builder.AddOrdoMember(configure);

@@ -232,11 +232,7 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
             .Services.GetRequiredService<HealthCheckService>()
             .CheckHealthAsync(TestCancellationToken);
         Assert.Equal(HealthStatus.Degraded, report.Status);
-        Assert.StartsWith(
-            "The cluster is being bootstrapped",
-            report.Entries["ordo-member"].Description,
-            StringComparison.Ordinal
-        );
+        Assert.Contains("ordo cluster init", report.Entries["ordo-member"].Description, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -285,14 +281,86 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         Assert.Empty(await RunHostAndGetWarningsAsync());
     }
 
-    [Fact]
-    public async Task Warnings_and_errors_use_the_embedded_setting_names()
+    [Theory]
+    [InlineData("Production", false)]
+    [InlineData("Staging", true)]
+    public async Task Uninitialized_single_member_fails_every_startup_outside_development(
+        string environment,
+        bool directoryExists
+    )
     {
-        Assert.EndsWith(
-            "To create a new cluster instead, start every member once with Ordo:bootstrap. If this member had a data directory before, use that one.",
-            Assert.Single(await RunHostAndGetWarningsAsync(options => options.Bootstrap = false)),
-            StringComparison.Ordinal
+        _embeddedHostHarness.EnvironmentName = environment;
+        var directory = Path.Combine(_embeddedHostHarness.GetContentRoot(), "ordo-data", "member-1");
+        if (directoryExists)
+        {
+            Directory.CreateDirectory(directory);
+        }
+
+        for (var start = 0; start < 2; start++)
+        {
+            using var host = _embeddedHostHarness.BuildHost();
+            var failure = await Assert.ThrowsAsync<ServerStartException>(() => host.StartAsync(TestCancellationToken));
+            Assert.Contains(directory, failure.Message, StringComparison.Ordinal);
+            Assert.Matches("Ordo:data.*ordo restore.*--ordo-init", failure.Message);
+        }
+
+        Assert.Equal(directoryExists, Directory.Exists(directory));
+    }
+
+    [Fact]
+    public async Task Several_members_in_production_wait_for_initialization_through_one_API_port()
+    {
+        _embeddedHostHarness.EnvironmentName = Environments.Production;
+        var (settings, port, log) = (
+            CreateClusterSettings(2),
+            TestPortAllocator.AllocateTcp(),
+            new FakeLoggerProvider()
         );
+        var first = await _embeddedHostHarness.StartHostAsync(
+            new(settings) { ["Ordo:member"] = "1" },
+            configureServices: services => services.AddLogging(logging => logging.AddProvider(log))
+        );
+        Assert.Contains(log.GetEntries(), entry => entry.Text.Contains("Set Ordo:apiPort", StringComparison.Ordinal));
+        await _embeddedHostHarness.StartHostAsync(
+            new(settings) { ["Ordo:member"] = "2", ["Ordo:apiPort"] = $"{port}" },
+            hostNumber: 2
+        );
+
+        await using var client = new OrdoClient(new OrdoClientOptions { Endpoints = [$"127.0.0.1:{port}"] });
+        await client.Admin.InitializeClusterAsync(cancellationToken: TestCancellationToken);
+
+        Assert.Equal(
+            1,
+            await EmbeddedHostHarness.GetOrdoClient(first).GetSequence("orders").NextAsync(TestCancellationToken)
+        );
+    }
+
+    [Fact]
+    public async Task Emptied_member_that_lists_only_itself_creates_no_second_cluster_in_development()
+    {
+        var settings = CreateClusterSettings(2);
+        var first = await _embeddedHostHarness.StartHostAsync(new(settings) { ["Ordo:member"] = "1" });
+        await _embeddedHostHarness.StartHostAsync(new(settings) { ["Ordo:member"] = "2" }, hostNumber: 2);
+        await EmbeddedHostHarness.GetOrdoClient(first).GetSequence("orders").NextAsync(TestCancellationToken);
+        await first.StopAsync(TestCancellationToken);
+
+        // The clock stands still, so the member listens until its old cluster contacts it.
+        var ownEntry = settings.Where(setting => setting.Key.Contains("members:0", StringComparison.Ordinal));
+        var failure = await Assert.ThrowsAsync<ServerStartException>(() =>
+            _embeddedHostHarness.StartHostAsync(
+                new(ownEntry),
+                options => options.Clock = new TestClock(),
+                hostNumber: 3
+            )
+        );
+
+        Assert.StartsWith("Cannot initialize", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Errors_use_the_embedded_setting_names()
+    {
+        (await _embeddedHostHarness.StartHostAsync()).Dispose();
         var mismatchError = await Assert.ThrowsAsync<ServerStartException>(() =>
             _embeddedHostHarness.StartHostAsync(configure: options =>
                 (options.MemberId, options.DataDirectory) = (2, "ordo-data/member-1")
@@ -352,10 +420,10 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     public ValueTask DisposeAsync() => _embeddedHostHarness.DisposeAsync();
 
     /// <summary>Starts and stops a host, and returns the warnings and errors that it logged.</summary>
-    private async Task<List<string>> RunHostAndGetWarningsAsync(Action<OrdoMemberOptions>? configure = null)
+    private async Task<List<string>> RunHostAndGetWarningsAsync()
     {
         var log = new FakeLoggerProvider();
-        using var host = await _embeddedHostHarness.StartHostAsync(configure: configure, configureServices: services =>
+        using var host = await _embeddedHostHarness.StartHostAsync(configureServices: services =>
             services.AddLogging(logging => logging.AddProvider(log))
         );
         await host.StopAsync(TestCancellationToken);

@@ -13,10 +13,7 @@ public sealed class EmbeddedOptionsLoaderTests
     public void Empty_configuration_yields_a_single_member_without_ports()
     {
         var options = LoadAndValidateOptions();
-        Assert.Equal(
-            (1, true, "/app/ordo-data/member-1"),
-            (options.MemberId, options.Bootstrap, options.DataDirectory)
-        );
+        Assert.Equal((1, "/app/ordo-data/member-1"), (options.MemberId, options.DataDirectory));
         Assert.Equal((0, 0), (options.SelfMemberEntry.ApiPort, options.SelfMemberEntry.PeerPort));
         Assert.Equal(
             new OrdoMemberOptions
@@ -24,7 +21,6 @@ public sealed class EmbeddedOptionsLoaderTests
                 MemberId = 1,
                 Members = options.Members,
                 DataDirectory = options.DataDirectory,
-                Bootstrap = true,
                 IsEmbedded = true,
             },
             options
@@ -43,7 +39,6 @@ public sealed class EmbeddedOptionsLoaderTests
     {
         var section = CreateOrdoConfigSection(
             ("data", "elsewhere"),
-            ("bootstrap", "false"),
             ("apiPort", "8080"),
             ("listen", "*"),
             ("timeout", "00:00:03"),
@@ -65,7 +60,6 @@ public sealed class EmbeddedOptionsLoaderTests
                 MemberId = 1,
                 Members = options.Members,
                 DataDirectory = "/app/elsewhere",
-                Bootstrap = false,
                 ApiPort = 8080,
                 Timeout = TimeSpan.FromSeconds(3),
                 IsEmbedded = true,
@@ -134,7 +128,6 @@ public sealed class EmbeddedOptionsLoaderTests
     )]
     [InlineData("timeout", "10", "Ordo:timeout is '10'; allowed: 00:00:00.0100000 to 00:10:00.")]
     [InlineData("apiPort", "70000", "Ordo:apiPort is '70000'; allowed: 0 to 65535 (0 for none).")]
-    [InlineData("bootstrap", "maybe", "Ordo:bootstrap is 'maybe'; allowed: true, false.")]
     [InlineData(
         "storage:segmentBytes",
         "9437185",

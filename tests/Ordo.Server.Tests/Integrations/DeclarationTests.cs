@@ -299,7 +299,9 @@ public sealed class DeclarationTests : IAsyncDisposable
 
     private IHost BuildHost(Action<IServiceCollection> register, string token = "")
     {
-        var builder = Host.CreateEmptyApplicationBuilder(new() { ContentRootPath = _folder.Path });
+        var builder = Host.CreateEmptyApplicationBuilder(
+            new() { ContentRootPath = _folder.Path, EnvironmentName = Environments.Development }
+        );
         builder.Configuration.AddInMemoryCollection([
             new("ConnectionStrings:ordo", $"Endpoints={Endpoint};Token={token}"),
             new("Ordo:Timeout", "00:01:00"),
