@@ -15,9 +15,7 @@ namespace Ordo.Replication;
 /// their estimates with that time, so starting with a wrong wall clock has no lasting effect.
 /// </para>
 /// <para>
-/// A new cluster starts at the current Unix time, so that expiry times look like real dates. A cluster with a
-/// configured name reads that time from its first leader's clock. Its other members may join much later, when their
-/// wall clocks no longer match the cluster time. They therefore report no time until a leader has confirmed one.
+/// A new cluster starts at the current Unix time, so that expiry times look like real dates.
 /// </para>
 /// </remarks>
 internal sealed class ClusterClock
@@ -30,7 +28,6 @@ internal sealed class ClusterClock
     private const long CheckpointIntervalMs = 1000;
 
     private readonly MemberId _selfId;
-    private readonly bool _isNamedCluster;
     private readonly Dictionary<MemberId, ClusterTimeReport> _timeReportsByMember = [];
     private ClusterTimeCheckpoint _checkpoint;
     private long _baseClusterTimeMs;
@@ -44,11 +41,10 @@ internal sealed class ClusterClock
     /// Initializes the clock from the cluster time that the member last saved. A new member has saved no time, and
     /// passes <c>default</c>.
     /// </summary>
-    public ClusterClock(MemberId self, ClusterTimeCheckpoint checkpoint, StepTime start, bool isNamedCluster = false)
+    public ClusterClock(MemberId self, ClusterTimeCheckpoint checkpoint, StepTime start)
     {
         _selfId = self;
         _checkpoint = checkpoint;
-        _isNamedCluster = isNamedCluster;
         _baseInstant = start.ClusterClockInstant;
         _baseClusterTimeMs =
             checkpoint.ClusterTimeMs == 0
@@ -120,14 +116,6 @@ internal sealed class ClusterClock
 
         var quorumTimeMs = voters.ComputeQuorumIndex(times);
         var isWaiting = time.Now - _leaderSince < TimeReportTimeout;
-        if (_isNamedCluster && !_isSyncedWithCurrentLeader && quorumTimeMs == 0 && (appliedTimeMs == 0 || !isWaiting))
-        {
-            // No quorum has reported a time, because new members report none. If the replicated state contains no
-            // cluster time yet, nothing can expire, so the local clock is safe to use. Otherwise, continue from the
-            // time in the state. At worst, keys and sessions then expire late.
-            (quorumTimeMs, isWaiting) = (appliedTimeMs == 0 ? EstimateClusterTimeMs(time) : appliedTimeMs, false);
-        }
-
         if (
             !_isSyncedWithCurrentLeader
             && quorumTimeMs > 0
@@ -170,12 +158,7 @@ internal sealed class ClusterClock
     }
 
     private ClusterTimeReport CreateLocalReport(StepTime time) =>
-        new(
-            _isNamedCluster && !_wasEverConfirmedByLeader && _checkpoint.ClusterTimeMs == 0
-                ? 0
-                : EstimateClusterTimeMs(time),
-            _wasEverConfirmedByLeader
-        );
+        new(EstimateClusterTimeMs(time), _wasEverConfirmedByLeader);
 
     private long EstimateClusterTimeMs(StepTime time) =>
         _baseClusterTimeMs + (long)(time.ClusterClockInstant - _baseInstant).TotalMilliseconds;

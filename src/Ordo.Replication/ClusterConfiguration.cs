@@ -29,7 +29,7 @@ public sealed record MemberEntry(
 
 /// <summary>The ID of a cluster and its members, sorted by member number.</summary>
 /// <param name="RequiresPeerTls">Whether peer connections must use TLS.</param>
-/// <param name="Version">The number of changes since the bootstrap. A higher version supersedes a lower one.</param>
+/// <param name="Version">The number of changes so far. A higher version supersedes a lower one.</param>
 public sealed record ClusterConfiguration(
     Guid ClusterId,
     IReadOnlyList<MemberEntry> Members,
@@ -38,15 +38,6 @@ public sealed record ClusterConfiguration(
 )
 {
     public const string DefaultLogBackendName = "raft";
-
-    /// <summary>The UUID version of an ID that is derived from a name (RFC 9562, §5.8).</summary>
-    internal const int NameBasedUuidVersion = 8;
-
-    /// <summary>
-    /// Whether the cluster was bootstrapped with a configured cluster name. Such a bootstrap needs only a quorum, so
-    /// the configuration can list members that have never connected.
-    /// </summary>
-    public bool IsNamedCluster => ClusterId.Version == NameBasedUuidVersion;
 
     /// <summary>The voters and learners to which Raft replicates the log.</summary>
     public Membership Membership =>
@@ -105,7 +96,7 @@ public sealed record ClusterConfiguration(
     /// </summary>
     public MemberEntry? FindMember(MemberId member) => Members.FirstOrDefault(entry => entry.Id == member);
 
-    /// <summary>Creates the configuration of a newly bootstrapped cluster.</summary>
+    /// <summary>Creates the configuration of a newly initialized cluster.</summary>
     public static ClusterConfiguration CreateInitial(
         Guid clusterId,
         IReadOnlyDictionary<MemberId, Guid> directoryIds,

@@ -46,7 +46,12 @@ public static class ClusterRestore
         // Some log backends, such as etcd, let each member derive the cluster configuration from its settings. Such a
         // static configuration is not stored in the replicated state.
         var members = new ByteWriter();
-        var configuration = logBackend?.CreateStaticConfiguration([firstMember, .. others], firstMember, newGuid());
+        var configuration = logBackend?.CreateStaticConfiguration(
+            newGuid(),
+            [firstMember, .. others],
+            firstMember,
+            newGuid()
+        );
         if (configuration is null)
         {
             configuration = CreateInitialConfiguration(firstMember, others, newGuid) with
@@ -109,7 +114,6 @@ public static class ClusterRestore
     /// <param name="state">The state that was passed to <see cref="ResetStateAndCreateConfiguration"/>.</param>
     /// <param name="options">The options of the log.</param>
     /// <param name="random">Random bits for the ID of the member's first process start (incarnation).</param>
-    /// <param name="predecessorId">The ID of the cluster that the state comes from, or an empty ID.</param>
     /// <returns>The identity of the directory, which the caller must save.</returns>
     public static DirectoryIdentity WriteDataDirectory(
         IDisk disk,
@@ -117,8 +121,7 @@ public static class ClusterRestore
         ClusterConfiguration configuration,
         OrdoState state,
         WalOptions options,
-        uint random,
-        Guid predecessorId = default
+        uint random
     )
     {
         var entry = configuration.FindMember(firstMember)!;
@@ -127,23 +130,7 @@ public static class ClusterRestore
             .Open(disk, identity)
             .Save(index: 1, SnapshotTerm, writer => state.CreateSnapshot().VerifyAndWriteInChunks(writer.Write));
         MemberStorage.Open(disk, identity, options, random, modules: state.Modules).Dispose(); // Creates the log.
-        return CreateDirectoryIdentity(firstMember, configuration, state, predecessorId);
-    }
-
-    /// <summary>Creates the same directory identity as <see cref="WriteDataDirectory"/>, but writes nothing.</summary>
-    public static DirectoryIdentity CreateDirectoryIdentity(
-        MemberId firstMember,
-        ClusterConfiguration configuration,
-        OrdoState state,
-        Guid predecessorId
-    )
-    {
-        var entry = configuration.FindMember(firstMember)!;
-        return new DirectoryIdentity(entry.Id, entry.DirectoryId, configuration)
-        {
-            HasEverStarted = true,
-            ClusterOrigin = new ClusterOrigin(state.ClusterTimeMs, WasCreatedByBootstrap: false, predecessorId),
-        };
+        return new DirectoryIdentity(entry.Id, entry.DirectoryId, configuration) { HasEverStarted = true };
     }
 
     private static ClusterConfiguration CreateInitialConfiguration(

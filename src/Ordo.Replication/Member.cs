@@ -366,7 +366,7 @@ public sealed class Member
                 // new one.
                 Metadata = Configuration.FindMember(rolledBack.Peer) is null
                     ? Metadata
-                    : Metadata.WithPeerIncarnationUnknown(rolledBack.Peer);
+                    : Metadata.WithoutPeerIncarnationRecord(rolledBack.Peer);
                 break;
             case FreeSpaceChangedInput freeSpace:
                 LogBackend.HandleInput(input);

@@ -27,12 +27,6 @@ public readonly record struct IncarnationRecord(ulong Incarnation, ulong RecordN
     private const int GenerationShift = 44;
 
     /// <summary>
-    /// A placeholder for a member that has run before, but whose process starts are unknown. The ID of every real start
-    /// is higher, so any report from the member replaces the placeholder.
-    /// </summary>
-    public static IncarnationRecord Unknown => new(Incarnation: 1, RecordNumber: 0);
-
-    /// <summary>
     /// Returns the lower bound for the process start IDs (incarnations) of the member's current data directory. The
     /// bound is above all IDs that the member used with earlier, replaced directories.
     /// </summary>
@@ -90,18 +84,13 @@ public sealed record MemberMetadata(
     /// Returns a copy of the metadata that omits a peer's reported progress. Use it when the peer ran on an outdated
     /// copy of its data directory. Progress reported from that copy would make the correct directory look outdated too.
     /// </summary>
-    /// <remarks>
-    /// The metadata still records that the peer has run before. Otherwise the cluster could mistake the peer for a
-    /// first-time member, and accept it with an empty directory.
-    /// </remarks>
-    public MemberMetadata WithPeerIncarnationUnknown(MemberId member) =>
-        GetPeerIncarnationRecord(member).Incarnation > IncarnationRecord.Unknown.Incarnation
+    public MemberMetadata WithoutPeerIncarnationRecord(MemberId member) =>
+        PeerIncarnationRecords.ContainsKey(member.WithoutGeneration)
             ? this with
             {
-                PeerIncarnationRecords = new Dictionary<MemberId, IncarnationRecord>(PeerIncarnationRecords)
-                {
-                    [member.WithoutGeneration] = IncarnationRecord.Unknown,
-                }.ToFrozenDictionary(),
+                PeerIncarnationRecords = PeerIncarnationRecords
+                    .Where(peer => peer.Key != member.WithoutGeneration)
+                    .ToFrozenDictionary(),
             }
             : this;
 

@@ -149,12 +149,18 @@ public interface ILogBackendFactory
 
     /// <summary>
     /// Returns the cluster configuration if this backend derives it from <paramref name="members"/> without contacting
-    /// them. Returns null if the members create the configuration in a bootstrap and store later changes in the log.
+    /// them. Returns null if the members agree on the first configuration and store later changes in the log.
     /// </summary>
+    /// <param name="clusterId">The ID of the cluster.</param>
     /// <param name="members">The configured members.</param>
     /// <param name="self">This member.</param>
     /// <param name="directoryId">The ID of this member's data directory.</param>
-    ClusterConfiguration? CreateStaticConfiguration(IEnumerable<MemberId> members, MemberId self, Guid directoryId);
+    ClusterConfiguration? CreateStaticConfiguration(
+        Guid clusterId,
+        IEnumerable<MemberId> members,
+        MemberId self,
+        Guid directoryId
+    );
 
     ILogBackend Create(LogBackendSetup setup);
 }

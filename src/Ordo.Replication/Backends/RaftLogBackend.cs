@@ -55,12 +55,7 @@ internal sealed class RaftLogBackend : ILogBackend
         _proposals = setup.Proposals;
         _reads = setup.Reads;
         _stepTime = setup.Start;
-        _clusterClock = new ClusterClock(
-            _selfId,
-            setup.Recovered.Metadata.ClusterTimeCheckpoint,
-            setup.Start,
-            _options.InitialConfiguration.IsNamedCluster
-        );
+        _clusterClock = new ClusterClock(_selfId, setup.Recovered.Metadata.ClusterTimeCheckpoint, setup.Start);
         _groupCommitPolicy = new GroupCommitPolicy(Now);
         var recovered = setup.Recovered.RaftState with { Membership = setup.Configuration.Membership };
         Raft = new RaftMachine(_options.RaftOptions, recovered, setup.Seed, Now);

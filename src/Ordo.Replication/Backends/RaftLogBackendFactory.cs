@@ -21,6 +21,7 @@ public sealed class RaftLogBackendFactory : ILogBackendFactory
         + "GET /v1/cluster shows which other members it can reach.";
 
     public ClusterConfiguration? CreateStaticConfiguration(
+        Guid clusterId,
         IEnumerable<MemberId> members,
         MemberId self,
         Guid directoryId

@@ -1,96 +1,114 @@
+using Ordo.Primitives;
+
 namespace Ordo.Replication;
 
 /// <summary>Explains the state of a data directory to operators and clients.</summary>
 internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry self)
 {
+    public const string StartOverAdvice =
+        "If no number of that cluster is in use, you can start over: stop all members, empty their data directories, "
+        + "start them and initialize again.";
+
     private string Directory => options.DataDirectory;
 
-    private string BootstrapSetting => $"{options.SettingPrefix}bootstrap";
+    private string JoinAdvice =>
+        options.LogBackend.StoresLogLocally
+            ? $"To join an existing cluster, run 'ordo cluster replace {self.Id}', or 'ordo cluster add' for a new member."
+            : $"To join an existing cluster, use its {options.LogBackend.Name} settings and an unused member ID.";
+
+    /// <summary>Initialization comes last, because it repeats the numbers of a cluster that existed before.</summary>
+    private string EmptyDirectoryAdvice =>
+        $"If this member has run before, check the path ({options.SettingPrefix}data) and its volume. {JoinAdvice} "
+        + "If the whole cluster is lost, restore a backup with 'ordo restore'. Only if this cluster has never existed, "
+        + "run 'ordo cluster init'.";
+
+    public string DescribeContact(Guid clusterId) =>
+        $"Member {self.Id} has been in contact with the existing cluster {clusterId}, and a new cluster would repeat "
+        + $"its numbers. Check the member's data directory. {JoinAdvice} If that cluster is lost, restore a backup. "
+        + StartOverAdvice;
+
+    public string DescribeLogOfOtherCluster(Guid clusterId) =>
+        $"Member {self.Id} began to initialize a cluster, but its log in {options.LogBackend.Name} now belongs to "
+        + $"another cluster, {clusterId}. Give each cluster a key prefix of its own.";
+
+    /// <summary>Describes the settings that all members of a new cluster share. Members compare this text.</summary>
+    public string DescribeSharedSettings(ExternalLogState? externalLog)
+    {
+        var members = AdmissionMachine.FormatMemberIds(options.Members.Select(member => member.Id));
+        var location = externalLog is ExternalLogState.Empty log ? $" ({log.Location})" : "";
+        var tls = options.SupportsPeerTls ? "on" : "off";
+        return $"the member list [{members}], the backend {options.LogBackend.Name}{location} and peer TLS {tls}";
+    }
 
     /// <summary>Explains to a client why the member accepts no requests. Shutdown has a separate message.</summary>
-    public string DescribeRejection(BootstrapMachine bootstrap, string? corruption) =>
-        bootstrap.State switch
+    public string DescribeRejection(AdmissionMachine admission, string? corruption, ExternalLogState? externalLog) =>
+        admission.State switch
         {
-            BootstrapState.Bootstrapped => "This member is starting. Retry after a moment.",
-            BootstrapState.Bootstrapping => DescribeBootstrapProgress(bootstrap),
-            BootstrapState.NotBootstrapped when bootstrap.DiscoveredClusterId != Guid.Empty =>
-                $"This member does not belong to cluster {bootstrap.DiscoveredClusterId} yet. "
-                    + $"To add it, run: ordo cluster add {self.PeerAddress}",
-            BootstrapState.NotBootstrapped => "No cluster has been bootstrapped in this data directory. "
-                + $"Start every member once with {BootstrapSetting}.",
-            BootstrapState.DataLost => "The data directory of this member is empty, but the member joined cluster "
-                + $"{bootstrap.DiscoveredClusterId} with a different directory. Without that data, the member "
+            DirectoryState.Admitted => "This member is starting. Retry after a moment.",
+            DirectoryState.Uninitialized when externalLog is ExternalLogState.Occupied log => log.Reason,
+            DirectoryState.Uninitialized when externalLog is ExternalLogState.Unavailable log => log.Reason,
+            DirectoryState.Uninitialized when admission.Identity.DiscoveredClusterId != Guid.Empty =>
+                $"This member does not belong to cluster {admission.Identity.DiscoveredClusterId} yet. {JoinAdvice}",
+            DirectoryState.Uninitialized =>
+                $"This member is not initialized, because its data directory holds no cluster. {EmptyDirectoryAdvice}",
+            DirectoryState.DataLost => "The data directory of this member is empty, but the member joined cluster "
+                + $"{admission.Identity.DiscoveredClusterId} with a different directory. Without that data, the member "
                 + "does not vote. Put its original directory back. If that directory is lost, run: ordo "
                 + $"cluster replace {self.Id}",
-            BootstrapState.RolledBack =>
+            DirectoryState.RolledBack =>
                 "The data directory of this member is an older copy that lacks acknowledged entries, so the member "
                     + "does not vote. Put its newest directory back.",
-            BootstrapState.Corrupt or BootstrapState.Replaced => (
+            DirectoryState.Corrupt or DirectoryState.Replaced => (
                 $"{corruption} This member waits until the other members form a quorum and let it rejoin with an "
                 + "empty directory."
             ).TrimStart(),
-            BootstrapState.Removed =>
+            DirectoryState.Removed =>
                 "This member was removed from the cluster, or another server replaced it. To let this member join "
-                    + $"again, turn {BootstrapSetting} off and start the member with an empty directory.",
-            BootstrapState.DuplicateCluster => DescribeDuplicateCluster(bootstrap),
-            _ => throw new MemberInvariantException($"Unknown bootstrap state {bootstrap.State}."),
+                    + "again, start it with an empty directory.",
+            _ => throw new MemberInvariantException($"Unknown directory state {admission.State}."),
         };
 
     /// <summary>Returns the notification for the current state, or null if the state needs no attention.</summary>
-    public LifecycleEffect.Notify? DescribeState(BootstrapMachine bootstrap) =>
-        bootstrap.State switch
+    public LifecycleEffect.Notify? DescribeState(AdmissionMachine admission) =>
+        admission.State switch
         {
-            BootstrapState.NotBootstrapped
-                when bootstrap.DiscoveredClusterId != Guid.Empty && options.AllowsBootstrap => new(
-                LifecycleEvent.BootstrapSkipped,
-                $"Found the existing cluster {bootstrap.DiscoveredClusterId}, so this member does not bootstrap "
-                    + $"a new one. Turn {BootstrapSetting} off. The member waits to be admitted with 'ordo cluster "
-                    + "add' or 'ordo cluster replace'. See docs/guides/operations.md."
+            DirectoryState.Uninitialized => new(
+                LifecycleEvent.Uninitialized,
+                $"{Directory} holds no cluster, so this member waits. {EmptyDirectoryAdvice}"
             ),
-            BootstrapState.NotBootstrapped => new(
-                LifecycleEvent.NotBootstrapped,
-                $"{Directory} is new, so this member waits until its cluster admits it (run 'ordo cluster add' or "
-                    + "'ordo cluster replace'). To create a new cluster instead, start every member once with "
-                    + $"{BootstrapSetting}. If this member had a data directory before, use that one."
-            ),
-            BootstrapState.DataLost => new(
+            DirectoryState.DataLost => new(
                 LifecycleEvent.DataLost,
-                $"{Directory} is empty, but this member joined cluster {bootstrap.DiscoveredClusterId} with a "
+                $"{Directory} is empty, but this member joined cluster {admission.Identity.DiscoveredClusterId} with a "
                     + "different data directory. Without that data, the member neither votes nor acknowledges log "
                     + "entries. Put the original directory back and restart. If it is lost, run 'ordo cluster "
                     + $"replace {self.Id}'."
             ),
-            BootstrapState.RolledBack => new(
+            DirectoryState.RolledBack => new(
                 LifecycleEvent.RolledBack,
                 $"{Directory} is an older copy of this member's directory. The copy lacks data that this member has "
                     + "already acknowledged to other members, so this member neither votes nor acknowledges log "
                     + "entries. Put the newest directory back and restart. See docs/guides/troubleshooting.md."
             ),
-            BootstrapState.Removed => new(
+            DirectoryState.Removed => new(
                 LifecycleEvent.Removed,
                 "This member was removed from its cluster, or another server replaced it. The cluster no longer "
                     + $"accepts the data in {Directory}. To let this member join again, start it with an empty "
                     + "directory."
             ),
-            BootstrapState.DuplicateCluster => new(
-                LifecycleEvent.DuplicateCluster,
-                DescribeDuplicateCluster(bootstrap)
-            ),
             _ => null,
         };
 
     /// <summary>Reports that a new data directory has become part of a cluster.</summary>
-    public LifecycleEffect.Notify DescribeAdmission(ClusterConfiguration configuration) =>
-        configuration.Version > 0
+    public LifecycleEffect.Notify DescribeAdmission(DirectoryIdentity identity) =>
+        identity.AcceptedProposal is { } proposal
             ? new(
-                LifecycleEvent.Joined,
-                $"Member {self.Id} has joined cluster {configuration.ClusterId} and is catching up."
+                LifecycleEvent.ClusterCreated,
+                $"Initialized the new cluster {proposal.ClusterId} in {Directory}. Every sequence starts from its "
+                    + "first number."
             )
             : new(
-                LifecycleEvent.ClusterCreated,
-                $"{Directory} was empty, so a new cluster begins and every sequence starts from its first number. If "
-                    + $"that is not intended, stop the member and set {options.SettingPrefix}data to the previous "
-                    + "directory."
+                LifecycleEvent.Joined,
+                $"Member {self.Id} has joined cluster {identity.Configuration!.ClusterId} and is catching up."
             );
 
     public LifecycleEffect.Notify DescribeCorruption(string corruption) =>
@@ -111,29 +129,4 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
     public string DescribeBackendMismatch(string createdWith) =>
         $"{Directory} was created with the log backend '{createdWith}'. "
         + $"Start the member with {options.SettingPrefix}backend {createdWith}, or use an empty directory.";
-
-    private static string DescribeBootstrapProgress(BootstrapMachine bootstrap)
-    {
-        if (bootstrap.IsWaitingForLeader)
-        {
-            return "The cluster has already been bootstrapped, and this member can join only while the cluster has "
-                + "a leader. Start the cluster's existing members. They can elect a leader once a quorum is "
-                + "running.";
-        }
-
-        var reason = bootstrap.IsDiscoveringCluster
-            ? "this member is still checking for an existing cluster. Retry after a moment."
-            : "this member is waiting for its peers. Each peer must run with an empty data directory and the same "
-                + "TLS settings. A peer that has found an existing cluster does not help bootstrap a new one.";
-        var notReady = string.Join(", ", bootstrap.UnreadyMembers);
-        var waitingFor = notReady.Length > 0 ? $" Members that are not ready: {notReady}." : "";
-        return $"The cluster is being bootstrapped: {reason}{waitingFor}";
-    }
-
-    private string DescribeDuplicateCluster(BootstrapMachine bootstrap) =>
-        $"Cluster {bootstrap.Identity.Configuration?.ClusterId} has stopped, because it was bootstrapped although "
-        + $"cluster {bootstrap.DiscoveredClusterId} already existed. Numbers that the stopped cluster issued may be "
-        + $"duplicates. Move this member's data directory away, and start the member with {BootstrapSetting} off so "
-        + "that it can join the existing cluster. See 'A second cluster was bootstrapped' in "
-        + "docs/guides/troubleshooting.md.";
 }

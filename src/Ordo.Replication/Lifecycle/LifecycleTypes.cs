@@ -1,3 +1,5 @@
+using Ordo.Primitives;
+
 namespace Ordo.Replication;
 
 /// <summary>
@@ -16,16 +18,12 @@ public sealed record LifecycleOptions
     /// <summary>How long a starting member waits for the handshakes of its peers.</summary>
     public required TimeSpan PeerHandshakeTimeout { get; init; }
 
-    /// <summary>Whether a member with an empty data directory may participate in a bootstrap.</summary>
-    public bool AllowsBootstrap { get; init; }
+    /// <summary>Why this member's settings do not allow a new cluster, or null if they do.</summary>
+    public string? InitializationRefusal { get; init; }
 
     /// <summary>
-    /// The cluster name, or an empty string. With a name, the bootstrap needs only a quorum of the members.
-    /// </summary>
-    public string ClusterName { get; init; } = "";
-
-    /// <summary>
-    /// How long a member with an empty data directory listens for an existing cluster, or null to skip this wait.
+    /// How long a member with an empty data directory listens for an existing cluster before it takes part in an
+    /// initialization. The period begins when the member starts. Null skips this wait.
     /// </summary>
     public TimeSpan? DiscoveryPeriod { get; init; }
 
@@ -56,7 +54,7 @@ public enum MemberPhase
     Created,
 
     /// <summary>
-    /// The data directory is not, or no longer, part of a cluster. <see cref="BootstrapState"/> gives the reason. The
+    /// The data directory is not, or no longer, part of a cluster. <see cref="DirectoryState"/> gives the reason. The
     /// process answers handshakes and rejects requests.
     /// </summary>
     WaitingForCluster,
@@ -109,7 +107,7 @@ public enum ShutdownProgress
 
 /// <summary>An immutable view of a <see cref="MemberLifecycle"/>.</summary>
 /// <param name="Phase">The phase of the process.</param>
-/// <param name="BootstrapState">Whether the data directory belongs to a cluster.</param>
+/// <param name="DirectoryState">Whether the data directory belongs to a cluster.</param>
 /// <param name="Identity">The identity of the data directory.</param>
 /// <param name="Rejection">Why the member accepts no requests, or null if it does.</param>
 /// <param name="IsNewDirectory">Whether the directory belonged to no cluster when it was opened or reset.</param>
@@ -119,7 +117,7 @@ public enum ShutdownProgress
 /// </param>
 public sealed record LifecycleStatus(
     MemberPhase Phase,
-    BootstrapState BootstrapState,
+    DirectoryState DirectoryState,
     DirectoryIdentity Identity,
     string? Rejection,
     bool IsNewDirectory,
@@ -140,6 +138,18 @@ public abstract record LifecycleEffect
     /// <summary>Dial all peers again, because this member's handshake has changed.</summary>
     /// <param name="ClosesInboundConnections">Whether the connections that peers have dialed must end as well.</param>
     public sealed record ReconnectToPeers(bool ClosesInboundConnections) : LifecycleEffect;
+
+    /// <summary>
+    /// Exchange handshakes with a configured member on a new connection, and close it. The host must report the reply,
+    /// an error or a timeout to <see cref="MemberLifecycle.OnProbeCompleted"/>, together with this object.
+    /// </summary>
+    public sealed record ProbePeer(MemberId Peer, Handshake Request) : LifecycleEffect;
+
+    /// <summary>
+    /// Create the external log of a new cluster in one atomic step, if the log is empty. This commits an initialization.
+    /// Every member learns the result through <see cref="MemberLifecycle.OnExternalLogRead"/>.
+    /// </summary>
+    public sealed record CreateExternalLog(Guid ClusterId) : LifecycleEffect;
 
     /// <summary>
     /// Call <see cref="MemberDirectory.OpenStorage"/> and report the result. From now on, the host must queue inputs
@@ -169,15 +179,13 @@ public enum LifecycleEvent
 {
     None = 0,
     DataLost = 10,
-    NotBootstrapped = 14,
+    Uninitialized = 14,
     ClusterCreated = 17,
     RolledBack = 19,
     Removed = 22,
     Joined = 23,
     Corrupt = 25,
     Quarantined = 26,
-    BootstrapSkipped = 70,
-    DuplicateCluster = 71,
 }
 
 /// <summary>The result of a handshake, from the view of the member that received it.</summary>

@@ -77,6 +77,11 @@ public sealed class MemberDirectory : IDisposable
                         + "directory."
                 );
             }
+            else if (identity is { AcceptedProposal: not null, HasEverStarted: false })
+            {
+                // The previous process may have ended before it flushed this identity, which peers will now rely on.
+                disk.FlushDirectory();
+            }
 
             return new MemberDirectory(disk, storageLock, identity, environment);
         }
@@ -137,7 +142,12 @@ public sealed class MemberDirectory : IDisposable
         Disk.FlushDirectory();
         QuarantineFiles(Disk, folder);
         Disk.DeleteFile(ResetMarkerFileName);
-        UpdateIdentity(new DirectoryIdentity(Identity.Member, _environment.NewGuid(), Configuration: null));
+        UpdateIdentity(
+            new DirectoryIdentity(Identity.Member, _environment.NewGuid(), Configuration: null)
+            {
+                DiscoveredClusterId = Identity.Configuration?.ClusterId ?? Guid.Empty,
+            }
+        );
         return folder;
     }
 

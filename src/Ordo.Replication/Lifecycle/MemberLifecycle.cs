@@ -4,7 +4,7 @@ using Ordo.Storage;
 namespace Ordo.Replication;
 
 /// <summary>
-/// Decides when a member bootstraps, recovers, starts, is suspended, moves unusable data aside (quarantine) and stops.
+/// Decides when a member joins a cluster, recovers, starts, is suspended, quarantines unusable data and stops.
 /// </summary>
 /// <remarks>
 /// <para>
@@ -18,7 +18,7 @@ namespace Ordo.Replication;
 /// crash could undo.
 /// </para>
 /// </remarks>
-public sealed class MemberLifecycle
+public sealed partial class MemberLifecycle
 {
     /// <summary>
     /// How long a shutdown waits for accepted requests to complete. The time allows for several elections and flushes.
@@ -42,7 +42,7 @@ public sealed class MemberLifecycle
     private readonly LifecycleMessages _messages;
     private readonly HashSet<MemberId> _handshakenPeers = [];
 
-    private BootstrapMachine _bootstrap;
+    private AdmissionMachine _admission;
     private MemberPhase _phase;
     private Instant _phaseDeadline = Instant.DistantFuture;
     private volatile LifecycleStatus _status;
@@ -72,22 +72,16 @@ public sealed class MemberLifecycle
         }
 
         _isNewDirectory = identity.Configuration is null;
-        if (
-            options.LogBackend.CreateStaticConfiguration(MemberIds, _self.Id, identity.DirectoryId) is { } configuration
-        )
+        _isListeningForCluster = _isNewDirectory && options.DiscoveryPeriod > TimeSpan.Zero;
+        _externalLog = options.LogBackend.StoresLogLocally
+            ? null
+            : new ExternalLogState.Unavailable($"{options.LogBackend.Name} has not answered yet.");
+        if (identity.Configuration is { } stored && CreateStaticConfiguration(stored.ClusterId) is { } configuration)
         {
-            identity = identity with { Configuration = configuration.WithDefaultAddresses(options.Members) };
+            identity = identity with { Configuration = configuration };
         }
 
-        _bootstrap = new BootstrapMachine(
-            MemberIds,
-            identity,
-            options.AllowsBootstrap,
-            environment.NewGuid(),
-            options.SupportsPeerTls,
-            options.ClusterName,
-            waitForDiscovery: options.DiscoveryPeriod is not null
-        );
+        _admission = new AdmissionMachine(MemberIds, identity, options.SupportsPeerTls);
         SaveIdentityIfChanged();
         _status = CreateStatus();
     }
@@ -104,7 +98,8 @@ public sealed class MemberLifecycle
     /// <summary>What the host must do, in this order.</summary>
     public Queue<LifecycleEffect> Effects { get; } = new();
 
-    public Instant NextTickAt => _phaseDeadline;
+    public Instant NextTickAt =>
+        _initializations.Select(pending => pending.NextTickAt).Aggregate(_phaseDeadline, Instant.Min);
 
     private List<MemberId> MemberIds => [.. Options.Members.Select(member => member.Id)];
 
@@ -125,31 +120,34 @@ public sealed class MemberLifecycle
             return;
         }
 
-        NotifyOfBootstrapState();
-        Effects.Enqueue(new LifecycleEffect.ConnectToPeers(_bootstrap.Identity.Configuration));
-        EnterPhase(
-            MemberPhase.WaitingForCluster,
-            _bootstrap.IsDiscoveringCluster ? now + Options.DiscoveryPeriod!.Value : null
-        );
-        FollowBootstrapState(now);
-    }
-
-    /// <summary>Handles the deadline of the current phase, if it has passed.</summary>
-    public void Tick(Instant now)
-    {
-        if (now < _phaseDeadline)
+        NotifyOfDirectoryState();
+        if (Options.LogBackend.StoresLogLocally || !_isNewDirectory)
         {
-            return;
+            Effects.Enqueue(new LifecycleEffect.ConnectToPeers(_admission.Identity.Configuration));
         }
 
+        EnterPhase(MemberPhase.WaitingForCluster, _isListeningForCluster ? now + Options.DiscoveryPeriod!.Value : null);
+        FollowDirectoryState(now);
+    }
+
+    /// <summary>Handles the deadlines that have passed.</summary>
+    public void Tick(Instant now)
+    {
+        if (now >= _phaseDeadline)
+        {
+            OnPhaseDeadline(now);
+        }
+
+        TickInitializations(now);
+    }
+
+    private void OnPhaseDeadline(Instant now)
+    {
         _phaseDeadline = Instant.DistantFuture;
         switch (_phase)
         {
-            case MemberPhase.WaitingForCluster when _bootstrap.IsDiscoveringCluster:
-                UpdateBootstrap(now, _bootstrap.EndDiscoveryAndTryBootstrap);
-
-                // New handshakes notify the peers at once that this member is ready to bootstrap.
-                Effects.Enqueue(new LifecycleEffect.ReconnectToPeers(ClosesInboundConnections: false));
+            case MemberPhase.WaitingForCluster:
+                _isListeningForCluster = false;
                 break;
             case MemberPhase.WaitingForDiskSpace:
                 SaveIncarnation(now);
@@ -172,8 +170,7 @@ public sealed class MemberLifecycle
     /// <summary>Creates the handshake that the host is about to send to a peer.</summary>
     public Handshake CreateHandshake(MemberId peer)
     {
-        UpdateHandshakeContext();
-        var handshake = _bootstrap.CreateOutgoingHandshake(peer, Progress.Metadata?.GetPeerIncarnationRecord(peer));
+        var handshake = _admission.CreateOutgoingHandshake(peer, Progress.Metadata?.GetPeerIncarnationRecord(peer));
         return handshake with
         {
             // After a failure, the newest configuration may not be durable, so no peer may adopt it.
@@ -182,15 +179,16 @@ public sealed class MemberLifecycle
             ApiAddress = _self.ApiAddress,
             SenderSupportsTls = Options.SupportsPeerTls,
             ServerVersion = Options.ServerVersion,
+            InitializationReport = CreateInitializationReport(),
         };
     }
 
     public HandshakeResult HandleHandshake(Handshake handshake, Instant now)
     {
         HandshakeRejection? rejection = null;
-        _bootstrap.FlushedRecordNumber = Progress.FlushedRecordNumber;
-        UpdateHandshakeContext();
-        UpdateBootstrap(now, () => rejection = _bootstrap.HandleHandshake(handshake));
+        _admission.FlushedRecordNumber = Progress.FlushedRecordNumber;
+        UpdateAdmission(now, () => rejection = _admission.HandleHandshake(handshake));
+        AcceptProposal(handshake.OfferedProposal, now);
         if (IsClosedToPeers)
         {
             return new HandshakeResult(new HandshakeRejection(Member.StoppingMessage), IsStopping: true);
@@ -224,15 +222,6 @@ public sealed class MemberLifecycle
         return new HandshakeResult(rejection);
     }
 
-    /// <inheritdoc cref="BootstrapPolicy.OnDialFailed"/>
-    public void OnDialFailed(MemberId peer, bool isReachable, Instant now)
-    {
-        if (_bootstrap.State == BootstrapState.Bootstrapping)
-        {
-            UpdateBootstrap(now, () => _bootstrap.OnDialFailed(peer, isReachable));
-        }
-    }
-
     /// <summary>
     /// Reports that the member has applied a new cluster configuration. See
     /// <see cref="MemberEffects.NewConfiguration"/>.
@@ -240,9 +229,9 @@ public sealed class MemberLifecycle
     public void OnConfigurationApplied(ClusterConfiguration configuration, Instant now)
     {
         // Ignore a report that arrives after the data directory was reset. A reset directory belongs to no cluster.
-        if (_bootstrap.Identity.Configuration is not null)
+        if (_admission.Identity.Configuration is not null)
         {
-            UpdateBootstrap(now, () => _bootstrap.ApplyNewerConfiguration(configuration));
+            UpdateAdmission(now, () => _admission.ApplyNewerConfiguration(configuration));
         }
     }
 
@@ -264,7 +253,7 @@ public sealed class MemberLifecycle
     /// </remarks>
     public void OnStorageCorrupt(CorruptFileException corruption, Instant now)
     {
-        if (!_bootstrap.TryMarkCorruptForReplacement())
+        if (!_admission.TryMarkCorruptForReplacement())
         {
             Fail(corruption, now);
             return;
@@ -272,7 +261,7 @@ public sealed class MemberLifecycle
 
         _corruption = corruption.MessageWithoutAdvice;
         Effects.Enqueue(_messages.DescribeCorruption(_corruption));
-        FollowBootstrapState(now);
+        FollowDirectoryState(now);
     }
 
     /// <summary>Reports that the member is ready to process requests.</summary>
@@ -307,9 +296,8 @@ public sealed class MemberLifecycle
         _isStorageInUse = false;
         _stateAwaitingIncarnation = null;
         _hasFinishedStartup |= !_hasFailed;
-        Progress.OnMemberStopped();
         EnterPhase(IsShuttingDown ? MemberPhase.Stopped : MemberPhase.WaitingForCluster);
-        FollowBootstrapState(now);
+        FollowDirectoryState(now);
     }
 
     /// <summary>Begins a graceful shutdown. From now on, new requests are rejected.</summary>
@@ -340,36 +328,28 @@ public sealed class MemberLifecycle
     }
 
     /// <summary>
-    /// Passes an event to the bootstrap state machine. Saves any change to the directory's identity, and then acts on
+    /// Passes an event to the admission state machine. Saves any change to the directory's identity, and then acts on
     /// the new state.
     /// </summary>
-    private void UpdateBootstrap(Instant now, Action update)
+    private void UpdateAdmission(Instant now, Action update)
     {
         if (IsClosedToPeers)
         {
             return;
         }
 
-        var previousState = _bootstrap.State;
-        var previousConfiguration = _bootstrap.Identity.Configuration;
+        var previousState = _admission.State;
+        var previousConfiguration = _admission.Identity.Configuration;
         update();
-        var hasStateChanged = _bootstrap.State != previousState;
-        if (_bootstrap.State == BootstrapState.DuplicateCluster)
-        {
-            // This cluster was bootstrapped by mistake beside an existing one. Stop issuing numbers now, because the
-            // write below may be slow.
-            _status = CreateStatus();
-        }
-
         try
         {
             SaveIdentityIfChanged();
         }
-        catch (DiskFullException) when (WasAdmitted(previousState) && !HasVerdictToSave())
+        catch (DiskFullException) when (WasAdmitted(previousState) && _admission.State != DirectoryState.RolledBack)
         {
             // The member can continue without this write, because only the cluster configuration has changed. The next
             // update tries to save it again. After a restart, the member learns the configuration from its log or a
-            // peer.
+            // peer. A rollback must be saved, because the member might not detect it again.
         }
         catch (IOException failure)
         {
@@ -377,55 +357,40 @@ public sealed class MemberLifecycle
             return;
         }
 
-        // Log the new state. If bootstrapping is off, the state NotBootstrapped was already logged at startup, so it is
-        // not logged again.
-        if (hasStateChanged && (_bootstrap.State != BootstrapState.NotBootstrapped || Options.AllowsBootstrap))
+        // The state Uninitialized was already logged at startup.
+        if (_admission.State != previousState && _admission.State != DirectoryState.Uninitialized)
         {
-            NotifyOfBootstrapState();
+            NotifyOfDirectoryState();
         }
 
-        if (_bootstrap.Identity.Configuration != previousConfiguration)
+        if (_admission.Identity.Configuration != previousConfiguration)
         {
-            Effects.Enqueue(new LifecycleEffect.ConnectToPeers(_bootstrap.Identity.Configuration));
+            Effects.Enqueue(new LifecycleEffect.ConnectToPeers(_admission.Identity.Configuration));
         }
 
-        if (hasStateChanged && _bootstrap.State == BootstrapState.DuplicateCluster)
+        FollowDirectoryState(now);
+        if (previousConfiguration is null && _admission.Identity.Configuration is not null)
         {
-            // This cluster was bootstrapped by mistake beside an existing one. Reconnect, so that the new handshakes
-            // tell the other members to stop.
-            Effects.Enqueue(new LifecycleEffect.ReconnectToPeers(ClosesInboundConnections: true));
+            CompleteInitializations(DescribeOwnCluster(isNew: _admission.Identity.AcceptedProposal is not null));
         }
-
-        FollowBootstrapState(now);
     }
 
     /// <summary>Whether a member in this state has already recorded on disk that it joined a cluster.</summary>
-    private static bool WasAdmitted(BootstrapState state) =>
-        state
-            is BootstrapState.Bootstrapped
-                or BootstrapState.Corrupt
-                or BootstrapState.Replaced
-                or BootstrapState.Removed;
-
-    /// <summary>
-    /// Returns whether the member must save a problem that it might not detect again after a restart. There are two
-    /// such problems. The data directory may be an outdated copy, or the cluster may have been bootstrapped by mistake
-    /// beside an existing one.
-    /// </summary>
-    private bool HasVerdictToSave() => _bootstrap.State is BootstrapState.RolledBack or BootstrapState.DuplicateCluster;
+    private static bool WasAdmitted(DirectoryState state) =>
+        state is DirectoryState.Admitted or DirectoryState.Corrupt or DirectoryState.Replaced or DirectoryState.Removed;
 
     /// <summary>
     /// Starts the member when its directory belongs to the cluster, and stops the member when that is no longer true.
     /// </summary>
-    private void FollowBootstrapState(Instant now)
+    private void FollowDirectoryState(Instant now)
     {
-        var belongsToCluster = _bootstrap.State == BootstrapState.Bootstrapped;
+        var belongsToCluster = _admission.State == DirectoryState.Admitted;
         switch (_phase)
         {
             case MemberPhase.WaitingForCluster when belongsToCluster:
                 OpenStorage();
                 break;
-            case MemberPhase.WaitingForCluster when _bootstrap.State == BootstrapState.Replaced:
+            case MemberPhase.WaitingForCluster when _admission.State == DirectoryState.Replaced:
                 QuarantineDirectory(now);
                 break;
             case >= MemberPhase.Recovering and <= MemberPhase.Running when !belongsToCluster:
@@ -442,11 +407,9 @@ public sealed class MemberLifecycle
 
     private void OpenStorage()
     {
-        // Report a new or joined cluster only if the log is stored locally. With an external log such as etcd, a new
-        // directory does not imply a new cluster.
-        if (_isNewDirectory && Options.LogBackend.StoresLogLocally)
+        if (_isNewDirectory)
         {
-            Effects.Enqueue(_messages.DescribeAdmission(_bootstrap.Identity.Configuration!));
+            Effects.Enqueue(_messages.DescribeAdmission(_admission.Identity));
         }
 
         _isStorageInUse = true;
@@ -461,8 +424,7 @@ public sealed class MemberLifecycle
     private void SaveIncarnation(Instant now)
     {
         var recovered = _stateAwaitingIncarnation!;
-        UpdateHandshakeContext();
-        var identity = _bootstrap.CreateIdentityForStart(recovered.IncarnationRecord);
+        var identity = _admission.CreateIdentityForStart(recovered.IncarnationRecord);
         try
         {
             _directory.UpdateIdentity(identity);
@@ -479,7 +441,7 @@ public sealed class MemberLifecycle
         }
 
         _stateAwaitingIncarnation = null;
-        _bootstrap.OnStorageOpened(identity);
+        _admission.OnStorageOpened(identity);
         Progress.OnStorageRecovered(recovered);
         _handshakenPeers.Clear();
         EnterPhase(MemberPhase.WaitingForPeers, now + Options.PeerHandshakeTimeout);
@@ -495,7 +457,7 @@ public sealed class MemberLifecycle
     {
         if (
             _phase == MemberPhase.WaitingForPeers
-            && _bootstrap.Identity.Configuration!.GetPeersOf(_self.Id).All(peer => _handshakenPeers.Contains(peer.Id))
+            && _admission.Identity.Configuration!.GetPeersOf(_self.Id).All(peer => _handshakenPeers.Contains(peer.Id))
         )
         {
             StartMember();
@@ -504,7 +466,7 @@ public sealed class MemberLifecycle
 
     private void StartMember()
     {
-        var identity = _bootstrap.Identity;
+        var identity = _admission.Identity;
         var configuration = identity.Configuration!.WithDefaultAddresses(Options.Members);
         EnterPhase(MemberPhase.Starting);
         Effects.Enqueue(new LifecycleEffect.StartMember(identity with { Configuration = configuration }));
@@ -526,13 +488,7 @@ public sealed class MemberLifecycle
             return;
         }
 
-        _bootstrap = new BootstrapMachine(
-            MemberIds,
-            _directory.Identity,
-            bootstrap: false,
-            _environment.NewGuid(),
-            Options.SupportsPeerTls
-        );
+        _admission = new AdmissionMachine(MemberIds, _directory.Identity, Options.SupportsPeerTls);
         _isNewDirectory = true;
         _corruption = null;
         Progress.OnDirectoryReset();
@@ -556,6 +512,7 @@ public sealed class MemberLifecycle
 
     private void Stop(Instant now)
     {
+        CompleteInitializations(new(InitializationOutcome.Unavailable, Member.StoppingMessage));
         if (!_isStorageInUse)
         {
             EnterPhase(MemberPhase.Stopped);
@@ -581,24 +538,24 @@ public sealed class MemberLifecycle
         {
             rejection = Member.StoppingMessage;
         }
-        else if (_phase != MemberPhase.Running || _bootstrap.State != BootstrapState.Bootstrapped)
+        else if (_phase != MemberPhase.Running || _admission.State != DirectoryState.Admitted)
         {
-            rejection = _messages.DescribeRejection(_bootstrap, _corruption);
+            rejection = _messages.DescribeRejection(_admission, _corruption, _externalLog);
         }
 
         return new LifecycleStatus(
             _phase,
-            _bootstrap.State,
-            _bootstrap.Identity,
+            _admission.State,
+            _admission.Identity,
             rejection,
             _isNewDirectory,
             _hasFinishedStartup
         );
     }
 
-    private void NotifyOfBootstrapState()
+    private void NotifyOfDirectoryState()
     {
-        if (_messages.DescribeState(_bootstrap) is { } notice)
+        if (_messages.DescribeState(_admission) is { } notice)
         {
             Effects.Enqueue(notice);
         }
@@ -606,17 +563,14 @@ public sealed class MemberLifecycle
 
     private void SaveIdentityIfChanged()
     {
-        if (!ReferenceEquals(_bootstrap.Identity, _directory.Identity))
+        if (!ReferenceEquals(_admission.Identity, _directory.Identity))
         {
-            _directory.UpdateIdentity(_bootstrap.Identity);
+            _directory.UpdateIdentity(_admission.Identity);
         }
     }
 
-    private void UpdateHandshakeContext() =>
-        _bootstrap.HandshakeContext = new LocalHandshakeContext(
-            _environment.GetUtcNow().ToUnixTimeMilliseconds(),
-            HasLeader: Progress.IsLogAvailable && _bootstrap.State == BootstrapState.Bootstrapped,
-            Progress.Metadata,
-            Progress.IsLogEmpty
-        );
+    private ClusterConfiguration? CreateStaticConfiguration(Guid clusterId) =>
+        Options
+            .LogBackend.CreateStaticConfiguration(clusterId, MemberIds, _self.Id, _directory.Identity.DirectoryId)
+            ?.WithDefaultAddresses(Options.Members);
 }

@@ -16,8 +16,6 @@ public sealed class MemberProgress
     private volatile IReadOnlyList<AccessUser> _users = [];
     private volatile bool _hasAppliedUser;
     private volatile bool _hasRecoveredUsers;
-    private volatile bool _isLogAvailable;
-    private volatile bool _isLogEmpty;
     private LogIndex _lastUserChangeIndex;
 
     /// <summary>
@@ -43,12 +41,6 @@ public sealed class MemberProgress
     /// Whether <see cref="Users"/> reflects all user changes that were in the member's log at startup.
     /// </summary>
     public bool HasRecoveredUsers => _hasRecoveredUsers;
-
-    /// <inheritdoc cref="LogBackendHealth.IsAvailable"/>
-    public bool IsLogAvailable => _isLogAvailable;
-
-    /// <summary>Whether the member runs and its log has never had an entry.</summary>
-    public bool IsLogEmpty => _isLogEmpty;
 
     /// <summary>
     /// The backend's health after the last step. The struct is not written atomically, so another thread may see a mix
@@ -77,8 +69,6 @@ public sealed class MemberProgress
     {
         var lastIndex = member.LogBackend.Status.LastIndex;
         BackendHealth = member.LogBackend.Health;
-        _isLogAvailable = BackendHealth.IsAvailable;
-        _isLogEmpty = lastIndex.Value == 0;
         _clusterFeatureLevel = member.State.ClusterFeatureLevel;
         _users = member.State.AccessControl.Users;
         _hasAppliedUser |= _users.Count > 0;
@@ -93,12 +83,6 @@ public sealed class MemberProgress
         _lastUserChangeIndex = FindLastUserChangeIndex(recovered.RaftState.Entries.Span);
         Volatile.Write(ref _flushedRecordNumber, recovered.IncarnationRecord.RecordNumber);
         _metadata = recovered.Metadata;
-    }
-
-    internal void OnMemberStopped()
-    {
-        _isLogAvailable = false;
-        _isLogEmpty = false;
     }
 
     internal void OnDirectoryReset()

@@ -9,7 +9,7 @@ namespace Ordo.Replication;
 /// </summary>
 /// <remarks>
 /// A marker file is the first thing that is written and the last that is removed. While it exists, no member starts in
-/// the directory, so an interrupted restore cannot be mistaken for an empty directory and bootstrapped.
+/// the directory, so an interrupted restore cannot be mistaken for an empty directory and initialized.
 /// </remarks>
 public sealed class PendingRestore : IDisposable
 {
@@ -30,7 +30,7 @@ public sealed class PendingRestore : IDisposable
     /// <summary>The message for a directory that still contains the marker file.</summary>
     public static string FormatUnfinishedRestoreError(string path) =>
         $"A restore into {path} did not finish. Run the same 'ordo restore' or 'ordo cluster recover' command again. "
-        + "Do not bootstrap a new cluster instead, because it would issue the same numbers again.";
+        + "Do not initialize a new cluster instead, because it would issue the same numbers again.";
 
     /// <summary>
     /// Locks a directory and writes the marker file. The directory must be empty or contain an interrupted restore.
@@ -65,13 +65,11 @@ public sealed class PendingRestore : IDisposable
     /// <param name="state">
     /// The state that was passed to <see cref="ClusterRestore.ResetStateAndCreateConfiguration"/>.
     /// </param>
-    /// <param name="predecessor">The ID of the cluster that the state comes from, or an empty ID.</param>
     /// <param name="walOptions">The options of the log, or null for the defaults.</param>
     public void WriteMemberFiles(
         MemberId firstMember,
         ClusterConfiguration configuration,
         OrdoState state,
-        Guid predecessor = default,
         WalOptions? walOptions = null
     )
     {
@@ -92,8 +90,7 @@ public sealed class PendingRestore : IDisposable
                 configuration,
                 state,
                 walOptions ?? new WalOptions(),
-                random,
-                predecessor
+                random
             )
         );
     }

@@ -21,7 +21,7 @@ public static class ClusterConfigurationCodec
             incarnation.Write(writer);
         }
 
-        WriteClusterOrigin(writer, identity.ClusterOrigin);
+        WriteProposal(writer, identity.AcceptedProposal);
         WriteGuid(writer, identity.DiscoveredClusterId);
     }
 
@@ -36,7 +36,7 @@ public static class ClusterConfigurationCodec
             HasEverStarted = hasStarted,
             IsRolledBack = reader.ReadBool(),
             Incarnations = ReadIncarnations(ref reader),
-            ClusterOrigin = ReadClusterOrigin(ref reader),
+            AcceptedProposal = ReadProposal(ref reader),
             DiscoveredClusterId = ReadGuid(ref reader),
         };
         return reader.IsFullyConsumed && identity is not { HasEverStarted: true, Configuration: null }
@@ -44,15 +44,45 @@ public static class ClusterConfigurationCodec
             : null;
     }
 
-    private static void WriteClusterOrigin(ByteWriter writer, ClusterOrigin origin)
+    internal static void WriteProposal(ByteWriter writer, ClusterProposal? proposal)
     {
-        writer.WriteVarInt64(origin.CreatedAtUnixMs);
-        writer.WriteBool(origin.WasCreatedByBootstrap);
-        WriteGuid(writer, origin.RestoredFromClusterId);
+        writer.WriteBool(proposal is not null);
+        if (proposal is null)
+        {
+            return;
+        }
+
+        WriteGuid(writer, proposal.ClusterId);
+        WriteGuid(writer, proposal.AttemptId);
+        writer.WriteVarUInt64((ulong)proposal.DirectoryIds.Count);
+        foreach (var (member, directoryId) in proposal.DirectoryIds)
+        {
+            writer.WriteByte((byte)member.Value);
+            WriteGuid(writer, directoryId);
+        }
     }
 
-    private static ClusterOrigin ReadClusterOrigin(ref ByteReader reader) =>
-        new(reader.ReadVarInt64(), reader.ReadBool(), ReadGuid(ref reader));
+    internal static ClusterProposal? ReadProposal(ref ByteReader reader)
+    {
+        if (!reader.ReadBool())
+        {
+            return null;
+        }
+
+        var clusterId = ReadGuid(ref reader);
+        var attemptId = ReadGuid(ref reader);
+        var count = reader.ReadBoundedVarInt32(MemberId.MaxValue);
+        var directoryIds = new Dictionary<MemberId, Guid>(count);
+        for (var i = 0; i < count && !reader.HasFailed; i++)
+        {
+            if (!directoryIds.TryAdd(new MemberId(reader.ReadByte()), ReadGuid(ref reader)))
+            {
+                reader.MarkFailed();
+            }
+        }
+
+        return new ClusterProposal(clusterId, attemptId, directoryIds);
+    }
 
     /// <summary>
     /// Writes the payload of a configuration change. It starts with the membership, which is the only part that Raft

@@ -51,15 +51,8 @@ internal static class ProtobufMapper
             ApiAddress = handshake.ApiAddress,
             SupportsTls = handshake.SenderSupportsTls,
             ServerVersion = handshake.ServerVersion,
-            ClusterCreatedAtUnixMs = handshake.ClusterOrigin.CreatedAtUnixMs,
-            ClusterWasBootstrapped = handshake.ClusterOrigin.WasCreatedByBootstrap,
-            RestoredFromClusterId = ToBytes(handshake.ClusterOrigin.RestoredFromClusterId),
-            DiscoveredClusterId = ToBytes(handshake.DiscoveredClusterId),
-            IsDiscoveringCluster = handshake.IsDiscoveringCluster,
-            HasLeader = handshake.HasLeader,
-            IsLogEmpty = handshake.IsLogEmpty,
-            ClusterNameHash = ToBytes(handshake.ClusterNameHash),
-            MayBootstrap = handshake.MayBootstrap,
+            InitializationReport = handshake.InitializationReport is { } report ? ToMessage(report) : null,
+            OfferedProposal = ToBytes(handshake.OfferedProposal),
         };
     }
 
@@ -73,9 +66,6 @@ internal static class ProtobufMapper
                 To: <= MemberId.MaxValue,
                 MaxFeatureLevel: <= byte.MaxValue,
                 DirectoryId.Length: GuidBytes,
-                RestoredFromClusterId.Length: GuidBytes,
-                DiscoveredClusterId.Length: GuidBytes,
-                ClusterNameHash.Length: GuidBytes,
             }
         )
         {
@@ -84,7 +74,9 @@ internal static class ProtobufMapper
 
         var reader = new ByteReader(message.Configuration.Span);
         var configuration = ClusterConfigurationCodec.Read(ref reader);
-        if (!reader.IsFullyConsumed)
+        var report = ToReport(message.InitializationReport);
+        var isReportInvalid = report is null && message.InitializationReport is not null;
+        if (!reader.IsFullyConsumed || isReportInvalid || !TryReadProposal(message.OfferedProposal, out var offered))
         {
             return null;
         }
@@ -104,17 +96,8 @@ internal static class ProtobufMapper
             ApiAddress = message.ApiAddress,
             SenderSupportsTls = message.SupportsTls,
             ServerVersion = message.ServerVersion,
-            ClusterOrigin = new ClusterOrigin(
-                message.ClusterCreatedAtUnixMs,
-                message.ClusterWasBootstrapped,
-                ToGuid(message.RestoredFromClusterId)
-            ),
-            DiscoveredClusterId = ToGuid(message.DiscoveredClusterId),
-            IsDiscoveringCluster = message.IsDiscoveringCluster,
-            HasLeader = message.HasLeader,
-            IsLogEmpty = message.IsLogEmpty,
-            ClusterNameHash = ToGuid(message.ClusterNameHash),
-            MayBootstrap = message.MayBootstrap,
+            InitializationReport = report,
+            OfferedProposal = offered,
         };
     }
 
@@ -228,6 +211,42 @@ internal static class ProtobufMapper
             message.HasMissingCommands,
             reason
         );
+    }
+
+    private static InitializationReportMessage ToMessage(InitializationReport report) =>
+        new()
+        {
+            Settings = report.Settings,
+            HasFirstAdmin = report.HasFirstAdmin,
+            AcceptedProposal = ToBytes(report.AcceptedProposal),
+            Refusal = report.Refusal ?? "",
+            WaitReason = report.WaitReason ?? "",
+        };
+
+    private static InitializationReport? ToReport(InitializationReportMessage? message)
+    {
+        if (message is null || !TryReadProposal(message.AcceptedProposal, out var accepted))
+        {
+            return null;
+        }
+
+        var refusal = message.Refusal.Length > 0 ? message.Refusal : null;
+        var waitReason = message.WaitReason.Length > 0 ? message.WaitReason : null;
+        return new InitializationReport(message.Settings, message.HasFirstAdmin, accepted, refusal, waitReason);
+    }
+
+    private static ByteString ToBytes(ClusterProposal? proposal)
+    {
+        var writer = new ByteWriter();
+        ClusterConfigurationCodec.WriteProposal(writer, proposal);
+        return ByteString.CopyFrom(writer.WrittenSpan);
+    }
+
+    private static bool TryReadProposal(ByteString bytes, out ClusterProposal? proposal)
+    {
+        var reader = new ByteReader(bytes.Span);
+        proposal = ClusterConfigurationCodec.ReadProposal(ref reader);
+        return reader.IsFullyConsumed;
     }
 
     private static IncarnationMessage ToMessage(IncarnationRecord record) =>

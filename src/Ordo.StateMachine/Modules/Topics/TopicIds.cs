@@ -7,7 +7,7 @@ namespace Ordo.StateMachine;
 /// </summary>
 /// <remarks>
 /// An ID combines the log position and the wall clock at which the topic was created. The position alone is not enough,
-/// because a cluster that is bootstrapped again repeats positions. Fibonacci hashing spreads the clock value over the
+/// because a cluster that is initialized again repeats positions. Fibonacci hashing spreads the clock value over the
 /// range of IDs, and the position is then added. If exactly one of the two inputs differs, the IDs differ. If both
 /// inputs differ, the IDs collide with a probability of about 2⁻⁵³.
 /// </remarks>

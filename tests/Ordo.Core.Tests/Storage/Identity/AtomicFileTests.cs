@@ -70,9 +70,9 @@ public sealed class AtomicFileTests
     {
         var disk = new MemoryDisk();
         var bytes = new byte[100];
-        new FileFormatHeader(FileFormatHeader.AtomicFileFormat.Magic, 4).Write(bytes);
+        new FileFormatHeader(FileFormatHeader.AtomicFileFormat.Magic, 5).Write(bytes);
         disk.SetFileContent("boot", bytes);
-        Assert.Equal(4U, Assert.Throws<FormatTooNewException>(() => AtomicFile.TryLoad(disk, "boot")).FoundVersion);
+        Assert.Equal(5U, Assert.Throws<FormatTooNewException>(() => AtomicFile.TryLoad(disk, "boot")).FoundVersion);
     }
 
     private static bool TrySave(MemoryDisk disk, ReadOnlySpan<byte> content)
