@@ -17,6 +17,11 @@ internal interface ILogBackendProvider
     IReadOnlyList<string> Endpoints { get; }
 
     /// <summary>
+    /// Connects a member that belongs to no cluster to the external log. Returns null if the members store the log.
+    /// </summary>
+    IExternalLog? OpenExternalLog(ExternalLogContext context) => null;
+
+    /// <summary>
     /// Starts the driver. Call this method after the member has loaded its state from disk, and before its event loop
     /// starts.
     /// </summary>
@@ -27,6 +32,29 @@ internal interface ILogBackendProvider
     /// </param>
     ILogBackendDriver StartDriver(LogBackendContext context, RecoveredState recovered);
 }
+
+/// <summary>Keeps reporting which cluster an external log holds, until it is disposed.</summary>
+internal interface IExternalLog : IAsyncDisposable
+{
+    /// <summary>Carries out <see cref="LifecycleEffect.CreateExternalLog"/> in the background.</summary>
+    void BeginCreate(Guid clusterId);
+}
+
+/// <summary>The parts of a member that an <see cref="IExternalLog"/> may use.</summary>
+/// <param name="LocalHandshake">The handshake message that identifies this member to other members.</param>
+/// <param name="Members">The configured members.</param>
+/// <param name="Report">Receives the result of each read. It can be called from any thread.</param>
+/// <param name="FailMember">Stops the member because of a failure.</param>
+/// <param name="Clock">The member's clock.</param>
+/// <param name="Logger">The member's logger.</param>
+internal sealed record ExternalLogContext(
+    Handshake LocalHandshake,
+    IReadOnlyList<MemberEntry> Members,
+    Action<ExternalLogState> Report,
+    Action<Exception> FailMember,
+    TimeProvider Clock,
+    ILogger Logger
+);
 
 /// <summary>Performs the I/O that an <see cref="ILogBackend"/> requests.</summary>
 internal interface ILogBackendDriver : IAsyncDisposable

@@ -41,7 +41,7 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
 
     public SimulationWorld World => _world;
 
-    public ILogBackendFactory Factory { get; } = new EtcdLogBackendFactory("simulated");
+    public ILogBackendFactory Factory { get; } = new EtcdLogBackendFactory();
 
     /// <summary>
     /// The number of log keys that were deleted because every member's snapshot already contains their commands.

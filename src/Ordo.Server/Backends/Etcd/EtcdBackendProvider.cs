@@ -4,11 +4,13 @@ using Ordo.Server.Runtime;
 namespace Ordo.Server.Backends.Etcd;
 
 /// <summary>Runs a member on an existing etcd cluster.</summary>
-internal sealed class EtcdBackendProvider(EtcdBackendOptions options, string clusterName) : ILogBackendProvider
+internal sealed class EtcdBackendProvider(EtcdBackendOptions options) : ILogBackendProvider
 {
-    public ILogBackendFactory Factory { get; } = new EtcdLogBackendFactory(clusterName);
+    public ILogBackendFactory Factory { get; } = new EtcdLogBackendFactory();
 
     public IReadOnlyList<string> Endpoints => options.ServerAddresses;
+
+    public IExternalLog OpenExternalLog(ExternalLogContext context) => new EtcdExternalLog(options, context);
 
     public ILogBackendDriver StartDriver(LogBackendContext context, RecoveredState recovered) =>
         new EtcdDriver(options, context, recovered);

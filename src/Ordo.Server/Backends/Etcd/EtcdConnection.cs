@@ -16,6 +16,11 @@ namespace Ordo.Server.Backends.Etcd;
 /// <remarks>Calls throw an <see cref="RpcException"/> only for errors that are not transient.</remarks>
 internal sealed partial class EtcdConnection : IDisposable
 {
+    public const string QuotaExceededMessage =
+        "etcd has used up its storage quota (--quota-backend-bytes) and raised the NOSPACE alarm. Run "
+        + "'etcdctl compact', 'etcdctl defrag' and 'etcdctl alarm disarm', in that order. To keep etcd from "
+        + "filling up again, enable automatic compaction by starting etcd with --auto-compaction-retention=5m.";
+
     private const long NoOutage = -1;
 
     /// <summary>This is longer than an etcd election takes with the default settings.</summary>
@@ -86,6 +91,32 @@ internal sealed partial class EtcdConnection : IDisposable
     /// <summary>Returns whether etcd rejected a request because its storage quota is exhausted.</summary>
     public static bool IsNoSpaceError(RpcException failure) => failure.StatusCode == StatusCode.ResourceExhausted;
 
+    /// <summary>Explains an error that is not transient, and says what to do.</summary>
+    public string DescribeError(RpcException rpcError) =>
+        rpcError.Status.Detail switch
+        {
+            var detail when detail.Contains("space exceeded", StringComparison.Ordinal) => QuotaExceededMessage,
+            var detail when detail.Contains("large", StringComparison.Ordinal) => $"etcd rejected a request: {detail}. "
+                + "Configure etcd to allow requests of 1.5 MiB, which is its default (--max-request-bytes).",
+            var detail when rpcError.StatusCode == StatusCode.Unimplemented =>
+                $"Expected {DisplayName}, but the server does not offer the etcd API: "
+                    + $"{detail.TrimEnd('.')}. Set etcd:servers to addresses with the client ports of etcd (2379 by "
+                    + "default).",
+            var detail => $"etcd rejected a request: {detail}. If etcd requires authentication, configure this member "
+                + $"with an etcd user that may read and write keys with the prefix '{_options.KeyPrefix}' "
+                + "(the etcd:user setting).",
+        };
+
+    /// <summary>Makes one attempt of a call. Returns null if the outcome is unknown.</summary>
+    /// <param name="timeout">The timeout of the attempt. The default is two seconds.</param>
+    public Task<T?> TryCallAsync<T>(Func<CallInvoker, CallOptions, AsyncUnaryCall<T>> call, TimeSpan? timeout = null)
+        where T : class =>
+        CallOnceOrSwitchServerAsync(
+            _currentServer,
+            (server, options) => call(server, options).ResponseAsync,
+            timeout ?? CallTimeout
+        );
+
     /// <summary>Makes a call, and retries it after every transient failure.</summary>
     /// <param name="timeout">The timeout of each attempt. The default is two seconds.</param>
     public async Task<T> CallWithRetryAsync<T>(
@@ -96,14 +127,7 @@ internal sealed partial class EtcdConnection : IDisposable
     {
         while (true)
         {
-            if (
-                await CallOnceOrSwitchServerAsync(
-                    _currentServer,
-                    (server, options) => call(server, options).ResponseAsync,
-                    timeout ?? CallTimeout
-                ) is
-                { } response
-            )
+            if (await TryCallAsync(call, timeout) is { } response)
             {
                 return response;
             }

@@ -13,10 +13,6 @@ internal sealed class EtcdDriver : ILogBackendDriver
 {
     private const int MaxBatchesPerAppend = 16;
     private const int RoundsPerWriteWhileFull = 30;
-    private const string EtcdStorageQuotaExceededMessage =
-        "etcd has used up its storage quota (--quota-backend-bytes) and raised the NOSPACE alarm. Run "
-        + "'etcdctl compact', 'etcdctl defrag' and 'etcdctl alarm disarm', in that order. To keep etcd from "
-        + "filling up again, enable automatic compaction by starting etcd with --auto-compaction-retention=5m.";
 
     internal static readonly TimeSpan MaintenanceInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan WatchRetryDelay = TimeSpan.FromMilliseconds(100);
@@ -62,7 +58,11 @@ internal sealed class EtcdDriver : ILogBackendDriver
             context.PostInput,
             context.Clock
         );
-        _health = new EtcdHealthTracker(context);
+        _health = new EtcdHealthTracker(
+            context.LocalHandshake.From,
+            health => context.PostInput(new EtcdInput.HealthChanged(health)),
+            context.Logger
+        );
         _connection = new EtcdConnection(options, _health, context.Clock, context.Logger, _stopSource.Token);
         _keyStore = new PrefixedEtcdStore(_connection, options.KeyPrefix);
         _enrollment = new EtcdMemberEnrollment(_keyStore, context, recovered);
@@ -141,7 +141,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
             }
             catch (RpcException rpcError)
             {
-                _health.Set(EtcdProblem.PutRejected, DescribeError(rpcError));
+                _health.Set(EtcdProblem.PutRejected, _connection.DescribeError(rpcError));
                 await Task.Delay(MaintenanceInterval, _context.Clock, _stopSource.Token);
             }
         }
@@ -183,18 +183,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
     /// <summary>Registers the member in etcd, passes it the existing log, and then watches for new batches.</summary>
     private async Task EnrollAndFollowLogAsync()
     {
-        while (
-            await _enrollment.TryEnrollAsync(
-                _sequencer.Query(log => log.LastBatchRevision),
-                _context.Options.AllowsBootstrap
-            )
-                is { } reason
-        )
-        {
-            _health.Set(EtcdProblem.NotCaughtUp, reason);
-            await Task.Delay(MaintenanceInterval, _context.Clock, _stopSource.Token);
-        }
-
+        await _enrollment.EnrollAsync(_sequencer.Query(log => log.LastBatchRevision));
         if (await _enrollment.DetectEtcdDataLossAsync(_sequencer.Query(log => log.LastBatchRevision)) is { } dataLoss)
         {
             _health.Set(EtcdProblem.Fatal, dataLoss.Message);
@@ -202,7 +191,6 @@ internal sealed class EtcdDriver : ILogBackendDriver
             throw dataLoss;
         }
 
-        _health.Clear(EtcdProblem.NotCaughtUp);
         await _snapshotTransfer.PublishRevisionAndClearRequestAsync();
         for (var canResume = false; ; )
         {
@@ -483,7 +471,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
         _context.PostInput(new EtcdInput.SizeMeasured(status.DbSizeInUse, _options.MaxDatabaseBytes));
         if (status.Errors.Any(alarm => alarm.Contains("NOSPACE", StringComparison.Ordinal)))
         {
-            _health.Set(EtcdProblem.NoSpace, EtcdStorageQuotaExceededMessage);
+            _health.Set(EtcdProblem.NoSpace, EtcdConnection.QuotaExceededMessage);
         }
         else if (freeBytes < 0)
         {
@@ -539,7 +527,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
 #pragma warning restore CA1031
         {
             var reason = failure is RpcException rpcError
-                ? new MemberInvariantException(DescribeError(rpcError))
+                ? new MemberInvariantException(_connection.DescribeError(rpcError))
                 : failure;
             if (!Interlocked.Exchange(ref _hasFailed, true))
             {
@@ -570,20 +558,4 @@ internal sealed class EtcdDriver : ILogBackendDriver
             }
         }
     }
-
-    private string DescribeError(RpcException rpcError) =>
-        rpcError.Status.Detail switch
-        {
-            var detail when detail.Contains("space exceeded", StringComparison.Ordinal) =>
-                EtcdStorageQuotaExceededMessage,
-            var detail when detail.Contains("large", StringComparison.Ordinal) => $"etcd rejected a request: {detail}. "
-                + "Configure etcd to allow requests of 1.5 MiB, which is its default (--max-request-bytes).",
-            var detail when rpcError.StatusCode == StatusCode.Unimplemented =>
-                $"Expected {_connection.DisplayName}, but the server does not offer the etcd API: "
-                    + $"{detail.TrimEnd('.')}. Set etcd:servers to addresses with the client ports of etcd (2379 by "
-                    + "default).",
-            var detail => $"etcd rejected a request: {detail}. If etcd requires authentication, configure this member "
-                + $"with an etcd user that may read and write keys with the prefix '{_keyStore.KeyPrefix}' "
-                + "(the etcd:user setting).",
-        };
 }

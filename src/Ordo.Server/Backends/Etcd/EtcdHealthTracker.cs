@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
+using Ordo.Primitives;
 using Ordo.Replication;
-using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Backends.Etcd;
 
@@ -13,7 +13,7 @@ internal enum EtcdProblem
     /// <summary>No quorum of etcd has answered for several seconds.</summary>
     Unreachable,
 
-    /// <summary>The member is waiting to register itself in etcd, or to receive another member's snapshot.</summary>
+    /// <summary>The member is waiting to receive another member's snapshot.</summary>
     NotCaughtUp,
 
     /// <summary>etcd has raised its NOSPACE alarm, or its database exceeds the setting <c>etcd:maxBytes</c>.</summary>
@@ -23,10 +23,8 @@ internal enum EtcdProblem
     PutRejected,
 }
 
-/// <summary>
-/// Collects the problems that <see cref="EtcdDriver"/> detects, and reports each change to the member.
-/// </summary>
-internal sealed partial class EtcdHealthTracker(LogBackendContext context)
+/// <summary>Collects a member's problems with etcd, and reports each change.</summary>
+internal sealed partial class EtcdHealthTracker(MemberId member, Action<LogBackendHealth> report, ILogger logger)
 {
     private readonly Lock _lock = new();
     private readonly SortedDictionary<EtcdProblem, string> _problems = [];
@@ -62,7 +60,7 @@ internal sealed partial class EtcdHealthTracker(LogBackendContext context)
             // even if its error text changes.
             if (problem != EtcdProblem.Fatal && !(isKnown && problem == EtcdProblem.Unreachable))
             {
-                LogProblem(context.Logger, context.LocalHandshake.From.Value, reason);
+                LogProblem(logger, member.Value, reason);
             }
         }
     }
@@ -91,7 +89,7 @@ internal sealed partial class EtcdHealthTracker(LogBackendContext context)
             CommandRejection: FindWorstProblem(upTo: EtcdProblem.PutRejected),
             ReadRejection: FindWorstProblem(upTo: EtcdProblem.NotCaughtUp)
         );
-        context.PostInput(new EtcdInput.HealthChanged(health));
+        report(health);
     }
 
     private string? FindWorstProblem(EtcdProblem upTo) =>

@@ -6,8 +6,7 @@ namespace Ordo.Server.Backends.Etcd;
 /// <summary>
 /// Describes the etcd backend, and creates the <see cref="EtcdLogBackend"/> for a member's event loop.
 /// </summary>
-/// <param name="clusterName">The name from which the cluster ID is derived. It may be empty.</param>
-internal sealed class EtcdLogBackendFactory(string clusterName) : ILogBackendFactory
+internal sealed class EtcdLogBackendFactory : ILogBackendFactory
 {
     public const string BackendName = "etcd";
 
@@ -26,6 +25,7 @@ internal sealed class EtcdLogBackendFactory(string clusterName) : ILogBackendFac
     /// votes. A member knows only the ID of its own data directory, so its peers get placeholder directory IDs.
     /// </summary>
     public ClusterConfiguration? CreateStaticConfiguration(
+        Guid clusterId,
         IEnumerable<MemberId> members,
         MemberId self,
         Guid directoryId
@@ -35,14 +35,11 @@ internal sealed class EtcdLogBackendFactory(string clusterName) : ILogBackendFac
             .OrderBy(member => member.Value)
             .Select(member => new MemberEntry(
                 member,
-                member == self ? directoryId : BootstrapMachine.CreateNameBasedId($"{clusterName}/{member}"),
+                member == self ? directoryId : new Guid($"{member.Value:x32}"),
                 IsVoter: false,
                 ShouldBeVoter: false
             ));
-        return new ClusterConfiguration(BootstrapMachine.CreateNameBasedId(clusterName), [.. entries])
-        {
-            LogBackendName = Name,
-        };
+        return new ClusterConfiguration(clusterId, [.. entries]) { LogBackendName = Name };
     }
 
     public ILogBackend Create(LogBackendSetup setup) => new EtcdLogBackend(setup);

@@ -1,9 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Grpc.Core;
-using Ordo.Primitives;
 using Ordo.Replication;
-using Ordo.Replication.Wire;
 using Ordo.Server.Runtime;
 using Ordo.Storage;
 
@@ -21,103 +19,46 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
     /// </summary>
     private const string LastBatchMarkerFileName = "etcd";
 
-    /// <summary>The key that holds <see cref="FormatVersion"/>. It is written when a cluster is bootstrapped.</summary>
-    private const string FormatKey = "format";
-
-    /// <summary>The version of all keys and values below a prefix. Version 1 had no <see cref="FormatKey"/>.</summary>
-    private const long FormatVersion = 5;
-
     private readonly Lock _markerFileLock = new();
     private readonly Handshake _ownHandshake = context.LocalHandshake;
+    private readonly EtcdClusterRegistry _registry = new(
+        keys,
+        context.LocalHandshake,
+        context.LocalHandshake.SenderConfiguration!.Members
+    );
     private readonly long _recoveredClusterTimeMs = recovered.StateMachineState.ClusterTimeMs;
     private readonly long _incarnation = (long)recovered.IncarnationRecord.Incarnation;
     private long _savedLastBatchRevision;
 
-    private string DirectoryIdKey => $"directories/{_ownHandshake.From}";
+    private string DirectoryIdKey => _registry.DirectoryIdKey;
+
+    private Guid ClusterId => _ownHandshake.SenderConfiguration!.ClusterId;
 
     private string IncarnationKey => $"starts/{_ownHandshake.From}";
 
     private string DirectoryId => _ownHandshake.DirectoryId.ToString();
 
-    /// <summary>
-    /// Registers the member and its data directory in etcd. Returns null on success, or the reason why the member has
-    /// to wait for a cluster.
-    /// </summary>
+    /// <summary>Registers the member, its data directory and this process start in etcd.</summary>
     /// <param name="revision">The revision at which the member's snapshot ends.</param>
     /// <exception cref="MemberInvariantException">The data directory does not match the keys in etcd.</exception>
-    public async Task<string?> TryEnrollAsync(long revision, bool bootstrap)
+    public async Task EnrollAsync(long revision)
     {
-        var lastBatch = AtomicFile.TryLoad(context.Disk, LastBatchMarkerFileName);
-        var isRestored = revision == EtcdSequencer.RestoredStateRevision;
-        EtcdReadResult result;
-        while ((result = await ReadEnrollmentAsync())[DirectoryIdKey] is null)
+        var hasRun = AtomicFile.TryLoad(context.Disk, LastBatchMarkerFileName) is not null;
+        if (!hasRun && revision == EtcdSequencer.RestoredStateRevision)
         {
-            if (lastBatch is not null)
-            {
-                throw new MemberInvariantException(
-                    "This member has run before, but etcd has no record of the member under the key prefix "
-                        + $"'{keys.KeyPrefix}'. Check that etcd:servers and etcd:prefix have not changed."
-                );
-            }
-
-            List<Handshake> others =
-            [
-                .. result.GetKeyValuesWithPrefix("members/").Select(other => other.ValueAsHandshake),
-            ];
-            if (others.Count == 0 && !isRestored)
-            {
-                if (!bootstrap)
-                {
-                    return $"There is no cluster under the key prefix '{keys.KeyPrefix}' in etcd, so this member is "
-                        + "waiting. Check etcd:prefix. To create a new cluster, start one member with --bootstrap.";
-                }
-
-                if (await EtcdPeerProbe.FindObstacleToBootstrapAsync(context) is { } reason)
-                {
-                    if ((await keys.ReadAsync("members/")).GetKeyValuesWithPrefix("members/").Any())
-                    {
-                        // Another member has just bootstrapped a cluster under this key prefix. Try to join it.
-                        continue;
-                    }
-
-                    return "This member will not bootstrap a new cluster. There is no cluster under the key "
-                        + $"prefix '{keys.KeyPrefix}' in etcd, but "
-                        + reason;
-                }
-            }
-
-            EnsureSameCluster(others, isRestored);
-
-            // Start the cluster time of a new cluster at the current Unix time, so that its values resemble real dates.
-            // A restored cluster continues from the time in its backup.
-            RequestOp[] bootstrapOps =
-                others.Count > 0
-                    ? []
-                    :
-                    [
-                        keys.CreatePutOp(FormatKey, FormatVersion),
-                        keys.CreatePutOp("floor", revision),
-                        keys.CreatePutOp(
-                            "clock",
-                            _recoveredClusterTimeMs > 0
-                                ? _recoveredClusterTimeMs
-                                : context.Clock.GetUtcNow().ToUnixTimeMilliseconds()
-                        ),
-                    ];
-            await keys.WriteIfAsync(
-                keys.CreateNotModifiedSinceCondition(EtcdKeyRange.ForKeyOrPrefix("members/"), result.Revision),
-                [keys.CreatePutOp(DirectoryIdKey, DirectoryId), CreateHandshakePutOp(), .. bootstrapOps]
-            );
+            await CreateRestoredClusterAsync();
         }
 
-        if (result[DirectoryIdKey]!.ValueAsText != DirectoryId)
+        await EnsureSameClusterAsync();
+        if (!hasRun)
         {
-            throw new MemberInvariantException(
-                $"Member {_ownHandshake.From} is registered under the key prefix '{keys.KeyPrefix}' in etcd with a "
-                    + "different data directory. Another cluster may be using the same prefix. Give each cluster a "
-                    + "prefix of its own (etcd:prefix). If the original directory is lost, use a member ID that "
-                    + "has never been used."
-            );
+            await keys.WriteIfAsync(keys.CreateAbsentCondition(DirectoryIdKey), _registry.CreateRegistrationOps());
+        }
+
+        var result = await keys.ReadAsync(DirectoryIdKey, IncarnationKey);
+        if (result[DirectoryIdKey]?.ValueAsText != DirectoryId)
+        {
+            throw CreateNotRegisteredException();
         }
 
         if (result[IncarnationKey]?.ValueAsNumber > _incarnation)
@@ -129,13 +70,12 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
             );
         }
 
-        if (lastBatch is null)
+        if (!hasRun)
         {
             AtomicFile.Save(context.Disk, LastBatchMarkerFileName, "0 "u8);
         }
 
-        await keys.WriteAsync(CreateHandshakePutOp(), keys.CreatePutOp(IncarnationKey, _incarnation));
-        return null;
+        await keys.WriteAsync([.. _registry.CreateRegistrationOps(), keys.CreatePutOp(IncarnationKey, _incarnation)]);
     }
 
     /// <summary>Returns an error if etcd was rolled back before the member started, or null otherwise.</summary>
@@ -227,22 +167,43 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
         }
     }
 
-    /// <exception cref="MemberInvariantException">The prefix holds a cluster in another format.</exception>
-    private async Task<EtcdReadResult> ReadEnrollmentAsync()
+    /// <summary>
+    /// Creates the keys of a restored cluster, whose time continues from the backup. This may be repeated until the
+    /// member has run, because the other members cannot serve without its snapshot.
+    /// </summary>
+    private async Task CreateRestoredClusterAsync()
     {
-        var result = await keys.ReadAsync(FormatKey, DirectoryIdKey, IncarnationKey, "members/");
-        var version = result[FormatKey]?.ValueAsNumber ?? 1;
-        if (version != FormatVersion && result.GetKeyValuesWithPrefix("members/").Any())
+        var timeMs =
+            _recoveredClusterTimeMs > 0 ? _recoveredClusterTimeMs : context.Clock.GetUtcNow().ToUnixTimeMilliseconds();
+        while (await _registry.ReadAsync() is ExternalLogState.Empty)
         {
-            throw new MemberInvariantException(
-                $"The keys under the key prefix '{keys.KeyPrefix}' in etcd have format {version}, which another "
-                    + $"version of Ordo wrote. This version reads only format {FormatVersion} and has changed "
-                    + "nothing. Run the version that wrote the keys, or use another prefix (etcd:prefix)."
-            );
+            await _registry.TryCreateAsync(ClusterId, EtcdSequencer.RestoredStateRevision, timeMs);
         }
-
-        return result;
     }
+
+    private async Task EnsureSameClusterAsync()
+    {
+        switch (await _registry.ReadAsync())
+        {
+            case ExternalLogState.Empty:
+                throw CreateNotRegisteredException();
+            case ExternalLogState.Occupied occupied:
+                throw new MemberInvariantException(occupied.Reason);
+            case ExternalLogState.Joinable found when found.ClusterId != ClusterId:
+                throw new MemberInvariantException(
+                    $"This member belongs to cluster {ClusterId}, but the key prefix '{keys.KeyPrefix}' in etcd holds "
+                        + $"cluster {found.ClusterId}. Check etcd:prefix and the path of the data directory. A "
+                        + "restored cluster needs an unused prefix."
+                );
+        }
+    }
+
+    private MemberInvariantException CreateNotRegisteredException() =>
+        new(
+            $"This member belongs to cluster {ClusterId}, but etcd has no record of its data directory under the key "
+                + $"prefix '{keys.KeyPrefix}'. Check that etcd:servers and etcd:prefix have not changed. If etcd has "
+                + "lost the keys, see docs/guides/etcd.md."
+        );
 
     private MemberInvariantException? FindReportedDataLoss(EtcdReadResult result) =>
         result["lost"] is { } reporter ? CreateDataLossException($"member {reporter.ValueAsNumber}") : null;
@@ -254,55 +215,4 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
                 + "the state that it could recover. To rebuild the cluster from that state, see "
                 + "docs/guides/etcd.md."
         );
-
-    /// <summary>
-    /// Checks a new member's settings. The cluster name and the peer addresses must match those registered in etcd.
-    /// </summary>
-    private void EnsureSameCluster(List<Handshake> others, bool isRestored)
-    {
-        if (isRestored && others.Count > 0)
-        {
-            throw new MemberInvariantException(
-                $"A cluster already exists under the key prefix '{keys.KeyPrefix}' in etcd. Set etcd:prefix "
-                    + "to an unused prefix for the restored cluster."
-            );
-        }
-
-        if (
-            others.Exists(other => other.SenderConfiguration?.ClusterId != _ownHandshake.SenderConfiguration!.ClusterId)
-        )
-        {
-            throw new MemberInvariantException(
-                $"The cluster under the key prefix '{keys.KeyPrefix}' in etcd has a different name than the one in "
-                    + "this member's settings. Give each cluster a prefix of its own (etcd:prefix), and use the "
-                    + "same cluster:name on all of its members."
-            );
-        }
-
-        // etcd may still hold registrations of members that are no longer in the member list of this member's startup
-        // options.
-        var listed = others.FindAll(other => FindPeerAddress(other) is not null);
-        if (
-            (listed.Count > 0 ? listed : others).Find(other => FindPeerAddress(other) != other.PeerAddress) is
-            { } mismatched
-        )
-        {
-            throw new MemberInvariantException(
-                $"Member {mismatched.From} is registered under the key prefix '{keys.KeyPrefix}' in etcd with the "
-                    + $"address {mismatched.PeerAddress}, but the local member list has "
-                    + $"{FindPeerAddress(mismatched) ?? "no such member"}. "
-                    + "Give each cluster a prefix of its own (etcd:prefix), "
-                    + "and use the same member list on all of its members."
-            );
-        }
-
-        string? FindPeerAddress(Handshake other) => _ownHandshake.SenderConfiguration![other.From.Value]?.PeerAddress;
-    }
-
-    private RequestOp CreateHandshakePutOp()
-    {
-        var writer = new ByteWriter();
-        HandshakeCodec.Write(writer, _ownHandshake);
-        return keys.CreatePutOp($"members/{_ownHandshake.From}", writer.WrittenMemory);
-    }
 }

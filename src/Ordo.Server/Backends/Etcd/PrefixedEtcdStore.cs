@@ -5,7 +5,7 @@ namespace Ordo.Server.Backends.Etcd;
 
 /// <summary>
 /// Reads and writes the keys of one cluster, using names relative to its prefix. Reads are linearizable, and every call
-/// is retried until etcd responds.
+/// except <see cref="TryWriteIfEmptyAsync"/> is retried until etcd responds.
 /// </summary>
 internal sealed class PrefixedEtcdStore(EtcdConnection etcd, string prefix)
 {
@@ -20,6 +20,22 @@ internal sealed class PrefixedEtcdStore(EtcdConnection etcd, string prefix)
     private static readonly TimeSpan PageReadTimeout = TimeSpan.FromSeconds(30);
 
     public string KeyPrefix => prefix;
+
+    private ByteString PrefixEnd => ByteString.CopyFromUtf8(EtcdKeyRange.ForKeyOrPrefix(prefix).End);
+
+    /// <summary>Returns the first key under the prefix, if any, and the ID of the etcd cluster that answered.</summary>
+    public async Task<(EtcdKeyValue? Key, ulong EtcdClusterId)> FindFirstKeyAsync()
+    {
+        var request = new RangeRequest
+        {
+            Key = ToFullKey(""),
+            RangeEnd = PrefixEnd,
+            Limit = 1,
+            KeysOnly = true,
+        };
+        var page = await etcd.CallWithRetryAsync((server, call) => new KV.KVClient(server).RangeAsync(request, call));
+        return (page.Kvs.Select(ToEtcdKeyValue).FirstOrDefault(), page.Header.ClusterId);
+    }
 
     /// <summary>Reads keys at a single revision. A name that ends with a slash selects all keys below it.</summary>
     public Task<EtcdReadResult> ReadAsync(params IEnumerable<string> names) => ReadAsync(keysOnlyRanges: [], names);
@@ -124,6 +140,16 @@ internal sealed class PrefixedEtcdStore(EtcdConnection etcd, string prefix)
     /// </remarks>
     public Task<bool> WriteIfAsync(Compare condition, params IEnumerable<RequestOp> changes) =>
         CommitTransactionAsync(new TxnRequest { Compare = { condition }, Success = { changes } });
+
+    /// <summary>Makes one attempt to apply changes on the condition that the prefix holds no key.</summary>
+    /// <remarks>A retry after a long outage could recreate keys that were used and then lost in the meantime.</remarks>
+    public Task TryWriteIfEmptyAsync(IEnumerable<RequestOp> changes)
+    {
+        var isEmpty = CreateAbsentCondition("");
+        isEmpty.RangeEnd = PrefixEnd;
+        var request = new TxnRequest { Compare = { isEmpty }, Success = { changes } };
+        return etcd.TryCallAsync((server, call) => new KV.KVClient(server).TxnAsync(request, call));
+    }
 
     public Compare CreateAbsentCondition(string name) =>
         CreateNotModifiedSinceCondition(EtcdKeyRange.ForKeyOrPrefix(name), revision: 0);
