@@ -82,7 +82,7 @@ public interface IOrdoClient : IAsyncDisposable
 
     /// <summary>Describes the members and the leader, as the responding member sees them.</summary>
     /// <remarks>
-    /// This works without a leader. Before the cluster is bootstrapped, <see cref="ClusterInfo.Id"/> is null.
+    /// This works without a leader. Before the cluster is initialized, <see cref="ClusterInfo.Id"/> is null.
     /// </remarks>
     /// <param name="cancellationToken">Cancels the read.</param>
     /// <returns>The description of the cluster.</returns>
@@ -91,7 +91,7 @@ public interface IOrdoClient : IAsyncDisposable
 }
 
 /// <summary>A cluster as one of its members sees it.</summary>
-/// <param name="Id">The ID that the cluster received at bootstrap, or null before bootstrap.</param>
+/// <param name="Id">The random ID of the cluster, or null while the responding member belongs to no cluster.</param>
 /// <param name="LeaderId">
 /// The member ID of the leader, or null if no leader is known or the log backend needs no leader.
 /// </param>

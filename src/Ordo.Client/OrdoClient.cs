@@ -65,6 +65,7 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
         LongPollInvoker = new LongPollInvoker(UnaryInvoker, settings);
         var leaseConnector = new LeaseConnector(transport, ConnectionManager, settings, Logger);
         Leases = new LeasePool(UnaryInvoker, ConnectionManager, leaseConnector, settings, _closing);
+        Initializer = new InitializationInvoker(UnaryInvoker, transport, settings, _closing);
         Admin = new OrdoAdmin(this);
         Tree = new TreeHandle(this);
     }
@@ -88,6 +89,8 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
     internal UnaryCallInvoker UnaryInvoker { get; }
     internal SessionWriteInvoker WriteInvoker { get; }
     internal LongPollInvoker LongPollInvoker { get; }
+
+    internal InitializationInvoker Initializer { get; }
 
     internal LeasePool Leases { get; }
 

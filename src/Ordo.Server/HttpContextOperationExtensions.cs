@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Http.Features;
 using Ordo.Client;
 using Ordo.Server.Access;
 using Ordo.Server.Admission;
+using Ordo.Server.Http;
 using Ordo.Server.Operations;
 
 namespace Ordo.Server;
@@ -29,4 +30,8 @@ internal static class HttpContextOperationExtensions
             Fence = FenceParser.Parse(context.Request.Headers[FenceHeader.Name]),
             Memory = context.Features.GetRequiredFeature<CallMemory>(),
         };
+
+    /// <summary>Returns the operation that a REST or gRPC request calls, or null if it calls none.</summary>
+    public static Operation? FindOperation(this HttpContext context) =>
+        RestRoute.Find(context)?.Operations[0] ?? context.GetEndpoint()?.Metadata.GetMetadata<Operation>();
 }

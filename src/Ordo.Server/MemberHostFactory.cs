@@ -35,8 +35,7 @@ internal static class MemberHostFactory
             SelfId = options.MemberId,
             Members = [.. options.Members.Select(ToConfiguredMember)],
             DataDirectory = options.DataDirectory,
-            AllowsBootstrap = options.Bootstrap,
-            ClusterName = options.ClusterName,
+            InitializationRefusal = options.InitializationRefusal,
             HasFirstAdmin = options.FirstAdminToken.Length > 0,
             SettingPrefix = options.SettingNamePrefixInMessages,
             IsEmbedded = options.IsEmbedded,
@@ -47,7 +46,7 @@ internal static class MemberHostFactory
     /// <summary>Picks the log backend. No other code outside the backends knows which one is in use.</summary>
     public static ILogBackendProvider CreateLogBackend(OrdoMemberOptions options) =>
         options.LogBackendName == EtcdLogBackendFactory.BackendName
-            ? new EtcdBackendProvider(options.EtcdOptions, options.ClusterName)
+            ? new EtcdBackendProvider(options.EtcdOptions)
             : new RaftBackendProvider();
 
     /// <summary>Converts an entry of the member list. A member without an API port gets an empty API address.</summary>

@@ -120,10 +120,7 @@ internal sealed class MemberWebHost(
     }
 
     /// <summary>Opens the ports. Call this method before starting the member.</summary>
-    /// <exception cref="ServerStartException">
-    /// A port cannot be opened, or a new cluster would listen on a non-loopback address without both TLS and an admin
-    /// user.
-    /// </exception>
+    /// <exception cref="ServerStartException">A port cannot be opened.</exception>
     public async Task StartAsync(CancellationToken cancellation)
     {
         try
@@ -135,7 +132,7 @@ internal sealed class MemberWebHost(
             throw KestrelSetup.CreateBindException(failure, options, address);
         }
 
-        StartupSecurity.RejectOrWarnIfInsecurelyExposed(host, options, address, log);
+        StartupSecurity.WarnIfInsecurelyExposed(host, options, address, log);
     }
 
     /// <summary>

@@ -45,6 +45,7 @@ internal sealed class OrdoServer : IAsyncDisposable
         var address = KestrelSetup.ResolveListenAddress(options);
         var certificate = ReloadingCertificateProvider.Load(options.TlsFiles, loggerFactory, options.Clock);
         options = options with { Certificate = certificate };
+        options.InitializationRefusal = StartupSecurity.GetInitializationRefusal(options, address);
         var host = MemberHostFactory.Open(options, loggerFactory);
         try
         {
@@ -76,10 +77,7 @@ internal sealed class OrdoServer : IAsyncDisposable
     internal IServiceProvider Services => _webHost.Services;
 
     /// <summary>Opens the ports and starts the member.</summary>
-    /// <exception cref="ServerStartException">
-    /// A port cannot be opened. Or the member would expose a new, unsecured cluster to the network, and the operator
-    /// did not accept that risk with <c>--insecure</c>.
-    /// </exception>
+    /// <exception cref="ServerStartException">A port cannot be opened.</exception>
     public async Task StartAsync(CancellationToken cancellation = default)
     {
         await _webHost.StartAsync(cancellation);

@@ -3,7 +3,7 @@ namespace Ordo.Cli.Tests;
 public sealed class EnvironmentVariableCheckerTests
 {
     [Theory]
-    [InlineData("ORDO_BOOTSRAP", "ORDO_BOOTSTRAP")]
+    [InlineData("ORDO_INSECRE", "ORDO_INSECURE")]
     [InlineData("ORDO_TLS_CERTIFICATE", "ORDO_TLS__CERTIFICATE")]
     [InlineData("ORDO_ACCESS__ADMN", "ORDO_ACCESS__ADMIN")]
     [InlineData("ordo_election__timeoutMin", "ORDO_ELECTION__TIMEOUTMINMS")]

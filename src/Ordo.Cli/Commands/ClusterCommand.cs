@@ -8,18 +8,19 @@ using Ordo.Server.Options;
 
 namespace Ordo.Cli.Commands;
 
-/// <summary><c>ordo cluster</c>: shows the status of the cluster, and changes its members and its leader.</summary>
+/// <summary><c>ordo cluster</c>: creates the cluster, shows its status, and changes its members and leader.</summary>
 internal static partial class ClusterCommand
 {
     public static CliCommand Create()
     {
         var command = new CliCommand(
             "cluster",
-            "Shows the status of the cluster, and changes its members and its leader.",
+            "Creates the cluster, shows its status, and changes its members and leader.",
             "ordo cluster status",
             "ordo cluster replace 2"
         )
         {
+            InitCommand.Create(),
             CreateStatusCommand(),
             HealthCommand.Create(),
             QuotasCommand.Create(),
@@ -157,6 +158,12 @@ internal static partial class ClusterCommand
 
     private static void PrintStatus(ClusterInfo cluster)
     {
+        if (cluster.Id is null)
+        {
+            Console.Out.WriteLine(cluster.Backend!.Detail);
+            return;
+        }
+
         Console.Out.WriteLine(DescribeLeaderAndBackend(cluster));
 
         var table = new TextTable("member", "role", "voter", "applied", "behind", "version", "address");
@@ -192,7 +199,8 @@ internal static partial class ClusterCommand
             cluster.Term,
             [.. cluster.Members.Select(ToJson)],
             cluster.Backend is { } backend ? ToJson(backend) : null,
-            cluster.RespondingMemberId
+            cluster.RespondingMemberId,
+            cluster.Id
         );
 
     private static BackendJson ToJson(ClusterBackend backend) =>
@@ -215,7 +223,8 @@ internal static partial class ClusterCommand
         long Term,
         IReadOnlyList<MemberJson> Members,
         BackendJson? Backend,
-        int Responder
+        int Responder,
+        Guid? ClusterId
     );
 
     private sealed record BackendJson(string Name, IReadOnlyList<string> Endpoints, bool Healthy, string Detail);

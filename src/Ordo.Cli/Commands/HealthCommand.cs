@@ -44,6 +44,11 @@ internal static class HealthCommand
             var hasQuorum = await ClusterProbe.ConfirmQuorumAsync(connection);
             var cluster = await ClusterProbe.FetchStatusAsync(connection, hasQuorum ? null : TimeSpan.Zero);
             var backend = cluster.Backend!;
+            if (cluster.Id is null)
+            {
+                return (false, backend.Detail, null);
+            }
+
             var tolerance = backend.Endpoints.Count == 0 ? FaultTolerance.Of(cluster.Members) : null;
             var summary = tolerance?.ToString() ?? $"The log is stored in {backend.Name}";
             return (

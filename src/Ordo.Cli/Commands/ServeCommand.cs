@@ -24,15 +24,10 @@ internal static class ServeCommand
             Description = "The data directory of this member. It overrides the configuration file.",
             HelpName = "DIR",
         };
-        var bootstrap = new Option<bool>("--bootstrap")
-        {
-            Description =
-                "Create a new cluster. Pass this option only the first time that you start the member, and "
-                + "then remove the option.",
-        };
         var insecure = new Option<bool>("--insecure")
         {
-            Description = "Allow a new cluster to accept remote connections even if it lacks TLS or an admin user.",
+            Description =
+                "Allow 'ordo cluster init' although this member accepts remote connections without TLS or an admin token.",
         };
         var backend = new Option<string?>("--backend")
         {
@@ -56,13 +51,12 @@ internal static class ServeCommand
             "serve",
             "Runs one member.",
             "ordo serve --config ordo-data/ordo.json --member 2",
-            "ordo serve --config ordo.json --member 2 --bootstrap --backend etcd --etcd 10.0.0.1:2379,10.0.0.2:2379"
+            "ordo serve --config ordo.json --member 2 --backend etcd --etcd 10.0.0.1:2379,10.0.0.2:2379"
         )
         {
             config,
             member,
             data,
-            bootstrap,
             insecure,
             backend,
             etcd,
@@ -77,7 +71,6 @@ internal static class ServeCommand
                 var values = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
                 Add("member", parsed.GetValue(member));
                 Add("data", parsed.GetValue(data));
-                Add("bootstrap", parsed.GetValue(bootstrap) ? "true" : null);
                 Add("insecure", parsed.GetValue(insecure) ? "true" : null);
                 Add(SettingKeys.Backend, parsed.GetValue(backend));
                 Add(SettingKeys.EtcdServers, parsed.GetValue(etcd));

@@ -40,6 +40,33 @@ public sealed class OrdoAdmin
     public static string GenerateToken() =>
         $"ordo-{Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(TokenBytes))}";
 
+    /// <summary>Creates a new cluster from members that are running with empty data directories.</summary>
+    /// <remarks>
+    /// <para>
+    /// Call it once, and never as part of an application's startup. A new cluster issues every number again, so
+    /// restore a cluster that has lost its data from a backup instead.
+    /// </para>
+    /// <para>
+    /// The call waits for all configured members, for about <see cref="OrdoClientOptions.Timeout"/>. If the members
+    /// are configured with an admin token, the client needs that token.
+    /// </para>
+    /// </remarks>
+    /// <param name="progress">Receives what the call is waiting for, whenever that changes.</param>
+    /// <param name="cancellationToken">Ends the wait. An initialization that has begun may still complete.</param>
+    /// <returns>The random ID of the cluster, once the cluster serves requests.</returns>
+    /// <exception cref="OrdoRejectedException">
+    /// The cluster exists (<see cref="OrdoErrorCode.AlreadyInitialized"/>), the credentials are not valid, or a member
+    /// has refused. For example, a member refuses if an existing cluster has contacted it.
+    /// </exception>
+    /// <exception cref="OrdoUnavailableException">A member is missing. The message names it.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">
+    /// The initialization may have begun. It is safe to call again.
+    /// </exception>
+    public Task<Guid> InitializeClusterAsync(
+        IProgress<string>? progress = null,
+        CancellationToken cancellationToken = default
+    ) => _client.Initializer.InvokeAsync(progress, cancellationToken);
+
     /// <summary>Lists the leases that have not ended. The read permission on all names is sufficient.</summary>
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <returns>The leases, in the order of their IDs.</returns>

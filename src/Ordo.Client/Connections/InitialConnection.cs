@@ -17,7 +17,7 @@ internal static class InitialConnection
         while (
             await invoker.TryGetConnectionAsync(deadline, failsFast: false, cancellationToken).ConfigureAwait(false)
                 is null
-            && connections.BootstrappingDescribeReply is null
+            && connections.UninitializedDescribeReply is null
         )
         {
             invoker.ThrowIfClosed();
@@ -44,7 +44,8 @@ internal static class InitialConnection
         }
     }
 
-    private static string DescribeFailures(
+    /// <summary>Explains why no endpoint is reachable. Each endpoint must have a failure.</summary>
+    public static string DescribeFailures(
         IReadOnlyList<Uri> endpoints,
         IReadOnlyDictionary<Uri, MemberCallException> failures
     )

@@ -43,6 +43,12 @@ internal sealed class MemberCallException(StatusCode statusCode, string detail, 
         GetInnerExceptions()
             .Any(cause => cause is AuthenticationException or HttpProtocolException { ErrorCode: InadequateSecurity });
 
+    /// <summary>Whether the member may have executed the request, although the attempt has failed.</summary>
+    public bool MayHaveTakenEffect =>
+        ErrorTable.TryParse(ReasonCode, out var code)
+            ? ErrorTable.Get(code).Kind == ErrorKind.OutcomeUnknown
+            : WasRequestSent && ProtocolMapper.ToRejectedExceptionOrNull(this) is null;
+
     /// <summary>Whether the member reset the stream without processing it (RFC 9113, section 8.7).</summary>
     public bool IsHttp2RefusedStream =>
         GetInnerExceptions().Any(cause => cause is HttpProtocolException { ErrorCode: 7 });

@@ -75,11 +75,11 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     }
 
     /// <summary>
-    /// The cluster status from the latest connection attempt, or null unless that cluster was still bootstrapping. The
-    /// client does not stay connected to a bootstrapping member. It returns this saved reply when the application asks
-    /// for the status.
+    /// The cluster status from the latest connection attempt, or null if that member belongs to a cluster. The client
+    /// does not stay connected to a member without a cluster. It returns this saved reply when the application asks for
+    /// the status.
     /// </summary>
-    public DescribeReply? BootstrappingDescribeReply { get; private set; }
+    public DescribeReply? UninitializedDescribeReply { get; private set; }
 
     /// <summary>
     /// The error that every call gets if the endpoints belong to several clusters or to the wrong cluster. Null if the
@@ -428,7 +428,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         var (address, opening) = attempt;
         OpenedConnection? opened = null;
         MemberConnection? connection = null;
-        BootstrappingDescribeReply = null;
+        UninitializedDescribeReply = null;
         try
         {
             opened = await opening.ConfigureAwait(false);
@@ -474,8 +474,8 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     {
         if (!Guid.TryParse(description.ClusterId, out var clusterId))
         {
-            BootstrappingDescribeReply = description;
-            return "The member's cluster has not been bootstrapped yet.";
+            UninitializedDescribeReply = description;
+            return description.Backend?.Detail is { Length: > 0 } advice ? advice : "The member belongs to no cluster.";
         }
 
         if (_expectedClusterId is null)

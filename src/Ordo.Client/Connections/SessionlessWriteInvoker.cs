@@ -51,11 +51,6 @@ internal sealed class SessionlessWriteInvoker(UnaryCallInvoker invoker, ClientSe
                 or AcquireLockRequest
                 or SetConsumerOffsetRequest { Next: > 0, AllowRewind: false };
 
-    private static bool MayHaveTakenEffect(MemberCallException failure) =>
-        ErrorTable.TryParse(failure.ReasonCode, out var code)
-            ? ErrorTable.Get(code).Kind == ErrorKind.OutcomeUnknown
-            : failure.WasRequestSent && ProtocolMapper.ToRejectedExceptionOrNull(failure) is null;
-
     private static OrdoOutcomeUnknownException CreateOutcomeUnknownException(Exception cause) =>
         new($"{cause.Message} The request may have taken effect.", cause);
 
@@ -177,7 +172,7 @@ internal sealed class SessionlessWriteInvoker(UnaryCallInvoker invoker, ClientSe
 
         void OnFailure(MemberCallException failure)
         {
-            isOutcomeUnknown |= MayHaveTakenEffect(failure);
+            isOutcomeUnknown |= failure.MayHaveTakenEffect;
             if (isOutcomeUnknown && !isIdempotent && !cancellationToken.IsCancellationRequested)
             {
                 throw CreateOutcomeUnknownException(failure);

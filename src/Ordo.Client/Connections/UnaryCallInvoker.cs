@@ -253,9 +253,9 @@ internal sealed class UnaryCallInvoker(
 
             if (connection is null)
             {
-                if (connections.BootstrappingDescribeReply is TReply bootstrappingReply)
+                if (connections.UninitializedDescribeReply is TReply status)
                 {
-                    return bootstrappingReply; // Describe is the only call that works before bootstrap.
+                    return status; // Describe also works on a member that belongs to no cluster.
                 }
 
                 continue;

@@ -123,6 +123,7 @@ internal static class ErrorTable
             OrdoErrorCode.NotReady => new("not-ready", 503, Unavailable, ErrorKind.Unavailable),
             OrdoErrorCode.NotLeader => new("not-leader", 503, Unavailable, ErrorKind.Unavailable),
             OrdoErrorCode.LeaderTransferFailed => NotStored("transfer-failed", 409, Aborted),
+            OrdoErrorCode.AlreadyInitialized => NotStored("already-initialized", 409, AlreadyExists),
             OrdoErrorCode.ClusterMismatch => NotStored("cluster-mismatch", 409, FailedPrecondition),
 
             // Only the HTTP front end returns these.

@@ -269,4 +269,7 @@ public enum OrdoErrorCode
 
     /// <summary>A number would exceed <see cref="NumberFormat.MaxLength"/>. No number was consumed.</summary>
     NumberTooLong = 74,
+
+    /// <summary>The cluster cannot be initialized, because it already exists. Nothing was changed.</summary>
+    AlreadyInitialized = 75,
 }

@@ -34,13 +34,15 @@ internal sealed class Authenticator(
     /// </summary>
     /// <remarks>
     /// Until the first admin is created, the list holds a placeholder user with the configured admin token. This lets
-    /// an operator see the status of a cluster that has no quorum yet. The placeholder does not exist in the replicated
-    /// state, so it cannot send commands.
+    /// an operator initialize the cluster, and see its status before it has a quorum. The placeholder does not exist in
+    /// the replicated state, so it cannot send commands.
     /// </remarks>
     public IReadOnlyList<AccessUser> Users =>
         host.Users is { Count: > 0 } users ? users : _usersBeforeFirstAdminCreated;
 
     public TimeProvider Clock => host.Clock;
+
+    public bool BelongsToCluster => host.ClusterId != Guid.Empty;
 
     public static AccessUser CreateFirstAdmin(string token) =>
         new("admin", HashToken(token), [new AccessRule(Permission.Admin, "")]);

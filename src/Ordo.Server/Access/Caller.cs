@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Ordo.Client;
 using Ordo.Server.Operations;
+using Ordo.Server.Options;
 using Ordo.StateMachine;
 
 namespace Ordo.Server.Access;
@@ -153,6 +154,27 @@ internal sealed class Caller
         return isThrottled && error?.Code == OrdoErrorCode.Unauthenticated
             ? AuthenticationThrottle.TooManyFailuresError
             : error;
+    }
+
+    /// <summary>Works like <see cref="AdmitAsync"/>, for a request to initialize the cluster.</summary>
+    /// <remarks>
+    /// A member without a cluster knows only its configured admin token. For other requests, an unknown token is
+    /// "unavailable", because the member's future cluster may know it. For this request, the denial is final.
+    /// </remarks>
+    public async ValueTask<OperationError?> AdmitInitializationAsync()
+    {
+        var error = await AdmitAsync(Permission.Admin, "", isLocalRead: true);
+        if (error is null || _authenticator!.BelongsToCluster)
+        {
+            return error;
+        }
+
+        return UnauthenticatedError with
+        {
+            Message =
+                $"Initializing the cluster requires the token from this member's {SettingKeys.AdminToken} setting. "
+                + "For the CLI, use --token-file or set ORDO_TOKEN.",
+        };
     }
 
     /// <summary>

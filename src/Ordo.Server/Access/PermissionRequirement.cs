@@ -23,6 +23,11 @@ internal sealed class PermissionRequirement(Permission permission, Func<HttpCont
     /// <summary>Returns null if the request may proceed.</summary>
     public ValueTask<OperationError?> CheckAsync(HttpContext context)
     {
+        if (context.FindOperation() is InitializeOperation)
+        {
+            return context.GetCaller().AdmitInitializationAsync();
+        }
+
         var name = permission == Permission.None ? "" : GetTargetName(context);
         return context.GetCaller().AdmitAsync(permission, name, isLocalRead(context));
     }

@@ -13,45 +13,38 @@ internal static partial class StartupSecurity
     private static readonly TimeSpan FirstAdminRetryDelay = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
-    /// Logs a warning if the member is unprotected on a non-loopback address. A member is unprotected if it has no
-    /// mutual TLS, or if it bootstraps a cluster without an admin token.
+    /// Returns why a standalone member must not become part of a new cluster, or null if it may. On a non-loopback
+    /// address, it needs mutual TLS and an admin token, unless the operator accepts the risk with <c>--insecure</c>.
     /// </summary>
-    /// <exception cref="ServerStartException">
-    /// An unprotected standalone member would bootstrap a cluster, and the operator has not accepted the risk with
-    /// <c>--insecure</c>.
-    /// </exception>
-    public static void RejectOrWarnIfInsecurelyExposed(
+    /// <remarks>Such a member still starts, because it may be about to join an existing cluster.</remarks>
+    public static string? GetInitializationRefusal(OrdoMemberOptions options, IPAddress address)
+    {
+        if (options.AllowsInsecureInitialization || IsProtected(options, address, needsAdminToken: true))
+        {
+            return null;
+        }
+
+        return $"{DescribeExposure(options, address)} To secure the new cluster, set {SettingKeys.TlsCertificate}, "
+            + $"{SettingKeys.TlsKey}, {SettingKeys.TlsCa} and {SettingKeys.AdminToken} (see docs/guides/security.md). "
+            + "To create the cluster without security, restart the members with --insecure.";
+    }
+
+    /// <summary>
+    /// Logs a warning if the member is unprotected on a non-loopback address. A member is unprotected if it has no
+    /// mutual TLS, or if it could be initialized without an admin token.
+    /// </summary>
+    public static void WarnIfInsecurelyExposed(
         MemberHost host,
         OrdoMemberOptions options,
         IPAddress address,
         ILogger log
     )
     {
-        var isBootstrapping = host.IsNewDirectory && options.Bootstrap;
-        if (
-            IPAddress.IsLoopback(address)
-            || (options.Certificate is { HasCa: true } && (!isBootstrapping || options.FirstAdminToken.Length > 0))
-        )
+        var mayBeInitialized = host.ClusterId == Guid.Empty && options.InitializationRefusal is null;
+        if (!IsProtected(options, address, needsAdminToken: mayBeInitialized))
         {
-            return;
+            LogInsecureListener(log, DescribeExposure(options, address));
         }
-
-        var warning =
-            $"Member {options.MemberId} is not secured on {address}. Anyone who can reach its ports can change all "
-            + "data, read the traffic, or impersonate a member.";
-        // An embedded member allows bootstrapping by default and has no option to skip this security check. It
-        // therefore logs the warning and still starts.
-        if (isBootstrapping && !options.AllowsInsecureBootstrap && !options.IsEmbedded)
-        {
-            throw new ServerStartException(
-                $"{warning} To secure the new cluster, set {SettingKeys.TlsCertificate}, "
-                    + $"{SettingKeys.TlsKey}, {SettingKeys.TlsCa} and {SettingKeys.AdminToken} (see "
-                    + "docs/guides/security.md). To create the cluster without security, start this member with "
-                    + "--insecure."
-            );
-        }
-
-        LogInsecureListener(log, warning);
     }
 
     /// <summary>Proposes the first admin of a new cluster, and retries until it exists or the member stops.</summary>
@@ -71,6 +64,14 @@ internal static partial class StartupSecurity
             await Task.WhenAny(host.StopReasonTask, Task.Delay(FirstAdminRetryDelay, host.Clock));
         }
     }
+
+    private static bool IsProtected(OrdoMemberOptions options, IPAddress address, bool needsAdminToken) =>
+        IPAddress.IsLoopback(address)
+        || (options.Certificate is { HasCa: true } && (!needsAdminToken || options.FirstAdminToken.Length > 0));
+
+    private static string DescribeExposure(OrdoMemberOptions options, IPAddress address) =>
+        $"Member {options.MemberId} is not secured on {address}. Anyone who can reach its ports can change all "
+        + "data, read the traffic, or impersonate a member.";
 
     [LoggerMessage(EventId = 30, Level = LogLevel.Warning, Message = "{Warning} See docs/guides/security.md.")]
     private static partial void LogInsecureListener(ILogger log, string warning);

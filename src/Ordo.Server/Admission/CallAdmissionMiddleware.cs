@@ -2,7 +2,6 @@ using System.Net;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Ordo.Server.Access;
-using Ordo.Server.Http;
 using Ordo.Server.Operations;
 using Ordo.Server.Runtime;
 
@@ -30,9 +29,6 @@ internal sealed class CallAdmissionMiddleware(RequestDelegate next, AdmissionCon
 
     public static bool IsHealthCheck(HttpRequest request) =>
         request.Path.Value is "/health/live" or "/health/ready" or "/grpc.health.v1.Health/Check";
-
-    private static Operation? FindOperation(HttpContext context) =>
-        RestRoute.Find(context)?.Operations[0] ?? context.GetEndpoint()?.Metadata.GetMetadata<Operation>();
 
     private Task InvokeAsync(HttpContext context)
     {
@@ -64,7 +60,7 @@ internal sealed class CallAdmissionMiddleware(RequestDelegate next, AdmissionCon
             return caller.User is null ? admission.HealthChecks : admission.GetPriorityFlow(caller);
         }
 
-        return FindOperation(context) is { } operation && PriorityOperations.Contains(operation)
+        return context.FindOperation() is { } operation && PriorityOperations.Contains(operation)
             ? admission.GetPriorityFlow(caller)
             : admission.GetFlow(caller);
     }
@@ -100,7 +96,7 @@ internal sealed class CallAdmissionMiddleware(RequestDelegate next, AdmissionCon
     private async Task RunInFlowAsync(HttpContext context, CallMemory memory)
     {
         // An operation does little before it waits for the member, or for a turn in which to parse a large body.
-        var isOperation = FindOperation(context) is not null;
+        var isOperation = context.FindOperation() is not null;
         if (!isOperation)
         {
             await memory.Flow.WaitForTurn();

@@ -21,6 +21,15 @@ internal static class ClusterEndpoints
             .WithName("getCluster")
             .WithSummary("Describe the cluster as this member sees it, even without a quorum");
         routes
+            .MapPost("/v1/cluster/init", InitializeAsync)
+            .Calls(ClusterOperations.Initialize)
+            .WithName("initializeCluster")
+            .WithSummary("Create a new cluster from members with empty data directories")
+            .WithDescription(
+                "Send this request once, to any one member. It succeeds when the cluster serves requests. Repeat it "
+                    + "after status 503 or 504."
+            );
+        routes
             .MapPost("/v1/cluster/transfer-leader", TransferLeaderAsync)
             .Calls(ClusterOperations.TransferLeader)
             .WithName("transferLeader")
@@ -68,6 +77,9 @@ internal static class ClusterEndpoints
     private static Task<JsonResult<ClusterResponse>> DescribeAsync(RestCall call) =>
         call.RunAsync(ClusterOperations.Describe, new(), ClusterResponse.From);
 
+    private static Task<JsonResult<InitializeResponse>> InitializeAsync(RestCall call) =>
+        call.RunAsync(ClusterOperations.Initialize, new(), reply => new InitializeResponse(reply.ClusterId));
+
     private static Task<JsonResult<LeaderResponse>> TransferLeaderAsync(
         JsonBody<TransferLeaderBody> body,
         RestCall call
@@ -98,7 +110,8 @@ internal sealed record ClusterResponse(
     long Term,
     IEnumerable<MemberResponse> Members,
     BackendResponse Backend,
-    [property: Description("The ID of the member that sent this response.")] uint Responder
+    [property: Description("The ID of the member that sent this response.")] uint Responder,
+    [property: Description("The UUID of the cluster. Null while this member belongs to no cluster.")] string? ClusterId
 )
 {
     public static ClusterResponse From(DescribeReply cluster) =>
@@ -107,7 +120,8 @@ internal sealed record ClusterResponse(
             cluster.Term,
             cluster.Members.Select(MemberResponse.From),
             BackendResponse.From(cluster.Backend),
-            cluster.ResponderId
+            cluster.ResponderId,
+            RestJson.NullIfEmpty(cluster.ClusterId)
         );
 }
 
@@ -156,6 +170,9 @@ internal sealed record MemberResponse(
             member.Lag
         );
 }
+
+[Description("The new cluster.")]
+internal sealed record InitializeResponse(string ClusterId);
 
 [Description("Selects the new leader. Set `to` to a member ID, or omit it to let the current leader choose.")]
 internal sealed record TransferLeaderBody([property: IntegerRange(1, MemberId.MaxValue)] long? To = null);
@@ -233,6 +250,7 @@ internal sealed record SettingsResponse(
 [JsonSerializable(typeof(SettingsBody))]
 [JsonSerializable(typeof(SettingsResponse))]
 [JsonSerializable(typeof(ClusterResponse))]
+[JsonSerializable(typeof(InitializeResponse))]
 [JsonSerializable(typeof(TransferLeaderBody))]
 [JsonSerializable(typeof(LeaderResponse))]
 [JsonSerializable(typeof(ChangeMembersBody))]

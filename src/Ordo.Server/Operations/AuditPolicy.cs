@@ -18,6 +18,7 @@ internal static class AuditPolicy
         {
             GrantRequest grant => new(grant.Name, DescribeGrant(grant)),
             RevokeRequest revoke => new(revoke.Name),
+            InitializeRequest => new(""),
             TransferLeaderRequest transfer => new(transfer.To == 0 ? "" : $"{transfer.To}"),
             ChangeMembersRequest change => DescribeMemberChange(change),
             SetSettingsRequest settings => new("", Join(("autoCreateSequences", settings.AutoCreateSequences))),

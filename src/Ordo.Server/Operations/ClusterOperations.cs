@@ -27,6 +27,11 @@ internal static class ClusterOperations
         Run = (_, call) => DescribeAsync(call),
     };
 
+    public static readonly InitializeOperation Initialize = new()
+    {
+        Errors = [AlreadyInitialized, Rejected, OutcomeUnknown],
+    };
+
     public static readonly ActionOperation<TransferLeaderRequest, TransferLeaderReply> TransferLeader = new(
         Cluster.Descriptor,
         nameof(TransferLeader),

@@ -24,8 +24,7 @@ internal sealed class MemberOptionsBinder(SettingScope scope, SettingErrorFormat
     /// <exception cref="ConfigurationException">A value is not allowed, or a member entry is incomplete.</exception>
     public OrdoMemberOptions Bind(IConfiguration configuration)
     {
-        // Only an embedded member may bootstrap a new cluster by default, because it must work without configuration.
-        var options = new OrdoMemberOptions { Bootstrap = scope == SettingScope.Embedded };
+        var options = new OrdoMemberOptions();
         foreach (var setting in Settings.In(scope))
         {
             if (configuration[setting.Key] is { } text && !setting.TryBind(configuration, options))

@@ -53,33 +53,11 @@ public sealed record OrdoMemberOptions : MemberSettings
     /// <see cref="Members"/>, or <c>ordo-data/member-ID</c>.
     /// </summary>
     /// <remarks>
-    /// An embedded member resolves a relative path against the content root. If the directory of a single-member
-    /// cluster is deleted, its sequences start again from the beginning.
+    /// An embedded member resolves a relative path against the content root. A member with an empty directory serves
+    /// no requests until it joins a cluster, or a new cluster is initialized.
     /// </remarks>
     [Setting(SettingKeys.Data)]
     public string DataDirectory { get; set; } = "";
-
-    /// <summary>
-    /// Whether an empty data directory may bootstrap a new cluster (<c>bootstrap</c>). The default is true.
-    /// </summary>
-    /// <remarks>
-    /// Set this option to false in production after the first start. While it is true, a member that has lost its data
-    /// directory can start a new cluster, which issues the same numbers again. That can happen if the member cannot
-    /// reach its old cluster, or if it was the only member.
-    /// </remarks>
-    [Setting("bootstrap")]
-    public bool Bootstrap { get; set; } = true;
-
-    /// <summary>
-    /// A name for a new cluster (<c>cluster:name</c>), the same on every member. With a name, a quorum is enough to
-    /// bootstrap. The default is empty, which requires all members.
-    /// </summary>
-    /// <remarks>
-    /// A name weakens one safety check. If a member loses its data directory before all other members have connected to
-    /// it, the cluster does not detect the loss. Never reuse the name of an earlier cluster with the same members.
-    /// </remarks>
-    [Setting("cluster:name")]
-    public string ClusterName { get; set; } = "";
 
     /// <summary>
     /// The port for REST, gRPC, the web console and metrics (<c>apiPort</c>). The default, 0, means the port of this
@@ -191,7 +169,10 @@ public sealed record OrdoMemberOptions : MemberSettings
 
     /// <summary>Whether a new cluster may listen on a non-loopback address without TLS and an admin.</summary>
     [Setting("insecure", Scope = SettingScope.Standalone)]
-    internal bool AllowsInsecureBootstrap { get; set; }
+    internal bool AllowsInsecureInitialization { get; set; }
+
+    /// <summary>Why this member must not become part of a new cluster, or null. The server sets it at startup.</summary>
+    internal string? InitializationRefusal { get; set; }
 
     /// <summary>The URL of an OpenTelemetry collector for metrics and traces. Empty for none.</summary>
     [Setting("telemetry:otlp", Scope = SettingScope.Standalone), OptionalHttpUrl]

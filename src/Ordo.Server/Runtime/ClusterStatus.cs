@@ -5,7 +5,7 @@ using Ordo.Replication;
 namespace Ordo.Server.Runtime;
 
 /// <summary>A cluster as one of its members sees it (<c>GET /v1/cluster</c>).</summary>
-/// <param name="Id">The cluster ID, or null before bootstrap.</param>
+/// <param name="Id">The cluster ID, or null before initialization.</param>
 internal sealed record ClusterStatus(
     int? LeaderId,
     long Term,
@@ -18,7 +18,7 @@ internal sealed record ClusterStatus(
     /// Builds the status. A peer whose last status arrived before <paramref name="unreachableBefore"/> is reported as
     /// unreachable.
     /// </summary>
-    /// <param name="configuration">The newest cluster configuration, or null before bootstrap.</param>
+    /// <param name="configuration">The newest cluster configuration, or null before initialization.</param>
     /// <param name="getHandshake">Returns the last handshake of a member, or null if none was received.</param>
     internal static ClusterStatus Create(
         ClusterConfiguration? configuration,

@@ -35,12 +35,10 @@ internal static class DataDirectories
     /// <param name="voters">
     /// The number of voters, or null to make all members voters. The members with the lowest IDs are chosen.
     /// </param>
-    public static void BootstrapCluster(IReadOnlyDictionary<int, string> paths, int? voters = null)
+    public static void InitializeCluster(IReadOnlyDictionary<int, string> paths, int? voters = null)
     {
         var members = paths.Keys.Order().Select(id => new MemberId(id)).ToList();
-        foreach (
-            var identity in BootstrapMachine.CreateBootstrappedIdentities(Guid.NewGuid(), members, Guid.NewGuid, voters)
-        )
+        foreach (var identity in DirectoryIdentity.CreateForNewCluster(Guid.NewGuid(), members, Guid.NewGuid, voters))
         {
             var path = paths[identity.Member.Value];
             var disk = PosixDisk.CreateDirectory(path);

@@ -112,10 +112,7 @@ internal sealed class MemberHost : IAsyncDisposable
         || !_options.LogBackend.Factory.StoresLogLocally
         || _lifecycle.Status.Identity.Configuration is { Version: > 0 };
 
-    /// <summary>Whether the data directory belonged to no cluster when it was opened.</summary>
-    public bool IsNewDirectory => _lifecycle.Status.IsNewDirectory;
-
-    public BootstrapState BootstrapState => _lifecycle.Status.BootstrapState;
+    public DirectoryState DirectoryState => _lifecycle.Status.DirectoryState;
 
     /// <summary>Why this member currently rejects a peer's handshake, or null if it rejects no peer.</summary>
     public string? PeerRejectionReason => Peers.RejectionReason;
@@ -129,13 +126,6 @@ internal sealed class MemberHost : IAsyncDisposable
     public TimeSpan ElectionTimeoutMax => _options.ElectionTimeoutMax;
 
     /// <summary>
-    /// Completes when the member is no longer waiting to bootstrap a cluster. That is the case once it belongs to a
-    /// cluster, has discovered an existing cluster, or is not allowed to bootstrap. The task never completes if the
-    /// member stops first.
-    /// </summary>
-    public Task BootstrapDecidedTask => _supervisor.Milestones.BootstrapDecided;
-
-    /// <summary>
     /// Completes when the member accepts requests. It also completes if the member opens its storage and finds that it
     /// cannot participate in the cluster. It never completes if the member fails first.
     /// </summary>
@@ -146,7 +136,7 @@ internal sealed class MemberHost : IAsyncDisposable
     /// completes if the member has no log to replay.
     /// </summary>
     public Task UsersRecoveredTask =>
-        BootstrapState == BootstrapState.Bootstrapped ? _supervisor.Milestones.UsersRecovered : Task.CompletedTask;
+        DirectoryState == DirectoryState.Admitted ? _supervisor.Milestones.UsersRecovered : Task.CompletedTask;
 
     /// <summary>
     /// Completes when this member has applied the command that creates the first user. If no admin token is configured,
@@ -191,6 +181,18 @@ internal sealed class MemberHost : IAsyncDisposable
         _supervisor.Update(_lifecycle.Start);
         _ = TreeSweeper.RunAsync(this, _options.TreeSweepInterval);
     }
+
+    /// <summary>Creates a new cluster, and waits until it serves requests. Call <see cref="Start"/> first.</summary>
+    public Task<InitializationResult> InitializeClusterAsync(TimeSpan timeout, CancellationToken cancellationToken) =>
+        InitializeClusterAsync(Guid.NewGuid(), timeout, cancellationToken);
+
+    /// <inheritdoc cref="InitializeClusterAsync(TimeSpan, CancellationToken)"/>
+    /// <remarks>A retry with the same attempt ID succeeds even if an earlier call has created the cluster.</remarks>
+    public Task<InitializationResult> InitializeClusterAsync(
+        Guid attemptId,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    ) => new InitializationCall(this, _supervisor, Clock.GetInstant() + timeout).RunAsync(attemptId, cancellationToken);
 
     public Task ServePeerAsync(ConnectionContext connection) => Peers.ServeAsync(connection);
 

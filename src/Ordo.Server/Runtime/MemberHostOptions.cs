@@ -28,14 +28,8 @@ internal sealed record MemberHostOptions : MemberSettings
     /// <summary>The path of the data directory, which is created if it does not exist.</summary>
     public required string DataDirectory { get; init; }
 
-    /// <summary>Whether an empty data directory may take part in bootstrapping a cluster.</summary>
-    public bool AllowsBootstrap { get; init; }
-
-    /// <summary>
-    /// The name of the cluster to bootstrap. The name and the member list together identify the cluster. If the name is
-    /// empty, all members must connect to each other before they bootstrap.
-    /// </summary>
-    public string ClusterName { get; init; } = "";
+    /// <inheritdoc cref="LifecycleOptions.InitializationRefusal"/>
+    public string? InitializationRefusal { get; init; }
 
     /// <summary>
     /// Returns the current certificates for peer TLS. The property is null if peer TLS is not configured.
@@ -63,7 +57,7 @@ internal sealed record MemberHostOptions : MemberSettings
 
     public LifecycleOptions CreateLifecycleOptions()
     {
-        // A new member normally waits to be contacted by an existing cluster before it bootstraps. No cluster can
+        // A new member normally listens for an existing cluster before it can be initialized. No cluster can
         // contact a member without a peer port, so such a member skips that discovery period.
         var hasPeerPort = Members.First(member => member.Id == SelfId).PeerEndPoint.Port != 0;
         return new LifecycleOptions
@@ -79,8 +73,7 @@ internal sealed record MemberHostOptions : MemberSettings
             ],
             LogBackend = LogBackend.Factory,
             PeerHandshakeTimeout = ElectionTimeoutMin,
-            AllowsBootstrap = AllowsBootstrap,
-            ClusterName = ClusterName,
+            InitializationRefusal = InitializationRefusal,
             DiscoveryPeriod = hasPeerPort ? DiscoveryPeriod : null,
             SupportsPeerTls = CertificateProvider is not null,
             HasFirstAdmin = HasFirstAdmin,

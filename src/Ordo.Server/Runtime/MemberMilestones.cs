@@ -8,7 +8,6 @@ namespace Ordo.Server.Runtime;
 /// <summary>Provides tasks that complete as a member reaches each stage of its startup and shutdown.</summary>
 internal sealed class MemberMilestones
 {
-    private readonly TaskCompletionSource _bootstrapDecided = CreateSignal();
     private readonly TaskCompletionSource _startupFinished = CreateSignal();
     private readonly TaskCompletionSource _usersRecovered = CreateSignal();
     private readonly TaskCompletionSource _firstUserApplied = CreateSignal();
@@ -16,8 +15,6 @@ internal sealed class MemberMilestones
     private readonly TaskCompletionSource<string?> _stopReason = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
-
-    public Task BootstrapDecided => _bootstrapDecided.Task;
 
     public Task StartupFinished => _startupFinished.Task;
 
@@ -34,11 +31,6 @@ internal sealed class MemberMilestones
 
     public void OnStatusChanged(LifecycleStatus status)
     {
-        if (status.BootstrapState != BootstrapState.Bootstrapping && status.Phase < MemberPhase.Stopping)
-        {
-            _bootstrapDecided.TrySetResult();
-        }
-
         if (status.HasFinishedStartup)
         {
             _startupFinished.TrySetResult();

@@ -27,8 +27,8 @@ public record MemberSettings
     public TimeSpan HeartbeatInterval { get; set; } = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
-    /// How long a member with an empty data directory listens for an existing cluster before it takes part in
-    /// bootstrapping a new one (<c>cluster:discoveryMs</c>).
+    /// How long a member with an empty data directory listens for an existing cluster after it starts. Until then,
+    /// a request to initialize a new cluster waits (<c>cluster:discoveryMs</c>).
     /// </summary>
     /// <remarks>
     /// 0 to 10 minutes. The default of 2 seconds allows for several connection attempts, because a running cluster

@@ -11,8 +11,8 @@ namespace Ordo.Server.Runtime;
 /// </summary>
 /// <remarks>
 /// <see cref="MemberLifecycle"/> writes to the disk while this class holds its lock, so acquiring the lock can be slow.
-/// The event loop acquires it only when the member starts or stops, and client requests never do. A shutdown or a
-/// failure is reported even if such a write hangs.
+/// The event loop acquires it only when the member starts or stops, and no client request does except
+/// initialization. A shutdown or a failure is reported even if such a write hangs.
 /// </remarks>
 internal sealed class MemberSupervisor : IAsyncDisposable
 {
@@ -201,6 +201,9 @@ internal sealed class MemberSupervisor : IAsyncDisposable
             case LifecycleEffect.ReconnectToPeers reconnect:
                 Peers.Reconnect(reconnect.ClosesInboundConnections);
                 break;
+            case LifecycleEffect.ProbePeer probe:
+                _ = Task.Run(() => ProbeAsync(probe));
+                break;
             case LifecycleEffect.OpenStorage:
                 var run = _run = new MemberRun(this, _services);
                 _runTask = Task.Run(() => RunAndReportEndAsync(run));
@@ -225,6 +228,12 @@ internal sealed class MemberSupervisor : IAsyncDisposable
         }
     }
 
+    private async Task ProbeAsync(LifecycleEffect.ProbePeer probe)
+    {
+        var (reply, error) = await Peers.ProbeAsync(probe.Peer, probe.Request);
+        UpdateOrFail(now => Lifecycle.OnProbeCompleted(probe, reply, error, now));
+    }
+
     private async Task RunAndReportEndAsync(MemberRun run)
     {
         using (run)
@@ -243,16 +252,8 @@ internal sealed class MemberSupervisor : IAsyncDisposable
     {
         var level = notice.Event switch
         {
-            LifecycleEvent.Joined => LogLevel.Information,
-
-            // A standalone member creates a cluster only if an operator passed --bootstrap, so log the event as
-            // information. An embedded member creates one by default, even after losing its data directory, so log a
-            // warning in that case.
-            LifecycleEvent.ClusterCreated when !_services.Options.IsEmbedded => LogLevel.Information,
-            LifecycleEvent.ClusterCreated
-            or LifecycleEvent.NotBootstrapped
-            or LifecycleEvent.BootstrapSkipped
-            or LifecycleEvent.Quarantined => LogLevel.Warning,
+            LifecycleEvent.Joined or LifecycleEvent.ClusterCreated => LogLevel.Information,
+            LifecycleEvent.Uninitialized or LifecycleEvent.Quarantined => LogLevel.Warning,
             _ => LogLevel.Error,
         };
         var eventId = new EventId((int)notice.Event, notice.Event.ToString());

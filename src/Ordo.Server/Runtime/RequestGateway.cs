@@ -21,9 +21,9 @@ internal sealed class RequestGateway(MemberSupervisor supervisor, MemberMetrics 
         }
 
         var status = _lifecycle.Status;
-        if (status is { Phase: < MemberPhase.Draining, BootstrapState: BootstrapState.Bootstrapping })
+        if (status is { Phase: < MemberPhase.Draining, DirectoryState: DirectoryState.Uninitialized })
         {
-            // Also say why a peer's handshake was rejected, because that is often what blocks the bootstrap.
+            // Also say why a peer's handshake was rejected, because that is often why the member has no cluster.
             return $"{status.Rejection} {supervisor.Peers.RejectionReason}".TrimEnd();
         }
 

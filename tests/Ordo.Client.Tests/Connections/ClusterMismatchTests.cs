@@ -113,13 +113,13 @@ public sealed class ClusterMismatchTests
     }
 
     [Fact]
-    public async Task Bootstrapping_cluster_is_described_without_an_ID()
+    public async Task Uninitialized_cluster_is_described_without_an_ID()
     {
-        var cluster = new FakeCluster { IsBootstrapped = false };
+        var cluster = new FakeCluster { IsInitialized = false };
         await using var member = await FakeMember.StartAsync(cluster);
         await using var client = ClientHarness.CreateClient(ClientHarness.CreateClientOptions(members: member));
         Assert.Null((await client.DescribeClusterAsync(TestContext.Current.CancellationToken)).Id);
-        cluster.IsBootstrapped = true;
+        cluster.IsInitialized = true;
         Assert.Equal(1, await client.SkipBackoffsAsync(client.GetSequence("orders").NextAsync()));
         Assert.Equal(cluster.ClusterId, (await client.DescribeClusterAsync(TestContext.Current.CancellationToken)).Id);
     }

@@ -19,8 +19,8 @@ internal sealed class FakeCluster
 
     public Guid ClusterId { get; } = Guid.NewGuid();
 
-    /// <summary>Whether the cluster has been bootstrapped. Until then, its members report no cluster ID.</summary>
-    public bool IsBootstrapped { get; set; } = true;
+    /// <summary>Whether the cluster has been initialized. Until then, its members report no cluster ID.</summary>
+    public bool IsInitialized { get; set; } = true;
 
     /// <summary>The leader that all members report, or 0 for none.</summary>
     public int LeaderId { get; set; } = 1;

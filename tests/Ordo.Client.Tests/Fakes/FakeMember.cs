@@ -206,7 +206,7 @@ internal sealed class FakeMember : IAsyncDisposable
             ResponderId = (uint)_memberId,
             Leader = (uint)_cluster.LeaderId,
             Term = 7,
-            ClusterId = _cluster.IsBootstrapped ? _cluster.ClusterId.ToString() : "",
+            ClusterId = _cluster.IsInitialized ? _cluster.ClusterId.ToString() : "",
             Members =
             {
                 _cluster

@@ -25,7 +25,7 @@ public sealed class StartupSecurityTests
         var failure = Assert.Throws<ServerStartException>(() => Check(options));
         Assert.Contains("--insecure", failure.Message, StringComparison.Ordinal);
 
-        Check(options with { AllowsInsecureBootstrap = true });
+        Check(options with { AllowsInsecureInitialization = true });
         Check(options with { IsEmbedded = true });
         Assert.Equal(2, logger.GetMessages(LogLevel.Warning).Count);
 

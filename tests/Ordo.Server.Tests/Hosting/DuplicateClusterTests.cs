@@ -56,7 +56,7 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
 
         await StopMemberAndDeleteDataAsync(1);
         await StartMemberAsync(1, configuredMembers: 1, clusterName, LongDiscoveryPeriod);
-        await WaitForBootstrapStateAsync(1, BootstrapState.DataLost);
+        await WaitForDirectoryStateAsync(1, DirectoryState.DataLost);
 
         await ChangeMembershipAsync(2, new MembershipRequest(MembershipRequestKind.Replace, 1));
         Assert.Equal(4, await AllocateIdAsync(1));
@@ -78,7 +78,7 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
 
         await StartMemberAsync(2, configuredMembers: 3);
         await StartMemberAsync(3, configuredMembers: 3);
-        await WaitForBootstrapStateAsync(1, BootstrapState.DuplicateCluster);
+        await WaitForDirectoryStateAsync(1, DirectoryState.DuplicateCluster);
         await AssertRejectsWritesAndReadsAsync(1);
         Assert.Equal(2, await AllocateIdAsync(2));
 
@@ -97,7 +97,7 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
         await SendHandshakeOfOlderClusterAsync(1);
         foreach (var id in new[] { 1, 2, 3 })
         {
-            await WaitForBootstrapStateAsync(id, BootstrapState.DuplicateCluster);
+            await WaitForDirectoryStateAsync(id, DirectoryState.DuplicateCluster);
             await AssertRejectsWritesAndReadsAsync(id);
         }
     }
@@ -132,8 +132,8 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
         await StopMemberAndDeleteDataAsync(2);
         await StartMemberAsync(1, configuredMembers: 3, "orders");
         await StartMemberAsync(2, configuredMembers: 3, "orders");
-        await WaitForBootstrapStateAsync(1, BootstrapState.DataLost);
-        await WaitForBootstrapStateAsync(2, BootstrapState.DataLost);
+        await WaitForDirectoryStateAsync(1, DirectoryState.DataLost);
+        await WaitForDirectoryStateAsync(2, DirectoryState.DataLost);
     }
 
     [Fact]
@@ -229,10 +229,10 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
         Directory.Delete(_memberConfigEntries[id - 1].Data, recursive: true);
     }
 
-    private Task WaitForBootstrapStateAsync(int id, BootstrapState state) =>
+    private Task WaitForDirectoryStateAsync(int id, DirectoryState state) =>
         _clock.RunUntilAsync(
             Eventually.TrueAsync($"member {id} is in the state {state}", () =>
-                GetMemberHost(id).BootstrapState == state
+                GetMemberHost(id).DirectoryState == state
             )
         );
 
@@ -272,7 +272,7 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
         var write = await GetMemberHost(id)
             .SubmitAsync(Principal.System, new NextIdsCommand("orders"), session: null, Eventually.DefaultTimeout);
         Assert.Equal(FailureKind.Unavailable, write.Failure?.Kind);
-        Assert.Equal(BootstrapState.DuplicateCluster, GetMemberHost(id).BootstrapState);
+        Assert.Equal(DirectoryState.DuplicateCluster, GetMemberHost(id).DirectoryState);
         Assert.NotNull((await GetMemberHost(id).ReadAsync(_ => true, local: true, Eventually.DefaultTimeout)).Failure);
     }
 

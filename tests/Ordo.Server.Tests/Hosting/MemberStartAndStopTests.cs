@@ -146,7 +146,7 @@ public sealed class MemberStartAndStopTests
         var api = cluster.CreateApiClient(3);
         await cluster.Clock.RunUntilAsync(
             Eventually.TrueAsync("the loss is detected", () =>
-                wiped.MemberHost.BootstrapState == BootstrapState.DataLost
+                wiped.MemberHost.DirectoryState == DirectoryState.DataLost
             )
         );
         var readiness = await api.GetAsync("/health/ready");

@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Ordo.Server.Options;
+using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Tests.Hosting;
 
@@ -37,6 +38,7 @@ public sealed class SingleMemberFixture : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
+        DataDirectories.InitializeCluster(new Dictionary<int, string> { [1] = _temporaryDataFolder.Path });
         _server = OrdoServer.Build(
             new OrdoMemberOptions
             {
@@ -45,8 +47,6 @@ public sealed class SingleMemberFixture : IAsyncLifetime
                 UsesGroupCommit = false,
                 Members = [new ClusterFileMember(1, "127.0.0.1", 7410, 7412, "member-1")],
                 DataDirectory = _temporaryDataFolder.Path,
-                Bootstrap = true,
-                DiscoveryPeriod = TimeSpan.Zero,
                 ElectionTimeoutMin = ElectionTimeoutMin,
                 ElectionTimeoutMax = ElectionTimeoutMax,
                 HeartbeatInterval = TimeSpan.FromMilliseconds(10),

@@ -6,7 +6,7 @@ using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Tests.Hosting;
 
-/// <summary>A bootstrapped cluster on free ports. The test chooses which members to start.</summary>
+/// <summary>An initialized cluster on free ports. The test chooses which members to start.</summary>
 /// <remarks>
 /// The members share a clock that stands still, so nothing times out and the leader stays until the test advances it.
 /// </remarks>
@@ -21,7 +21,7 @@ internal sealed class TestCluster : IAsyncDisposable
     public TestCluster(int memberCount, bool opensZooKeeperPorts = false)
     {
         MemberConfigEntries = CreateMemberConfigEntries(_temporaryDataFolder, memberCount, opensZooKeeperPorts);
-        DataDirectories.BootstrapCluster(MemberConfigEntries.ToDictionary(member => member.Id, member => member.Data));
+        DataDirectories.InitializeCluster(MemberConfigEntries.ToDictionary(member => member.Id, member => member.Data));
     }
 
     public IReadOnlyList<ClusterFileMember> MemberConfigEntries { get; }

@@ -38,7 +38,6 @@ public sealed class ServerConfigurationTests : IDisposable
             MemberId = 2,
             Members = options.Members,
             DataDirectory = options.DataDirectory,
-            Bootstrap = false,
         };
         Assert.Equal(defaults, options);
     }
@@ -63,7 +62,7 @@ public sealed class ServerConfigurationTests : IDisposable
         var options = WriteAndReadConfiguration(
                 CreateConfigFileJson(
                     """
-                    "member":1, "data":"elsewhere", "bootstrap":true, "listen":"*",
+                    "member":1, "data":"elsewhere", "insecure":true, "listen":"*",
                     "election":{"timeoutMinMs":1000,"timeoutMaxMs":2000,"heartbeatMs":100},
                     "storage":{"snapshotEveryBytes":1000000,"segmentBytes":33554432},
                     "requests":{"deadlineMs":1500,"maxBodyBytes":2048,"maxPending":20,"maxConnections":50},
@@ -78,7 +77,7 @@ public sealed class ServerConfigurationTests : IDisposable
             MemberId = 1,
             Members = options.Members,
             DataDirectory = Path.GetFullPath("elsewhere"),
-            Bootstrap = true,
+            AllowsInsecureInitialization = true,
             ListenAddress = "*",
             ElectionTimeoutMin = TimeSpan.FromSeconds(1),
             ElectionTimeoutMax = TimeSpan.FromSeconds(2),
@@ -123,7 +122,7 @@ public sealed class ServerConfigurationTests : IDisposable
     [Theory]
     [InlineData("member", "3", "member is '3' (command line); allowed: one of 1, 2.")]
     [InlineData("member", "x", "member is 'x' (command line); allowed: 0 to 255 (the ID of one of the members).")]
-    [InlineData("bootstrap", "yes", "bootstrap is 'yes' (command line); allowed: true, false.")]
+    [InlineData("insecure", "yes", "insecure is 'yes' (command line); allowed: true, false.")]
     [InlineData(
         "election:timeoutMinMs",
         "5",

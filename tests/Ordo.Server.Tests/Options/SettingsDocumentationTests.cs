@@ -17,12 +17,7 @@ public sealed class SettingsDocumentationTests
         var row = Assert
             .Single(ReadConfigurationReference(), line => line.StartsWith($"| `{key}` |", StringComparison.Ordinal))
             .Replace("`", "", StringComparison.Ordinal);
-        if (
-            setting.Format(new OrdoMemberOptions { Bootstrap = false })
-            is { Length: > 0 }
-                and not "0"
-                and var defaultValue
-        )
+        if (setting.Format(new OrdoMemberOptions()) is { Length: > 0 } and not "0" and var defaultValue)
         {
             Assert.Contains($"| {defaultValue} |", row, StringComparison.Ordinal);
             Assert.Contains(

@@ -20,7 +20,7 @@ public sealed class MemberDirectoryTests
         using (var directory = DataDirectories.Open(disk, "data", LocalMemberId))
         {
             directory.UpdateIdentity(
-                BootstrapMachine.CreateBootstrappedIdentities(Guid.NewGuid(), [LocalMemberId], () =>
+                DirectoryIdentity.CreateForNewCluster(Guid.NewGuid(), [LocalMemberId], () =>
                     directory.Identity.DirectoryId
                 )[0]
             );
@@ -51,9 +51,7 @@ public sealed class MemberDirectoryTests
             {
                 oldDirectoryId = directory.Identity.DirectoryId;
                 directory.UpdateIdentity(
-                    BootstrapMachine.CreateBootstrappedIdentities(Guid.NewGuid(), [LocalMemberId], () =>
-                        oldDirectoryId
-                    )[0]
+                    DirectoryIdentity.CreateForNewCluster(Guid.NewGuid(), [LocalMemberId], () => oldDirectoryId)[0]
                 );
                 directory.OpenStorage(TestStorage.SmallLog).Dispose();
                 directory.UpdateIdentity(directory.Identity with { HasEverStarted = true });
@@ -75,7 +73,7 @@ public sealed class MemberDirectoryTests
             // Check that the old log is gone. Assign a new cluster ID, so that OpenStorage fails if it finds any part
             // of the old log.
             reopened.UpdateIdentity(
-                BootstrapMachine.CreateBootstrappedIdentities(Guid.NewGuid(), [LocalMemberId], () =>
+                DirectoryIdentity.CreateForNewCluster(Guid.NewGuid(), [LocalMemberId], () =>
                     reopened.Identity.DirectoryId
                 )[0]
             );

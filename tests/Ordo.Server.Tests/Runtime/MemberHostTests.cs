@@ -260,7 +260,7 @@ public sealed class MemberHostTests : IDisposable
             Assert.Equal(FailureKind.Unavailable, (await pendingCommand).Failure!.Value.Kind);
             await AssertUnavailableAsync(host, "older copy");
             Assert.Contains("older copy", Assert.Single(_logger.GetMessages(LogLevel.Error)), StringComparison.Ordinal);
-            Assert.Equal(BootstrapState.RolledBack, host.BootstrapState);
+            Assert.Equal(DirectoryState.RolledBack, host.DirectoryState);
             Assert.False(host.StopReasonTask.IsCompleted);
         }
 
@@ -316,7 +316,7 @@ public sealed class MemberHostTests : IDisposable
             )
         );
         await _logger.WaitForMessageAsync(LogLevel.Information, "Member 1 has joined cluster");
-        Assert.Equal(BootstrapState.Bootstrapped, host.BootstrapState);
+        Assert.Equal(DirectoryState.Admitted, host.DirectoryState);
     }
 
     [Fact]
@@ -529,7 +529,7 @@ public sealed class MemberHostTests : IDisposable
     }
 
     private static IReadOnlyList<DirectoryIdentity> CreateDirectoryIdentities(int members) =>
-        BootstrapMachine.CreateBootstrappedIdentities(
+        DirectoryIdentity.CreateForNewCluster(
             Guid.NewGuid(),
             [.. Enumerable.Range(1, members).Select(id => new MemberId(id))],
             Guid.NewGuid

@@ -9,7 +9,7 @@ internal interface IPeerHost
     MemberMetrics Metrics { get; }
 
     /// <summary>Whether the member belongs to a cluster, and therefore expects its peers to be reachable.</summary>
-    bool IsBootstrapped { get; }
+    bool IsAdmitted { get; }
 
     /// <summary>The certificates for peer TLS, or null if it is not configured.</summary>
     MemberCertificates? Certificates { get; }
@@ -22,11 +22,6 @@ internal interface IPeerHost
     /// <summary>Validates a peer's handshake and logs a rejection.</summary>
     /// <returns>The reason to close the connection, or null to accept it.</returns>
     string? HandleHandshake(Handshake handshake);
-
-    /// <summary>Reports a connection attempt that ended without a handshake.</summary>
-    /// <param name="peer">The member that was dialed.</param>
-    /// <param name="isReachable">Whether the TCP connection was accepted, whatever happened afterwards.</param>
-    void OnDialFailed(MemberId peer, bool isReachable);
 
     /// <summary>Reports that the outbound connection to a peer is open.</summary>
     void OnOutboundConnectionOpened(MemberId peer);

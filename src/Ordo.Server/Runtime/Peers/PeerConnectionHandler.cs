@@ -150,7 +150,7 @@ internal sealed partial class PeerConnectionHandler(
             {
                 rejection = host.HandleHandshake(handshake with { ArrivedOverMutualTls = isAuthenticated });
 
-                // Respond even to a rejected peer, because bootstrapping depends on the exchange of handshakes.
+                // Respond even to a rejected peer, because initializing and joining rely on the exchange of handshakes.
                 HandshakeCodec.Write(response, host.CreateOutgoingHandshake(handshake.From));
             }
 

@@ -45,13 +45,13 @@ internal sealed partial class PeerHost : IPeerHost, IAsyncDisposable
     /// <summary>Why this member currently rejects a peer's handshake, or null if it rejects no peer.</summary>
     public string? RejectionReason => _rejections.CurrentReason;
 
-    public bool IsBootstrapped => Lifecycle.Status.BootstrapState == BootstrapState.Bootstrapped;
+    public bool IsAdmitted => Lifecycle.Status.DirectoryState == DirectoryState.Admitted;
 
     public MemberCertificates? Certificates => _options.CertificateProvider?.Invoke();
 
     /// <remarks>
-    /// The value comes from the cluster configuration. Before bootstrap there is no configuration, and TLS is required
-    /// if this member has certificates. This keeps it from bootstrapping a cluster with unauthenticated peers.
+    /// The value comes from the cluster configuration. While there is no configuration, TLS is required
+    /// if this member has certificates. This keeps it from initializing a cluster with unauthenticated peers.
     /// </remarks>
     public bool RequiresTls =>
         Lifecycle.Status.Identity.Configuration?.RequiresPeerTls ?? _options.CertificateProvider is not null;
@@ -110,8 +110,14 @@ internal sealed partial class PeerHost : IPeerHost, IAsyncDisposable
         return result.Rejection?.Reason;
     }
 
-    public void OnDialFailed(MemberId peer, bool isReachable) =>
-        _supervisor.Update(now => Lifecycle.OnDialFailed(peer, isReachable, now));
+    /// <summary>Exchanges handshakes with a configured member over a new connection, and then closes it.</summary>
+    public async Task<(Handshake? Reply, string? Error)> ProbeAsync(MemberId peer, Handshake request)
+    {
+        var address = _options.Members.First(member => member.Id == peer.Value).PeerEndPoint;
+        var certificates = Certificates;
+        var (reply, error, _) = await PeerLink.ProbeWithHandshakeAsync(address, request, certificates, _options.Clock);
+        return (reply is null ? null : reply with { ArrivedOverMutualTls = certificates is not null }, error);
+    }
 
     public void OnOutboundConnectionOpened(MemberId peer) => _supervisor.Inbox?.Post(new PeerConnectedInput(peer));
 

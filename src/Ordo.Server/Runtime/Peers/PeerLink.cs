@@ -85,12 +85,10 @@ internal sealed partial class PeerLink : IAsyncDisposable
         var retryDelay = InitialRetryDelay;
         while (!_disposeTokenSource.IsCancellationRequested)
         {
-            var isReachable = false;
             try
             {
                 using var timeout = new TimeoutSource(DialTimeout, _clock, _disposeTokenSource.Token);
                 using var socket = await ConnectAsync(connector, CurrentEndpoint, timeout.Token);
-                isReachable = true;
                 if (await OpenStreamAndHandshakeAsync(socket, timeout.Token) is { } stream)
                 {
                     retryDelay = InitialRetryDelay;
@@ -105,10 +103,6 @@ internal sealed partial class PeerLink : IAsyncDisposable
             catch (Exception failure) when (failure is SocketException or IOException or OperationCanceledException)
             {
                 ReportConnectionError(DescribeError(failure));
-                if (!_disposeTokenSource.IsCancellationRequested)
-                {
-                    _host.OnDialFailed(_peerId, isReachable);
-                }
             }
 
             if (_tryPlaintextNext)
@@ -181,7 +175,6 @@ internal sealed partial class PeerLink : IAsyncDisposable
         {
             _tryPlaintextNext = !_host.RequiresTls;
             ReportConnectionError("the peer does not accept TLS.");
-            _host.OnDialFailed(_peerId, isReachable: true);
             return null;
         }
 
@@ -208,11 +201,10 @@ internal sealed partial class PeerLink : IAsyncDisposable
         if (error is not null)
         {
             ReportConnectionError(error);
-            _host.OnDialFailed(_peerId, isReachable: true);
             return false;
         }
 
-        handshake = handshake! with { ArrivedOverMutualTls = stream is SslStream, IsReplyToOutboundDial = true };
+        handshake = handshake! with { ArrivedOverMutualTls = stream is SslStream };
 
         // Keep the connection only if the handshake is accepted and comes from the expected MemberId. A peer gets a new
         // MemberId when its data directory is replaced. HandleHandshake takes care of logging rejections.
@@ -361,8 +353,8 @@ internal sealed partial class PeerLink : IAsyncDisposable
         };
 
     /// <summary>
-    /// Logs a connection error, and warns once if the peer stays unreachable. It does not warn before bootstrap, when
-    /// peers are expected to be missing.
+    /// Logs a connection error, and warns once if the peer stays unreachable. It does not warn while this member has
+    /// no cluster, when peers are expected to be missing.
     /// </summary>
     private void ReportConnectionError(string error)
     {
@@ -371,7 +363,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
             return;
         }
 
-        if (!_host.IsBootstrapped)
+        if (!_host.IsAdmitted)
         {
             _disconnectedAt = _clock.GetTimestamp();
         }

@@ -177,7 +177,7 @@ public sealed class PeerConnectionHandlerTests : IDisposable
 
         public MemberMetrics Metrics { get; } = new();
 
-        public bool IsBootstrapped => true;
+        public bool IsAdmitted => true;
 
         public MemberCertificates? Certificates => null;
 

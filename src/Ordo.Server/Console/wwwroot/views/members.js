@@ -28,6 +28,9 @@ export function getHealth({ data: cluster, error }) {
   if (!cluster) {
     return null;
   }
+  if (cluster.clusterId === null) {
+    return { text: 'Waiting for a cluster', tone: 'bad', outage: cluster.backend.detail };
+  }
   if (usesRaft(cluster) && cluster.leader === null) {
     const { reachable, total, quorum } = countVoters(cluster.members);
     const outage =

@@ -7,12 +7,13 @@ import { Charts } from './charts.js';
 import { Members, countVoters, getHealth, usesRaft } from './members.js';
 
 export function Overview({ cluster, permissions }) {
-  const isAdmin = permissions.isClusterAdmin;
+  const isAdmin = permissions.isClusterAdmin && cluster.data?.clusterId !== null;
   return html`
     <${Page} title="Overview" actions=${isAdmin && button('Download backup', downloadBackup)}>
       ${cluster.data && cluster.error && otherConsoles(cluster.data)}
       ${cluster.data && html`<${Card}>${summary(cluster.data, getHealth(cluster))}<//>`}
-      ${cluster.data && html`<${Members} cluster=${cluster.data} mayChange=${isAdmin && usesRaft(cluster.data)} />`}
+      ${cluster.data?.clusterId &&
+      html`<${Members} cluster=${cluster.data} mayChange=${isAdmin && usesRaft(cluster.data)} />`}
       <${Charts} />
       ${isAdmin && html`<${Quotas} />`}
     <//>
@@ -33,7 +34,7 @@ function summary(cluster, health) {
   };
   return facts({
     Health: badge(health.text, health.tone),
-    ...(usesRaft(cluster) && raftFacts),
+    ...(cluster.clusterId && usesRaft(cluster) && raftFacts),
     'Log backend': [cluster.backend.name, ...cluster.backend.endpoints].join(' '),
     'Reported by': `Member ${cluster.responder}`,
   });

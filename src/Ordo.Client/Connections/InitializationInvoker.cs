@@ -1,0 +1,110 @@
+using Ordo.Protocol.V1;
+
+namespace Ordo.Client.Connections;
+
+/// <summary>Implements <see cref="OrdoAdmin.InitializeClusterAsync"/>.</summary>
+/// <remarks>
+/// It opens its own connections, because the client's shared connection accepts only the members of a cluster.
+/// </remarks>
+internal sealed class InitializationInvoker(
+    UnaryCallInvoker invoker,
+    IClientTransport transport,
+    ClientSettings settings,
+    CancellationToken closingToken
+)
+{
+    /// <summary>Even the last request needs time to find out which members are missing.</summary>
+    private const int MinWaitMs = 1000;
+
+    /// <summary>Each request is short, because its error is the progress report.</summary>
+    private const int MaxWaitMs = 3000;
+
+    public async Task<Guid> InvokeAsync(IProgress<string>? progress, CancellationToken cancellationToken)
+    {
+        invoker.ThrowIfClosed();
+        using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, closingToken);
+        try
+        {
+            return await RetryAsync(progress, linkedSource.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException canceled)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            throw new OrdoOutcomeUnknownException("The client was closed before the call completed.", canceled);
+        }
+    }
+
+    private async Task<Guid> RetryAsync(IProgress<string>? progress, CancellationToken cancellationToken)
+    {
+        var deadline = invoker.DeadlineForNewCall;
+        var attemptId = Guid.NewGuid();
+        var mayHaveBegun = false;
+        string? reportedReason = null;
+        for (var retryCount = 0; ; retryCount++)
+        {
+            var failures = new Dictionary<Uri, MemberCallException>();
+            string? reason = null;
+            foreach (var endpoint in settings.Endpoints)
+            {
+                try
+                {
+                    return await SendAsync(endpoint, attemptId, deadline, cancellationToken).ConfigureAwait(false);
+                }
+                catch (MemberCallException failure)
+                {
+                    if (failure.ToRejectionOrNull() is { } rejection)
+                    {
+                        throw rejection;
+                    }
+
+                    failures[endpoint] = failure;
+                    mayHaveBegun |= failure is { MayHaveTakenEffect: true, IsTlsFailure: false };
+                    if (failure.ReasonCode.Length > 0)
+                    {
+                        // One member's answer is enough, because that member has asked all others.
+                        reason = failure.Message;
+                        break;
+                    }
+                }
+            }
+
+            reason ??= InitialConnection.DescribeFailures(settings.Endpoints, failures);
+            var isPermanent =
+                transport.ShutdownReason is not null || failures.Values.All(failure => failure.IsTlsFailure);
+            if (isPermanent || invoker.GetRemainingTime(deadline) == TimeSpan.Zero)
+            {
+                throw mayHaveBegun
+                    ? new OrdoOutcomeUnknownException($"{reason} It is safe to repeat the initialization.")
+                    : new OrdoUnavailableException(reason);
+            }
+
+            if (reason != reportedReason)
+            {
+                reportedReason = reason;
+                progress?.Report(reason);
+            }
+
+            await invoker.DelayBeforeRetryAsync(retryCount, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<Guid> SendAsync(
+        Uri endpoint,
+        Guid attemptId,
+        TimeSpan deadline,
+        CancellationToken cancellationToken
+    )
+    {
+        var waitMs = (uint)Math.Clamp(invoker.GetRemainingTime(deadline).TotalMilliseconds, MinWaitMs, MaxWaitMs);
+        using var channel = new MemberChannel(transport.Connect(endpoint), settings.Clock);
+        var reply = await channel
+            .CallUnaryAsync(
+                static (member, request, options) => member.ClusterClient.InitializeAsync(request, options),
+                new InitializeRequest { AttemptId = attemptId.ToString(), WaitMs = waitMs },
+                settings.ConnectTimeout + TimeSpan.FromMilliseconds(waitMs),
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return Guid.Parse(reply.ClusterId);
+    }
+}

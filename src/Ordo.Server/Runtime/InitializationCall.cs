@@ -1,0 +1,72 @@
+using Ordo.Primitives;
+using Ordo.Replication;
+
+namespace Ordo.Server.Runtime;
+
+/// <summary>
+/// Passes one request to initialize the cluster to <see cref="MemberLifecycle"/>, and then waits until the new cluster
+/// serves requests.
+/// </summary>
+internal sealed class InitializationCall(MemberHost host, MemberSupervisor supervisor, Instant deadline)
+{
+    private static readonly TimeSpan ReadRetryDelay = TimeSpan.FromMilliseconds(50);
+
+    private TimeSpan RemainingTime => TimeSpan.FromTicks(Math.Max(0, (deadline - host.Clock.GetInstant()).Ticks));
+
+    public async Task<InitializationResult> RunAsync(Guid attemptId, CancellationToken cancellationToken)
+    {
+        var result = await DecideAsync(attemptId, cancellationToken);
+        if (
+            result.Outcome != InitializationOutcome.Initialized
+            || await WaitUntilServingAsync().WaitAsync(cancellationToken) is not { } reason
+        )
+        {
+            return result;
+        }
+
+        return result with
+        {
+            Outcome = InitializationOutcome.OutcomeUnknown,
+            Message = $"Cluster {result.ClusterId} has been created, but does not serve requests yet. {reason}",
+        };
+    }
+
+    private async Task<InitializationResult> DecideAsync(Guid attemptId, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        var result = new TaskCompletionSource<InitializationResult>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var request = new InitializationRequest(attemptId, deadline, result.SetResult);
+        supervisor.Update(now => supervisor.Lifecycle.Initialize(request, now));
+        try
+        {
+            return await result.Task.WaitAsync(cancellationToken);
+        }
+        catch (OperationCanceledException)
+        {
+            // An abandoned request must not create a cluster when the missing members start later.
+            supervisor.Update(_ => supervisor.Lifecycle.CancelInitialization(request));
+            throw;
+        }
+    }
+
+    /// <summary>Returns null once the cluster serves, or the reason why it does not serve at the deadline.</summary>
+    private async Task<string?> WaitUntilServingAsync()
+    {
+        var started = Task.WhenAll(host.StartupFinishedTask, host.FirstAdminCreatedTask);
+        Task startedOrStopped = Task.WhenAny(started, host.StopReasonTask);
+        await startedOrStopped
+            .WaitAsync(RemainingTime, host.Clock)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        while ((await host.ReadAsync(_ => true, local: false, RemainingTime)).Failure is { } failure)
+        {
+            if (RemainingTime == TimeSpan.Zero || host.StopReasonTask.IsCompleted)
+            {
+                return failure.Reason;
+            }
+
+            await Task.Delay(ReadRetryDelay, host.Clock);
+        }
+
+        return host.FirstAdminCreatedTask.IsCompleted ? null : ReadinessProbe.NoFirstAdminMessage;
+    }
+}
