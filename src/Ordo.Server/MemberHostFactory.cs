@@ -38,7 +38,6 @@ internal static class MemberHostFactory
             InitializationRefusal = options.InitializationRefusal,
             HasFirstAdmin = options.FirstAdminToken.Length > 0,
             SettingPrefix = options.SettingNamePrefixInMessages,
-            IsEmbedded = options.IsEmbedded,
             LogBackend = CreateLogBackend(options),
             CertificateProvider = options.Certificate is { HasCa: true } certificate ? () => certificate.Current : null,
         };

@@ -46,9 +46,6 @@ internal sealed record MemberHostOptions : MemberSettings
     /// <summary>The prefix that messages put before the name of a setting, such as <c>--</c> for the CLI.</summary>
     public string SettingPrefix { get; init; } = "--";
 
-    /// <summary>Whether the member runs inside an application instead of in <c>ordo serve</c>.</summary>
-    public bool IsEmbedded { get; init; }
-
     /// <summary>
     /// Whether cluster time follows the clock's date instead of its monotonic time. Ordo.Testing sets this, so that a
     /// test can expire idempotency keys without firing every timeout. A real wall clock can jump, so servers never do.

@@ -233,7 +233,7 @@ internal sealed class MembershipRequests(RequestGateway gateway, PeerHost peers,
         }
 
         var request = peers.CreateOutgoingHandshake(MemberId.None);
-        var (handshake, error, _) = await PeerLink.ProbeWithHandshakeAsync(
+        var (handshake, error) = await PeerLink.ProbeWithHandshakeAsync(
             endpoint,
             request,
             peers.Certificates,

@@ -30,6 +30,7 @@ public sealed class GrpcContractTests
         Assert.Equal(
             [
                 "Describe",
+                "Initialize",
                 "TransferLeader",
                 "ChangeMembers",
                 "ListQuotas",

@@ -1,7 +1,6 @@
-using System.Net;
+using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.Logging;
-using Ordo.Server.Access;
-using Ordo.Server.Options;
+using Ordo.Replication;
 using Ordo.Server.Tests.Hosting;
 using Ordo.Server.Tests.Runtime;
 
@@ -9,27 +8,44 @@ namespace Ordo.Server.Tests.Access;
 
 public sealed class StartupSecurityTests
 {
-    [Fact]
-    public async Task Insecure_bootstrap_is_rejected_unless_it_is_allowed_or_embedded()
+    [Theory]
+    [InlineData("0.0.0.0", false, InitializationOutcome.Refused, true)]
+    [InlineData("0.0.0.0", true, InitializationOutcome.Initialized, true)]
+    [InlineData("127.0.0.1", false, InitializationOutcome.Initialized, false)]
+    [Kind(TestKind.RealTime)]
+    public async Task Exposed_member_starts_but_is_initialized_only_with_insecure(
+        string listen,
+        bool isAllowed,
+        InitializationOutcome expected,
+        bool warns
+    )
     {
-        using var directory = new TemporaryFolder();
         using var logger = new RecordingLogger();
-        var options = new OrdoMemberOptions
+        await using var cluster = new TestCluster(1, isInitialized: false);
+        var options = cluster.GetMemberOptions(1) with
         {
-            MemberId = 1,
-            Members = [.. TestCluster.CreateMemberConfigEntries(directory, 1)],
-            DataDirectory = directory.Path,
+            ListenAddress = listen,
+            AllowsInsecureInitialization = isAllowed,
         };
-        await using var host = MemberHostFactory.Open(options, logger);
 
-        var failure = Assert.Throws<ServerStartException>(() => Check(options));
-        Assert.Contains("--insecure", failure.Message, StringComparison.Ordinal);
+        // The test server opens no port.
+        await using var server = OrdoServer.Build(options, logger, web => web.UseTestServer());
+        await server.StartAsync(TestContext.Current.CancellationToken);
+        var result = await cluster.Clock.RunUntilAsync(
+            server.MemberHost.InitializeClusterAsync(Eventually.DefaultTimeout, TestContext.Current.CancellationToken)
+        );
+        await cluster.Clock.RunUntilAsync(server.StopAsync());
 
-        Check(options with { AllowsInsecureInitialization = true });
-        Check(options with { IsEmbedded = true });
-        Assert.Equal(2, logger.GetMessages(LogLevel.Warning).Count);
-
-        void Check(OrdoMemberOptions candidate) =>
-            StartupSecurity.RejectOrWarnIfInsecurelyExposed(host, candidate, IPAddress.Any, logger);
+        Assert.Equal(expected, result.Outcome);
+        Assert.Equal(
+            expected == InitializationOutcome.Refused,
+            result.Message.Contains("--insecure", StringComparison.Ordinal)
+        );
+        Assert.Equal(
+            warns,
+            logger
+                .GetMessages(LogLevel.Warning)
+                .Any(message => message.Contains("not secured", StringComparison.Ordinal))
+        );
     }
 }

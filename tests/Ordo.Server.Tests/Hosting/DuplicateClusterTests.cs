@@ -3,26 +3,24 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging.Abstractions;
-using Ordo.Client;
 using Ordo.Primitives;
 using Ordo.Replication;
 using Ordo.Replication.Wire;
 using Ordo.Server.Options;
 using Ordo.Server.Runtime;
-using Ordo.Server.Tests.Embedded;
 using Ordo.StateMachine;
 
 namespace Ordo.Server.Tests.Hosting;
 
 /// <summary>
-/// Tests members that lose their data and restart with <c>bootstrap</c> enabled. Such members could create a second
-/// cluster beside the original one.
+/// Tests members that lose their data, and an operator who then runs init. That must not create a second cluster beside
+/// the original one.
 /// </summary>
 [Kind(TestKind.RealTime)]
 public sealed class DuplicateClusterTests : IAsyncDisposable
 {
     /// <summary>
-    /// The time for which a bootstrapping member looks for an existing cluster. This value is so long that the search
+    /// The time for which an empty member looks for an existing cluster. This value is so long that the search
     /// never ends during a test.
     /// </summary>
     private static readonly TimeSpan LongDiscoveryPeriod = TimeSpan.FromMinutes(10);
@@ -37,17 +35,16 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
 
     private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
-    [Theory]
-    [InlineData("")]
-    [InlineData("orders")]
+    [Fact]
     [Tier(TestTier.Integration)]
-    public async Task Wiped_first_member_of_a_grown_cluster_rejoins_instead_of_bootstrapping(string clusterName)
+    public async Task Wiped_first_member_of_a_grown_cluster_refuses_init_and_rejoins()
     {
-        await StartMemberAsync(1, configuredMembers: 1, clusterName);
+        await StartMemberAsync(1, configuredMembers: 1);
+        Assert.Equal(InitializationOutcome.Initialized, await InitializeAsync(1));
         Assert.Equal(1, await AllocateIdAsync(1));
         foreach (var id in new[] { 2, 3 })
         {
-            await StartMemberAsync(id, configuredMembers: 3, clusterName);
+            await StartMemberAsync(id, configuredMembers: 3);
             var address = $"127.0.0.1:{_memberConfigEntries[id - 1].PeerPort}";
             await ChangeMembershipAsync(1, new MembershipRequest(MembershipRequestKind.AddVoter, Address: address));
             await WaitForVotersAsync(id);
@@ -55,7 +52,8 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
         }
 
         await StopMemberAndDeleteDataAsync(1);
-        await StartMemberAsync(1, configuredMembers: 1, clusterName, LongDiscoveryPeriod);
+        await StartMemberAsync(1, configuredMembers: 1, LongDiscoveryPeriod);
+        Assert.Equal(InitializationOutcome.Refused, await InitializeAsync(1));
         await WaitForDirectoryStateAsync(1, DirectoryState.DataLost);
 
         await ChangeMembershipAsync(2, new MembershipRequest(MembershipRequestKind.Replace, 1));
@@ -66,105 +64,71 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
     [InlineData(false)]
     [InlineData(true)]
     [Tier(TestTier.Integration)]
-    public async Task Cluster_bootstrapped_while_the_original_was_down_stops_permanently(bool isSecure)
+    public async Task Wiped_member_remembers_the_original_cluster_while_that_is_down(bool isSecure)
     {
         _tlsFilePaths = isSecure ? WriteCaAndMemberCertificate() : _tlsFilePaths;
-        await BootstrapThreeMembersAsync();
+        await InitializeThreeMembersAsync();
         await StopMemberAsync(2);
         await StopMemberAsync(3);
         await StopMemberAndDeleteDataAsync(1);
         await StartMemberAsync(1, configuredMembers: 1);
-        Assert.Equal(1, await AllocateIdAsync(1));
+        await AssertRejectsWritesAndReadsAsync(1);
 
         await StartMemberAsync(2, configuredMembers: 3);
         await StartMemberAsync(3, configuredMembers: 3);
-        await WaitForDirectoryStateAsync(1, DirectoryState.DuplicateCluster);
-        await AssertRejectsWritesAndReadsAsync(1);
+        await WaitForDirectoryStateAsync(1, DirectoryState.DataLost);
         Assert.Equal(2, await AllocateIdAsync(2));
 
         await StopMemberAsync(2);
         await StopMemberAsync(3);
         await StopMemberAsync(1);
         await StartMemberAsync(1, configuredMembers: 1);
+        Assert.Equal(InitializationOutcome.Refused, await InitializeAsync(1));
         await AssertRejectsWritesAndReadsAsync(1);
     }
 
-    [Fact]
-    public async Task All_members_of_a_duplicate_cluster_stop_when_one_finds_the_original()
+    [Theory]
+    [InlineData(false, InitializationOutcome.Refused)]
+    [InlineData(true, InitializationOutcome.Initialized)]
+    public async Task Peer_without_a_certificate_blocks_init_only_on_an_unsecured_member(
+        bool isSecure,
+        InitializationOutcome expected
+    )
     {
-        await BootstrapThreeMembersAsync();
-
-        await SendHandshakeOfOlderClusterAsync(1);
-        foreach (var id in new[] { 1, 2, 3 })
-        {
-            await WaitForDirectoryStateAsync(id, DirectoryState.DuplicateCluster);
-            await AssertRejectsWritesAndReadsAsync(id);
-        }
+        _tlsFilePaths = isSecure ? WriteCaAndMemberCertificate() : _tlsFilePaths;
+        await StartMemberAsync(1, configuredMembers: 1);
+        await SendHandshakeOfOtherClusterAsync(1);
+        Assert.Equal(expected, await InitializeAsync(1));
     }
 
     [Fact]
-    public async Task A_peer_without_a_certificate_cannot_stop_a_secured_cluster()
+    public async Task Handshake_of_another_cluster_does_not_stop_a_running_cluster()
     {
-        _tlsFilePaths = WriteCaAndMemberCertificate();
         await StartMemberAsync(1, configuredMembers: 1);
+        Assert.Equal(InitializationOutcome.Initialized, await InitializeAsync(1));
+        await SendHandshakeOfOtherClusterAsync(1);
         Assert.Equal(1, await AllocateIdAsync(1));
-        await SendHandshakeOfOlderClusterAsync(1);
-        Assert.Equal(2, await AllocateIdAsync(1));
     }
 
     [Fact]
     [Tier(TestTier.Integration)]
-    public async Task Wiped_quorum_of_a_named_cluster_does_not_bootstrap_a_duplicate()
+    public async Task Wiped_quorum_cannot_be_initialized_with_or_without_the_survivor()
     {
-        await BootstrapThreeMembersAsync("orders");
-        await _clock.RunUntilAsync(
-            Eventually.TrueAsync("member 3 has recorded the incarnations of its peers", () =>
-                Enumerable
-                    .Range(1, 2)
-                    .All(id =>
-                        GetMemberHost(3)
-                            .Peers.CreateOutgoingHandshake(new MemberId(id))
-                            .LastSeenReceiverIncarnation?.Incarnation > 0
-                    )
-            )
-        );
+        await InitializeThreeMembersAsync();
+        await StopMemberAsync(3);
         await StopMemberAndDeleteDataAsync(1);
         await StopMemberAndDeleteDataAsync(2);
-        await StartMemberAsync(1, configuredMembers: 3, "orders");
-        await StartMemberAsync(2, configuredMembers: 3, "orders");
-        await WaitForDirectoryStateAsync(1, DirectoryState.DataLost);
-        await WaitForDirectoryStateAsync(2, DirectoryState.DataLost);
-    }
+        await StartMemberAsync(1, configuredMembers: 3);
+        await StartMemberAsync(2, configuredMembers: 3);
+        Assert.Equal(InitializationOutcome.Unavailable, await InitializeAsync(1, TimeSpan.FromSeconds(0.5)));
 
-    [Fact]
-    public async Task Embedded_member_with_default_settings_does_not_bootstrap_a_duplicate()
-    {
-        await BootstrapThreeMembersAsync();
-        await StopMemberAsync(1);
-        await using var hosts = new EmbeddedHostHarness();
-        var host = hosts.BuildHost(configure: options =>
+        await StartMemberAsync(3, configuredMembers: 3);
+        Assert.Equal(InitializationOutcome.AlreadyInitialized, await InitializeAsync(1));
+        foreach (var id in new[] { 1, 2 })
         {
-            options.Members.Add(_memberConfigEntries[0] with { Data = "empty" });
-            options.DiscoveryPeriod = LongDiscoveryPeriod;
-        });
-        await _clock.RunUntilAsync(host.StartAsync(TestCancellationToken));
-
-        var cluster = await EmbeddedHostHarness.GetOrdoClient(host).DescribeClusterAsync(TestCancellationToken);
-        Assert.Null(cluster.Id);
-        Assert.Equal(2, await AllocateIdAsync(2));
-    }
-
-    [Fact]
-    public async Task Member_without_a_peer_port_skips_the_discovery_period()
-    {
-        await using var hosts = new EmbeddedHostHarness();
-        var host = await hosts
-            .StartHostAsync(configure: options => options.DiscoveryPeriod = LongDiscoveryPeriod)
-            .WaitAsync(Eventually.DefaultTimeout, TestCancellationToken);
-        Assert.Equal(
-            1,
-            await EmbeddedHostHarness.GetOrdoClient(host).GetSequence("orders").NextAsync(TestCancellationToken)
-        );
+            await WaitForDirectoryStateAsync(id, DirectoryState.DataLost);
+            await AssertRejectsWritesAndReadsAsync(id);
+        }
     }
 
     public async ValueTask DisposeAsync()
@@ -175,16 +139,8 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
 
     private MemberHost GetMemberHost(int id) => _runningServers[id].MemberHost;
 
-    /// <summary>
-    /// Starts a member with <c>bootstrap</c> enabled. Its configuration lists <paramref name="configuredMembers"/>
-    /// members.
-    /// </summary>
-    private async Task StartMemberAsync(
-        int id,
-        int configuredMembers,
-        string clusterName = "",
-        TimeSpan discoveryPeriod = default
-    )
+    /// <summary>Starts a member whose configuration lists the first members.</summary>
+    private async Task StartMemberAsync(int id, int configuredMembers, TimeSpan discoveryPeriod = default)
     {
         var options = new OrdoMemberOptions
         {
@@ -192,8 +148,6 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
             Clock = _clock,
             Members = [.. _memberConfigEntries.Take(configuredMembers)],
             DataDirectory = _memberConfigEntries[id - 1].Data,
-            Bootstrap = true,
-            ClusterName = clusterName,
             DiscoveryPeriod = discoveryPeriod,
             ElectionTimeoutMin = TimeSpan.FromMilliseconds(500),
             ElectionTimeoutMax = TimeSpan.FromMilliseconds(1500),
@@ -203,13 +157,21 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
         await _runningServers[id].StartAsync(TestCancellationToken);
     }
 
-    private async Task BootstrapThreeMembersAsync(string clusterName = "")
+    private async Task<InitializationOutcome> InitializeAsync(int id, TimeSpan? timeout = null)
+    {
+        var initialization = GetMemberHost(id)
+            .InitializeClusterAsync(timeout ?? Eventually.DefaultTimeout, TestCancellationToken);
+        return (await _clock.RunUntilAsync(initialization)).Outcome;
+    }
+
+    private async Task InitializeThreeMembersAsync()
     {
         foreach (var member in _memberConfigEntries)
         {
-            await StartMemberAsync(member.Id, configuredMembers: 3, clusterName);
+            await StartMemberAsync(member.Id, configuredMembers: 3);
         }
 
+        Assert.Equal(InitializationOutcome.Initialized, await InitializeAsync(2));
         foreach (var member in _memberConfigEntries)
         {
             Assert.Equal(1, await AllocateIdAsync(member.Id, idempotencyKey: "first"));
@@ -272,15 +234,14 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
         var write = await GetMemberHost(id)
             .SubmitAsync(Principal.System, new NextIdsCommand("orders"), session: null, Eventually.DefaultTimeout);
         Assert.Equal(FailureKind.Unavailable, write.Failure?.Kind);
-        Assert.Equal(DirectoryState.DuplicateCluster, GetMemberHost(id).DirectoryState);
+        Assert.Equal(Guid.Empty, GetMemberHost(id).ClusterId);
         Assert.NotNull((await GetMemberHost(id).ReadAsync(_ => true, local: true, Eventually.DefaultTimeout)).Failure);
     }
 
     /// <summary>
-    /// Sends a member an unencrypted handshake that appears to come from an older cluster. The handshake claims that
-    /// the older cluster has a leader and includes this member.
+    /// Sends a member an unencrypted handshake that appears to come from another cluster that includes it.
     /// </summary>
-    private async Task SendHandshakeOfOlderClusterAsync(int id)
+    private async Task SendHandshakeOfOtherClusterAsync(int id)
     {
         var (from, to) = (new MemberId(9), new MemberId(id));
         var directoryIds = new[] { from, to }.ToDictionary(member => member, _ => Guid.NewGuid());
@@ -290,11 +251,7 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
             directoryIds[from],
             ClusterConfiguration.CreateInitial(Guid.NewGuid(), directoryIds),
             SenderSupportsTls: true
-        )
-        {
-            ClusterOrigin = new ClusterOrigin(CreatedAtUnixMs: 1, WasCreatedByBootstrap: true),
-            HasLeader = true,
-        };
+        );
         var frame = new ByteWriter();
         HandshakeCodec.Write(frame, handshake);
 

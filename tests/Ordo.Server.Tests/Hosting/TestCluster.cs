@@ -6,7 +6,7 @@ using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Tests.Hosting;
 
-/// <summary>An initialized cluster on free ports. The test chooses which members to start.</summary>
+/// <summary>A cluster on free ports. The test chooses which members to start.</summary>
 /// <remarks>
 /// The members share a clock that stands still, so nothing times out and the leader stays until the test advances it.
 /// </remarks>
@@ -18,10 +18,15 @@ internal sealed class TestCluster : IAsyncDisposable
     private readonly Dictionary<int, OrdoServer> _runningServers = [];
     private readonly List<HttpClient> _createdHttpClients = [];
 
-    public TestCluster(int memberCount, bool opensZooKeeperPorts = false)
+    public TestCluster(int memberCount, bool opensZooKeeperPorts = false, bool isInitialized = true)
     {
         MemberConfigEntries = CreateMemberConfigEntries(_temporaryDataFolder, memberCount, opensZooKeeperPorts);
-        DataDirectories.InitializeCluster(MemberConfigEntries.ToDictionary(member => member.Id, member => member.Data));
+        if (isInitialized)
+        {
+            DataDirectories.InitializeCluster(
+                MemberConfigEntries.ToDictionary(member => member.Id, member => member.Data)
+            );
+        }
     }
 
     public IReadOnlyList<ClusterFileMember> MemberConfigEntries { get; }
@@ -69,6 +74,7 @@ internal sealed class TestCluster : IAsyncDisposable
                 DataDirectory = MemberConfigEntries[id - 1].Data,
                 Clock = Clock,
                 UsesGroupCommit = false,
+                DiscoveryPeriod = TimeSpan.Zero,
                 ElectionTimeoutMin = IsSingleMember
                     ? SingleMemberFixture.ElectionTimeoutMin
                     : TimeSpan.FromMilliseconds(1000),
@@ -184,7 +190,8 @@ internal sealed class TestCluster : IAsyncDisposable
         _temporaryDataFolder.Dispose();
     }
 
-    private async Task<OrdoServer> OpenPortsAsync(int id)
+    /// <summary>Starts a member, and does not wait until it accepts requests.</summary>
+    public async Task<OrdoServer> OpenPortsAsync(int id)
     {
         var server = BuildUnstartedMember(id);
         _runningServers.Add(id, server);

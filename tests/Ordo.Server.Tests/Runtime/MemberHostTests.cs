@@ -469,34 +469,23 @@ public sealed class MemberHostTests : IDisposable
     }
 
     [Fact]
-    public async Task New_directory_logs_a_warning_only_without_bootstrap()
+    public async Task New_directory_logs_one_warning_and_none_about_other_new_members()
     {
-        await using (var host = new MemberHost(CreateHostOptions(3), _logger, new MemoryDisk()))
-        {
-            host.Start();
-            Assert.Contains(
-                "--bootstrap",
-                Assert.Single(_logger.GetMessages(LogLevel.Warning)),
-                StringComparison.Ordinal
-            );
-        }
-
-        await using var bootstrapping = new MemberHost(
-            CreateHostOptions(3) with
-            {
-                AllowsBootstrap = true,
-            },
-            _logger,
-            new MemoryDisk()
+        await using var host = new MemberHost(CreateHostOptions(3), _logger, new MemoryDisk());
+        host.Start();
+        Assert.Contains(
+            "ordo cluster init",
+            Assert.Single(_logger.GetMessages(LogLevel.Warning)),
+            StringComparison.Ordinal
         );
-        bootstrapping.Start();
+
         Assert.NotNull(
-            bootstrapping.Peers.HandleHandshake(
+            host.Peers.HandleHandshake(
                 new Handshake(new MemberId(2), new MemberId(1), Guid.NewGuid(), SenderConfiguration: null)
             )
         );
         Assert.Single(_logger.GetMessages(LogLevel.Warning));
-        Assert.Null(bootstrapping.PeerRejectionReason);
+        Assert.Null(host.PeerRejectionReason);
     }
 
     public void Dispose() => _logger.Dispose();

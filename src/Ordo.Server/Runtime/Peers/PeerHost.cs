@@ -115,7 +115,7 @@ internal sealed partial class PeerHost : IPeerHost, IAsyncDisposable
     {
         var address = _options.Members.First(member => member.Id == peer.Value).PeerEndPoint;
         var certificates = Certificates;
-        var (reply, error, _) = await PeerLink.ProbeWithHandshakeAsync(address, request, certificates, _options.Clock);
+        var (reply, error) = await PeerLink.ProbeWithHandshakeAsync(address, request, certificates, _options.Clock);
         return (reply is null ? null : reply with { ArrivedOverMutualTls = certificates is not null }, error);
     }
 

@@ -213,35 +213,32 @@ internal sealed partial class PeerLink : IAsyncDisposable
 
     /// <summary>Exchanges handshakes to identify the member at an address, and then disconnects.</summary>
     /// <param name="certificates">The certificates for TLS, or null to connect in plaintext.</param>
-    /// <returns>The handshake or an error, and whether the TCP connection was accepted.</returns>
-    public static async Task<(Handshake? Handshake, string? Error, bool IsReachable)> ProbeWithHandshakeAsync(
+    /// <returns>The handshake or an error.</returns>
+    public static async Task<(Handshake? Handshake, string? Error)> ProbeWithHandshakeAsync(
         DnsEndPoint address,
         Handshake handshake,
         MemberCertificates? certificates,
         TimeProvider clock
     )
     {
-        var isReachable = false;
         try
         {
             using var timeout = new CancellationTokenSource(DialTimeout, clock);
             using var socket = await ConnectAsync(new HostConnector(clock), address, timeout.Token);
-            isReachable = true;
             await using Stream plainStream = new NetworkStream(socket);
             await using var stream = certificates is null
                 ? plainStream
                 : await PeerTls.AuthenticateAsClientAsync(plainStream, address.Host, certificates, timeout.Token);
-            var (response, error) = await ExchangeHandshakesAsync(stream, handshake, timeout.Token);
-            return (response, error, isReachable);
+            return await ExchangeHandshakesAsync(stream, handshake, timeout.Token);
         }
         catch (AuthenticationException)
         {
-            return (null, "the peer does not accept TLS.", isReachable);
+            return (null, "the peer does not accept TLS.");
         }
         catch (Exception failure) when (failure is SocketException or IOException or OperationCanceledException)
         {
             var error = failure is OperationCanceledException ? "the connection timed out." : DescribeError(failure);
-            return (null, error, isReachable);
+            return (null, error);
         }
     }
 

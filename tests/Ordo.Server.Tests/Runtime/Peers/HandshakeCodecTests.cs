@@ -20,23 +20,8 @@ public sealed class HandshakeCodecTests
         Assert.Equal((SampleHandshake, null), RoundTrip(SampleHandshake));
 
     [Fact]
-    public void A_handshake_carries_the_bootstrap_fields_but_cannot_claim_to_be_authenticated()
-    {
-        var handshake = SampleHandshake with
-        {
-            ClusterOrigin = new ClusterOrigin(1_800_000_000_000, WasCreatedByBootstrap: true, Guid.NewGuid()),
-            MayBootstrap = true,
-            DiscoveredClusterId = Guid.NewGuid(),
-            IsDiscoveringCluster = true,
-            HasLeader = true,
-            IsLogEmpty = true,
-            ClusterNameHash = Guid.NewGuid(),
-        };
-        Assert.Equal(
-            (handshake, null),
-            RoundTrip(handshake with { ArrivedOverMutualTls = true, IsReplyToOutboundDial = true })
-        );
-    }
+    public void A_handshake_cannot_claim_to_be_authenticated() =>
+        Assert.Equal((SampleHandshake, null), RoundTrip(SampleHandshake with { ArrivedOverMutualTls = true }));
 
     [Fact]
     public void Handshake_carries_the_corrupt_directory_flag()

@@ -198,9 +198,6 @@ public sealed class PeerConnectionHandlerTests : IDisposable
         public TaskCompletionSource<bool> ReachableAtFirstDialFailureSource { get; } =
             new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public void OnDialFailed(MemberId peer, bool isReachable) =>
-            ReachableAtFirstDialFailureSource.TrySetResult(isReachable);
-
         public void OnOutboundConnectionOpened(MemberId peer) { }
 
         public void OnInboundConnectionClosed(MemberId peer) => DisconnectedPeerIds.Add(peer);
