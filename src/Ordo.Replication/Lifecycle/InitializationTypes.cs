@@ -23,6 +23,9 @@ public enum InitializationOutcome
 
     /// <summary>A member or the external log was not available in time. The request can be repeated.</summary>
     Unavailable,
+
+    /// <summary>The request may have created the cluster, which does not serve yet. It can be repeated.</summary>
+    OutcomeUnknown,
 }
 
 /// <summary>The result of an <see cref="InitializationRequest"/>.</summary>

@@ -162,6 +162,7 @@ public sealed partial class MemberLifecycle
                 Effects.Enqueue(new LifecycleEffect.ReconnectToPeers(ClosesInboundConnections: false));
                 break;
             case InitializationStep.Commit commit:
+                initialization.HasRequestedExternalLog = true;
                 Effects.Enqueue(new LifecycleEffect.CreateExternalLog(commit.Proposal.ClusterId));
                 initialization.WaitForNextSurvey($"{Options.LogBackend.Name} has not confirmed the new cluster.", now);
                 break;
@@ -235,6 +236,11 @@ public sealed partial class MemberLifecycle
 
     private void Complete(PendingInitialization initialization, InitializationResult result)
     {
+        if (result.Outcome == InitializationOutcome.Unavailable && initialization.HasRequestedExternalLog)
+        {
+            result = result with { Outcome = InitializationOutcome.OutcomeUnknown };
+        }
+
         _initializations.Remove(initialization);
         initialization.Request.OnCompleted(result);
     }
@@ -247,6 +253,9 @@ public sealed partial class MemberLifecycle
 
         /// <summary>Why the last complete round made no progress, or null.</summary>
         public string? WaitReason { get; set; }
+
+        /// <summary>Whether a write that creates the external log may take effect after the request has ended.</summary>
+        public bool HasRequestedExternalLog { get; set; }
 
         /// <summary>The time of the next survey, or the deadline.</summary>
         public Instant NextTickAt { get; set; }

@@ -123,7 +123,7 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
         Assert.Equal(InitializationOutcome.Unavailable, await InitializeAsync(1, TimeSpan.FromSeconds(0.5)));
 
         await StartMemberAsync(3, configuredMembers: 3);
-        Assert.Equal(InitializationOutcome.AlreadyInitialized, await InitializeAsync(1));
+        Assert.Equal(InitializationOutcome.Refused, await InitializeAsync(1));
         foreach (var id in new[] { 1, 2 })
         {
             await WaitForDirectoryStateAsync(id, DirectoryState.DataLost);

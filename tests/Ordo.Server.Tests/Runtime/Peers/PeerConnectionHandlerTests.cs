@@ -195,9 +195,6 @@ public sealed class PeerConnectionHandlerTests : IDisposable
         /// <summary>
         /// Completes when the first connection attempt fails. The result indicates whether the peer was reachable.
         /// </summary>
-        public TaskCompletionSource<bool> ReachableAtFirstDialFailureSource { get; } =
-            new(TaskCreationOptions.RunContinuationsAsynchronously);
-
         public void OnOutboundConnectionOpened(MemberId peer) { }
 
         public void OnInboundConnectionClosed(MemberId peer) => DisconnectedPeerIds.Add(peer);

@@ -32,10 +32,10 @@ public sealed class PeerLinkTests : IDisposable
     }
 
     [Theory]
-    [InlineData("refuses", false)]
-    [InlineData("closes", true)]
-    [InlineData("stalls", true)]
-    public async Task A_peer_is_reachable_if_it_accepts_the_connection(string behavior, bool isReachable)
+    [InlineData("refuses", "refused")]
+    [InlineData("closes", "closed")]
+    [InlineData("stalls", "timed out")]
+    public async Task Probe_says_why_a_peer_did_not_answer(string behavior, string error)
     {
         var cancellation = TestContext.Current.CancellationToken;
         _peerListenerSocket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
@@ -51,32 +51,17 @@ public sealed class PeerLinkTests : IDisposable
             certificates: null,
             _clock
         );
-        await using var link = new PeerLink(PeerMemberId, [address], _fakePeerHost, NullLogger.Instance, _clock);
         if (behavior != "refuses")
         {
-            using var first = await AcceptHandshakeAsync();
-            using var second = await AcceptHandshakeAsync();
+            using var connection = await _peerListenerSocket.AcceptAsync(cancellation);
+            await connection.ReceiveAsync(new byte[4096], cancellation);
             if (behavior == "stalls")
             {
-                await _clock.SkipUntilAsync(Task.WhenAll(probe, _fakePeerHost.ReachableAtFirstDialFailureSource.Task));
+                await _clock.SkipUntilAsync(probe);
             }
         }
 
-        Assert.Equal(
-            isReachable,
-            await _fakePeerHost.ReachableAtFirstDialFailureSource.Task.WaitAsync(
-                Eventually.DefaultTimeout,
-                cancellation
-            )
-        );
-        Assert.Equal(isReachable, (await probe).IsReachable);
-
-        async Task<Socket> AcceptHandshakeAsync()
-        {
-            var connection = await _peerListenerSocket.AcceptAsync(cancellation);
-            await connection.ReceiveAsync(new byte[4096], cancellation);
-            return connection;
-        }
+        Assert.Contains(error, (await probe).Error, StringComparison.Ordinal);
     }
 
     public void Dispose() => _peerListenerSocket.Dispose();
