@@ -7,6 +7,7 @@ public sealed class CheckerTests
 {
     private static readonly Attempt First = Wrote("a", 1, start: 1, end: 2);
     private static readonly Attempt Second = Wrote("b", 2, start: 3, end: 4);
+    private static readonly ClusterIdReport Created = new(1, "host1", ClusterNumber: 1, Guid.NewGuid());
     private static readonly LockHold Hold = new("holder", Token: 7, Start: 1, End: 2);
 
     private static readonly Dictionary<string, Case> Cases = new()
@@ -133,6 +134,18 @@ public sealed class CheckerTests
             [],
             new Crash(1, "exit code 134"),
             new TimelineEvent("kill", "host1", 1, 2)
+        ),
+        ["two inits create two clusters"] = new(
+            "one-cluster",
+            [Created],
+            new ClusterIdReport(2, "host2", 1, Guid.NewGuid()),
+            new ClusterIdReport(2, "host2", 1, Created.ClusterId)
+        ),
+        ["new cluster reuses an ID"] = new(
+            "one-cluster",
+            [Created],
+            new ClusterIdReport(2, "host1", 2, Created.ClusterId),
+            new ClusterIdReport(2, "host1", 2, Guid.NewGuid())
         ),
         ["valid token is rejected"] = new(
             "error-codes",

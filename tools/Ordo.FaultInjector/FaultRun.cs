@@ -2,11 +2,13 @@ using Ordo.Client;
 
 namespace Ordo.FaultInjector;
 
-/// <summary>Bootstraps a cluster, and runs the rounds of a schedule against it while the workloads use it.</summary>
+/// <summary>Initializes a cluster, and runs the rounds of a schedule against it while the workloads use it.</summary>
 internal sealed class FaultRun(RunOptions options, History history, Cluster cluster, HealthProbe probe)
 {
     /// <summary>Waiting for every workload takes seconds, so it is done only after this many rounds.</summary>
     private const int RoundsPerProgressCheck = 4;
+
+    private const int InitializationTrialCount = 9;
 
     /// <summary>The time after a round in which the members and the clients must work again.</summary>
     private static readonly TimeSpan RecoveryLimit = TimeSpan.FromSeconds(60);
@@ -75,7 +77,8 @@ internal sealed class FaultRun(RunOptions options, History history, Cluster clus
 
     private async Task RunScheduleAsync()
     {
-        await RunWithinAsync(RecoveryLimit, BootstrapAsync);
+        await InitializeAsync();
+        await RunWithinAsync(RecoveryLimit, PrepareClusterAsync);
 
         // Even the shortest run must give the checkers something to check.
         await RunWithinAsync(RecoveryLimit, Workloads!.WaitForProgressAsync);
@@ -101,13 +104,29 @@ internal sealed class FaultRun(RunOptions options, History history, Cluster clus
         await RunWithinAsync(RecoveryLimit, Workloads!.StopAsync);
     }
 
-    private async Task BootstrapAsync(CancellationToken deadline)
+    /// <summary>Interrupts the initialization of several clusters, and then creates the one for the rounds.</summary>
+    private async Task InitializeAsync()
     {
-        await cluster.ResetAsync(options.MemberCount, bootstrap: true);
-        await cluster.StartAllAsync();
-        await probe.WaitUntilHealthyAsync(deadline);
-        cluster.ConfigureAll(bootstrap: false);
+        var random = new Random(options.Seed);
+        if (options.Only.Count == 0 || options.Only.Contains(Initialization.ActionName))
+        {
+            for (var index = 0; index < InitializationTrialCount; index++)
+            {
+                Console.WriteLine($"{history.Now, 7:F1} s  interrupted initialization {index + 1}");
+                await RunAsync(Initialization.Trials[index % Initialization.Trials.Count]);
+            }
+        }
 
+        await RunAsync(Initialization.CreateClusterAsync);
+
+        Task RunAsync(Func<ActionContext, Task> action) =>
+            RunWithinAsync(RoundLimit, deadline =>
+                action(new ActionContext(this, random, Task.CompletedTask, deadline))
+            );
+    }
+
+    private async Task PrepareClusterAsync(CancellationToken deadline)
+    {
         await using var admin = new DotNetApi(cluster, cluster.Admin);
         var (name, token) = cluster.Application;
         await admin.Client.Admin.GrantAsync(

@@ -95,6 +95,10 @@ internal sealed record Revocation(string User, double Time) : Observation;
 /// <summary>A request with the credentials of a user who is revoked at some time during the run.</summary>
 internal sealed record AccessAttempt(string User, string Request, double Start, bool Accepted) : Observation;
 
+/// <summary>A member named its cluster, in its status or in its reply to an initialization.</summary>
+/// <param name="ClusterNumber">The <see cref="Cluster.Number"/> at that time.</param>
+internal sealed record ClusterIdReport(double Time, string Host, int ClusterNumber, Guid ClusterId) : Observation;
+
 /// <summary>The time from the end of the faults until the cluster or its clients worked again.</summary>
 /// <param name="Problem">What still did not work when the time limit expired, or null after a recovery.</param>
 internal sealed record Recovery(double Start, double End, string? Problem) : Observation;

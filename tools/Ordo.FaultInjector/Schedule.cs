@@ -55,6 +55,7 @@ internal static class Schedule
         new("truncate", 3, FileDamage.TruncateAsync),
         new("resize", 3, Membership.ResizeAsync),
         new("replace", 1, Membership.ReplaceAsync),
+        new(Initialization.ActionName, 1, Initialization.RepeatByMistakeAsync),
         new("rotate-certificates", 1, Maintenance.RotateCertificatesAsync),
         new("restore", 1, BackupAndRestore.RunAsync),
         new("memory-limit", 1, Maintenance.LimitMemoryAsync, RunsAlone: true),

@@ -25,6 +25,8 @@ internal sealed class MemberSupervisor : IAsyncDisposable
     private volatile LocalMemberInfo? _infoAtLastRoleChange;
     private Task _runTask = Task.CompletedTask;
     private Task _shutdownTask = Task.CompletedTask;
+    private IExternalLog? _externalLog;
+    private Task _closeExternalLogTask = Task.CompletedTask;
     private bool _isDisposed;
 
     public MemberSupervisor(MemberLifecycle lifecycle, MemberServices services, ILoggerFactory loggerFactory)
@@ -83,6 +85,7 @@ internal sealed class MemberSupervisor : IAsyncDisposable
                 Execute(effect);
             }
 
+            UpdateExternalLog();
             Milestones.OnStatusChanged(Lifecycle.Status);
             if (!_isDisposed && Lifecycle.NextTickAt < Instant.DistantFuture)
             {
@@ -157,6 +160,30 @@ internal sealed class MemberSupervisor : IAsyncDisposable
 
         await _timer.DisposeAsync();
         await Peers.DisposeAsync();
+        await _closeExternalLogTask;
+    }
+
+    /// <summary>Keeps the external log open for as long as the member waits for its first cluster.</summary>
+    private void UpdateExternalLog()
+    {
+        if (Lifecycle.Status is { Phase: MemberPhase.WaitingForCluster, Identity.Configuration: null })
+        {
+            _externalLog ??= _services.Options.LogBackend.OpenExternalLog(
+                new ExternalLogContext(
+                    Lifecycle.CreateHandshake(MemberId.None),
+                    Lifecycle.Options.Members,
+                    state => UpdateOrFail(now => Lifecycle.OnExternalLogRead(state, now)),
+                    Fail,
+                    _services.Clock,
+                    _services.Logger
+                )
+            );
+        }
+        else if (_externalLog is { } log)
+        {
+            _externalLog = null;
+            _closeExternalLogTask = log.DisposeAsync().AsTask();
+        }
     }
 
     /// <summary>Waits until the lock is free. Returns false if it is held so long that the disk must be hung.</summary>
@@ -207,6 +234,9 @@ internal sealed class MemberSupervisor : IAsyncDisposable
             case LifecycleEffect.OpenStorage:
                 var run = _run = new MemberRun(this, _services);
                 _runTask = Task.Run(() => RunAndReportEndAsync(run));
+                break;
+            case LifecycleEffect.CreateExternalLog create:
+                _externalLog!.BeginCreate(create.ClusterId);
                 break;
             case LifecycleEffect.StartMember start:
                 _run!.StartMember(start.Identity);

@@ -32,10 +32,16 @@ internal static class CrashTesting
     public static Task<ProcessResult> RunOrdoAsync(this OrdoServeCluster cluster, IReadOnlyList<string> arguments) =>
         TestChildProcess.RunAsync(cluster.WorkingDirectory, cluster.ExecutablePath, arguments);
 
-    /// <summary>Restarts a member after a crash. It must resume without help, and find no damaged file.</summary>
-    public static async Task AssertResumesAsync(this OrdoServeCluster cluster, int member, Workload workload)
+    /// <summary>Restarts a member after a crash. It must resume without help.</summary>
+    public static Task AssertResumesAsync(this OrdoServeCluster cluster, int member, Workload workload)
     {
         cluster.StartMember(member);
+        return cluster.AssertServesAsync(member, workload);
+    }
+
+    /// <summary>Checks that a member becomes ready, has the workload's state, and has found no damaged file.</summary>
+    public static async Task AssertServesAsync(this OrdoServeCluster cluster, int member, Workload workload)
+    {
         await cluster.WaitUntilReadyAsync(member);
         await workload.AssertIntactAsync(cluster.GetMemberClient(member));
 

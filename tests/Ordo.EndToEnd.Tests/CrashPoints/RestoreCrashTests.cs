@@ -90,7 +90,8 @@ public sealed class RestoreCrashTests
     public async Task New_member_on_etcd_survives_a_crash_while_it_receives_the_restored_snapshot()
     {
         await using var etcd = await EtcdTestCluster.StartAsync();
-        await using var cluster = await StartClusterAsync(2, etcd, membersToStart: 1);
+        await using var cluster = await StartClusterAsync(2, etcd);
+        await cluster.KillAndDeleteMemberAsync(2);
         var newMember = cluster.GetMemberClient(2);
         var restored = await PopulateAndBackUpAsync(cluster);
         await CrashPointExplorer.ExploreAsync("transfer-etcd", ".snap.tmp", async run =>

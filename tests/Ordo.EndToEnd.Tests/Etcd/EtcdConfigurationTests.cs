@@ -99,30 +99,18 @@ public sealed class EtcdConfigurationTests
             ["Interval"] = "00:00:00.01",
         };
         string[] arguments = ["--contentRoot", folder.Path];
+        var worker = Repository.GetExecutablePath("Worker", "Worker");
+        (await TestChildProcess.RunAsync(folder.Path, worker, [.. arguments, "--ordo-init"], settings)).AssertSuccess();
         Assert.Equal(
             ["ticket 1", "ticket 2"],
             FilterTicketLines(
-                (
-                    await TestChildProcess.RunAsync(
-                        folder.Path,
-                        Repository.GetExecutablePath("Worker", "Worker"),
-                        arguments,
-                        settings
-                    )
-                ).AssertSuccess()
+                (await TestChildProcess.RunAsync(folder.Path, worker, arguments, settings)).AssertSuccess()
             )
         );
         Assert.Equal(
             ["ticket 3", "ticket 4"],
             FilterTicketLines(
-                (
-                    await TestChildProcess.RunAsync(
-                        folder.Path,
-                        Repository.GetExecutablePath("Worker", "Worker"),
-                        arguments,
-                        settings
-                    )
-                ).AssertSuccess()
+                (await TestChildProcess.RunAsync(folder.Path, worker, arguments, settings)).AssertSuccess()
             )
         );
 
@@ -179,15 +167,14 @@ public sealed class EtcdConfigurationTests
         );
         await cluster.GetMemberClient(1).NextIdsAsync(SequenceName);
         await cluster.KillMemberAsync(1);
-        // Simulate data in Ordo's storage format 1, which had no "format" key.
-        await etcd.RunEtcdctlWithRetryAsync("del", "old/format");
+        await etcd.RunEtcdctlWithRetryAsync("put", "old/format", "5");
         var before = await ReadKeysAsync();
 
         var result = await TestChildProcess.RunOrdoAsync(cluster.WorkingDirectory, "serve", "--member", "1");
 
         Assert.Equal(1, result.ExitCode);
         Assert.Contains(
-            "in etcd have format 1, which another version of Ordo wrote",
+            "in etcd have format 5, which another version of Ordo wrote",
             result.ErrorLines[^1],
             StringComparison.Ordinal
         );

@@ -66,8 +66,9 @@ public sealed class EtcdHealthTests
         await using var waitingMember = TestChildProcess.StartOrdo(cluster.WorkingDirectory, "serve", "--member", "2");
         await AssertReportedAsync("whether etcd:servers is right");
         etcd.StartServer(0);
-        await AssertReportedAsync("so this member is waiting. Check etcd:prefix");
+        await AssertReportedAsync("ordo cluster init");
         cluster.StartMember(1);
+        await cluster.InitializeAsync();
         await Eventually.TrueAsync("member 2 is ready", cluster.GetMemberClient(2).IsReadyAsync);
 
         async Task AssertReportedAsync(string message)

@@ -95,7 +95,7 @@ internal static class BackupAndRestore
     private static async Task RestoreAsync(ActionContext context, string[] options)
     {
         var cluster = context.Cluster;
-        await cluster.ResetAsync(cluster.Members.Count, bootstrap: false);
+        await cluster.ResetAsync(cluster.Members.Count);
         var (id, host) = cluster.Members[0];
         await TestChildProcess.RunCheckedAsync(
             cluster.Executable,

@@ -17,6 +17,7 @@ internal sealed record Checker(string Name, Func<History, IEnumerable<string>> F
         new("fencing", LockCheckers.CheckFencing),
         new("watches", WatchChecker.Check),
         new("revocation", ServiceCheckers.CheckRevocation),
+        new("one-cluster", ServiceCheckers.CheckOneCluster),
         new("recovery", ServiceCheckers.CheckRecovery),
         new("no-crash", ServiceCheckers.CheckNoCrash),
         new("error-codes", ServiceCheckers.CheckErrorCodes),

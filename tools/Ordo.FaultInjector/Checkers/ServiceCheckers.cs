@@ -27,6 +27,17 @@ internal static class ServiceCheckers
         where attempt.Accepted && attempt.Start > revocation.Time
         select $"{attempt} followed {revocation}.";
 
+    /// <summary>The members report the same cluster ID until all disks are erased, and a new one afterward.</summary>
+    public static IEnumerable<string> CheckOneCluster(History history)
+    {
+        var reports = history.All<ClusterIdReport>().ToList();
+        return from pair in reports.Zip(reports.Skip(1))
+            let expectsSameId = pair.First.ClusterNumber == pair.Second.ClusterNumber
+            let hasSameId = pair.First.ClusterId == pair.Second.ClusterId
+            where hasSameId != expectsSameId
+            select $"{pair.Second} followed {pair.First}.";
+    }
+
     public static IEnumerable<string> CheckRecovery(History history) =>
         from recovery in history.All<Recovery>()
         where recovery.Problem is not null

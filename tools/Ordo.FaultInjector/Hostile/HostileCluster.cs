@@ -185,6 +185,16 @@ internal sealed class HostileCluster(HostileOptions options) : IAsyncDisposable
             member.PeerPort
         ));
         Scene = new Scene([.. ports], await File.ReadAllTextAsync(ca), Accounts: [], OpenApi: "");
+
+        var clientOptions = new OrdoClientOptions
+        {
+            Token = _adminToken,
+            CaCertificate = ca,
+            Timeout = Eventually.DefaultTimeout,
+        };
+        clientOptions.Endpoints.Add($"https://{_members.GetMemberClient(1).ApiAddress}");
+        await using var client = new OrdoClient(clientOptions);
+        await client.Admin.InitializeClusterAsync();
     }
 
     private async Task AddUserAsync(

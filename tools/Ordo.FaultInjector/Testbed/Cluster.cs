@@ -49,7 +49,7 @@ internal sealed class Cluster
     /// <summary>The leader at the last health check, or null with etcd.</summary>
     public Host? Leader { get; set; }
 
-    /// <summary>Starts at 1, and increases with each restore, because a restore creates a new cluster.</summary>
+    /// <summary>Increases whenever all disks are erased to initialize or restore a new cluster.</summary>
     public int Number { get; private set; }
 
     /// <summary>Creates the hosts, and starts etcd if it is the backend.</summary>
@@ -87,13 +87,13 @@ internal sealed class Cluster
     /// <summary>
     /// Kills all members and erases their data. Then configures a new cluster, but does not start it.
     /// </summary>
-    public async Task ResetAsync(int memberCount, bool bootstrap)
+    public async Task ResetAsync(int memberCount)
     {
         await Task.WhenAll(Hosts.Select(DecommissionAsync));
         Number++;
         _lastMemberId = 0;
         Members = [.. Hosts.Take(memberCount).Select(CreateMember)];
-        ConfigureAll(bootstrap);
+        ConfigureAll();
     }
 
     public Task StartAllAsync() => Task.WhenAll(Members.Select(member => member.Host.Server.RestartAsync(Signal.Kill)));
@@ -107,16 +107,16 @@ internal sealed class Cluster
         return host.Server.RestartAsync(Signal.Kill, host.Disk.EraseAsync);
     }
 
-    public void ConfigureAll(bool bootstrap = false)
+    public void ConfigureAll()
     {
         foreach (var member in Members)
         {
-            Configure(member, bootstrap);
+            Configure(member);
         }
     }
 
     /// <summary>Sets the executable and the configuration, with the current member list, for the next start.</summary>
-    public void Configure(Member member, bool bootstrap = false)
+    public void Configure(Member member)
     {
         var host = member.Host;
         var members = Members.Select(entry => new
@@ -130,8 +130,8 @@ internal sealed class Cluster
         var settings = new Dictionary<string, object>
         {
             ["member"] = member.Id,
-            ["bootstrap"] = bootstrap,
-            ["cluster"] = new { Members = members },
+            // An initialization begins at once, so that faults can be timed to interrupt it.
+            ["cluster"] = new { Members = members, DiscoveryMs = 0 },
             ["zookeeperPort"] = Host.ZooKeeperPort,
             ["tls"] = new
             {

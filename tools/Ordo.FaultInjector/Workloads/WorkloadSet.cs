@@ -2,7 +2,7 @@ using Ordo.Client;
 
 namespace Ordo.FaultInjector;
 
-/// <summary>The clients of one cluster, from its bootstrap or restore until the next restore.</summary>
+/// <summary>The clients of one cluster, from its initialization or restore until the next restore.</summary>
 /// <remarks>
 /// A restore undoes recent writes to topics and nodes, so each set uses new ones. The sequences and the lock keep their
 /// names, because their numbers and tokens must not repeat even after a restore.

@@ -48,9 +48,17 @@ internal sealed class EtcdExternalLog : IExternalLog
 
     private async Task PollAsync()
     {
+        ExternalLogState? previous = null;
         while (true)
         {
-            _context.Report(await _registry.ReadAsync());
+            var state = await _registry.ReadAsync();
+            _context.Report(state);
+            if (state is ExternalLogState.Occupied occupied && state != previous)
+            {
+                EtcdHealthTracker.LogProblem(_context.Logger, _context.LocalHandshake.From.Value, occupied.Reason);
+            }
+
+            previous = state;
             await Task.Delay(PollInterval, _context.Clock, _stopSource.Token);
         }
     }

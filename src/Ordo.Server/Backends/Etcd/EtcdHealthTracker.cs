@@ -96,5 +96,5 @@ internal sealed partial class EtcdHealthTracker(MemberId member, Action<LogBacke
         _problems.FirstOrDefault(problem => problem.Key <= upTo).Value;
 
     [LoggerMessage(EventId = 62, Level = LogLevel.Warning, Message = "Member {Member}: {Reason}")]
-    private static partial void LogProblem(ILogger log, int member, string reason);
+    public static partial void LogProblem(ILogger log, int member, string reason);
 }
