@@ -332,7 +332,7 @@ internal static class RestoreCommand
                 MemberHostFactory.CreateLogBackend(options).Factory,
                 ConfigPathToWrite: null,
                 $"ordo serve --config {config} --member {first} --data {data}; then the others, each with an "
-                    + "empty directory and without --bootstrap"
+                    + "empty directory"
             );
         }
 
@@ -388,12 +388,7 @@ internal static class RestoreCommand
             try
             {
                 var prepared = prepare();
-                restore.WriteMemberFiles(
-                    new MemberId(FirstMemberId),
-                    prepared.Configuration,
-                    prepared.State,
-                    prepared.SourceClusterId
-                );
+                restore.WriteMemberFiles(new MemberId(FirstMemberId), prepared.Configuration, prepared.State);
                 if (ConfigPathToWrite is not null)
                 {
                     ClusterFile.Save(ConfigPathToWrite);
