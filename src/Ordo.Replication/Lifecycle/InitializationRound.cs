@@ -98,7 +98,7 @@ internal sealed class InitializationRound(IReadOnlyList<LifecycleEffect.ProbePee
         {
             var changed = proposal
                 .DirectoryIds.Except(directoryIds)
-                .Select(entry => $"Member {entry.Key} had another directory. ");
+                .Select(entry => $"The original directory of member {entry.Key} is missing. ");
             return new InitializationStep.Refuse(
                 "An earlier initialization began with other members or data directories, and its cluster may have "
                     + $"issued numbers. {string.Concat(changed)}Put the original directories back and repeat the "

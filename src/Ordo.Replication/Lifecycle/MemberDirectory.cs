@@ -77,7 +77,7 @@ public sealed class MemberDirectory : IDisposable
                         + "directory."
                 );
             }
-            else if (identity is { AcceptedProposal: not null, HasEverStarted: false })
+            else if (!identity.HasEverStarted)
             {
                 // The previous process may have ended before it flushed this identity, which peers will now rely on.
                 disk.FlushDirectory();

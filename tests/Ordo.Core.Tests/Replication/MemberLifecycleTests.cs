@@ -147,13 +147,11 @@ public sealed class MemberLifecycleTests : IDisposable
         return effects;
     }
 
-    /// <summary>Returns the life cycle of a bootstrapped member whose storage has just been opened.</summary>
+    /// <summary>Returns the life cycle of an admitted member whose storage has just been opened.</summary>
     private MemberLifecycle Recover(int memberCount)
     {
         List<MemberId> members = [.. Enumerable.Range(1, memberCount).Select(number => new MemberId(number))];
-        _directory.UpdateIdentity(
-            BootstrapMachine.CreateBootstrappedIdentities(Guid.NewGuid(), members, Guid.NewGuid)[0]
-        );
+        _directory.UpdateIdentity(DirectoryIdentity.CreateForNewCluster(Guid.NewGuid(), members, Guid.NewGuid)[0]);
         var options = new LifecycleOptions
         {
             Members = [.. members.Select(member => new MemberEntry(member, DirectoryId: default))],

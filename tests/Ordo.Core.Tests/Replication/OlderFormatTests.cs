@@ -19,7 +19,7 @@ public sealed class OlderFormatTests
     public void Data_directory_is_rejected_and_left_unchanged(uint version)
     {
         var disk = new MemoryDisk();
-        var identity = BootstrapMachine.CreateBootstrappedIdentities(Guid.NewGuid(), [Self], Guid.NewGuid).Single();
+        var identity = DirectoryIdentity.CreateForNewCluster(Guid.NewGuid(), [Self], Guid.NewGuid).Single();
         var storageIdentity = new StorageIdentity(identity.Configuration!.ClusterId, Self);
         MemberDirectory.SaveIdentity(disk, identity with { HasEverStarted = true });
         MemberStorage

@@ -492,14 +492,14 @@ public sealed class TopicTests
     [InlineData(true)]
     public void A_cursor_is_rejected_by_another_cluster_with_the_same_history(bool isDeclared)
     {
-        var cursor = Bootstrap(wallClockMs: 1_800_000_000_000).ReadPage("t", new TopicCursor(0, 1))!.NextCursor;
+        var cursor = CreateCluster(wallClockMs: 1_800_000_000_000).ReadPage("t", new TopicCursor(0, 1))!.NextCursor;
         Assert.InRange(cursor.TopicId, 1UL, TopicIds.Max);
         Assert.Equal(
             TopicPageKind.OffsetOutOfRange,
-            Bootstrap(wallClockMs: 1_800_000_000_001).ReadPage("t", cursor)!.Kind
+            CreateCluster(wallClockMs: 1_800_000_000_001).ReadPage("t", cursor)!.Kind
         );
 
-        ITopicsView Bootstrap(long wallClockMs)
+        ITopicsView CreateCluster(long wallClockMs)
         {
             var driver = new StateMachineDriver { WallClockMs = wallClockMs };
 

@@ -66,8 +66,6 @@ public sealed class EtcdSimulationTests
         SimulationProfile.CreateRandom(new SeededRandom(seed), "all") with
         {
             FaultTheme = EtcdFaultTheme,
-            BootstrapsByHandshake = false,
-            BootstrapsByClusterName = false,
             HasRollingUpgrade = false,
             HasLockClients = seed % 2 == 0,
         };

@@ -52,7 +52,7 @@ public sealed class DeterminismTests
         {
             using var trace = new HashingWriter();
             var world = new SimulationWorld(seed, LabExperiment.CreateProfile(memberCount: 3), trace);
-            world.BootstrapCluster();
+            world.StartCluster();
             world.RunUntil(world.EventQueue.Now + TimeSpan.FromSeconds(1));
             return trace.Hash;
         }

@@ -97,7 +97,7 @@ public sealed class ScriptedSituationTests
     private static SimulationWorld StartCluster(SimulationProfile profile)
     {
         var world = new SimulationWorld(seed: 1, profile);
-        world.BootstrapCluster();
+        world.StartCluster();
         world.StartClients();
         RunFor(world, TimeSpan.FromSeconds(3));
         Assert.NotEqual(0, world.Counters.CommandsCompleted);

@@ -8,7 +8,7 @@ using Ordo.Server.Runtime;
 
 namespace Ordo.Fuzzer.Targets;
 
-/// <summary>Sends frames to the handler of the peer port, and passes the handshake to the bootstrap logic.</summary>
+/// <summary>Sends frames to the handler of the peer port, and passes the handshake to the admission logic.</summary>
 /// <remarks>Each part of the input is one frame. The target repairs its length and checksum.</remarks>
 internal sealed class PeerConnectionTarget : AsyncFuzzTarget
 {
@@ -21,10 +21,7 @@ internal sealed class PeerConnectionTarget : AsyncFuzzTarget
             identity.DirectoryId,
             identity.Configuration,
             identity.Incarnations[0]
-        )
-        {
-            HasLeader = true,
-        };
+        );
         var learner = new MemberEntry(new MemberId(4), Guid.Empty, IsVoter: false, PeerAddress: "a:1");
         var message = FuzzInput.Write(writer => PeerFrameCodec.Write(writer, new MembershipReply(1, 2, null)));
         Handshake[] handshakes =
@@ -37,7 +34,8 @@ internal sealed class PeerConnectionTarget : AsyncFuzzTarget
             handshake with
             {
                 SenderConfiguration = null,
-                MayBootstrap = true,
+                InitializationReport = new("settings", HasFirstAdmin: true, SampleCluster.Proposal, "refusal", "wait"),
+                OfferedProposal = SampleCluster.Proposal,
             },
         ];
         return handshakes.Select(first => FuzzInput.Join(Encode(first), message, message));
@@ -86,7 +84,7 @@ internal sealed class PeerConnectionTarget : AsyncFuzzTarget
 
     private sealed class Host : IPeerHost
     {
-        private readonly BootstrapMachine _member = CreateMachine(SampleCluster.CreateIdentity(1), SampleCluster.Name);
+        private readonly AdmissionMachine _member = new(SampleCluster.Members, SampleCluster.CreateIdentity(1));
 
         public bool HasReceivedHandshake { get; private set; }
 
@@ -96,7 +94,7 @@ internal sealed class PeerConnectionTarget : AsyncFuzzTarget
 
         public MemberMetrics Metrics => throw new NotSupportedException();
 
-        public bool IsBootstrapped => true;
+        public bool IsAdmitted => true;
 
         public MemberCertificates? Certificates => null;
 
@@ -114,13 +112,14 @@ internal sealed class PeerConnectionTarget : AsyncFuzzTarget
                 _member.Identity.DirectoryId,
                 Configuration: null
             );
-            foreach (var clusterName in (string[])["", SampleCluster.Name])
+            var newMember = new AdmissionMachine(SampleCluster.Members, emptyDirectory);
+            if (handshake.OfferedProposal is { } proposal)
             {
-                var newMember = CreateMachine(emptyDirectory, clusterName);
-                newMember.OnDialFailed(new MemberId(3), isReachable: false);
-                newMember.HandleHandshake(handshake);
-                SampleCluster.CheckUsable(newMember.Identity);
+                newMember.AcceptProposal(proposal);
             }
+
+            newMember.HandleHandshake(handshake);
+            SampleCluster.CheckUsable(newMember.Identity);
 
             _member.OnStorageOpened(_member.Identity);
             var rejection = _member.HandleHandshake(handshake);
@@ -141,11 +140,6 @@ internal sealed class PeerConnectionTarget : AsyncFuzzTarget
 
         public void OnInboundConnectionClosed(MemberId peer) => WasCloseReported = true;
 
-        public void OnDialFailed(MemberId peer, bool isReachable) => throw new NotSupportedException();
-
         public void OnOutboundConnectionOpened(MemberId peer) => throw new NotSupportedException();
-
-        private static BootstrapMachine CreateMachine(DirectoryIdentity identity, string clusterName) =>
-            new(SampleCluster.Members, identity, bootstrap: true, Guid.AllBitsSet, name: clusterName);
     }
 }

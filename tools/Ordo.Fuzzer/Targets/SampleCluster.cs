@@ -7,18 +7,24 @@ namespace Ordo.Fuzzer.Targets;
 /// <summary>A cluster of three members whose IDs never change, so that the corpus stays valid.</summary>
 internal static class SampleCluster
 {
-    public const string Name = "sample";
-
     public static MemberId[] Members => [new(1), new(2), new(3)];
 
-    public static Guid Id => CreateIdentity(1).Configuration!.ClusterId;
+    public static Guid Id => new("e2d608f9-e622-8cfe-94b6-aafe3cdd7725");
+
+    public static ClusterProposal Proposal =>
+        new(Id, Guid.AllBitsSet, Members.ToDictionary(member => member, member => new Guid($"{member.Value:D32}")));
 
     /// <summary>The owner of the files that the targets open.</summary>
     public static StorageIdentity Owner => new(Id, new MemberId(1));
 
     public static DirectoryIdentity CreateIdentity(int member) =>
-        BootstrapMachine.CreateNamedClusterDirectoryIdentity(Name, Members, new MemberId(member)) with
+        new(
+            new MemberId(member),
+            Proposal.DirectoryIds[new MemberId(member)],
+            ClusterConfiguration.CreateInitial(Id, Proposal.DirectoryIds)
+        )
         {
+            AcceptedProposal = Proposal,
             HasEverStarted = true,
             Incarnations = [new(Incarnation: 10, RecordNumber: 1), new(Incarnation: 20, RecordNumber: 5)],
         };

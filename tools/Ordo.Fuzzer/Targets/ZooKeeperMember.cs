@@ -36,7 +36,6 @@ internal sealed class ZooKeeperMember : IAsyncDisposable, IConnectionSocketFeatu
             SelfId = 1,
             Members = [new ConfiguredMember(1, new DnsEndPoint("localhost", 0), "localhost:1")],
             DataDirectory = DataDirectory,
-            AllowsBootstrap = true,
         };
         _host = MemberHost.Open(hostOptions, NullLoggerFactory.Instance, new MemoryDisk());
         var authenticator = new Authenticator(_host, firstAdminToken: "", Timeout, _throttle);
@@ -56,7 +55,7 @@ internal sealed class ZooKeeperMember : IAsyncDisposable, IConnectionSocketFeatu
     public async Task StartAsync()
     {
         _host.Start();
-        await _host.StartupFinishedTask.WaitAsync(Timeout);
+        await _host.InitializeClusterAsync(Timeout, CancellationToken.None);
         await SubmitAsync(new RaiseFeatureLevelCommand(OrdoModules.MaxFeatureLevel));
     }
 

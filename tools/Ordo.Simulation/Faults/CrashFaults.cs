@@ -169,16 +169,6 @@ internal static class CrashFaults
             return null;
         }
 
-        if (
-            context.World.Profile.BootstrapsByClusterName
-            && !hosts.All(other =>
-                other == host || PeerHasSeenNewerLogRecord(other, host.MemberId, IncarnationRecord.Unknown)
-            )
-        )
-        {
-            return null;
-        }
-
         context.SetTargetHost(host);
         host.KillProcessAndSwapDirectory(rolledBackCopy: null);
         host.StartProcessAfter(context.PickDuration(5, 500));

@@ -40,7 +40,7 @@ internal sealed class LabExperiment
         }
 
         ReplaceScheduledFaults(faults);
-        World.BootstrapCluster();
+        World.StartCluster();
         World.StartClients();
     }
 
@@ -90,8 +90,7 @@ internal sealed class LabExperiment
         new()
         {
             MemberCount = memberCount,
-            BootstrapsByHandshake = false,
-            BootstrapsByClusterName = false,
+            HasPreparedDirectories = true,
             WaitsForPeersAtStart = false, // A member appears as soon as it has read its disk.
             SegmentBytes = 64 * 1024,
             SnapshotIntervalBytes = 12_000,

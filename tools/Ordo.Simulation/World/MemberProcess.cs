@@ -105,13 +105,32 @@ internal sealed class MemberProcess
             return;
         }
 
-        _world.Trace.WriteLine($"M{MemberId} starts, {Lifecycle.Status.BootstrapState}");
+        _world.Trace.WriteLine($"M{MemberId} starts, {Lifecycle.Status.DirectoryState}");
         UpdateLifecycle(Lifecycle.Start);
-        if (!HasEnded && _world.ExternalLogBackend is null)
+        if (_world.ExternalLogBackend is not null)
+        {
+            _world.Initialization.PollExternalLog(this);
+        }
+        else if (!HasEnded)
         {
             _world.Network.OnProcessStarted(this);
         }
     }
+
+    public void Initialize(TimeSpan timeout, Action<InitializationResult> onCompleted) =>
+        RunOrDeferWhilePaused(() =>
+            UpdateLifecycle(now =>
+                Lifecycle.Initialize(new InitializationRequest(_world.NewGuid(), now + timeout, onCompleted), now)
+            )
+        );
+
+    public void OnProbeCompleted(LifecycleEffect.ProbePeer probe, Handshake? reply) =>
+        UpdateLifecycle(now =>
+            Lifecycle.OnProbeCompleted(probe, reply, reply is null ? "the probe failed." : null, now)
+        );
+
+    public void OnExternalLogRead(ExternalLogState state) =>
+        UpdateLifecycle(now => Lifecycle.OnExternalLogRead(state, now));
 
     /// <summary>Shuts down gracefully, as after SIGTERM.</summary>
     /// <param name="onShutDown">Runs when the process has exited, unless it crashes first.</param>
@@ -133,6 +152,11 @@ internal sealed class MemberProcess
     {
         HandshakeResult result = default;
         UpdateLifecycle(now => result = Lifecycle.HandleHandshake(handshake, now));
+        if (!HasEnded && handshake.SenderConfiguration is not null)
+        {
+            _world.Initialization.Checker.OnContactedByCluster(Identity.DirectoryId);
+        }
+
         return result.Rejection;
     }
 
@@ -273,22 +297,6 @@ internal sealed class MemberProcess
 
     private void OpenDirectory()
     {
-        // In some runs, members derive the cluster's identity from a configured name. A real member would first search
-        // for an existing cluster. The simulator skips the search and writes the identity to the data directory.
-        if (
-            _world.Profile.BootstrapsByClusterName
-            && !Host.HasReplacementDisk
-            && MemberDirectory.LoadIdentity(Host.Disk) is null
-        )
-        {
-            var identity = BootstrapMachine.CreateNamedClusterDirectoryIdentity(
-                "simulated",
-                _world.MemberIds,
-                MemberId
-            );
-            MemberDirectory.SaveIdentity(Host.Disk, identity);
-        }
-
         var options = new LifecycleOptions
         {
             Members = [.. _world.MemberIds.Select(member => new MemberEntry(member, DirectoryId: default))],
@@ -296,7 +304,7 @@ internal sealed class MemberProcess
             PeerHandshakeTimeout = _world.Profile.WaitsForPeersAtStart
                 ? _world.Profile.MinElectionTimeout
                 : TimeSpan.Zero,
-            AllowsBootstrap = !Host.HasReplacementDisk,
+            DiscoveryPeriod = TimeSpan.FromMilliseconds(100),
         };
         var environment = Host.CreateEnvironment(_random);
         _directory = MemberDirectory.Open(Host.Disk, options.DataDirectory, MemberId, environment);
@@ -312,6 +320,7 @@ internal sealed class MemberProcess
         }
 
         report(LocalMonotonicNow);
+        _world.Initialization.Checker.OnIdentityObserved(_directory!.Identity);
         while (!HasEnded && Lifecycle.Effects.TryDequeue(out var effect))
         {
             Execute(effect);
@@ -330,7 +339,21 @@ internal sealed class MemberProcess
             case LifecycleEffect.ConnectToPeers { Configuration: { } configuration }:
                 _world.Network.OnConfigurationChanged(this, configuration);
                 break;
+            case LifecycleEffect.ReconnectToPeers:
+                _world.Network.DialPeers(this);
+                break;
+            case LifecycleEffect.ProbePeer probe:
+                _world.Network[MemberId, probe.Peer].Probe(this, probe);
+                break;
+            case LifecycleEffect.CreateExternalLog create:
+                _world.Initialization.CreateExternalLog(this, create.ClusterId);
+                break;
             case LifecycleEffect.OpenStorage:
+                if (Identity.AcceptedProposal is { } proposal)
+                {
+                    _world.Initialization.Checker.OnClusterStarted(proposal);
+                }
+
                 ScheduleDiskOperation(
                     _random.NextInRange(TimeSpan.FromMicroseconds(200), TimeSpan.FromMilliseconds(30)),
                     OpenStorage
@@ -351,7 +374,7 @@ internal sealed class MemberProcess
                 Host.RestartWithQuarantinedDirectory();
                 break;
             case LifecycleEffect.ReportFailure report:
-                var wasQuarantining = Lifecycle.Status.BootstrapState == BootstrapState.Replaced;
+                var wasQuarantining = Lifecycle.Status.DirectoryState == DirectoryState.Replaced;
                 ExitAfterFailure(report.Failure);
                 if (wasQuarantining)
                 {
@@ -373,17 +396,12 @@ internal sealed class MemberProcess
     {
         switch (Lifecycle.Status)
         {
-            case { BootstrapState: BootstrapState.RolledBack }:
+            case { DirectoryState: DirectoryState.RolledBack }:
                 Host.HandleRollbackDetected();
                 break;
-            case { BootstrapState: BootstrapState.Removed }:
+            case { DirectoryState: DirectoryState.Removed }:
                 Host.HandleMemberRemoved();
                 break;
-            case { BootstrapState: BootstrapState.DuplicateCluster }:
-                throw new InvariantViolationException(
-                    "NoUnexpectedStop",
-                    $"M{MemberId} wrongly detected a duplicate cluster"
-                );
             case { Phase: MemberPhase.Stopped }:
                 _world.Trace.WriteLine($"M{MemberId} has shut down");
                 _world.Counters.GracefulShutdowns++;
@@ -415,7 +433,7 @@ internal sealed class MemberProcess
 
     private void OpenStorage()
     {
-        if (IsMemberStopped)
+        if (IsMemberStopped || _world.IsInitializationTrial)
         {
             return;
         }

@@ -63,6 +63,21 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
     /// <summary>Connects to the target, and retries with backoff until it succeeds.</summary>
     public void Dial(MemberProcess dialer) => Dial(dialer, InitialRedialDelay);
 
+    /// <summary>Sends a probe on a connection of its own. The request and the reply can each be lost.</summary>
+    public void Probe(MemberProcess sender, LifecycleEffect.ProbePeer probe) =>
+        world.EventQueue.ScheduleAfter(PickDelay(), () =>
+        {
+            Handshake? reply = null;
+            if (!IsCut && world.GetHost(TargetMemberId).Process is { CanHandshake: true } acceptor)
+            {
+                acceptor.HandleHandshake(RoundTripThroughCodec(probe.Request));
+                reply = RoundTripThroughCodec(acceptor.CreateOutgoingHandshake(SourceMemberId));
+            }
+
+            var isReplyLost = network[TargetMemberId, SourceMemberId].IsCut;
+            sender.ScheduleAction(PickDelay(), () => sender.OnProbeCompleted(probe, isReplyLost ? null : reply));
+        });
+
     /// <summary>
     /// Resets the connection, as a firewall might. Both ends notice, and messages in flight are lost.
     /// </summary>

@@ -218,10 +218,13 @@ internal sealed class SimulatedHost
         KillProcess();
         _originalDisk = Disk;
         Disk = rolledBackCopy ?? new MemoryDisk();
-        // In some runs, members derive their directory IDs from the cluster name. An empty directory then gets the same
-        // ID as the original, so the peers see it as an outdated copy.
-        IsDirectoryRolledBack =
-            rolledBackCopy is not null || (_world.Profile.BootstrapsByClusterName && !HasReplacementDisk);
+        IsDirectoryRolledBack = rolledBackCopy is not null;
+    }
+
+    public void KillProcessAndMount(MemoryDisk disk)
+    {
+        KillProcess();
+        Disk = disk;
     }
 
     /// <summary>Permanently replaces the member's disk with an empty one.</summary>

@@ -40,14 +40,18 @@ internal sealed class SimulatedNetwork
     /// </summary>
     public void OnProcessStarted(MemberProcess process)
     {
-        foreach (var link in GetLinksFrom(process.MemberId))
-        {
-            link.Dial(process);
-        }
-
+        DialPeers(process);
         foreach (var link in GetLinksTo(process.MemberId))
         {
             link.ResetConnection();
+        }
+    }
+
+    public void DialPeers(MemberProcess process)
+    {
+        foreach (var link in GetLinksFrom(process.MemberId))
+        {
+            link.Dial(process);
         }
     }
 

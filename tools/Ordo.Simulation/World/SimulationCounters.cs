@@ -79,6 +79,12 @@ internal sealed class SimulationCounters
     public long TtlNodesSwept;
     public long WatchEventsReceived;
     public long WatchesFiredOnReconnect;
+    public long InitializationsSucceeded;
+    public long InitializationsRefused;
+    public long InitializationsTimedOut;
+    public long FaultsDuringInitialization;
+    public long DisksLostDuringInitialization;
+    public long DisksReturnedDuringInitialization;
 
     /// <summary>The total number of command attempts and sequence reads.</summary>
     public long ClientOperations => CommandAttempts + LinearizableReadAttempts + LocalReads;

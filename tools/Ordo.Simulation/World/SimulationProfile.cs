@@ -22,16 +22,10 @@ internal sealed record SimulationProfile
     public required int MemberCount { get; init; }
 
     /// <summary>
-    /// Whether the members form the cluster by contacting each other, as real members do on their first start.
-    /// Otherwise they start with data directories that the simulator has prepared.
+    /// Whether the members start with directories that already belong to a cluster, as under <c>ordo up</c>. Otherwise
+    /// simulated operators initialize the cluster.
     /// </summary>
-    public required bool BootstrapsByHandshake { get; init; }
-
-    /// <summary>
-    /// Whether the members derive the new cluster's identity from a configured cluster name, so that they need not all
-    /// be present. In such runs, a quorum starts first and one member joins late.
-    /// </summary>
-    public required bool BootstrapsByClusterName { get; init; }
+    public bool HasPreparedDirectories { get; init; }
 
     /// <summary>The size of a log segment in bytes.</summary>
     public required int SegmentBytes { get; init; }
@@ -143,7 +137,6 @@ internal sealed record SimulationProfile
         var segmentBytes = 1024 * (int)random.NextInRange(4, random.NextBool(0.7) ? 24 : 256);
         var fastFlush = random.NextBool(0.7);
         var network = NetworkProfile.CreateRandom(random);
-        var bootstrapsByClusterName = random.NextBool(0.2);
         return new SimulationProfile
         {
             MemberCount = theme.RequiredMemberCount
@@ -156,8 +149,6 @@ internal sealed record SimulationProfile
                     }
                 ),
             FaultTheme = theme,
-            BootstrapsByHandshake = random.NextBool(0.2),
-            BootstrapsByClusterName = bootstrapsByClusterName,
             SegmentBytes = segmentBytes,
             SnapshotIntervalBytes =
                 theme.StressesSnapshots ? random.NextInRange(500, 4_000)
@@ -175,7 +166,6 @@ internal sealed record SimulationProfile
             UseConflictHints =
                 !network.PreservesOrder
                 || network.MaxDelay > MaxNetworkDelayWithoutConflictHints
-                || bootstrapsByClusterName
                 || random.NextBool(0.7), // Without hints, the leader backtracks one entry at a time.
             FastElectionOnDisconnect = random.NextBool(0.85),
             NetworkProfile = network,

@@ -83,12 +83,7 @@ internal sealed partial class SimulationWorld
                 now,
                 newGuid: NewGuid
             );
-            var profile = Profile with
-            {
-                FaultTheme = RestoredClusterFaultTheme,
-                BootstrapsByHandshake = false,
-                BootstrapsByClusterName = false,
-            };
+            var profile = Profile with { FaultTheme = RestoredClusterFaultTheme };
             var initialState = new RestoredClusterInitialState(configuration, new InMemoryBackup(state));
             var restored = new SimulationWorld(random.NextUInt64(), profile, _traceSink, restored: initialState)
             {

@@ -15,6 +15,8 @@ internal sealed partial class SimulationWorld
     /// <summary>The number of operations that every run completes before its clients stop.</summary>
     public const int MinClientOperations = 2000;
 
+    private const int InitializationTrialCount = 5;
+
     private static readonly Instant FaultsStartAt = new(1_500_000);
     private static readonly Instant FaultsEndAt = new(50_000_000);
     private static readonly Instant DiskHangStartsAt = new(52_000_000);
@@ -55,6 +57,7 @@ internal sealed partial class SimulationWorld
         {
             LockCheckers = profile.HasLockClients ? new LockCheckers(Counters) : null,
         };
+        Initialization = new SimulatedInitialization(this);
         Observer = new ClusterObserver(this);
         Network = new SimulatedNetwork(this, MemberIds);
         Hosts = [.. MemberIds.Select(member => new SimulatedHost(this, member))];
@@ -94,6 +97,11 @@ internal sealed partial class SimulationWorld
     public ISimulatedLogBackend? ExternalLogBackend { get; }
 
     public ILogBackendFactory LogBackendFactory => ExternalLogBackend?.Factory ?? RaftLogBackendFactory.Instance;
+
+    public SimulatedInitialization Initialization { get; }
+
+    /// <summary>Whether this run is an <see cref="InitializationTrial"/>.</summary>
+    public bool IsInitializationTrial { get; private init; }
 
     public FaultScheduler FaultScheduler { get; }
 
@@ -144,7 +152,8 @@ internal sealed partial class SimulationWorld
     public void Run()
     {
         Trace.WriteLine($"seed {_seed} {Profile}");
-        BootstrapCluster();
+        RunInitializationTrials();
+        StartCluster();
         StartClients();
         StartLockClients(FaultsEndAt);
         var readinessProber = new ReadinessProber(this);
@@ -189,15 +198,42 @@ internal sealed partial class SimulationWorld
         }
     }
 
-    /// <summary>Prepares the data directories and schedules the start of each member.</summary>
-    public void BootstrapCluster()
+    /// <summary>Runs each trial on hosts of its own, with the network profile and log backend of this run.</summary>
+    public void RunInitializationTrials()
     {
-        if (ExternalLogBackend is null && !Profile.BootstrapsByHandshake && !Profile.BootstrapsByClusterName)
+        var random = CreateNamedRandom("initialization trials");
+        for (var number = 1; number <= InitializationTrialCount; number++)
         {
-            foreach (var identity in BootstrapMachine.CreateBootstrappedIdentities(NewGuid(), MemberIds, NewGuid))
+            var profile = Profile with { MemberCount = 1 + random.Next(5), HasRollingUpgrade = false };
+            Trace.WriteLine($"INITIALIZATION TRIAL {number} with {profile.MemberCount} members");
+            var trial = new SimulationWorld(random.NextUInt64(), profile, _traceSink, ExternalLogBackend)
+            {
+                IsInitializationTrial = true,
+            };
+            new InitializationTrial(trial).Run();
+
+            // Crashes in a trial must not satisfy the coverage checks of the main run.
+            trial.Counters.ProcessStarts = 0;
+            trial.Counters.StopsOnDiskError = 0;
+            Counters.Add(trial.Counters);
+        }
+
+        Trace.WriteLine($"MAIN RUN");
+    }
+
+    /// <summary>Schedules the start of each member, and the creation of their cluster.</summary>
+    public void StartCluster()
+    {
+        if (Profile.HasPreparedDirectories)
+        {
+            foreach (var identity in DirectoryIdentity.CreateForNewCluster(NewGuid(), MemberIds, NewGuid))
             {
                 MemberDirectory.SaveIdentity(GetHost(identity.Member).Disk, identity);
             }
+        }
+        else
+        {
+            Initialization.StartOperators();
         }
 
         foreach (var host in Profile.HasRollingUpgrade ? Hosts : [])
@@ -210,9 +246,7 @@ internal sealed partial class SimulationWorld
 
         foreach (var host in Hosts)
         {
-            var maxStartDelayMs =
-                Profile.BootstrapsByClusterName && host == Hosts[^1] && MemberIds.Count > 1 ? 20_000 : 200;
-            host.StartProcessAfter(_random.NextInRange(TimeSpan.Zero, TimeSpan.FromMilliseconds(maxStartDelayMs)));
+            host.StartProcessAfter(_random.NextInRange(TimeSpan.Zero, TimeSpan.FromMilliseconds(200)));
         }
     }
 

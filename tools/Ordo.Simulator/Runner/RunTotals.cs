@@ -58,6 +58,12 @@ internal sealed class RunTotals
         nameof(SimulationCounters.TtlNodesSwept),
         nameof(SimulationCounters.WatchEventsReceived),
         nameof(SimulationCounters.WatchesFiredOnReconnect),
+        nameof(SimulationCounters.InitializationsSucceeded),
+        nameof(SimulationCounters.InitializationsRefused),
+        nameof(SimulationCounters.InitializationsTimedOut),
+        nameof(SimulationCounters.FaultsDuringInitialization),
+        nameof(SimulationCounters.DisksLostDuringInitialization),
+        nameof(SimulationCounters.DisksReturnedDuringInitialization),
     ];
 
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(10);

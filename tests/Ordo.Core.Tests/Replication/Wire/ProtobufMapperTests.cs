@@ -38,9 +38,8 @@ public sealed class ProtobufMapperTests
             message => message.FromGeneration = IncarnationRecord.MaxGeneration + 1,
             message => message.MaxFeatureLevel = uint.MaxValue,
             message => message.DirectoryId = ByteString.Empty,
-            message => message.RestoredFromClusterId = ByteString.CopyFrom(new byte[15]),
-            message => message.DiscoveredClusterId = ByteString.CopyFrom(new byte[17]),
-            message => message.ClusterNameHash = ByteString.Empty,
+            message => message.OfferedProposal = ByteString.CopyFrom(1, 2),
+            message => message.InitializationReport = new() { AcceptedProposal = ByteString.CopyFrom(1, 2) },
             message => message.Configuration = ByteString.Empty,
             message => message.Configuration = ByteString.CopyFrom([.. message.Configuration, 0]),
         ];

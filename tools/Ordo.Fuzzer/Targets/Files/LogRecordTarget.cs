@@ -47,7 +47,7 @@ internal sealed class LogRecordTarget : FuzzTarget
             entries,
             previous
         );
-        var metadata = MemberMetadata.Empty.WithPeerIncarnationRecord(new MemberId(2), IncarnationRecord.Unknown);
+        var metadata = MemberMetadata.Empty.WithPeerIncarnationRecord(new MemberId(2), new IncarnationRecord(1, 0));
         return FuzzInput.Write(new LogRecord(batch, Incarnation: 1, metadata).Write);
     }
 }

@@ -2,49 +2,21 @@ using Ordo.Primitives;
 
 namespace Ordo.Replication.Tests;
 
-public sealed class BootstrapMachineTests
+public sealed class AdmissionMachineTests
 {
     private static readonly MemberId[] MemberIds = [new(1), new(2), new(3)];
-
-    [Fact]
-    public void Empty_members_bootstrap_after_exchanging_handshakes()
-    {
-        var machines = MemberIds.Select(member => CreateUnbootstrappedMachine(member, bootstrap: true)).ToArray();
-        ExchangeHandshakes(machines[0], machines[1]);
-        Assert.All(machines, machine => Assert.Equal(BootstrapState.Bootstrapping, machine.State));
-        ExchangeHandshakes(machines[0], machines[2]);
-        ExchangeHandshakes(machines[0], machines[1]);
-        ExchangeHandshakes(machines[0], machines[2]);
-        Assert.All(machines, machine => Assert.Equal(BootstrapState.Bootstrapped, machine.State));
-        Assert.Single(machines.Select(machine => machine.Identity.Configuration!.ClusterId).Distinct());
-        Array.ForEach(machines, machine =>
-            machine.OnStorageOpened(machine.CreateIdentityForStart(new IncarnationRecord(7, 1)))
-        );
-        Assert.Null(
-            machines[1].HandleHandshake(machines[2].CreateOutgoingHandshake(MemberIds[1], default(IncarnationRecord)))
-        );
-    }
-
-    [Fact]
-    public void Empty_members_do_not_bootstrap_when_bootstrap_is_disabled()
-    {
-        var machines = MemberIds.Select(member => CreateUnbootstrappedMachine(member, bootstrap: false)).ToArray();
-        ExchangeHandshakes(machines[0], machines[1]);
-        ExchangeHandshakes(machines[0], machines[2]);
-        Assert.All(machines, machine => Assert.Equal(BootstrapState.NotBootstrapped, machine.State));
-    }
 
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void Wiped_member_is_rejected_even_with_bootstrap_enabled(int wipedId)
+    public void Wiped_member_is_rejected(int wipedId)
     {
-        var machines = CreateBootstrappedMachines();
-        var wiped = CreateUnbootstrappedMachine(new MemberId(wipedId), bootstrap: true);
+        var machines = CreateAdmittedMachines();
+        var wiped = CreateEmptyMachine(new MemberId(wipedId));
         var other = machines[wipedId == 1 ? 1 : 0];
         Assert.NotNull(wiped.HandleHandshake(other.CreateOutgoingHandshake(new MemberId(wipedId))));
-        Assert.Equal(BootstrapState.DataLost, wiped.State);
-        Assert.Equal(other.Identity.Configuration!.ClusterId, wiped.DiscoveredClusterId);
+        Assert.Equal(DirectoryState.DataLost, wiped.State);
+        Assert.Equal(other.Identity.Configuration!.ClusterId, wiped.Identity.DiscoveredClusterId);
         Assert.Contains(
             "not the one",
             other.HandleHandshake(wiped.CreateOutgoingHandshake(other.Identity.Member))!.Reason,
@@ -53,27 +25,10 @@ public sealed class BootstrapMachineTests
     }
 
     [Fact]
-    public void Member_that_restarts_during_bootstrap_still_joins()
-    {
-        var machines = MemberIds.Select(member => CreateUnbootstrappedMachine(member, bootstrap: true)).ToArray();
-        Assert.Equal(
-            new HandshakeRejection("Member 1 does not belong to a cluster yet.", IsTransient: true),
-            machines[0].HandleHandshake(machines[1].CreateOutgoingHandshake(MemberIds[0]))
-        );
-        Assert.Equal(
-            new HandshakeRejection("Member 3 does not belong to a cluster yet.", IsTransient: true),
-            machines[0].HandleHandshake(machines[2].CreateOutgoingHandshake(MemberIds[0]))
-        );
-        var restarted = new BootstrapMachine(MemberIds, machines[1].Identity, bootstrap: false, Guid.NewGuid());
-        Assert.True(restarted.HandleHandshake(machines[0].CreateOutgoingHandshake(MemberIds[1]))!.IsTransient);
-        Assert.Equal(BootstrapState.Bootstrapped, restarted.State);
-    }
-
-    [Fact]
     public void Rejects_a_member_of_another_cluster_and_reports_both_cluster_ids()
     {
-        var localCluster = CreateBootstrappedMachines();
-        var otherCluster = CreateBootstrappedMachines();
+        var localCluster = CreateAdmittedMachines();
+        var otherCluster = CreateAdmittedMachines();
         var reason = localCluster[0].HandleHandshake(otherCluster[1].CreateOutgoingHandshake(MemberIds[0]))!.Reason;
         Assert.Contains(localCluster[0].Identity.Configuration!.ClusterId.ToString(), reason, StringComparison.Ordinal);
         Assert.Contains(otherCluster[0].Identity.Configuration!.ClusterId.ToString(), reason, StringComparison.Ordinal);
@@ -82,7 +37,7 @@ public sealed class BootstrapMachineTests
     [Fact]
     public void Rejects_a_misaddressed_handshake_or_an_unknown_sender()
     {
-        var machines = CreateBootstrappedMachines();
+        var machines = CreateAdmittedMachines();
         Assert.NotNull(machines[0].HandleHandshake(machines[1].CreateOutgoingHandshake(MemberIds[2])));
         Assert.NotNull(
             machines[0]
@@ -96,22 +51,12 @@ public sealed class BootstrapMachineTests
     public void Configured_peers_must_include_every_member_of_the_cluster()
     {
         var exception = Assert.Throws<MemberInvariantException>(() =>
-            new BootstrapMachine(
-                [MemberIds[0]],
-                CreateBootstrappedMachines()[0].Identity,
-                bootstrap: false,
-                Guid.NewGuid()
-            )
+            new AdmissionMachine([MemberIds[0]], CreateAdmittedMachines()[0].Identity)
         );
         Assert.Contains("1, 2, 3", exception.Message, StringComparison.Ordinal);
         Assert.Equal(
-            BootstrapState.Bootstrapped,
-            new BootstrapMachine(
-                [.. MemberIds, new MemberId(4)],
-                CreateBootstrappedMachines()[0].Identity,
-                bootstrap: false,
-                Guid.NewGuid()
-            ).State
+            DirectoryState.Admitted,
+            new AdmissionMachine([.. MemberIds, new MemberId(4)], CreateAdmittedMachines()[0].Identity).State
         );
     }
 
@@ -119,13 +64,8 @@ public sealed class BootstrapMachineTests
     public void New_member_joins_once_the_configuration_has_its_directory_id()
     {
         var (existing, newMember) = (
-            CreateBootstrappedMachines()[0],
-            new BootstrapMachine(
-                [new MemberId(4)],
-                CreateEmptyIdentity(new MemberId(4)),
-                bootstrap: false,
-                Guid.NewGuid()
-            )
+            CreateAdmittedMachines()[0],
+            new AdmissionMachine([new MemberId(4)], CreateEmptyIdentity(new MemberId(4)))
         );
         Assert.Contains(
             "ordo cluster add",
@@ -134,8 +74,8 @@ public sealed class BootstrapMachineTests
         );
         newMember.HandleHandshake(existing.CreateOutgoingHandshake(newMember.Identity.Member));
         Assert.Equal(
-            (BootstrapState.NotBootstrapped, existing.Identity.Configuration!.ClusterId),
-            (newMember.State, newMember.DiscoveredClusterId)
+            (DirectoryState.Uninitialized, existing.Identity.Configuration!.ClusterId),
+            (newMember.State, newMember.Identity.DiscoveredClusterId)
         );
 
         existing.ApplyNewerConfiguration(
@@ -144,13 +84,13 @@ public sealed class BootstrapMachineTests
             )
         );
         newMember.HandleHandshake(existing.CreateOutgoingHandshake(newMember.Identity.Member));
-        Assert.Equal(BootstrapState.Bootstrapped, newMember.State);
+        Assert.Equal(DirectoryState.Admitted, newMember.State);
     }
 
     [Fact]
     public void Replacement_gets_the_next_generation_and_stale_members_learn_of_it()
     {
-        var machines = CreateBootstrappedMachines();
+        var machines = CreateAdmittedMachines();
         var (configuration, replacement) = (machines[0].Identity.Configuration!, CreateEmptyIdentity(MemberIds[1]));
         var pendingConfiguration = configuration.WithMember(
             configuration[2]! with
@@ -161,7 +101,7 @@ public sealed class BootstrapMachineTests
             }
         );
         machines[0].ApplyNewerConfiguration(pendingConfiguration);
-        var joining = CreateUnbootstrappedMachine(MemberIds[1], bootstrap: false);
+        var joining = CreateEmptyMachine(MemberIds[1]);
         Assert.True(machines[0].HandleHandshake(joining.CreateOutgoingHandshake(MemberIds[0]))!.ShouldNotifyLeader);
 
         machines[0]
@@ -175,7 +115,7 @@ public sealed class BootstrapMachineTests
 
         // Member 2 has returned with its old data directory. The cluster has replaced that directory in the meantime,
         // so the member must learn that it was removed.
-        Assert.Equal((BootstrapState.Removed, BootstrapState.Bootstrapped), (machines[1].State, machines[2].State));
+        Assert.Equal((DirectoryState.Removed, DirectoryState.Admitted), (machines[1].State, machines[2].State));
         Assert.Equal(
             new MemberId(2, Generation: 1),
             machines[2].Identity.Configuration!.FindByDirectoryId(replacement.DirectoryId)!.Id
@@ -190,7 +130,7 @@ public sealed class BootstrapMachineTests
     [Fact]
     public void Corrupt_directory_is_discarded_only_once_its_replacement_is_pending()
     {
-        var machines = CreateBootstrappedMachines();
+        var machines = CreateAdmittedMachines();
         Array.ForEach(machines, machine =>
             machine.OnStorageOpened(machine.CreateIdentityForStart(new IncarnationRecord(7, 1)))
         );
@@ -205,7 +145,7 @@ public sealed class BootstrapMachineTests
         Assert.NotNull(
             corrupt.HandleHandshake(machines[0].CreateOutgoingHandshake(MemberIds[1], default(IncarnationRecord)))
         );
-        Assert.Equal(BootstrapState.Corrupt, corrupt.State);
+        Assert.Equal(DirectoryState.Corrupt, corrupt.State);
 
         var configuration = machines[0].Identity.Configuration!;
         var pendingConfiguration = configuration.WithMember(
@@ -216,12 +156,12 @@ public sealed class BootstrapMachineTests
                 IsVoter = false,
             }
         );
-        var late = new BootstrapMachine(MemberIds, corrupt.Identity, bootstrap: false, Guid.NewGuid());
+        var late = new AdmissionMachine(MemberIds, corrupt.Identity);
         late.ApplyNewerConfiguration(
             pendingConfiguration.WithMember(pendingConfiguration[2]! with { DirectoryId = Guid.NewGuid() })
         );
         corrupt.ApplyNewerConfiguration(pendingConfiguration);
-        Assert.Equal((BootstrapState.Replaced, BootstrapState.Removed), (corrupt.State, late.State));
+        Assert.Equal((DirectoryState.Replaced, DirectoryState.Removed), (corrupt.State, late.State));
     }
 
     [Theory]
@@ -236,73 +176,16 @@ public sealed class BootstrapMachineTests
     )
     {
         var ids = Enumerable.Range(1, memberCount).Select(id => new MemberId(id)).ToList();
-        var last = BootstrapMachine.CreateBootstrappedIdentities(Guid.NewGuid(), ids, Guid.NewGuid, voterCount)[^1];
-        var machine = new BootstrapMachine(ids, last, bootstrap: false, Guid.NewGuid());
+        var last = DirectoryIdentity.CreateForNewCluster(Guid.NewGuid(), ids, Guid.NewGuid, voterCount)[^1];
+        var machine = new AdmissionMachine(ids, last);
         Assert.Equal(requestsReplacement, machine.TryMarkCorruptForReplacement());
-        Assert.Equal(requestsReplacement ? BootstrapState.Corrupt : BootstrapState.Bootstrapped, machine.State);
+        Assert.Equal(requestsReplacement ? DirectoryState.Corrupt : DirectoryState.Admitted, machine.State);
     }
-
-    [Fact]
-    public void Members_accept_each_other_only_with_the_same_cluster_name()
-    {
-        var machines = MemberIds
-            .Select(member =>
-                CreateMachineWithOpenStorage(
-                    BootstrapMachine.CreateNamedClusterDirectoryIdentity("one", MemberIds, member),
-                    new IncarnationRecord(Incarnation: 7, RecordNumber: 1)
-                )
-            )
-            .ToArray();
-        Assert.Null(
-            machines[0].HandleHandshake(machines[1].CreateOutgoingHandshake(MemberIds[0], default(IncarnationRecord)))
-        );
-        Assert.Null(
-            machines[2].HandleHandshake(machines[0].CreateOutgoingHandshake(MemberIds[2], default(IncarnationRecord)))
-        );
-
-        Assert.True(machines[2].Identity.Configuration!.IsNamedCluster);
-        Assert.False(CreateBootstrappedMachines()[0].Identity.Configuration!.IsNamedCluster);
-
-        var other = CreateMachineWithOpenStorage(
-            BootstrapMachine.CreateNamedClusterDirectoryIdentity("two", MemberIds, MemberIds[1]),
-            new IncarnationRecord(Incarnation: 7, RecordNumber: 1)
-        );
-        Assert.Contains(
-            "belongs to cluster",
-            machines[0]
-                .HandleHandshake(other.CreateOutgoingHandshake(MemberIds[0], default(IncarnationRecord)))!
-                .Reason,
-            StringComparison.Ordinal
-        );
-    }
-
-    [Fact]
-    public void Wiped_member_of_a_named_cluster_is_detected_by_missing_incarnations()
-    {
-        var wiped = CreateMachineWithOpenStorage(
-            BootstrapMachine.CreateNamedClusterDirectoryIdentity("one", MemberIds, MemberIds[0]),
-            new IncarnationRecord(Incarnation: 9, RecordNumber: 1)
-        );
-        Assert.NotNull(HandleHandshakeWithLastSeenIncarnation(wiped, new IncarnationRecord(7, 1)));
-        Assert.Equal(BootstrapState.RolledBack, wiped.State);
-    }
-
-    [Fact]
-    public void Single_member_bootstraps_immediately() =>
-        Assert.Equal(
-            BootstrapState.Bootstrapped,
-            new BootstrapMachine(
-                [MemberIds[0]],
-                CreateEmptyIdentity(MemberIds[0]),
-                bootstrap: true,
-                Guid.NewGuid()
-            ).State
-        );
 
     [Fact]
     public void Directory_that_lacks_a_record_seen_by_a_peer_is_rolled_back()
     {
-        var before = CreateBootstrappedMachines()[0];
+        var before = CreateAdmittedMachines()[0];
         before.OnStorageOpened(before.CreateIdentityForStart(new IncarnationRecord(Incarnation: 7, RecordNumber: 1)));
         var copy = before.Identity;
         var original = CreateMachineWithOpenStorage(copy, new IncarnationRecord(Incarnation: 8, RecordNumber: 5));
@@ -312,19 +195,19 @@ public sealed class BootstrapMachineTests
         Assert.Null(HandleHandshakeWithLastSeenIncarnation(original, default));
 
         Assert.Equal(
-            BootstrapState.RolledBack,
+            DirectoryState.RolledBack,
             GetStateAfterHandshake(copy, new IncarnationRecord(9, 5), new IncarnationRecord(8, 5))
         ); // The peer has seen incarnation 8, a process start that the copied directory does not record.
         Assert.Equal(
-            BootstrapState.RolledBack,
+            DirectoryState.RolledBack,
             GetStateAfterHandshake(copy, new IncarnationRecord(9, 5), new IncarnationRecord(7, 5))
         ); // The directory was copied while the member was running.
         Assert.Equal(
-            BootstrapState.RolledBack,
+            DirectoryState.RolledBack,
             GetStateAfterHandshake(copy, new IncarnationRecord(9, 500), new IncarnationRecord(8, 20))
         ); // The rollback is detected even if the member has since written more records than it lost.
         Assert.Equal(
-            BootstrapState.Bootstrapped,
+            DirectoryState.Admitted,
             GetStateAfterHandshake(copy, new IncarnationRecord(9, 5), new IncarnationRecord(7, 4))
         );
     }
@@ -332,7 +215,7 @@ public sealed class BootstrapMachineTests
     [Fact]
     public void Rolled_back_state_survives_a_restart_and_peers_reject_the_member()
     {
-        var machines = CreateBootstrappedMachines();
+        var machines = CreateAdmittedMachines();
         Array.ForEach(machines, machine =>
             machine.OnStorageOpened(machine.CreateIdentityForStart(new IncarnationRecord(7, 1)))
         );
@@ -341,8 +224,8 @@ public sealed class BootstrapMachineTests
             HandleHandshakeWithLastSeenIncarnation(machines[0], new IncarnationRecord(8, 1))!.Reason,
             StringComparison.Ordinal
         );
-        var restarted = new BootstrapMachine(MemberIds, machines[0].Identity, bootstrap: true, Guid.NewGuid());
-        Assert.Equal(BootstrapState.RolledBack, restarted.State);
+        var restarted = new AdmissionMachine(MemberIds, machines[0].Identity);
+        Assert.Equal(DirectoryState.RolledBack, restarted.State);
         Assert.Contains(
             "older copy",
             machines[1].HandleHandshake(restarted.CreateOutgoingHandshake(MemberIds[1]))!.Reason,
@@ -353,7 +236,7 @@ public sealed class BootstrapMachineTests
     [Fact]
     public void Handshake_fails_transiently_until_both_members_have_opened_their_logs()
     {
-        var machines = CreateBootstrappedMachines();
+        var machines = CreateAdmittedMachines();
         Assert.True(
             machines[0]
                 .HandleHandshake(machines[1].CreateOutgoingHandshake(MemberIds[0], default(IncarnationRecord)))!
@@ -366,7 +249,7 @@ public sealed class BootstrapMachineTests
         );
     }
 
-    private static BootstrapState GetStateAfterHandshake(
+    private static DirectoryState GetStateAfterHandshake(
         DirectoryIdentity identity,
         IncarnationRecord incarnation,
         IncarnationRecord lastSeen
@@ -377,18 +260,18 @@ public sealed class BootstrapMachineTests
         return machine.State;
     }
 
-    private static BootstrapMachine CreateMachineWithOpenStorage(
+    private static AdmissionMachine CreateMachineWithOpenStorage(
         DirectoryIdentity identity,
         IncarnationRecord incarnation
     )
     {
-        var machine = new BootstrapMachine(MemberIds, identity, bootstrap: false, Guid.NewGuid());
+        var machine = new AdmissionMachine(MemberIds, identity);
         machine.OnStorageOpened(machine.CreateIdentityForStart(incarnation));
         return machine;
     }
 
     private static HandshakeRejection? HandleHandshakeWithLastSeenIncarnation(
-        BootstrapMachine machine,
+        AdmissionMachine machine,
         IncarnationRecord lastSeen
     ) =>
         machine.HandleHandshake(
@@ -401,23 +284,15 @@ public sealed class BootstrapMachineTests
             )
         );
 
-    private static BootstrapMachine[] CreateBootstrappedMachines() =>
+    private static AdmissionMachine[] CreateAdmittedMachines() =>
         [
-            .. BootstrapMachine
-                .CreateBootstrappedIdentities(Guid.NewGuid(), MemberIds, Guid.NewGuid)
-                .Select(identity => new BootstrapMachine(MemberIds, identity, bootstrap: false, Guid.NewGuid())),
+            .. DirectoryIdentity
+                .CreateForNewCluster(Guid.NewGuid(), MemberIds, Guid.NewGuid)
+                .Select(identity => new AdmissionMachine(MemberIds, identity)),
         ];
 
-    private static BootstrapMachine CreateUnbootstrappedMachine(MemberId member, bool bootstrap) =>
-        new(MemberIds, CreateEmptyIdentity(member), bootstrap, Guid.NewGuid());
+    private static AdmissionMachine CreateEmptyMachine(MemberId member) => new(MemberIds, CreateEmptyIdentity(member));
 
     private static DirectoryIdentity CreateEmptyIdentity(MemberId member) =>
         new(member, Guid.NewGuid(), Configuration: null);
-
-    private static void ExchangeHandshakes(BootstrapMachine first, BootstrapMachine second)
-    {
-        var handshake = first.CreateOutgoingHandshake(second.Identity.Member);
-        first.HandleHandshake(second.CreateOutgoingHandshake(first.Identity.Member));
-        second.HandleHandshake(handshake);
-    }
 }
