@@ -74,9 +74,10 @@ public sealed class EtcdHealthTests
         async Task AssertReportedAsync(string message)
         {
             await waitingMember.WaitForErrorLineAsync(line => line.Contains(message, StringComparison.Ordinal));
-            var response = await cluster.GetMemberClient(2).NextIdsAsync(SequenceName);
-            Assert.Equal(HttpStatusCode.ServiceUnavailable, response.StatusCode);
-            Assert.Contains(message, response.Body, StringComparison.Ordinal);
+            await Eventually.TrueAsync($"a request fails with '{message}'", async () =>
+                await cluster.GetMemberClient(2).TryNextIdsAsync(SequenceName) is { ErrorCode: "unavailable" } response
+                && response.Body.Contains(message, StringComparison.Ordinal)
+            );
         }
     }
 
