@@ -38,6 +38,7 @@ internal sealed class MemberProcess
     private ShutdownProgress _reportedShutdownProgress;
     private Instant _stepTimerDueAt = Instant.DistantFuture;
     private Instant _lifecycleTimerDueAt = Instant.DistantFuture;
+    private Guid _initializationAttemptId;
     private bool _isStepScheduled;
     private bool _isInStep;
 
@@ -117,10 +118,14 @@ internal sealed class MemberProcess
         }
     }
 
+    /// <summary>Requests an initialization. All requests to one process are retries of the same attempt.</summary>
     public void Initialize(TimeSpan timeout, Action<InitializationResult> onCompleted) =>
         RunOrDeferWhilePaused(() =>
             UpdateLifecycle(now =>
-                Lifecycle.Initialize(new InitializationRequest(_world.NewGuid(), now + timeout, onCompleted), now)
+                Lifecycle.Initialize(
+                    new InitializationRequest(_initializationAttemptId, now + timeout, onCompleted),
+                    now
+                )
             )
         );
 
@@ -309,6 +314,7 @@ internal sealed class MemberProcess
         var environment = Host.CreateEnvironment(_random);
         _directory = MemberDirectory.Open(Host.Disk, options.DataDirectory, MemberId, environment);
         _lifecycle = new MemberLifecycle(options, _directory, environment);
+        _initializationAttemptId = _world.NewGuid();
     }
 
     /// <summary>Reports an event to <see cref="MemberLifecycle"/>, and performs the actions that it requests.</summary>
