@@ -109,7 +109,7 @@ public sealed class ReleaseScriptTests(ReleaseFixture release) : IDisposable
         [
             typeof(BackupTests),
             typeof(DemoCommandTests),
-            typeof(Etcd.EtcdBootstrapTests),
+            typeof(Etcd.EtcdInitTests),
             typeof(Etcd.EtcdConfigurationTests),
             typeof(Etcd.EtcdHealthTests),
             typeof(Etcd.EtcdRecoveryTests),

@@ -8,7 +8,7 @@ internal sealed class FaultRun(RunOptions options, History history, Cluster clus
     /// <summary>Waiting for every workload takes seconds, so it is done only after this many rounds.</summary>
     private const int RoundsPerProgressCheck = 4;
 
-    private const int InitializationTrialCount = 9;
+    private const int InitializationTrialCount = 6;
 
     /// <summary>The time after a round in which the members and the clients must work again.</summary>
     private static readonly TimeSpan RecoveryLimit = TimeSpan.FromSeconds(60);

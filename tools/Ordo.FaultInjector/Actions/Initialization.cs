@@ -81,16 +81,26 @@ internal static class Initialization
         }
     }
 
-    /// <summary>Asks two members at once to initialize the cluster, and injects a fault shortly afterward.</summary>
+    /// <summary>Asks two members at once to initialize the cluster, and injects a fault after one of the steps.</summary>
+    /// <remarks>
+    /// A random delay would rarely hit a step. A member rewrites its identity file when it accepts the proposal, when it
+    /// learns of the commit, and when it has opened its log, so the fault follows one of these writes.
+    /// </remarks>
     private static async Task InterruptAsync(ActionContext context, Func<Task> fault)
     {
+        var identityFile = Path.Combine(context.PickMember().Host.Disk.DataDirectory, "member");
+        HashSet<DateTime> writeTimes = [File.GetLastWriteTimeUtc(identityFile)];
+        var writesBeforeFault = context.Random.Pick(1, 1, 2, 3);
         var coordinators = context.ShuffleHosts()[..2];
         var requests = Task.WhenAll(
             coordinators.Select(host => RequestErrors.TryAsync(() => RequestAsync(context, host)))
         );
+        while (writeTimes.Count <= writesBeforeFault && !requests.IsCompleted)
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(1));
+            writeTimes.Add(File.GetLastWriteTimeUtc(identityFile));
+        }
 
-        // The protocol takes from milliseconds to a second, depending on the build and the load.
-        await Task.Delay(context.Random.Milliseconds(0, context.Random.Pick(50, 250, 1_250)));
         await fault();
         await requests;
     }

@@ -130,7 +130,7 @@ internal sealed class Cluster
         var settings = new Dictionary<string, object>
         {
             ["member"] = member.Id,
-            // An initialization begins at once, so that faults can be timed to interrupt it.
+            // Without a listening period, the first request to initialize can succeed before its deadline.
             ["cluster"] = new { Members = members, DiscoveryMs = 0 },
             ["zookeeperPort"] = Host.ZooKeeperPort,
             ["tls"] = new
