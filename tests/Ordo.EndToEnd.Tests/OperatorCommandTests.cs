@@ -52,6 +52,37 @@ public sealed class OperatorCommandTests
     }
 
     [Fact]
+    public async Task Init_names_a_missing_member_and_succeeds_only_once()
+    {
+        await using var cluster = await OrdoServeCluster.StartAsync(2, membersToStart: 0);
+        cluster.StartMember(1);
+        await Eventually.TrueAsync("member 1 answers", async () => (await RunAsync("cluster status")).ExitCode == 0);
+        Assert.Contains(
+            "ordo cluster init",
+            Assert.Single((await RunAsync("cluster status")).AssertSuccess()),
+            StringComparison.Ordinal
+        );
+        (await RunAsync("cluster init --timeout 1s")).AssertFailedWithOneErrorLine(
+            1,
+            "was not initialized",
+            "Member 2"
+        );
+
+        cluster.StartMember(2);
+        var created = await RunAsync("cluster init --json");
+        Assert.Equal(0, created.ExitCode);
+        var clusterId = (Guid)JsonNode.Parse(Assert.Single(created.OutputLines))!["clusterId"]!;
+        Assert.Equal(["1"], (await RunAsync("next a")).AssertSuccess());
+        (await RunAsync("cluster init")).AssertFailedWithOneErrorLine(1, "already initialized", $"{clusterId}");
+
+        Task<ProcessResult> RunAsync(string command) =>
+            TestChildProcess.RunOrdoAsync(
+                cluster.WorkingDirectory,
+                [.. command.Split(' '), "--server", cluster.GetMemberClient(1).ApiAddress]
+            );
+    }
+
+    [Fact]
     public async Task Health_fails_only_without_a_quorum_and_removal_explains_the_fault_tolerance()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes");

@@ -51,7 +51,7 @@ public sealed class OrdoAdmin
     /// are configured with an admin token, the client needs that token.
     /// </para>
     /// </remarks>
-    /// <param name="progress">Receives what the call is waiting for, whenever that changes.</param>
+    /// <param name="progress">Receives each new reason why the call is waiting.</param>
     /// <param name="cancellationToken">Ends the wait. An initialization that has begun may still complete.</param>
     /// <returns>The random ID of the cluster, once the cluster serves requests.</returns>
     /// <exception cref="OrdoRejectedException">
@@ -60,7 +60,7 @@ public sealed class OrdoAdmin
     /// </exception>
     /// <exception cref="OrdoUnavailableException">A member is missing. The message names it.</exception>
     /// <exception cref="OrdoOutcomeUnknownException">
-    /// The initialization may have begun. It is safe to call again.
+    /// The cluster may have been created. It is safe to call again.
     /// </exception>
     public Task<Guid> InitializeClusterAsync(
         IProgress<string>? progress = null,

@@ -38,8 +38,8 @@ internal sealed class InitializationInvoker(
     {
         var deadline = invoker.DeadlineForNewCall;
         var attemptId = Guid.NewGuid();
-        var mayHaveBegun = false;
-        string? reportedReason = null;
+        var mayHaveTakenEffect = false;
+        var reportedReasons = new HashSet<string>();
         for (var retryCount = 0; ; retryCount++)
         {
             var failures = new Dictionary<Uri, MemberCallException>();
@@ -58,7 +58,7 @@ internal sealed class InitializationInvoker(
                     }
 
                     failures[endpoint] = failure;
-                    mayHaveBegun |= failure is { MayHaveTakenEffect: true, IsTlsFailure: false };
+                    mayHaveTakenEffect |= failure is { MayHaveTakenEffect: true, IsTlsFailure: false };
                     if (failure.ReasonCode.Length > 0)
                     {
                         // One member's answer is enough, because that member has asked all others.
@@ -73,14 +73,15 @@ internal sealed class InitializationInvoker(
                 transport.ShutdownReason is not null || failures.Values.All(failure => failure.IsTlsFailure);
             if (isPermanent || invoker.GetRemainingTime(deadline) == TimeSpan.Zero)
             {
-                throw mayHaveBegun
+                throw mayHaveTakenEffect
                     ? new OrdoOutcomeUnknownException($"{reason} It is safe to repeat the initialization.")
-                    : new OrdoUnavailableException(reason);
+                    : new OrdoUnavailableException(
+                        $"The cluster was not initialized. {reason} Try again when all members are available."
+                    );
             }
 
-            if (reason != reportedReason)
+            if (reportedReasons.Add(reason))
             {
-                reportedReason = reason;
                 progress?.Report(reason);
             }
 

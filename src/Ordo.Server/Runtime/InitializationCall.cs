@@ -18,7 +18,7 @@ internal sealed class InitializationCall(MemberHost host, MemberSupervisor super
         var result = await DecideAsync(attemptId, cancellationToken);
         if (
             result.Outcome != InitializationOutcome.Initialized
-            || await WaitUntilServingAsync().WaitAsync(cancellationToken) is not { } reason
+            || await WaitUntilServingAsync().WaitAsync(cancellationToken)
         )
         {
             return result;
@@ -27,7 +27,9 @@ internal sealed class InitializationCall(MemberHost host, MemberSupervisor super
         return result with
         {
             Outcome = InitializationOutcome.OutcomeUnknown,
-            Message = $"Cluster {result.ClusterId} has been created, but does not serve requests yet. {reason}",
+            Message =
+                $"Cluster {result.ClusterId} has been created, but does not serve requests yet. "
+                + "If that lasts, check 'ordo cluster status'.",
         };
     }
 
@@ -49,24 +51,24 @@ internal sealed class InitializationCall(MemberHost host, MemberSupervisor super
         }
     }
 
-    /// <summary>Returns null once the cluster serves, or the reason why it does not serve at the deadline.</summary>
-    private async Task<string?> WaitUntilServingAsync()
+    /// <summary>Returns whether the cluster serves requests before the deadline.</summary>
+    private async Task<bool> WaitUntilServingAsync()
     {
         var started = Task.WhenAll(host.StartupFinishedTask, host.FirstAdminCreatedTask);
         Task startedOrStopped = Task.WhenAny(started, host.StopReasonTask);
         await startedOrStopped
             .WaitAsync(RemainingTime, host.Clock)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        while ((await host.ReadAsync(_ => true, local: false, RemainingTime)).Failure is { } failure)
+        while ((await host.ReadAsync(_ => true, local: false, RemainingTime)).Failure is not null)
         {
             if (RemainingTime == TimeSpan.Zero || host.StopReasonTask.IsCompleted)
             {
-                return failure.Reason;
+                return false;
             }
 
             await Task.Delay(ReadRetryDelay, host.Clock);
         }
 
-        return host.FirstAdminCreatedTask.IsCompleted ? null : ReadinessProbe.NoFirstAdminMessage;
+        return host.FirstAdminCreatedTask.IsCompleted;
     }
 }

@@ -80,7 +80,7 @@ public sealed class BackupTests
             isSecure: false,
             [],
             DateTimeOffset.UnixEpoch,
-            etcdCluster is null ? null : new EtcdLogBackendFactory(etcdCluster)
+            etcdCluster is null ? null : new EtcdLogBackendFactory()
         );
         var isFinished = false;
         for (var operations = 0; !isFinished; operations++)
