@@ -35,7 +35,7 @@ public sealed record RaftRecoveredState(
     Membership? Membership = null
 )
 {
-    /// <summary>The state of a newly bootstrapped member.</summary>
+    /// <summary>The state of a new member.</summary>
     public static RaftRecoveredState Empty { get; } = new(default, default, default, default, default, default);
 }
 

@@ -62,16 +62,13 @@ public sealed class OperatorCommandTests
             Assert.Single((await RunAsync("cluster status")).AssertSuccess()),
             StringComparison.Ordinal
         );
-        (await RunAsync("cluster init --timeout 1s")).AssertFailedWithOneErrorLine(
-            1,
-            "was not initialized",
-            "Member 2"
-        );
+        var incomplete = await RunAsync("cluster init --timeout 1s");
+        Assert.Equal(1, incomplete.ExitCode);
+        Assert.Contains("was not initialized. Member 2", incomplete.ErrorLines[^1], StringComparison.Ordinal);
 
         cluster.StartMember(2);
         var created = await RunAsync("cluster init --json");
-        Assert.Equal(0, created.ExitCode);
-        var clusterId = (Guid)JsonNode.Parse(Assert.Single(created.OutputLines))!["clusterId"]!;
+        var clusterId = (Guid)JsonNode.Parse(Assert.Single(created.AssertSuccess()))!["clusterId"]!;
         Assert.Equal(["1"], (await RunAsync("next a")).AssertSuccess());
         (await RunAsync("cluster init")).AssertFailedWithOneErrorLine(1, "already initialized", $"{clusterId}");
 

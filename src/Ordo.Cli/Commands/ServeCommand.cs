@@ -27,7 +27,8 @@ internal static class ServeCommand
         var insecure = new Option<bool>("--insecure")
         {
             Description =
-                "Allow 'ordo cluster init' although this member accepts remote connections without TLS or an admin token.",
+                "Allow 'ordo cluster init' although this member accepts remote connections and lacks TLS or an "
+                + "admin token.",
         };
         var backend = new Option<string?>("--backend")
         {

@@ -8,6 +8,21 @@ namespace Ordo.EndToEnd.Tests.WebConsole;
 public sealed class ConsoleClusterTests(ChromiumFixture chromium) : IClassFixture<ChromiumFixture>
 {
     [Fact]
+    public async Task Console_of_a_waiting_member_says_what_to_do()
+    {
+        await using var cluster = await OrdoServeCluster.StartAsync(1, membersToStart: 0);
+        await cluster
+            .StartMember(1)
+            .WaitForErrorLineAsync(line => line.Contains("listens at", StringComparison.Ordinal));
+        await using var console = await ConsolePage.OpenAsync(chromium, cluster.GetMemberClient(1).ApiAddress, "");
+        await console.ShowsAsync("Waiting for a cluster");
+        await console.ShowsAsync("ordo cluster init");
+
+        await cluster.InitializeAsync();
+        await console.ShowsAsync("Healthy Quorum 1 of 1 voters up");
+    }
+
+    [Fact]
     public async Task Console_of_a_follower_changes_the_leader_and_the_members_and_downloads_a_backup()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(

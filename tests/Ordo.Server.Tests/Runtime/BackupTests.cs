@@ -68,9 +68,9 @@ public sealed class BackupTests
     }
 
     [Theory]
-    [InlineData(null)]
-    [InlineData("on-etcd")]
-    public void Interrupted_restore_is_detected_and_can_be_repeated(string? etcdCluster)
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Interrupted_restore_is_detected_and_can_be_repeated(bool usesEtcd)
     {
         CreateBackup(out var state);
         var configuration = ClusterRestore.ResetStateAndCreateConfiguration(
@@ -80,7 +80,7 @@ public sealed class BackupTests
             isSecure: false,
             [],
             DateTimeOffset.UnixEpoch,
-            etcdCluster is null ? null : new EtcdLogBackendFactory()
+            usesEtcd ? new EtcdLogBackendFactory() : null
         );
         var isFinished = false;
         for (var operations = 0; !isFinished; operations++)

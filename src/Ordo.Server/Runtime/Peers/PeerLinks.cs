@@ -6,7 +6,7 @@ using Ordo.Replication;
 namespace Ordo.Server.Runtime;
 
 /// <summary>
-/// The outbound connections to the peers in the newest cluster configuration. Before initialization, the peers come from
+/// The outbound connections to the peers in the newest cluster configuration. Without one, the peers come from
 /// <paramref name="configured"/>.
 /// </summary>
 /// <remarks>
