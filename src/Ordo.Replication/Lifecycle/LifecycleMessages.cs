@@ -1,5 +1,3 @@
-using Ordo.Primitives;
-
 namespace Ordo.Replication;
 
 /// <summary>Explains the state of a data directory to operators and clients.</summary>
