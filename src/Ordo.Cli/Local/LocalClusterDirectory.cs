@@ -32,7 +32,9 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
     {
         try
         {
-            return ServerConfiguration.Read(configPath, [new("member", $"{member.Id}")]).ToOptions();
+            var options = ServerConfiguration.Read(configPath, [new("member", $"{member.Id}")]).ToOptions();
+            options.IsInitializedByHost = NeedsInitialization;
+            return options;
         }
         catch (ConfigurationException failure)
         {

@@ -12,6 +12,8 @@ internal sealed partial class EmbeddedInitializer(bool isAutomatic, ILogger log)
     private static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
+    public bool IsAutomatic => isAutomatic;
+
     /// <summary>Initializes the cluster of a running single member, and waits until it serves requests.</summary>
     /// <exception cref="ServerStartException">The initialization failed.</exception>
     public static async Task InitializeSingleMemberAsync(
@@ -48,13 +50,17 @@ internal sealed partial class EmbeddedInitializer(bool isAutomatic, ILogger log)
         CancellationToken cancellationToken
     )
     {
-        if (isAutomatic && options.Members.Count == 1)
+        if (isAutomatic)
         {
-            await InitializeSingleMemberAsync(host, options.DataDirectory, cancellationToken);
-        }
-        else if (isAutomatic)
-        {
-            _ = InitializeWhenAllMembersRunAsync(host);
+            LogInitializing(options.DataDirectory);
+            if (options.Members.Count == 1)
+            {
+                await InitializeSingleMemberAsync(host, options.DataDirectory, cancellationToken);
+            }
+            else
+            {
+                _ = InitializeWhenAllMembersRunAsync(host);
+            }
         }
         else if (options.Members.All(member => member.ApiPort == 0))
         {
@@ -87,4 +93,12 @@ internal sealed partial class EmbeddedInitializer(bool isAutomatic, ILogger log)
             + "Ordo:apiPort for at least one instance."
     )]
     private partial void LogNoApiPort();
+
+    [LoggerMessage(
+        EventId = 46,
+        Level = LogLevel.Warning,
+        Message = "{Directory} holds no cluster. In the Development environment, a new cluster is initialized as soon "
+            + "as all members run. If the application has run before, stop it and check Ordo:data."
+    )]
+    private partial void LogInitializing(string directory);
 }

@@ -155,6 +155,7 @@ internal sealed partial class EmbeddedMember(
     private MemberHost OpenMember()
     {
         Options.Certificate = ReloadingCertificateProvider.Load(Options.TlsFiles, loggerFactory, Options.Clock);
+        Options.IsInitializedByHost = initializer.IsAutomatic || InitArgument.IsPresent;
         return _memberHost = openHost(Options, loggerFactory);
     }
 

@@ -283,6 +283,7 @@ internal sealed class MemberSupervisor : IAsyncDisposable
         var level = notice.Event switch
         {
             LifecycleEvent.Joined or LifecycleEvent.ClusterCreated => LogLevel.Information,
+            LifecycleEvent.Uninitialized when _services.Options.IsInitializedByHost => LogLevel.Debug,
             LifecycleEvent.Uninitialized or LifecycleEvent.Quarantined => LogLevel.Warning,
             _ => LogLevel.Error,
         };

@@ -271,12 +271,10 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     public async Task Warns_on_an_empty_data_directory_but_not_on_restart()
     {
         var directory = Path.Combine(_embeddedHostHarness.GetContentRoot(), "ordo-data", "member-1");
-        Assert.Equal(
-            [
-                $"{directory} was empty, so a new cluster begins and every sequence starts from its first number. "
-                    + "If that is not intended, stop the member and set Ordo:data to the previous directory.",
-            ],
-            await RunHostAndGetWarningsAsync()
+        Assert.StartsWith(
+            $"{directory} holds no cluster. In the Development environment",
+            Assert.Single(await RunHostAndGetWarningsAsync()),
+            StringComparison.Ordinal
         );
         Assert.Empty(await RunHostAndGetWarningsAsync());
     }
