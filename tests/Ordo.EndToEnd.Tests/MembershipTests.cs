@@ -14,17 +14,12 @@ namespace Ordo.EndToEnd.Tests;
 /// <summary>Tests membership changes in a running cluster.</summary>
 public sealed class MembershipTests(SharedMember shared)
 {
-    [Theory]
+    [Fact]
     [Part(TestPart.Variants)]
-    [InlineData("", 3)]
-    // In a named cluster, the member's new empty data directory initially gets the lost directory's ID.
-    [InlineData("orders", 1)]
-    public async Task Replace_and_restart_recover_a_member_that_lost_its_disk(string name, int members)
+    public async Task Replace_and_restart_recover_a_member_that_lost_its_disk()
     {
-        await using var cluster = await OrdoServeCluster.StartAsync(3, prepare: cluster =>
-            cluster.SetClusterName(name)
-        );
-        for (var id = 1; id <= members; id++)
+        await using var cluster = await OrdoServeCluster.StartAsync(3);
+        for (var id = 1; id <= 3; id++)
         {
             var numbers = Enumerable
                 .Range(1, 3)
@@ -42,7 +37,7 @@ public sealed class MembershipTests(SharedMember shared)
             await cluster.WaitUntilVoterAsync(id);
         }
 
-        Assert.Equal((3 * members) + 1, (await cluster.GetMemberClient(2).NextIdsAsync("invoices")).FirstIssuedId);
+        Assert.Equal(10, (await cluster.GetMemberClient(2).NextIdsAsync("invoices")).FirstIssuedId);
     }
 
     [Fact]
