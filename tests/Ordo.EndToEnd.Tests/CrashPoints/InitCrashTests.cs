@@ -92,7 +92,7 @@ public sealed class InitCrashTests
         });
     }
 
-    /// <summary>Starts all members, sends an init to each coordinator at once, and requests IDs until the crash.</summary>
+    /// <summary>Starts all members, sends an init to each coordinator, and requests IDs until the crash.</summary>
     private static async Task<Workload> CrashDuringInitAsync(
         OrdoServeCluster cluster,
         int victim,
@@ -123,7 +123,7 @@ public sealed class InitCrashTests
         return workload;
     }
 
-    /// <summary>Repeats the init, and checks that all members continue one sequence. Then deletes the members.</summary>
+    /// <summary>Repeats the init, and checks that all members continue one sequence. Then deletes them.</summary>
     private static async Task AssertInitCompletesAsync(OrdoServeCluster cluster, Workload workload)
     {
         await cluster.InitializeAsync();

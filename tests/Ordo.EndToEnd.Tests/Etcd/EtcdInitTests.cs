@@ -227,7 +227,7 @@ public sealed class EtcdInitTests
         Assert.Empty(await etcd.RunEtcdctlWithRetryAsync("get", "--prefix", "mistyped/"));
     }
 
-    /// <summary>Starts members with empty directories, and waits until they have read their settings and listen.</summary>
+    /// <summary>Starts members with empty directories, and waits until they are live.</summary>
     private static async Task<OrdoServeCluster> StartUninitializedAsync(EtcdTestCluster etcd, int members)
     {
         var cluster = await OrdoServeCluster.StartAsync(members, membersToStart: 0);

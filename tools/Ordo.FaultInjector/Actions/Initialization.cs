@@ -53,7 +53,7 @@ internal static class Initialization
         context.Record("init", $"cluster {context.Cluster.Number}", start);
     }
 
-    /// <summary>At least one disk survives. A repeated request may be refused, but must not create a second cluster.</summary>
+    /// <summary>Some disks survive. A repeated request may fail, but must not create a second cluster.</summary>
     private static async Task LoseDisksAsync(ActionContext context)
     {
         var start = context.Now;
@@ -81,10 +81,10 @@ internal static class Initialization
         }
     }
 
-    /// <summary>Asks two members at once to initialize the cluster, and injects a fault after one of the steps.</summary>
+    /// <summary>Asks two members at once to initialize the cluster, and injects a fault after a step.</summary>
     /// <remarks>
-    /// A random delay would rarely hit a step. A member rewrites its identity file when it accepts the proposal, when it
-    /// learns of the commit, and when it has opened its log, so the fault follows one of these writes.
+    /// A random delay would rarely hit a step. A member rewrites its identity file when it accepts the proposal, when
+    /// it learns of the commit, and when it has opened its log, so the fault follows one of these writes.
     /// </remarks>
     private static async Task InterruptAsync(ActionContext context, Func<Task> fault)
     {
@@ -105,7 +105,7 @@ internal static class Initialization
         await requests;
     }
 
-    /// <summary>Repeats the request until it has a definite result. Returns the error, or null after a success.</summary>
+    /// <summary>Repeats the request until it has a definite result. Returns the error, if any.</summary>
     private static async Task<ErrorResponseException?> RequestUntilDecidedAsync(ActionContext context, Host host)
     {
         ErrorResponseException? result = null;
