@@ -142,7 +142,6 @@ internal sealed class ClusterFile(IEnumerable<ClusterFileMember> members)
         var content = new JsonObject { ["cluster"] = cluster };
         if (etcdServers is not null)
         {
-            cluster.Insert(0, "name", Guid.NewGuid()); // Members derive the cluster ID from this name.
             content["backend"] = "etcd";
             content["etcd"] = new JsonObject
             {
