@@ -342,17 +342,13 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         await EmbeddedHostHarness.GetOrdoClient(first).GetSequence("orders").NextAsync(TestCancellationToken);
         await first.StopAsync(TestCancellationToken);
 
-        // The clock stands still, so the member listens until its old cluster contacts it.
+        // The member listens so long that its old cluster contacts it first.
         var ownEntry = settings.Where(setting => setting.Key.Contains("members:0", StringComparison.Ordinal));
         var failure = await Assert.ThrowsAsync<ServerStartException>(() =>
-            _embeddedHostHarness.StartHostAsync(
-                new(ownEntry),
-                options => options.Clock = new TestClock(),
-                hostNumber: 3
-            )
+            _embeddedHostHarness.StartHostAsync(new(ownEntry) { ["Ordo:cluster:discoveryMs"] = "60000" }, hostNumber: 3)
         );
 
-        Assert.StartsWith("Cannot initialize", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("existing cluster", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]
