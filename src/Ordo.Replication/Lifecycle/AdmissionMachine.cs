@@ -122,8 +122,8 @@ public sealed class AdmissionMachine
         if (Identity.Configuration is not null || configuration.FindByDirectoryId(Identity.DirectoryId) is null)
         {
             throw new MemberInvariantException(
-                $"Member {Identity.Member} cannot join cluster {configuration.ClusterId}, because its directory already "
-                    + "belongs to a cluster or is not listed."
+                $"Member {Identity.Member} cannot join cluster {configuration.ClusterId}, because its directory "
+                    + "already belongs to a cluster or is not listed."
             );
         }
 

@@ -2,7 +2,7 @@ using Ordo.Primitives;
 
 namespace Ordo.Replication;
 
-/// <summary>One round of an initialization. It collects an answer from every member and decides the next step.</summary>
+/// <summary>One round of an initialization. It collects every member's answer and decides the next step.</summary>
 /// <remarks>
 /// <para>
 /// Initialization is a two-phase commit, which any member can coordinate. The first round is a survey and writes

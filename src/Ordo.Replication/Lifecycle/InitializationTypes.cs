@@ -18,7 +18,7 @@ public enum InitializationOutcome
     /// <summary>The member that received the request already belongs to a cluster.</summary>
     AlreadyInitialized,
 
-    /// <summary>Creating a cluster is not safe, or the settings conflict. An operator must act before a retry.</summary>
+    /// <summary>Creating a cluster is not safe, or the settings conflict. An operator must act first.</summary>
     Refused,
 
     /// <summary>A member or the external log was not available in time. The request can be repeated.</summary>

@@ -11,7 +11,8 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
 
     private string JoinAdvice =>
         options.LogBackend.StoresLogLocally
-            ? $"To join an existing cluster, run 'ordo cluster replace {self.Id}', or 'ordo cluster add' for a new member."
+            ? $"To join an existing cluster, run 'ordo cluster replace {self.Id}', or 'ordo cluster add' for a new "
+                + "member."
             : $"To join an existing cluster, use its {options.LogBackend.Name} settings and an unused member ID.";
 
     /// <summary>Initialization comes last, because it repeats the numbers of a cluster that existed before.</summary>

@@ -110,7 +110,6 @@ public enum ShutdownProgress
 /// <param name="DirectoryState">Whether the data directory belongs to a cluster.</param>
 /// <param name="Identity">The identity of the data directory.</param>
 /// <param name="Rejection">Why the member accepts no requests, or null if it does.</param>
-/// <param name="IsNewDirectory">Whether the directory belonged to no cluster when it was opened or reset.</param>
 /// <param name="HasFinishedStartup">
 /// Whether startup has ended. Either the member began to accept requests, or it opened its storage and then found that
 /// it cannot participate in the cluster.
@@ -120,7 +119,6 @@ public sealed record LifecycleStatus(
     DirectoryState DirectoryState,
     DirectoryIdentity Identity,
     string? Rejection,
-    bool IsNewDirectory,
     bool HasFinishedStartup
 );
 
@@ -146,7 +144,7 @@ public abstract record LifecycleEffect
     public sealed record ProbePeer(MemberId Peer, Handshake Request) : LifecycleEffect;
 
     /// <summary>
-    /// Create the external log of a new cluster in one atomic step, if the log is empty. This commits an initialization.
+    /// Create the external log of a new cluster atomically, if the log is empty. This commits an initialization.
     /// Every member learns the result through <see cref="MemberLifecycle.OnExternalLogRead"/>.
     /// </summary>
     public sealed record CreateExternalLog(Guid ClusterId) : LifecycleEffect;

@@ -254,7 +254,7 @@ public sealed partial class MemberLifecycle
         /// <summary>Why the last complete round made no progress, or null.</summary>
         public string? WaitReason { get; set; }
 
-        /// <summary>Whether a write that creates the external log may take effect after the request has ended.</summary>
+        /// <summary>Whether a write that creates the external log may take effect after the request ends.</summary>
         public bool HasRequestedExternalLog { get; set; }
 
         /// <summary>The time of the next survey, or the deadline.</summary>

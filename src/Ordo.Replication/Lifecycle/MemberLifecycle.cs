@@ -543,14 +543,7 @@ public sealed partial class MemberLifecycle
             rejection = _messages.DescribeRejection(_admission, _corruption, _externalLog);
         }
 
-        return new LifecycleStatus(
-            _phase,
-            _admission.State,
-            _admission.Identity,
-            rejection,
-            _isNewDirectory,
-            _hasFinishedStartup
-        );
+        return new LifecycleStatus(_phase, _admission.State, _admission.Identity, rejection, _hasFinishedStartup);
     }
 
     private void NotifyOfDirectoryState()

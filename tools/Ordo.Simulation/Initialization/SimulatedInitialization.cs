@@ -4,7 +4,7 @@ using Ordo.Replication;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Simulates the surroundings of an initialization: the operators who request it, and the cluster ID in an external log.
+/// Simulates the operators who request an initialization, and the cluster ID in an external log.
 /// </summary>
 internal sealed class SimulatedInitialization(SimulationWorld world)
 {
