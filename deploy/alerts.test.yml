@@ -12,6 +12,8 @@ tests:
       - { series: 'ordo_disk_has_free_space{job="ordo", instance="a"}', values: "1x200" }
       - { series: 'ordo_disk_free_bytes{job="ordo", instance="a"}', values: "9e9-1000x200" }
       - { series: 'ordo_quota_used_percent{job="ordo", instance="a"}', values: "79x200" }
+      - { series: 'ordo_sequences_suspended{job="ordo", instance="a"}', values: "0x200" }
+      - { series: 'ordo_new_names_suspended{job="ordo", instance="a"}', values: "0x200" }
       - { series: 'ordo_commit_index{job="ordo", instance="a"}', values: "0+300000x200" }
       - { series: 'ordo_lag_entries{job="ordo", instance="a", member="2"}', values: "90000x200" }
       - { series: 'ordo_build_info{job="ordo", instance="a", version="1"}', values: "1x200" }
@@ -26,6 +28,8 @@ tests:
       - { alertname: OrdoMemberDown, eval_time: 90m }
       - { alertname: OrdoLeaderChanges, eval_time: 90m }
       - { alertname: OrdoRequestsFail, eval_time: 90m }
+      - { alertname: OrdoSequencesSuspended, eval_time: 90m }
+      - { alertname: OrdoNewNamesSuspended, eval_time: 90m }
       - { alertname: OrdoDiskFull, eval_time: 90m }
       - { alertname: OrdoDiskFilling, eval_time: 90m }
       - { alertname: OrdoFlushSlow, eval_time: 90m }
@@ -43,6 +47,8 @@ tests:
       - { series: 'ordo_disk_has_free_space{job="ordo", instance="a"}', values: "0x200" }
       - { series: 'ordo_disk_free_bytes{job="ordo", instance="a"}', values: "15e9-50e6x200" }
       - { series: 'ordo_quota_used_percent{job="ordo", instance="a"}', values: "90x200" }
+      - { series: 'ordo_sequences_suspended{job="ordo", instance="a"}', values: "1x200" }
+      - { series: 'ordo_new_names_suspended{job="ordo", instance="a"}', values: "1x200" }
       - { series: 'ordo_commit_index{job="ordo", instance="a"}', values: "0+300000x200" }
       - { series: 'ordo_lag_entries{job="ordo", instance="a", member="2"}', values: "102000x200" }
       - { series: 'ordo_request_duration_seconds_count{job="ordo", instance="a", operation="next"}', values: "0+1000x200" }
@@ -59,6 +65,8 @@ tests:
           - { labels: '{alertname="OrdoMemberDown", severity="page"}', value: 1 }
           - { labels: '{alertname="OrdoLeaderChanges", severity="ticket"}', value: 1 }
           - { labels: '{alertname="OrdoRequestsFail", severity="page"}', value: 1 }
+          - { labels: '{alertname="OrdoSequencesSuspended", severity="page"}', value: 1 }
+          - { labels: '{alertname="OrdoNewNamesSuspended", severity="ticket"}', value: 1 }
           - { labels: '{alertname="OrdoDiskFull", severity="page"}', value: 1 }
           - { labels: '{alertname="OrdoDiskFilling", severity="ticket"}', value: 1 }
           - { labels: '{alertname="OrdoFlushSlow", severity="ticket"}', value: 1 }

@@ -43,6 +43,22 @@ groups:
           summary: "Over 1% of requests to {{ $labels.instance }} fail as unavailable or with an unknown outcome."
           action: "Check the error responses and the member's log for the cause."
 
+      - alert: OrdoSequencesSuspended
+        expr: max by (job) (ordo_sequences_suspended) > 0
+        for: 5m
+        labels: { severity: page }
+        annotations:
+          summary: "Cluster {{ $labels.job }} was restored, and {{ $value }} of its sequences cannot issue numbers."
+          action: "Export the numbers that are in use, and run 'ordo seq resume --used FILE'."
+
+      - alert: OrdoNewNamesSuspended
+        expr: max by (job) (ordo_new_names_suspended) > 0
+        for: 1h
+        labels: { severity: ticket }
+        annotations:
+          summary: "Cluster {{ $labels.job }} was restored, and new sequences cannot issue numbers."
+          action: "When your file of used numbers covers the whole cluster, run 'ordo seq resume --used FILE --all'."
+
       - alert: OrdoDiskFull
         expr: ordo_disk_has_free_space == 0
         for: 1m

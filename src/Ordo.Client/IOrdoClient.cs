@@ -108,6 +108,17 @@ public sealed record ClusterInfo(
 {
     /// <summary>The log backend and its health, or null if the member did not report it.</summary>
     public ClusterBackend? Backend { get; init; }
+
+    /// <summary>How many sequences are suspended after a restore. A suspended sequence issues no numbers.</summary>
+    /// <remarks>The member answers from its local state, which may lack the latest changes.</remarks>
+    public int SuspendedSequenceCount { get; init; }
+
+    /// <summary>
+    /// Whether new sequence names are suspended after a restore. If so, no request for IDs creates its sequence, and a
+    /// sequence that you create is suspended.
+    /// </summary>
+    /// <remarks>The member answers from its local state, which may lack the latest changes.</remarks>
+    public bool AreNewNamesSuspended { get; init; }
 }
 
 /// <summary>The log backend of a cluster, as one member sees it.</summary>

@@ -175,6 +175,10 @@ internal static partial class ClusterCommand
         }
 
         table.WriteToConsole();
+        foreach (var warning in ClusterWarnings.Find(cluster))
+        {
+            Console.Out.WriteLine(ClusterWarnings.ToLine(warning));
+        }
     }
 
     /// <summary>Abbreviates the commit hash in a version such as <c>1.0.0+0123456789abcdef</c>.</summary>
@@ -192,7 +196,9 @@ internal static partial class ClusterCommand
             cluster.Term,
             [.. cluster.Members.Select(ToJson)],
             cluster.Backend is { } backend ? ToJson(backend) : null,
-            cluster.RespondingMemberId
+            cluster.RespondingMemberId,
+            cluster.SuspendedSequenceCount,
+            cluster.AreNewNamesSuspended
         );
 
     private static BackendJson ToJson(ClusterBackend backend) =>
@@ -215,7 +221,9 @@ internal static partial class ClusterCommand
         long Term,
         IReadOnlyList<MemberJson> Members,
         BackendJson? Backend,
-        int Responder
+        int Responder,
+        int SuspendedSequences,
+        bool NewNamesSuspended
     );
 
     private sealed record BackendJson(string Name, IReadOnlyList<string> Endpoints, bool Healthy, string Detail);

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Ordo.Cli.Clients;
 using Ordo.Client;
 using Ordo.CommandLine;
@@ -11,15 +12,16 @@ internal static class HealthCommand
     {
         var command = new CliCommand(
             "health",
-            "Checks that the cluster has a quorum. The exit code is 0 only if it has one.",
+            "Checks that the cluster has a quorum, and prints warnings. The exit code is 0 only with a quorum.",
             "ordo cluster health",
             "ordo cluster health --timeout 2s --json"
         );
         command.SetAction(async parsed =>
         {
-            var (isHealthy, detail, tolerance) = await CheckAsync(parsed.GetConnection());
+            var (isHealthy, detail, tolerance, warnings) = await CheckAsync(parsed.GetConnection());
+            var verdict = $"{(isHealthy ? "healthy" : "unhealthy")}: {detail}";
             parsed.PrintResult(
-                $"{(isHealthy ? "healthy" : "unhealthy")}: {detail}",
+                string.Join(Environment.NewLine, warnings.Select(ClusterWarnings.ToLine).Prepend(verdict)),
                 new()
                 {
                     ["healthy"] = isHealthy,
@@ -27,6 +29,7 @@ internal static class HealthCommand
                     ["voters"] = tolerance?.Voters,
                     ["reachableVoters"] = tolerance?.ReachableVoters,
                     ["quorum"] = tolerance?.Quorum,
+                    ["warnings"] = new JsonArray([.. warnings]),
                 }
             );
             return isHealthy ? 0 : CommandException.FailureExitCode;
@@ -34,9 +37,7 @@ internal static class HealthCommand
         return command;
     }
 
-    private static async Task<(bool IsHealthy, string Detail, FaultTolerance? Tolerance)> CheckAsync(
-        ConnectionSettings connection
-    )
+    private static async Task<Health> CheckAsync(ConnectionSettings connection)
     {
         try
         {
@@ -46,15 +47,18 @@ internal static class HealthCommand
             var backend = cluster.Backend!;
             var tolerance = backend.Endpoints.Count == 0 ? FaultTolerance.Of(cluster.Members) : null;
             var summary = tolerance?.ToString() ?? $"The log is stored in {backend.Name}";
-            return (
+            return new Health(
                 hasQuorum && backend.IsHealthy,
                 $"{(hasQuorum ? "" : "No quorum. ")}{summary}. {backend.Detail}".TrimEnd(),
-                tolerance
+                tolerance,
+                [.. ClusterWarnings.Find(cluster)]
             );
         }
         catch (OrdoUnavailableException failure)
         {
-            return (false, ClientErrors.GetMessage(failure), null);
+            return new Health(IsHealthy: false, ClientErrors.GetMessage(failure), Tolerance: null, Warnings: []);
         }
     }
+
+    private sealed record Health(bool IsHealthy, string Detail, FaultTolerance? Tolerance, string[] Warnings);
 }

@@ -125,6 +125,8 @@ internal static class ProtocolMapper
             ]
         )
         {
+            SuspendedSequenceCount = reply.SuspendedSequences,
+            AreNewNamesSuspended = reply.NewNamesSuspended,
             Backend = reply.Backend is { } backend
                 ? new ClusterBackend(backend.Name, [.. backend.Endpoints], backend.Healthy, backend.Detail)
                 : null,

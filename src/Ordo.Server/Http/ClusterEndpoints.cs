@@ -98,7 +98,9 @@ internal sealed record ClusterResponse(
     long Term,
     IEnumerable<MemberResponse> Members,
     BackendResponse Backend,
-    [property: Description("The ID of the member that sent this response.")] uint Responder
+    [property: Description("The ID of the member that sent this response.")] uint Responder,
+    [property: Description("How many sequences are suspended after a restore.")] int SuspendedSequences,
+    [property: Description("Whether new sequence names are suspended after a restore.")] bool NewNamesSuspended
 )
 {
     public static ClusterResponse From(DescribeReply cluster) =>
@@ -107,7 +109,9 @@ internal sealed record ClusterResponse(
             cluster.Term,
             cluster.Members.Select(MemberResponse.From),
             BackendResponse.From(cluster.Backend),
-            cluster.ResponderId
+            cluster.ResponderId,
+            cluster.SuspendedSequences,
+            cluster.NewNamesSuspended
         );
 }
 

@@ -90,6 +90,8 @@ internal static class ClusterOperations
             Term = cluster.Term,
             ResponderId = (uint)call.Member.Id,
             ClusterId = cluster.Id?.ToString() ?? "",
+            SuspendedSequences = call.Member.Metrics.Features.SuspendedSequenceCount,
+            NewNamesSuspended = call.Member.Metrics.Features.AreNewNamesSuspended,
             Backend = new Backend
             {
                 Name = cluster.Backend.Name,

@@ -7,10 +7,12 @@ namespace Ordo.Server.Runtime;
 /// The metrics about sequences, registers, topics, leases, locks, the tree and quotas: how much is stored now, and how
 /// many IDs and messages have been added.
 /// </summary>
-/// <remarks>The event loop writes the values, and listeners of the meter read them on any thread.</remarks>
+/// <remarks>The event loop writes the values, and any thread may read them.</remarks>
 internal sealed class FeatureMetrics : IStateListener
 {
     private int _sequenceCount;
+    private int _suspendedSequenceCount;
+    private bool _areNewNamesSuspended;
     private int _idempotencyKeyCount;
     private int _registeredNumberCount;
     private int _topicCount;
@@ -23,6 +25,10 @@ internal sealed class FeatureMetrics : IStateListener
     private long _publishedMessageCount;
 
     public int SequenceCount => Volatile.Read(ref _sequenceCount);
+
+    public int SuspendedSequenceCount => Volatile.Read(ref _suspendedSequenceCount);
+
+    public bool AreNewNamesSuspended => Volatile.Read(ref _areNewNamesSuspended);
 
     public int IdempotencyKeyCount => Volatile.Read(ref _idempotencyKeyCount);
 
@@ -57,6 +63,8 @@ internal sealed class FeatureMetrics : IStateListener
     {
         var topics = state.Topics;
         Volatile.Write(ref _sequenceCount, state.Sequences.Count);
+        Volatile.Write(ref _suspendedSequenceCount, state.Sequences.SuspendedCount);
+        Volatile.Write(ref _areNewNamesSuspended, state.Sequences.AreNewNamesSuspended);
         Volatile.Write(ref _idempotencyKeyCount, state.IdempotencyKeyCount);
         Volatile.Write(ref _registeredNumberCount, state.Registers.RetainedNumberCount);
         Volatile.Write(ref _topicCount, topics.Count);

@@ -267,6 +267,12 @@ internal sealed class MemberMetrics : IDisposable
             stats.StateMachinePosition
         );
         AddGauge("ordo.sequences", "The number of sequences.", _ => Features.SequenceCount);
+        AddGauge("ordo.sequences.suspended", "The number of sequences that are suspended after a restore.", _ =>
+            Features.SuspendedSequenceCount
+        );
+        AddGauge("ordo.new_names.suspended", "1 while new sequence names are suspended after a restore.", _ =>
+            Features.AreNewNamesSuspended ? 1 : 0
+        );
         AddGauge("ordo.idempotency_keys", "The number of stored idempotency keys.", _ => Features.IdempotencyKeyCount);
         AddGauge("ordo.register.numbers", "The number of entries in all registers.", _ =>
             Features.RegisteredNumberCount

@@ -1,4 +1,4 @@
-// The frame of the console: signing in, the navigation, and the warning about an outage.
+// The frame of the console: signing in, the navigation, and the warnings that every view shows.
 import { render } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { get, getToken, setToken, withTimeout } from './api.js';
@@ -10,7 +10,7 @@ import { Lock, Locks } from './views/locks.js';
 import { getHealth } from './views/members.js';
 import { Overview } from './views/overview.js';
 import { Register, Registers } from './views/register.js';
-import { Sequence, Sequences } from './views/sequences.js';
+import { Sequence, Sequences, suspensionWarning } from './views/sequences.js';
 import { Topic, Topics } from './views/topics.js';
 import { Tree } from './views/tree.js';
 import { Users } from './views/users.js';
@@ -104,6 +104,7 @@ function Console({ permissions }) {
       </header>
       <main ref=${main} tabindex="-1">
         ${outage && html`<p class="alert bad outage" role="alert">${outage} This page keeps trying.</p>`}
+        ${cluster.data && suspensionWarning(cluster.data)}
         <${View} key="${id}/${name}" ...${{ name, query, permissions, cluster }} />
       </main>
     </div>

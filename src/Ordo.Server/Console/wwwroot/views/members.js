@@ -39,7 +39,10 @@ export function getHealth({ data: cluster, error }) {
   if (!cluster.backend.healthy) {
     return { text: 'Unavailable', tone: 'bad', outage: cluster.backend.detail };
   }
-  return cluster.members.every(isUp) ? { text: 'Healthy', tone: 'good' } : { text: 'Degraded', tone: 'warning' };
+  if (!cluster.members.every(isUp)) {
+    return { text: 'Degraded', tone: 'warning' };
+  }
+  return cluster.newNamesSuspended ? { text: 'Needs resume', tone: 'warning' } : { text: 'Healthy', tone: 'good' };
 }
 
 export function Members({ cluster, mayChange }) {

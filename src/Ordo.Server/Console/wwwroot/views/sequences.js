@@ -14,7 +14,7 @@ import {
   table,
 } from '../components.js';
 import { openDialog } from '../dialog.js';
-import { formatCount, formatDuration, parseDuration } from '../format.js';
+import { formatCount, formatDuration, parseDuration, plural } from '../format.js';
 import { NameList } from '../name-list.js';
 import { useQuery } from '../query.js';
 import { link } from '../router.js';
@@ -30,7 +30,31 @@ function lastNumber({ format, lastText, last, start }) {
   return isUsed ? html`<code>${lastText ?? last}</code>` : html`<span class="muted">none yet</span>`;
 }
 
+const suspendedBadge = () => badge('suspended', 'warning');
+
+const sequenceStatus = ({ suspended }) => (suspended ? suspendedBadge() : badge('active', 'good'));
+
+function periodStatus({ suspended }, { closed }) {
+  if (closed) {
+    return badge('closed');
+  }
+  return suspended ? suspendedBadge() : badge('open', 'good');
+}
+
+/** New names are resumed last, so they are suspended for as long as anything is. */
+export function suspensionWarning({ suspendedSequences, newNamesSuspended }) {
+  const subject = suspendedSequences > 0 ? `${plural(suspendedSequences, 'sequence')} and new` : 'New';
+  const warning = html`
+    <p class="alert warning">
+      ${subject} sequence names are suspended after a restore, and cannot issue numbers. An admin must export all
+      numbers that are in use, and run <code>ordo seq resume --used FILE --all</code>.
+    </p>
+  `;
+  return newNamesSuspended && warning;
+}
+
 export const sequenceColumns = [
+  ['Status', sequenceStatus],
   ['Last number', lastNumber],
   ['Format', ({ format, step }) => (format ? html`<code>${format}</code>` : `plain IDs, step ${step}`)],
 ];
@@ -55,6 +79,7 @@ export function Sequence({ name, query, permissions }) {
   const actions = result.data && [
     result.data.format && linkButton('Open register', link(['registers', name])),
     result.data.format && button('Preview', () => previewNumber(result.data)),
+    isAdmin && button('Advance', () => advanceSequence(result.data)),
     isAdmin && button('Edit', () => editSequence(result.data)),
   ];
   const render = sequence => html`
@@ -70,6 +95,7 @@ export function Sequence({ name, query, permissions }) {
 
 const summary = sequence =>
   facts({
+    Status: sequenceStatus(sequence),
     'Last number': lastNumber(sequence),
     Format: sequence.formats?.map(
       ({ format, from }) => html`<div><code>${format}</code> ${from && `from ${from}`}</div>`,
@@ -79,7 +105,7 @@ const summary = sequence =>
     Dates: sequence.chronological && 'never go backward',
     'Maximum length': sequence.maxLength,
     'Earlier periods not shown': sequence.omittedPeriods,
-    'First ID': sequence.start,
+    [sequence.period ? 'New periods start at' : 'Starts at']: sequence.start,
     Step: sequence.step,
     'Keys kept for': formatDuration(sequence.keyRetentionMs),
   });
@@ -103,7 +129,7 @@ function periods(sequence, after, isAdmin) {
     table(remaining.slice(0, pageSize), periodKey, [
       ['Period', ({ period }) => html`<a href=${link(['registers', name], { period })}>${period}</a>`],
       hasSeries(sequence) && ['Series', seriesLink],
-      ['Status', row => (row.closed ? badge('closed') : badge('open', 'good'))],
+      ['Status', row => periodStatus(sequence, row)],
       ['Last number', row => html`<code>${row.lastText}</code>`],
       ['Issued', row => formatCount(BigInt(row.last) - BigInt(row.start) + 1n), 'number'],
       ['Void', row => formatCount(row.voids), 'number'],
@@ -119,6 +145,7 @@ function createSequence(prefix) {
   const periodChoices = [['', 'Never'], ...kinds.map(period => [period, `Every ${period}`])];
   openDialog({
     title: 'Create a sequence',
+    description: 'To continue the numbering of another system, create the sequence, and then choose Advance.',
     fields: {
       name: { label: 'Name', required: true, value: prefix },
       format: {
@@ -128,7 +155,6 @@ function createSequence(prefix) {
       period: { label: 'Numbering restarts', type: 'select', choices: periodChoices },
       yearBegins: { label: 'Fiscal year begins', hint: 'Optional. The month and the day, such as 04-01.' },
       maxLength: { label: 'Maximum length', type: 'integer', hint: 'Optional. Longer numbers are rejected.' },
-      start: { label: 'First ID', type: 'integer', value: 1 },
       step: { label: 'Step', type: 'integer', value: 1 },
     },
     submitText: 'Create',
@@ -143,7 +169,7 @@ function createSequence(prefix) {
       const warning = html`
         <p class="alert warning">
           The sequence was created. An earlier sequence with this name was removed before it reached ID ${removedNext}.
-          Lower IDs may already be in use.
+          Lower IDs may already be in use. Choose Advance to continue after them.
         </p>
       `;
       return removedNext ? warning : `Created ${name}.`;
@@ -164,6 +190,24 @@ function previewNumber(sequence) {
     run: async (query, { signal }) => {
       const { text } = await get(`${sequencePath(sequence.name)}/preview`, query, signal);
       return html`<p>The next number is <code>${text}</code>.</p>`;
+    },
+  });
+}
+
+function advanceSequence({ name, format, suspended }) {
+  const hint = format
+    ? 'The complete number, as on the document. Only its period and series are affected.'
+    : 'The highest ID that is already in use.';
+  openDialog({
+    title: `Advance ${name}`,
+    description: 'The sequence will never issue the numbers that it passes. This cannot be undone.',
+    fields: { after: { label: 'Continue after', required: true, hint } },
+    confirmText: name,
+    submitText: 'Advance',
+    run: async json => {
+      const { changed, next } = await send('POST', `${sequencePath(name)}/advance`, { json });
+      const outcome = changed ? `Advanced ${name}.` : 'Nothing changed.';
+      return `${outcome} The next number is ${next}.${suspended ? ' The sequence stays suspended.' : ''}`;
     },
   });
 }

@@ -1,0 +1,26 @@
+using Ordo.Client;
+
+namespace Ordo.Cli.Commands;
+
+/// <summary>Finds the conditions that need an operator even if the cluster has a quorum.</summary>
+internal static class ClusterWarnings
+{
+    public static IEnumerable<string> Find(ClusterInfo cluster)
+    {
+        var count = cluster.SuspendedSequenceCount;
+        if (count > 0)
+        {
+            var subject = count == 1 ? "1 sequence is" : $"{count:N0} sequences are";
+            yield return $"{subject} suspended after a restore, and cannot issue numbers. See 'ordo seq ls'. Export "
+                + "the numbers that are in use, and run 'ordo seq resume --used FILE'.";
+        }
+
+        if (cluster.AreNewNamesSuspended)
+        {
+            yield return "New sequence names are suspended after a restore. When your file of used numbers covers "
+                + "the whole cluster, run 'ordo seq resume --used FILE --all'.";
+        }
+    }
+
+    public static string ToLine(string warning) => $"warning: {warning}";
+}
