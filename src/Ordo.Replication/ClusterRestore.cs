@@ -22,19 +22,13 @@ public static class ClusterRestore
     /// Whether peer connections must use TLS. Without TLS, anyone could pose as a member that has yet to join, and
     /// receive all data.
     /// </param>
-    /// <param name="initialCommands">
-    /// Commands to apply before the cluster starts. For example, a restore blocks sequences, because the old cluster
-    /// may have issued more IDs after the backup. These commands can unblock the sequences.
-    /// </param>
     /// <param name="logBackend">The log backend of the new cluster, or null for the default.</param>
     /// <param name="newGuid">Creates the IDs of the cluster and the directory. Null for random IDs.</param>
-    /// <exception cref="RestoreCommandRejectedException">An initial command was rejected.</exception>
     public static ClusterConfiguration ResetStateAndCreateConfiguration(
         OrdoState state,
         MemberId firstMember,
         IEnumerable<int> otherMembers,
         bool isSecure,
-        IReadOnlyList<Command> initialCommands,
         DateTimeOffset now,
         ILogBackendFactory? logBackend = null,
         Func<Guid>? newGuid = null
@@ -57,15 +51,6 @@ public static class ClusterRestore
         }
 
         state.PrepareForRestoredCluster(members.WrittenSpan, now.ToUnixTimeMilliseconds());
-        foreach (var command in initialCommands)
-        {
-            var result = state.ApplyDuringRestore(command, now.ToUnixTimeMilliseconds());
-            if (result.Status != CommandStatus.Ok)
-            {
-                throw new RestoreCommandRejectedException(command, result);
-            }
-        }
-
         return configuration;
     }
 

@@ -80,25 +80,23 @@ public enum CommandStatus
     /// </summary>
     SequenceRemoved = 34,
 
-    /// <summary>
-    /// The cluster was restored from a backup, which may lack the most recently issued numbers. To prevent duplicates,
-    /// the sequence or one of its periods is blocked until an operator unblocks it. The payload is
-    /// <see cref="FencedSequence"/> or <see cref="FencedPeriod"/>.
-    /// </summary>
-    FencedAfterRestore = 35,
+    /// <summary>The sequence is suspended after a restore. The payload is <see cref="SuspendedSequence"/>.</summary>
+    SequenceSuspended = 35,
 
-    /// <summary>
-    /// Restoring a backup blocks sequences to prevent duplicate numbers. An operator tried to unblock a sequence
-    /// without giving its last issued number. This sequence needs that number, because the backup does not show where
-    /// to continue. See <see cref="RestoreFenceState.Inherited"/>.
-    /// </summary>
-    LastNumberRequired = 36,
+    /// <summary>The sequence cannot resume as an omitted one. See <see cref="Suspension.MustBeNamed"/>.</summary>
+    SequenceMustBeNamed = 36,
 
-    /// <summary>
-    /// Restoring a backup blocks sequences to prevent duplicate numbers. An operator tried to unblock a sequence by
-    /// declaring that it was never used, but the sequence has already issued numbers.
-    /// </summary>
+    /// <summary>The operator stated that the sequence has never issued a number, but it has.</summary>
     SequenceAlreadyUsed = 37,
+
+    /// <summary>A sequence without a format needs a <see cref="ResumeEvidence.Omitted.SkipCount"/>.</summary>
+    SkipRequired = 38,
+
+    /// <summary>New names cannot resume yet. The payload is <see cref="RemainingSuspensions"/>.</summary>
+    SequencesStillSuspended = 39,
+
+    /// <summary>The text is not a number of the sequence. The payload is <see cref="UnrecognizedNumber"/>.</summary>
+    InvalidNumber = 40,
 
     /// <summary>The command needs a register of document numbers, but the sequence issues plain IDs.</summary>
     RegisterNotFound = 48,
@@ -136,13 +134,6 @@ public enum CommandStatus
 
     /// <summary>The document number was moved to an archive file, so the register no longer holds it.</summary>
     NumberArchived = 56,
-
-    /// <summary>
-    /// Restoring a backup blocks sequences to prevent duplicate numbers. To unblock a sequence that has a format, an
-    /// operator gives the last issued number in full, such as R-2026-00017. This request gave a number in another
-    /// format, or asked to skip numbers.
-    /// </summary>
-    FormattedNumberRequired = 57,
 
     /// <summary>
     /// The register cannot be removed, because it still holds numbers. An operator must first move them to an archive
@@ -193,6 +184,12 @@ public enum CommandStatus
 
     /// <summary>The period has reached <see cref="RegisterRules.MaxVoidedNumbersPerPeriod"/>.</summary>
     TooManyVoidedNumbers = 70,
+
+    /// <summary>
+    /// A counter would rise by more than <see cref="RegisterRules.MaxNumbersPerRange"/>. The payload is
+    /// <see cref="DistantNumber"/>.
+    /// </summary>
+    NumberTooFarAhead = 71,
 
     /// <summary>The topic does not exist.</summary>
     TopicNotFound = 80,

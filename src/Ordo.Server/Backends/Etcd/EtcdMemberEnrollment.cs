@@ -25,7 +25,7 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
     private const string FormatKey = "format";
 
     /// <summary>The version of all keys and values below a prefix. Version 1 had no <see cref="FormatKey"/>.</summary>
-    private const long FormatVersion = 5;
+    private const long FormatVersion = 6;
 
     private readonly Lock _markerFileLock = new();
     private readonly Handshake _ownHandshake = context.LocalHandshake;

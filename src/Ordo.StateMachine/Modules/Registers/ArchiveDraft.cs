@@ -25,7 +25,7 @@ internal sealed class ArchiveDraft(
     /// <summary>Whether one of the exported numbers was voided after the export.</summary>
     public bool IsExportOutdated { get; private set; }
 
-    public int ArchivedCount { get; private set; }
+    public long ArchivedCount { get; private set; }
 
     /// <summary>Continues until the work meter reaches a limit. Returns true once the draft is complete.</summary>
     public bool TryComplete(long workLimit)
@@ -52,6 +52,8 @@ internal sealed class ArchiveDraft(
         {
             period.Row = period.Row with { FirstRetainedId = firstRetainedId };
             period.IssuedNumbers = issuedNumbers;
+            period.Ranges.RemoveAll(range => range.LastId < firstRetainedId);
+            period.Ranges.TrimExcess();
             period.VoidedNumbers = voidedNumbers;
         }
 
@@ -77,7 +79,7 @@ internal sealed class ArchiveDraft(
         );
 
         // Replace the row even if it stays the same, so that the draft can pause after every period.
-        var nextRow = period.Row with { FirstRetainedId = period.Row.FirstRetainedId + count };
+        var nextRow = period.Row with { FirstRetainedId = period.GetIdAt(log.FirstOffset + count) };
         _addedHashSum += contentHash.ComputeRecordHash(nextRow);
         yield return new RecordSummary(period.Row.OwnerUserId, contentHash.ComputeRecordHash(period.Row), default);
         if (count == 0)
@@ -106,7 +108,7 @@ internal sealed class ArchiveDraft(
         var remainingVoids = period.VoidedNumbers[voidCount..];
         work.CountScan(remainingVoids.Count + log.Count - count); // The remaining numbers may be copied too.
         _remainders.Add(new Remainder(period, nextRow.FirstRetainedId, log.WithoutFirst(count), remainingVoids));
-        ArchivedCount += count;
+        ArchivedCount += nextRow.FirstRetainedId - period.Row.FirstRetainedId;
     }
 
     /// <summary>What a period keeps.</summary>

@@ -5,7 +5,7 @@ namespace Ordo.StateMachine;
 /// <summary>Read-only access to the registers.</summary>
 public interface IRegistersView
 {
-    /// <summary>The number of entries in all registers, not counting archived ones.</summary>
+    /// <summary>The number of entries in all registers, not counting archived ones and those in ranges.</summary>
     int RetainedNumberCount { get; }
 
     /// <summary>Describes the register of a sequence. Returns null if it has none.</summary>

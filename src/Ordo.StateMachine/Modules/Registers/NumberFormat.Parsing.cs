@@ -1,7 +1,4 @@
 using System;
-using System.Collections.Generic;
-using System.Globalization;
-using System.Linq;
 
 namespace Ordo.StateMachine;
 
@@ -10,138 +7,134 @@ namespace Ordo.StateMachine;
 /// <param name="Series">The series, or an empty string if the format has none.</param>
 public readonly record struct ParsedNumber(DateOnly Date, string Series, long Id);
 
-// This file turns the text of a number back into its date, series and ID.
+// This file turns the text of a number back into its date, series and ID. Resuming after a restore parses millions of
+// numbers, so the parser works on spans and does not try every day of a year.
 public sealed partial class NumberFormat
 {
     /// <summary>Parses a number. Returns null unless this format can print exactly this text.</summary>
-    public ParsedNumber? ParseNumber(string text)
+    public ParsedNumber? ParseNumber(ReadOnlySpan<char> text)
     {
-        if (SplitIntoFields(text) is not { } fields || FindDate(fields.DateValues) is not { } date)
-        {
-            return null;
-        }
-
-        var isExact = CreateTemplateForDate(date, fields.Series).Format(fields.Id) == text;
-        return isExact ? new ParsedNumber(date, fields.Series, fields.Id) : null;
-    }
-
-    /// <summary>
-    /// Parses a number as feature level 1 does, without checking that the date fields agree with each other. The
-    /// results of logged commands depend on this behavior, so it must not change.
-    /// </summary>
-    internal ParsedNumber? ParseNumberAtInitialLevel(string text)
-    {
-        if (SplitIntoFields(text) is not { DateValues: var values } fields)
-        {
-            return null;
-        }
-
-        var year = FindYear(values) ?? PeriodRule.MinDocumentDate.Year;
-        var month = values.GetValueOrDefault(FormatField.Month, _periodRule.YearStartMonthDay / 100);
-        var day = values.GetValueOrDefault(FormatField.Day, _periodRule.YearStartMonthDay % 100);
-        return PeriodRule.IsValidYear(year) && PeriodRule.TryParseDate($"{year:D4}-{month:D2}-{day:D2}", out var date)
-            ? new ParsedNumber(date, fields.Series, fields.Id)
-            : null;
-    }
-
-    /// <summary>Tries each possible length of the ID. At most one of them fits the text.</summary>
-    private NumberFields? SplitIntoFields(string text)
-    {
-        var fixedLength = _segments.Sum(static segment => segment.GetLength(idDigits: 0, seriesLength: 0));
+        // Try each possible length of the ID. At most one of them fits the text.
         for (var idDigits = _minIdDigits; idDigits <= MaxIdDigits; idDigits++)
         {
-            var seriesLength = text.Length - fixedLength - idDigits;
+            var seriesLength = text.Length - _fixedLength - idDigits;
             var isPossibleLength = HasSeries ? seriesLength > 0 : seriesLength == 0;
-            if (isPossibleLength && SplitIntoFields(text, idDigits, seriesLength) is { } fields)
+            if (isPossibleLength && ParseFields(text, idDigits, seriesLength) is { } number)
             {
-                return fields;
+                return number;
             }
         }
 
         return null;
     }
 
-    private NumberFields? SplitIntoFields(ReadOnlySpan<char> text, int idDigits, int seriesLength)
+    private ParsedNumber? ParseFields(ReadOnlySpan<char> text, int idDigits, int seriesLength)
     {
-        var fields = new NumberFields(DateValues: [], Series: "", Id: 0);
+        Span<DateField> dateFields = stackalloc DateField[_segments.Count];
+        var dateFieldCount = 0;
+        var (series, id) = ("", 0L);
+        var start = 0;
         foreach (var segment in _segments)
         {
-            var part = text[..segment.GetLength(idDigits, seriesLength)];
-            text = text[part.Length..];
-            var isNumeric = long.TryParse(part, NumberStyles.None, CultureInfo.InvariantCulture, out var value);
+            var part = text.Slice(start, segment.GetLength(idDigits, seriesLength));
             switch (segment.Field)
             {
                 case FormatField.Literal when part.SequenceEqual(segment.Literal):
-                case FormatField.Luhn or FormatField.Mod97 when isNumeric:
+                case FormatField.Luhn
+                or FormatField.Mod97 when part.SequenceEqual(CheckDigits.Compute(CheckDigitKind, text[..start])):
                     break;
                 case FormatField.Series:
-                    fields = fields with { Series = part.ToString() };
+                    series = part.ToString();
                     break;
-                case FormatField.Id when isNumeric:
-                    fields = fields with { Id = value };
+                case FormatField.Id when idDigits > _minIdDigits && part[0] == '0':
+                    return null;
+                case FormatField.Id when SequenceRules.ParseId(part) is { } value:
+                    id = value;
                     break;
-                case var field when isNumeric && FormatField.AnyDate.HasFlag(field):
-                    fields.DateValues[field] = (int)value;
+                case var field when FormatField.AnyDate.HasFlag(field) && SequenceRules.ParseId(part) is { } value:
+                    dateFields[dateFieldCount++] = new DateField(field, (int)value);
                     break;
                 default:
                     return null;
             }
+
+            start += part.Length;
         }
 
-        var printedDigits = Math.Max(_minIdDigits, fields.Id.ToString(CultureInfo.InvariantCulture).Length);
-        return idDigits == printedDigits && SeriesRules.Validate(fields.Series) is null ? fields : null;
+        return SeriesRules.Validate(series) is null && FindDate(dateFields[..dateFieldCount]) is { } date
+            ? new ParsedNumber(date, series, id)
+            : null;
     }
 
     /// <summary>Returns the first day whose date fields have the given values, or null if there is none.</summary>
-    private DateOnly? FindDate(Dictionary<FormatField, int> values)
+    private DateOnly? FindDate(ReadOnlySpan<DateField> fields)
     {
         // A number without a year can show February 29.
         const int leapYear = 2004;
-        var year = FindYear(values) ?? leapYear;
+        var year = FindYear(fields) ?? leapYear;
         if (!PeriodRule.IsValidYear(year))
         {
             return null;
         }
 
-        var end = _periodRule.GetYearStartDate(year + 1);
-        for (var date = _periodRule.GetYearStartDate(year); date < end; date = date.AddDays(1))
+        // A fiscal or ISO year can reach beyond the valid dates, and a snapshot with such a date does not load.
+        var yearStart = _periodRule.GetYearStartDate(year);
+        var yearEnd = _periodRule.GetYearStartDate(year + 1);
+        var date = yearStart < PeriodRule.MinDocumentDate ? PeriodRule.MinDocumentDate : yearStart;
+        while (date < yearEnd && date <= PeriodRule.MaxDocumentDate)
         {
-            // A fiscal or ISO year can reach beyond the valid dates, and a snapshot with such a date does not load.
-            if (
-                PeriodRule.ValidateDate(date) is null
-                && values.All(field => GetDateFieldValue(field.Key, date) == field.Value)
-            )
+            if (FindMismatch(fields, date) is not var (field, value))
             {
                 return date;
+            }
+
+            // Skip only days on which this field cannot have its value.
+            var earliest = field switch
+            {
+                FormatField.Quarter => yearStart.AddMonths(3 * (value - 1)),
+                FormatField.Week => yearStart.AddDays(7 * (value - 1)),
+                FormatField.Day when value > date.Day => date.AddDays(value - date.Day),
+                FormatField.Day or FormatField.Month => date.AddDays(1 - date.Day).AddMonths(1),
+                _ => yearEnd,
+            };
+            date = earliest > date ? earliest : date.AddDays(1);
+        }
+
+        return null;
+    }
+
+    private DateField? FindMismatch(ReadOnlySpan<DateField> fields, DateOnly date)
+    {
+        foreach (var field in fields)
+        {
+            if (GetDateFieldValue(field.Field, date) != field.Value)
+            {
+                return field;
             }
         }
 
         return null;
     }
 
-    private int? FindYear(Dictionary<FormatField, int> values)
+    private int? FindYear(ReadOnlySpan<DateField> fields)
     {
         const int century = 2000;
         var yearsUntilEnd = _periodRule.HasFiscalYear ? 1 : 0;
-        if (values.TryGetValue(FormatField.Year, out var year))
+        int? year = null;
+        foreach (var (field, value) in fields)
         {
-            return year;
+            year ??= field switch
+            {
+                FormatField.Year => value,
+                FormatField.ShortYear => century + value,
+                FormatField.EndYear => value - yearsUntilEnd,
+                FormatField.ShortEndYear => century + ((value + 100 - yearsUntilEnd) % 100),
+                _ => null,
+            };
         }
 
-        if (values.TryGetValue(FormatField.ShortYear, out year))
-        {
-            return century + year;
-        }
-
-        if (values.TryGetValue(FormatField.EndYear, out year))
-        {
-            return year - yearsUntilEnd;
-        }
-
-        return values.TryGetValue(FormatField.ShortEndYear, out year)
-            ? century + ((year + 100 - yearsUntilEnd) % 100)
-            : null;
+        return year;
     }
 
-    private readonly record struct NumberFields(Dictionary<FormatField, int> DateValues, string Series, long Id);
+    private readonly record struct DateField(FormatField Field, int Value);
 }

@@ -43,6 +43,7 @@ public sealed partial class NumberFormat
     private readonly List<FormatSegment> _segments = [];
     private FormatField _fields;
     private int _minIdDigits;
+    private int _fixedLength; // The length of a number without its ID and series.
 
     private NumberFormat(string text, PeriodRule rule) => (Pattern, _periodRule) = (text, rule);
 
@@ -74,6 +75,14 @@ public sealed partial class NumberFormat
 
     private bool HasCheckDigits => HasField(FormatField.AnyCheck);
 
+    private CheckDigitKind CheckDigitKind =>
+        (_fields & FormatField.AnyCheck) switch
+        {
+            FormatField.Luhn => CheckDigitKind.Luhn,
+            FormatField.Mod97 => CheckDigitKind.Mod97,
+            _ => CheckDigitKind.None,
+        };
+
     /// <summary>
     /// Returns an error message if a format is malformed or could give two numbers the same text, and otherwise null.
     /// </summary>
@@ -95,12 +104,7 @@ public sealed partial class NumberFormat
         return new NumberTemplate(date, Render(..idIndex), _minIdDigits, Render((idIndex + 1)..checkIndex))
         {
             Series = series,
-            CheckDigitKind = (_fields & FormatField.AnyCheck) switch
-            {
-                FormatField.Luhn => CheckDigitKind.Luhn,
-                FormatField.Mod97 => CheckDigitKind.Mod97,
-                _ => CheckDigitKind.None,
-            },
+            CheckDigitKind = CheckDigitKind,
             TextAfterCheckDigits = Render((checkIndex + 1)..),
         };
 
@@ -225,6 +229,7 @@ public sealed partial class NumberFormat
             index = end + 1;
         }
 
+        _fixedLength = _segments.Sum(static segment => segment.GetLength(idDigits: 0, seriesLength: 0));
         return _minIdDigits > 0 ? null : "A format needs {id} for the counter, as in INV-{yyyy}-{id:00000}.";
     }
 

@@ -25,8 +25,17 @@ internal sealed class Period(PeriodRow row)
 
     /// <summary>
     /// The issued numbers that the register still stores. Archiving removes numbers after a client has exported them.
+    /// Each record is an <see cref="IssuedNumberRow"/>, and stands for one number or for a range.
     /// </summary>
     public RecordLog IssuedNumbers { get; set; } = new(MinRecordLogBlockBytes);
+
+    /// <summary>
+    /// Where the ranges are in <see cref="IssuedNumbers"/>, in order. Between them, IDs and offsets rise together.
+    /// </summary>
+    public List<(long Offset, long FirstId, long LastId)> Ranges { get; } = [];
+
+    /// <summary>The ID that follows the last record in <see cref="IssuedNumbers"/>.</summary>
+    public long NextStoredId => GetIdAt(IssuedNumbers.NextOffset);
 
     /// <summary>The voided numbers, sorted by ID.</summary>
     public List<VoidedNumberRow> VoidedNumbers { get; set; } = [];
@@ -65,10 +74,17 @@ internal sealed class Period(PeriodRow row)
     public bool TryFindRetainedNumber(long id, out IssuedNumberRow number)
     {
         var isRetained = id >= Row.FirstRetainedId && id <= Row.LastIssuedId;
-        number = isRetained
-            ? IssuedNumberRow.Read(IssuedNumbers[IssuedNumbers.FirstOffset + (id - Row.FirstRetainedId)].Span)
-            : default;
+        number = isRetained ? IssuedNumberRow.Read(IssuedNumbers[GetOffsetOf(id)].Span) : default;
         return isRetained;
+    }
+
+    /// <summary>Returns the first ID of the record at an offset of <see cref="IssuedNumbers"/>.</summary>
+    public long GetIdAt(long offset)
+    {
+        var earlier = CountBelow(Ranges, offset, static range => range.Offset);
+        return earlier == 0
+            ? Row.FirstRetainedId + (offset - IssuedNumbers.FirstOffset)
+            : Ranges[earlier - 1].LastId + (offset - Ranges[earlier - 1].Offset);
     }
 
     /// <summary>Returns whether a number in a range is void. The range includes both ends.</summary>
@@ -84,13 +100,28 @@ internal sealed class Period(PeriodRow row)
     /// </summary>
     public int FindVoidedNumberIndex(long id)
     {
-        var (low, high) = (0, VoidedNumbers.Count);
+        var index = CountBelow(VoidedNumbers, id, static row => row.NumberId);
+        return index < VoidedNumbers.Count && VoidedNumbers[index].NumberId == id ? index : ~index;
+    }
+
+    private long GetOffsetOf(long id)
+    {
+        var begun = CountBelow(Ranges, id + 1, static range => range.FirstId);
+        return begun == 0
+            ? IssuedNumbers.FirstOffset + (id - Row.FirstRetainedId)
+            : Ranges[begun - 1].Offset + Math.Max(0, id - Ranges[begun - 1].LastId);
+    }
+
+    /// <summary>Counts the items of a sorted list whose key is below a limit.</summary>
+    private static int CountBelow<T>(List<T> items, long limit, Func<T, long> getKey)
+    {
+        var (low, high) = (0, items.Count);
         while (low < high)
         {
             var middle = (low + high) / 2;
-            (low, high) = VoidedNumbers[middle].NumberId < id ? (middle + 1, high) : (low, middle);
+            (low, high) = getKey(items[middle]) < limit ? (middle + 1, high) : (low, middle);
         }
 
-        return low < VoidedNumbers.Count && VoidedNumbers[low].NumberId == id ? low : ~low;
+        return low;
     }
 }

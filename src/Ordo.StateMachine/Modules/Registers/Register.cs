@@ -20,7 +20,7 @@ internal sealed class Register(
     private readonly ByteWriter _scratch = new();
     private readonly SortedList<PeriodKey, Period> _periods = [];
     private readonly List<NumberFormatRow> _formatRows = [];
-    private readonly List<NumberFormat> _parsedFormats = []; // Has the same indexes as _formatRows.
+    private readonly FormatSchedule _formats = new(row.PeriodRule, []);
 
     private RegisterRow _row = row;
     private Period? _latestUsedPeriod;
@@ -29,8 +29,10 @@ internal sealed class Register(
 
     public SeriesTable Series { get; } = new();
 
-    /// <summary>Whether every number belongs to a series. All formats of a register agree on this.</summary>
-    public bool HasSeries => _parsedFormats[0].HasSeries;
+    /// <inheritdoc cref="FormatSchedule.HasSeries"/>
+    public bool HasSeries => _formats.HasSeries;
+
+    public bool HasIssuedNumbers => _latestUsedPeriod is not null;
 
     /// <summary>The periods, ordered by date and then by series.</summary>
     public IList<Period> Periods => _periods.Values;
@@ -44,10 +46,8 @@ internal sealed class Register(
     /// <summary>The formats, ordered by the period in which they take effect.</summary>
     public IReadOnlyList<NumberFormatRow> FormatRows => _formatRows;
 
-    /// <summary>
-    /// How many issued numbers the register still stores. Archiving removes numbers after a client has exported them.
-    /// </summary>
-    public int RetainedNumberCount => _periods.Values.Sum(static period => period.IssuedNumbers.Count);
+    /// <summary>Whether the register has numbers that are not archived.</summary>
+    public bool HasRetainedNumbers => _periods.Values.Any(static period => period.IssuedNumbers.Count > 0);
 
     /// <summary>
     /// How many numbers were ever archived, modulo 2^64. A paged read uses this count to detect that numbers were
@@ -68,16 +68,7 @@ internal sealed class Register(
     /// <summary>Returns when a period was closed, in Unix milliseconds, or 0 if it is open.</summary>
     public long GetClosedAtMs(DateOnly periodStart) => FindSharedPeriod(periodStart)?.Row.ClosedAtMs ?? 0;
 
-    public NumberFormat GetFormat(DateOnly periodStart)
-    {
-        var index = _formatRows.Count - 1;
-        while (index > 0 && _formatRows[index].EffectiveFromDate > periodStart)
-        {
-            index--;
-        }
-
-        return _parsedFormats[index];
-    }
+    public NumberFormat GetFormat(DateOnly periodStart) => _formats.GetFormat(periodStart);
 
     public NumberTemplate GetNumberTemplate(DateOnly date, string series)
     {
@@ -127,11 +118,11 @@ internal sealed class Register(
 
     /// <summary>
     /// The day on which a new format begins by default. This is the day after the end of the last period in use, or the
-    /// default date if no period is in use. A period is in use if it has issued a number that is not void.
+    /// default date if no period is in use. A period is in use if it has passed a number that is not void.
     /// </summary>
     public DateOnly NextUnusedPeriodStart =>
         _periods.Values.LastOrDefault(static period =>
-            period.Row.LastIssuedId >= period.Row.StartId + period.VoidedNumbers.Count
+            period.Row.LastIssuedId >= period.Row.DeclaredStartId + period.VoidedNumbers.Count
         )
             is { } last
             ? Row.PeriodRule.GetNextPeriodStartDate(last.Row.PeriodStartDate)
@@ -152,11 +143,10 @@ internal sealed class Register(
                 GetMemoryFootprint(_formatRows[^1])
             );
             _formatRows.RemoveAt(_formatRows.Count - 1);
-            _parsedFormats.RemoveAt(_parsedFormats.Count - 1);
         }
 
         _formatRows.Add(next);
-        _parsedFormats.Add(NumberFormat.Parse(next.FormatPattern, Row.PeriodRule));
+        _formats.SetFormatFrom(next.EffectiveFromDate, next.FormatPattern);
         contentHash.Add(next);
         quotas.AddUsage(QuotaResource.Registers, next.OwnerUserId, GetMemoryFootprint(next));
     }
@@ -165,46 +155,39 @@ internal sealed class Register(
     public void MarkExtended() => contentHash.ReplaceRecordAndUpdateHash(ref _row, _row with { IsExtended = true });
 
     /// <summary>Issues the next numbers of a period. The caller must have checked for overflow and quota.</summary>
-    public void IssueNumbers(
-        Period period,
-        long count,
-        DateOnly date,
-        CommandContext context,
-        long timeMs,
-        ReadOnlySpan<byte> key
-    )
+    public void IssueNumbers(Period period, long count, DateOnly date, CommandContext context, ReadOnlySpan<byte> key)
     {
-        IssuedNumberRow.Write(_scratch, context.LogPosition, date, timeMs, context.OwnerUserId, key);
+        IssuedNumberRow.Write(_scratch, context.LogPosition, date, context.WallClockMs, context.OwnerUserId, key);
         AddIssuedNumberRecord(period, _scratch.WrittenSpan, count);
+        SetLastNumber(period, period.Row.LastIssuedId + count, date);
+    }
+
+    /// <summary>Raises a period to a higher number, and stores one record for all numbers up to that one.</summary>
+    public void AddRange(Period period, ParsedNumber last, CommandContext context)
+    {
+        var count = last.Id - period.Row.LastIssuedId;
+        IssuedNumberRow.WriteRange(_scratch, context.LogPosition, last.Date, count, context.OwnerUserId);
+        AddRangeRecord(period, _scratch.WrittenSpan, count);
+        SetLastNumber(period, last.Id, last.Date);
+    }
+
+    /// <summary>Moves the start of a period that has not issued a number.</summary>
+    public void SetStartId(Period period, long startId) =>
         contentHash.ReplaceRecordAndUpdateHash(
             ref period.Row,
             period.Row with
             {
-                LastIssuedId = period.Row.LastIssuedId + count,
-                LastDocumentDate = date > period.Row.LastDocumentDate ? date : period.Row.LastDocumentDate,
+                StartId = startId,
+                FirstRetainedId = startId,
+                LastIssuedId = startId - 1,
             }
         );
-        UpdateLatestUsedPeriod(period);
-    }
 
-    /// <summary>
-    /// Advances a period so that its next ID is above <paramref name="id"/>. The skipped numbers get no register
-    /// entries, as if they were already archived. The caller may skip numbers only if the period stores no entries.
-    /// </summary>
-    public void SkipPastId(Period period, long id)
+    public void AddRangeRecord(Period period, ReadOnlySpan<byte> record, long numberCount)
     {
-        if (id > period.Row.LastIssuedId)
-        {
-            contentHash.ReplaceRecordAndUpdateHash(
-                ref period.Row,
-                period.Row with
-                {
-                    LastIssuedId = id,
-                    FirstRetainedId = id + 1,
-                }
-            );
-            UpdateLatestUsedPeriod(period);
-        }
+        var firstId = period.NextStoredId;
+        period.Ranges.Add((period.IssuedNumbers.NextOffset, firstId, firstId + numberCount - 1));
+        AddIssuedNumberRecord(period, record);
     }
 
     /// <summary>Appends the record of an issued number to its period, once for each number of a request.</summary>
@@ -299,14 +282,24 @@ internal sealed class Register(
         return new RecordSummary(
             number.OwnerUserId,
             IncrementalStateHash.ComputeRecordHash(record, hashSeed),
-            RegisterFootprint.ForIssuedNumbers(1, number.IdempotencyKey.Length)
+            number.IsRange
+                ? RegisterFootprint.ForRanges(1)
+                : RegisterFootprint.ForIssuedNumbers(1, number.IdempotencyKey.Length)
         );
+    }
+
+    private void SetLastNumber(Period period, long id, DateOnly date)
+    {
+        var lastDate = date > period.Row.LastDocumentDate ? date : period.Row.LastDocumentDate;
+        var raised = period.Row with { LastIssuedId = id, LastDocumentDate = lastDate };
+        contentHash.ReplaceRecordAndUpdateHash(ref period.Row, raised);
+        UpdateLatestUsedPeriod(period);
     }
 
     private void UpdateLatestUsedPeriod(Period period)
     {
         var isLater = _latestUsedPeriod is null || period.Row.Key.CompareTo(_latestUsedPeriod.Row.Key) > 0;
-        if (isLater && period.Row.LastIssuedId >= period.Row.StartId)
+        if (isLater && period.Row.HasIssuedNumbers)
         {
             _latestUsedPeriod = period;
         }
@@ -320,20 +313,8 @@ internal sealed class Register(
     public static QuotaUsage GetMemoryFootprint(VoidedNumberRow voidRow) =>
         RegisterFootprint.ForVoidedNumber(voidRow.RegisterName.Length + voidRow.Series.Length, voidRow.Reason.Length);
 
-    /// <summary>Parses a formatted number. Returns null if it does not match the format of its period.</summary>
-    public ParsedNumber? ParseNumber(string text)
-    {
-        foreach (var format in _parsedFormats)
-        {
-            var parsed = Row.IsExtended ? format.ParseNumber(text) : format.ParseNumberAtInitialLevel(text);
-            if (parsed is { } number && GetFormat(Row.PeriodRule.GetPeriodStartDate(number.Date)) == format)
-            {
-                return number;
-            }
-        }
-
-        return null;
-    }
+    /// <inheritdoc cref="FormatSchedule.ParseNumber"/>
+    public ParsedNumber? ParseNumber(string text) => _formats.ParseNumber(text);
 
     /// <summary>Finds an issued number by its formatted text, such as R-2026-00042.</summary>
     public CommandStatus FindIssuedNumber(string number, out Period? period, out long id)

@@ -17,6 +17,9 @@ internal static class RegisterFootprint
 
     public static QuotaUsage ForIssuedNumbers(long count, int keyLength) => new(count, count * (32 + keyLength));
 
+    /// <remarks>The numbers in a range do not count toward the limit of retained numbers.</remarks>
+    public static QuotaUsage ForRanges(long count) => new(0, count * 160);
+
     public static QuotaUsage ForVoidedNumber(int nameLength, int reasonLength) =>
         new(0, 160 + (2 * (nameLength + reasonLength)));
 }

@@ -10,4 +10,7 @@ internal enum RegisterRecordKind : byte
     RegisterPeriod = 3,
     IssuedNumber = 4,
     VoidedNumber = 5,
+
+    /// <summary>These records are written among the issued numbers of their period.</summary>
+    NumberRange = 6,
 }

@@ -2,28 +2,21 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>
-/// The payload of <see cref="CommandStatus.FencedAfterRestore"/> for a register. Restoring a backup blocks every
-/// period, because the backup may lack numbers that are already in use. An operator has not unblocked the requested
-/// period yet.
-/// </summary>
-/// <param name="BackupTimeMs">The cluster time of the backup, in Unix milliseconds.</param>
-/// <param name="LastId">The last number of the period according to the backup.</param>
-public sealed record FencedPeriod(long BackupTimeMs, long LastId, NumberTemplate Template) : ResultPayload
+/// <summary>The payload of <see cref="CommandStatus.NumberTooFarAhead"/>.</summary>
+/// <param name="HighestAllowedNumber">The highest number to which one command can raise the counter now.</param>
+public sealed record DistantNumber(string Number, string HighestAllowedNumber) : ResultPayload
 {
-    internal static ResultDefinition Definition { get; } = new(kind: 32, Read);
+    internal static ResultDefinition Definition { get; } = new(kind: 39, Read);
 
     internal override ResultDefinition GetDefinition() => Definition;
 
     internal override void WriteFields(ByteWriter writer)
     {
-        writer.WriteVarInt64(BackupTimeMs);
-        writer.WriteVarInt64(LastId);
-        Template.WriteTo(writer);
+        writer.WriteString(Number);
+        writer.WriteString(HighestAllowedNumber);
     }
 
-    private static FencedPeriod Read(ref ByteReader reader) =>
-        new(reader.ReadVarInt64(), reader.ReadVarInt64(), NumberTemplate.Read(ref reader));
+    private static DistantNumber Read(ref ByteReader reader) => new(reader.ReadString(), reader.ReadString());
 }
 
 /// <summary>The payload of <see cref="CommandStatus.PeriodClosed"/>.</summary>
@@ -72,7 +65,7 @@ public sealed record ChangedFormat(string FromPeriod) : ResultPayload
 }
 
 /// <summary>How many numbers an <see cref="ArchiveNumbersCommand"/> has removed.</summary>
-public sealed record ArchivedNumbers(int Count) : ResultPayload
+public sealed record ArchivedNumbers(long Count) : ResultPayload
 {
     internal static ResultDefinition Definition { get; } = new(kind: 35, Read);
 
@@ -80,7 +73,7 @@ public sealed record ArchivedNumbers(int Count) : ResultPayload
 
     internal override void WriteFields(ByteWriter writer) => writer.WriteVarUInt64((ulong)Count);
 
-    private static ArchivedNumbers Read(ref ByteReader reader) => new(reader.ReadBoundedVarInt32(int.MaxValue));
+    private static ArchivedNumbers Read(ref ByteReader reader) => new((long)reader.ReadVarUInt64());
 }
 
 /// <summary>The payload of <see cref="CommandStatus.NumberTooLong"/>.</summary>

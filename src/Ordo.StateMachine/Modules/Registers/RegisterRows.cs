@@ -116,6 +116,14 @@ internal readonly record struct PeriodRow(
     /// </summary>
     public int SeriesIndex { get; init; }
 
+    /// <summary>
+    /// The start with which the period was created. If an <see cref="AdvanceSequenceCommand"/> has moved
+    /// <see cref="StartId"/>, the numbers in between were issued elsewhere.
+    /// </summary>
+    public long DeclaredStartId { get; init; } = StartId;
+
+    public bool HasIssuedNumbers => LastIssuedId >= StartId;
+
     public PeriodKey Key => new(PeriodStartDate, Series);
 
     public void WriteTo(ByteWriter writer)
@@ -129,6 +137,7 @@ internal readonly record struct PeriodRow(
         writer.WriteUInt64((ulong)LastIssuedId);
         writer.WriteUInt32((uint)LastDocumentDate.DayNumber);
         writer.WriteUInt64((ulong)ClosedAtMs);
+        writer.WriteVarUInt64((ulong)DeclaredStartId);
         writer.WriteVarUInt64(OwnerUserId);
 
         // Only a series has an index. Testing both lets the hash detect a flipped bit in SeriesIndex.
@@ -158,6 +167,7 @@ internal readonly record struct PeriodRow(
             (long)reader.ReadUInt64()
         )
         {
+            DeclaredStartId = (long)reader.ReadVarUInt64(),
             OwnerUserId = reader.ReadVarUInt64(),
         };
         if (reader.RemainingBytes > 0)
@@ -170,7 +180,8 @@ internal readonly record struct PeriodRow(
         }
 
         if (
-            start < 0
+            row.DeclaredStartId < 0
+            || start < row.DeclaredStartId
             || last < start - 1
             || last == long.MaxValue
             || firstRetainedId < start
@@ -239,7 +250,7 @@ internal readonly record struct VoidedNumberRow(
         );
 }
 
-/// <summary>The fields of an issued number, read in place from its snapshot record.</summary>
+/// <summary>The fields of an issued number or of a range of numbers, read in place from its snapshot record.</summary>
 internal readonly ref struct IssuedNumberRow
 {
     /// <summary>
@@ -252,15 +263,18 @@ internal readonly ref struct IssuedNumberRow
 
     /// <summary>
     /// When the number was issued, in Unix milliseconds, according to the member that received the request. The value
-    /// is 0 if the cluster was restored from a backup that lacks the number.
+    /// is 0 for a range.
     /// </summary>
     public long IssuedAtMs { get; private init; }
 
     /// <summary>
-    /// Whether the number was missing from a restored backup, and was added to the register afterward. The real
-    /// document date is then unknown, and <see cref="DocumentDate"/> is used only to format the number.
+    /// Whether the record stands for the numbers that a counter passed when an operator raised it. Their real document
+    /// dates are unknown, and <see cref="DocumentDate"/> is used only to format them.
     /// </summary>
-    public bool AreDetailsLostInRestore => IssuedAtMs == 0;
+    public bool IsRange { get; private init; }
+
+    /// <summary>How many numbers the record stands for.</summary>
+    public int Count { get; private init; }
 
     /// <summary>The ID of the user whose quota the number counts against, or 0 if the number has no owner.</summary>
     public ulong OwnerUserId { get; private init; }
@@ -286,6 +300,16 @@ internal readonly ref struct IssuedNumberRow
         writer.WriteBytes(key);
     }
 
+    public static void WriteRange(ByteWriter writer, ulong position, DateOnly date, long count, ulong owner)
+    {
+        writer.Clear();
+        writer.WriteByte((byte)RegisterRecordKind.NumberRange);
+        writer.WriteVarUInt64(position);
+        writer.WriteVarUInt64((ulong)date.DayNumber);
+        writer.WriteVarUInt64((ulong)count);
+        writer.WriteVarUInt64(owner);
+    }
+
     public static IssuedNumberRow Read(ReadOnlySpan<byte> record)
     {
         TryRead(record, out var row);
@@ -295,15 +319,19 @@ internal readonly ref struct IssuedNumberRow
     public static bool TryRead(ReadOnlySpan<byte> record, out IssuedNumberRow row)
     {
         var reader = new ByteReader(record[1..]);
+        var isRange = record[0] == (byte)RegisterRecordKind.NumberRange;
         row = new IssuedNumberRow
         {
+            IsRange = isRange,
             IssuedAtLogPosition = reader.ReadVarUInt64(),
             DocumentDate = NumberFormatRow.ReadDate(ref reader),
-            IssuedAtMs = (long)reader.ReadVarUInt64(),
+            Count = isRange ? reader.ReadBoundedVarInt32(RegisterRules.MaxNumbersPerRange) : 1,
+            IssuedAtMs = isRange ? 0 : (long)reader.ReadVarUInt64(),
             OwnerUserId = reader.ReadVarUInt64(),
-            IdempotencyKey = reader.ReadBytes(reader.RemainingBytes),
+            IdempotencyKey = isRange ? [] : reader.ReadBytes(reader.RemainingBytes),
         };
-        return !reader.HasFailed
+        return reader.IsFullyConsumed
+            && row.Count > 0
             && row.IssuedAtMs is >= 0 and <= CommandCodec.MaxUnixTimeMs
             && (row.IdempotencyKey.IsEmpty || IdempotencyKeyRules.IsValid(row.IdempotencyKey));
     }

@@ -160,12 +160,12 @@ internal sealed partial class RegisterTable
             : null;
     }
 
-    /// <summary>Returns the first days of the periods from a date on that have issued a number, in order.</summary>
+    /// <summary>Returns the first days of the periods from a date on that have passed a number, in order.</summary>
     private static List<DateOnly> FindPeriodsWithNumbers(Register register, DateOnly from) =>
         [
             .. register
                 .Periods.Where(period =>
-                    period.Row.PeriodStartDate >= from && period.Row.LastIssuedId >= period.Row.StartId
+                    period.Row.PeriodStartDate >= from && period.Row.LastIssuedId >= period.Row.DeclaredStartId
                 )
                 .Select(static period => period.Row.PeriodStartDate)
                 .Distinct(),

@@ -51,7 +51,7 @@ internal sealed partial class RegisterTable
                 : CommandResult.FromStatus(CommandStatus.RegisterNotFound);
         }
 
-        if (CheckNextNumbers(register, date, series, count: 1) is { } rejection)
+        if (CheckNextNumbers(sequence, register, date, series, count: 1) is { } rejection)
         {
             return rejection;
         }
@@ -266,7 +266,7 @@ internal sealed partial class RegisterTable
             register.Row.PeriodRule.GetPeriodName(period.Row.PeriodStartDate),
             id,
             register.GetNumberTemplate(number.DocumentDate, period.Row.Series).Format(id),
-            number.AreDetailsLostInRestore ? null : number.DocumentDate,
+            number.IsRange ? null : number.DocumentDate,
             number.IssuedAtMs,
             Encoding.ASCII.GetString(number.IdempotencyKey),
             voidRow.VoidedAtMs,
@@ -310,10 +310,10 @@ public sealed record PeriodDescription(
 
 /// <summary>One entry of a register.</summary>
 /// <param name="DocumentDate">
-/// The date of the document, or null if the number was missing from a restored backup.
+/// The date of the document, or null if an operator raised the counter past the number.
 /// </param>
 /// <param name="IssuedAtMs">
-/// When the number was issued, in Unix milliseconds, or 0 if the number was missing from a restored backup.
+/// When the number was issued, in Unix milliseconds, or 0 if an operator raised the counter past the number.
 /// </param>
 /// <param name="IdempotencyKey">The key of the request, or empty if it had no key.</param>
 /// <param name="VoidedAtMs">When the number was voided, in Unix milliseconds, or 0 if it is not void.</param>
@@ -359,7 +359,7 @@ public sealed record RegisterQuery(
     internal bool Matches(in IssuedNumberRow number, bool isVoid) =>
         (IsVoid is null || IsVoid == isVoid)
         && (IdempotencyKey.Length == 0 || Ascii.Equals(number.IdempotencyKey, IdempotencyKey))
-        && MatchesDate(number.AreDetailsLostInRestore ? default : number.DocumentDate);
+        && MatchesDate(number.IsRange ? default : number.DocumentDate);
 
     private bool MatchesDate(DateOnly date) =>
         (FromDate is not { } from || date >= from) && (ToDate is not { } to || (date <= to && date != default));

@@ -19,12 +19,17 @@ internal sealed partial class RegisterTable
 
     /// <summary>
     /// Checks the order of snapshot records. Record kinds must ascend, except that the next period may follow the
-    /// issued numbers of the previous period.
+    /// issued numbers of the previous period. A range counts as an issued number.
     /// </summary>
-    public override bool CanRecordFollow(byte previousKind, byte kind) =>
-        kind >= previousKind
-        || ((RegisterRecordKind)previousKind, (RegisterRecordKind)kind)
-            is (RegisterRecordKind.IssuedNumber, RegisterRecordKind.RegisterPeriod);
+    public override bool CanRecordFollow(byte previousKind, byte kind)
+    {
+        var (previous, next) = (GetRank((RegisterRecordKind)previousKind), GetRank((RegisterRecordKind)kind));
+        return next >= previous
+            || (previous, next) is (RegisterRecordKind.IssuedNumber, RegisterRecordKind.RegisterPeriod);
+
+        static RegisterRecordKind GetRank(RegisterRecordKind kind) =>
+            kind == RegisterRecordKind.NumberRange ? RegisterRecordKind.IssuedNumber : kind;
+    }
 
     public override bool TryLoadRecord(
         byte kind,
@@ -45,10 +50,9 @@ internal sealed partial class RegisterTable
                     && TryLoadSnapshotRow(format);
             case RegisterRecordKind.RegisterPeriod:
                 return PeriodRow.Read(ref fields) is var period && !fields.HasFailed && TryLoadSnapshotRow(period);
-            case RegisterRecordKind.IssuedNumber:
+            case RegisterRecordKind.IssuedNumber or RegisterRecordKind.NumberRange:
                 fields.ReadBytes(fields.RemainingBytes);
-                return IssuedNumberRow.TryRead(record, out var number)
-                    && TryLoadIssuedNumber(record, number.DocumentDate);
+                return IssuedNumberRow.TryRead(record, out var number) && TryLoadIssuedNumber(record, number);
             case RegisterRecordKind.VoidedNumber:
                 return VoidedNumberRow.Read(ref fields) is var voidRow
                     && !fields.HasFailed
@@ -90,8 +94,7 @@ internal sealed partial class RegisterTable
         && register.FormatRows.All(row => register.GetFormat(row.EffectiveFromDate).HasSeries == register.HasSeries)
         && register.Periods.All(period => HasAllRetainedNumbers(period) && AgreesAboutSeries(register, period.Row));
 
-    private static bool HasAllRetainedNumbers(Period period) =>
-        period.IssuedNumbers.Count - 1 == period.Row.LastIssuedId - period.Row.FirstRetainedId;
+    private static bool HasAllRetainedNumbers(Period period) => period.NextStoredId == period.Row.LastIssuedId + 1;
 
     /// <summary>In a register with series, a period without a series holds settings and issues no numbers.</summary>
     private static bool AgreesAboutSeries(Register register, PeriodRow period) =>
@@ -159,20 +162,28 @@ internal sealed partial class RegisterTable
         return isValid;
     }
 
-    /// <summary>Loads an issued number from a snapshot, and adds it to the most recently loaded period.</summary>
-    private bool TryLoadIssuedNumber(ReadOnlySpan<byte> record, DateOnly documentDate)
+    /// <summary>Loads an issued number or a range, and adds it to the most recently loaded period.</summary>
+    private bool TryLoadIssuedNumber(ReadOnlySpan<byte> record, in IssuedNumberRow number)
     {
-        var isValid =
-            _lastLoadedPeriod is { } period
-            && period.IssuedNumbers.Count <= period.Row.LastIssuedId - period.Row.FirstRetainedId
-            && _lastLoadedRegister!.Row.PeriodRule.IsInPeriod(documentDate, period.Row.PeriodStartDate)
-            && RetainedNumberCount < _limits.MaxRetainedRegisterNumbers;
-        if (isValid)
+        if (
+            _lastLoadedPeriod is not { } period
+            || number.Count > period.Row.LastIssuedId + 1 - period.NextStoredId
+            || !_lastLoadedRegister!.Row.PeriodRule.IsInPeriod(number.DocumentDate, period.Row.PeriodStartDate)
+        )
         {
-            _lastLoadedRegister!.AddIssuedNumberRecord(_lastLoadedPeriod!, record);
+            return false;
         }
 
-        return isValid;
+        if (number.IsRange)
+        {
+            _lastLoadedRegister.AddRangeRecord(period, record, number.Count);
+        }
+        else
+        {
+            _lastLoadedRegister.AddIssuedNumberRecord(period, record);
+        }
+
+        return RetainedNumberCount <= _limits.MaxRetainedRegisterNumbers;
     }
 
     private bool TryLoadSnapshotRow(in VoidedNumberRow row)

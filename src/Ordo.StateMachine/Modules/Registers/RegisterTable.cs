@@ -48,7 +48,7 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
         );
         registry.AddPreparer(ArchiveNumbersCommand.Definition, PrepareArchive);
         registry.AddResults(
-            FencedPeriod.Definition,
+            DistantNumber.Definition,
             ClosedPeriod.Definition,
             VoidedNumber.Definition,
             ArchivedNumbers.Definition,
@@ -112,7 +112,10 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
                 : rejection;
         }
 
-        if (CheckNextNumbers(register, request.DocumentDate, request.Series, request.Count) is { } numberRejection)
+        if (
+            CheckNextNumbers(sequence, register, request.DocumentDate, request.Series, request.Count) is
+            { } numberRejection
+        )
         {
             return numberRejection;
         }
@@ -134,7 +137,7 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
         period ??= register.CreatePeriod(periodKey, context);
         var date = ChooseDocumentDate(register, period, request.DocumentDate);
         var first = period.Row.LastIssuedId + 1;
-        register.IssueNumbers(period, request.Count, date, context, context.WallClockMs, request.IdempotencyKey);
+        register.IssueNumbers(period, request.Count, date, context, request.IdempotencyKey);
         var expiresAtMs = key is null
             ? 0
             : _sequences.StoreIdempotencyKey(
@@ -156,7 +159,13 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
     /// <summary>
     /// Returns a rejection if a register cannot issue the requested numbers. This method does not check quotas.
     /// </summary>
-    private CommandResult? CheckNextNumbers(Register register, DateOnly date, string series, int count)
+    private CommandResult? CheckNextNumbers(
+        Sequence sequence,
+        Register register,
+        DateOnly date,
+        string series,
+        int count
+    )
     {
         if ((CheckSeriesPresence(register, series.Length > 0) ?? register.Series.Check(series)) is { } rejection)
         {
@@ -166,21 +175,17 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
         var key = register.GetPeriodKey(date, series);
         if (register.GetClosedAtMs(key.StartDate) is > 0 and var closedAtMs)
         {
-            // A period can be both closed and blocked by a restore. Report that it is closed, because the request would
-            // still fail after an operator unblocked the period.
+            // This comes before the suspension, because the request would still fail after a resume.
             return CommandResult.FromStatus(CommandStatus.PeriodClosed, new ClosedPeriod(closedAtMs));
         }
 
-        var lastId = register.GetLastIssuedId(key);
-        if (_sequences.RestoreFences.FindEffectiveFence(register.Row.RegisterName, key) is { IsActive: true } fence)
+        if (sequence.Row.IsSuspended)
         {
-            return CommandResult.FromStatus(
-                CommandStatus.FencedAfterRestore,
-                new FencedPeriod(fence.BackupTimeMs, lastId, register.GetNumberTemplate(date, series))
-            );
+            return _sequences.RejectAsSuspended(exists: true);
         }
 
         // Never issue long.MaxValue, so that computing the last issued ID plus 1 cannot overflow.
+        var lastId = register.GetLastIssuedId(key);
         if (lastId >= long.MaxValue - count)
         {
             return CommandResult.FromStatus(CommandStatus.SequenceExhausted);
@@ -240,7 +245,7 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
         foreach (var (name, requested) in startIds.OrderBy(start => start.Key, StringComparer.Ordinal))
         {
             var existing = create.PeriodRule.TryParsePeriodName(name, out var periodStart)
-                ? register.FindSharedPeriod(periodStart)?.Row.StartId
+                ? register.FindSharedPeriod(periodStart)?.Row.DeclaredStartId
                 : null;
             if (existing != requested)
             {
@@ -490,97 +495,6 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
         var draft = new ArchiveDraft(register, periodStart, archive.ArchivedUpToLogPosition, _contentHash);
         _preparedArchive = (context.LogPosition, draft);
         return draft;
-    }
-
-    /// <summary>
-    /// Lets periods of a register issue numbers again. Restoring a backup blocks them, because the backup may lack
-    /// numbers that are already in use. The operator supplies the last used number of each period, such as
-    /// R-2026-00042. A rejected command changes nothing.
-    /// </summary>
-    internal CommandResult ReleaseRestoreFence(ReleaseFenceCommand release, CommandContext context) =>
-        _sequences.Find(release.SequenceName) switch
-        {
-            null => CommandResult.FromStatus(CommandStatus.SequenceNotFound),
-            _ when _sequences.IsRestoreFenceTableFullFor(release.SequenceName) => SequenceTable.FenceTableFull,
-            { NumberRegister: { } register } => AdvancePeriodsAndReleaseFences(
-                register,
-                release.LastUsedNumbers,
-                context
-            ),
-            _ => CommandResult.FromStatus(CommandStatus.RegisterNotFound),
-        };
-
-    /// <summary>
-    /// Advances each period past the last used number that the operator has supplied. For example, the restored backup
-    /// ends at R-2026-00040, and the operator supplies R-2026-00042. Numbers 41 and 42 then get entries without a date
-    /// or an idempotency key. The period continues at 43.
-    /// </summary>
-    /// <remarks>Only the periods and series of these numbers are unblocked. A closed period stays closed.</remarks>
-    private CommandResult AdvancePeriodsAndReleaseFences(
-        Register register,
-        IReadOnlyList<string> numbers,
-        CommandContext context
-    )
-    {
-        // The order of the entries decides which index each new series gets, so it must be the same on all members.
-        var lastUsedByPeriod = new SortedList<PeriodKey, ParsedNumber>();
-        foreach (var text in numbers)
-        {
-            register.CountSearch();
-            if (register.ParseNumber(text) is not { Id: < long.MaxValue } number)
-            {
-                return CommandResult.FromStatus(CommandStatus.FormattedNumberRequired);
-            }
-
-            var key = register.GetPeriodKey(number.Date, number.Series);
-            if (number.Id >= lastUsedByPeriod.GetValueOrDefault(key).Id)
-            {
-                lastUsedByPeriod[key] = number;
-            }
-        }
-
-        if (register.Series.Check([.. lastUsedByPeriod.Keys.Select(static key => key.Series)]) is { } seriesRejection)
-        {
-            return seriesRejection;
-        }
-
-        // Count the numbers that were issued after the backup. Each needs a new register entry. If the entries exceed
-        // the quota, the period stays blocked. The operator can then archive the whole period and try again. A fully
-        // archived period needs no new entries, because its missing numbers count as archived too.
-        var missing = lastUsedByPeriod.ToDictionary(
-            entry => entry.Key,
-            entry =>
-                register.FindPeriod(entry.Key) is { } period
-                && period.IssuedNumbers.Count == 0
-                && period.Row.FirstRetainedId > period.Row.StartId
-                    ? 0
-                    : Math.Max(0m, entry.Value.Id - (decimal)register.GetLastIssuedId(entry.Key))
-        );
-        var missingCount = (long)Math.Min(missing.Values.Sum(), int.MaxValue);
-        var newPeriods = lastUsedByPeriod.Keys.Where(key => register.FindPeriod(key) is null);
-        var periods = new QuotaUsage(
-            0,
-            newPeriods.Sum(key =>
-                RegisterFootprint.ForRegisterPeriod(register.Row.RegisterName.Length, key.Series.Length).MemoryBytes
-            )
-        );
-        if (
-            CheckQuota(RegisterFootprint.ForIssuedNumbers(missingCount, keyLength: 0).Plus(periods), context) is
-            { } rejection
-        )
-        {
-            return rejection;
-        }
-
-        foreach (var (key, (date, _, id)) in lastUsedByPeriod)
-        {
-            var period = register.FindPeriod(key) ?? register.CreatePeriod(key, context);
-            register.IssueNumbers(period, (int)missing[key], date, context, timeMs: 0, key: default);
-            register.SkipPastId(period, id);
-            _sequences.RestoreFences.ReleasePeriod(register.Row.RegisterName, key);
-        }
-
-        return CommandResult.Ok();
     }
 
     /// <summary>

@@ -7,6 +7,21 @@ public interface ISequencesView
 {
     int Count { get; }
 
+    /// <summary>How many sequences are suspended. See <see cref="Suspension"/>.</summary>
+    int SuspendedCount { get; }
+
+    /// <summary>
+    /// Whether a new sequence starts suspended, because the restored backup may lack a name that is in use. Requests
+    /// for IDs then create no sequence. This is always true while a sequence is suspended.
+    /// </summary>
+    bool AreNewNamesSuspended { get; }
+
+    /// <summary>
+    /// The cluster time of the backup whose restore began the suspension, in Unix milliseconds. Later numbers may be
+    /// missing. Null if nothing is suspended.
+    /// </summary>
+    long? BackupTimeMs { get; }
+
     /// <summary>Whether a request for IDs may create its sequence.</summary>
     bool IsAutoCreateEnabled { get; }
 
@@ -27,13 +42,6 @@ public interface ISequencesView
 
     /// <summary>Works like <see cref="List"/>, but reads each item only when it is needed.</summary>
     IEnumerable<SequenceState> EnumerateAfter(string after);
-
-    /// <summary>
-    /// Lists the sequences and periods that are still blocked, ordered by name and period. Restoring a backup blocks
-    /// all of them, because the backup may lack numbers that are already in use. The list is empty if the cluster was
-    /// never restored.
-    /// </summary>
-    IReadOnlyList<RestoreFence> ListActiveRestoreFences();
 }
 
 /// <summary>Adds the sequences to <see cref="IStateView"/>.</summary>

@@ -8,6 +8,6 @@ internal enum SequenceRecordKind : byte
     Sequence = 1,
     SequenceIdempotencyKey = 2,
     RemovedSequence = 3,
-    RestoreFence = 4,
+    SuspendedNames = 4,
     AutoCreateDisabled = 5,
 }

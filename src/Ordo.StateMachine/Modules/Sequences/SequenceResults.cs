@@ -93,24 +93,88 @@ public sealed record RemovedSequence(long NextId) : ResultPayload
     private static RemovedSequence Read(ref ByteReader reader) => new(reader.ReadVarInt64());
 }
 
-/// <summary>
-/// The payload of <see cref="CommandStatus.FencedAfterRestore"/> for a sequence without a register. Restoring a backup
-/// blocks every sequence, because the backup may lack IDs that are already in use. An operator has not unblocked this
-/// sequence yet.
-/// </summary>
-/// <param name="BackupTimeMs">The cluster time of the backup, in Unix milliseconds.</param>
-/// <param name="NextId">The next ID according to the backup, or 0 if the sequence does not exist.</param>
-public sealed record FencedSequence(long BackupTimeMs, long NextId) : ResultPayload
+/// <summary>The payload of <see cref="CommandStatus.SequenceSuspended"/>.</summary>
+/// <param name="BackupTimeMs">See <see cref="ISequencesView.BackupTimeMs"/>.</param>
+/// <param name="Exists">False if no sequence has the name, and new names are suspended.</param>
+public sealed record SuspendedSequence(long BackupTimeMs, bool Exists) : ResultPayload
 {
-    internal static ResultDefinition Definition { get; } = new(kind: 19, Read);
+    internal static ResultDefinition Definition { get; } = new(kind: 20, Read);
 
     internal override ResultDefinition GetDefinition() => Definition;
 
     internal override void WriteFields(ByteWriter writer)
     {
         writer.WriteVarInt64(BackupTimeMs);
-        writer.WriteVarInt64(NextId);
+        writer.WriteBool(Exists);
     }
 
-    private static FencedSequence Read(ref ByteReader reader) => new(reader.ReadVarInt64(), reader.ReadVarInt64());
+    private static SuspendedSequence Read(ref ByteReader reader) => new(reader.ReadVarInt64(), reader.ReadBool());
+}
+
+/// <summary>The next number of a counter before and after an <see cref="AdvanceSequenceCommand"/>.</summary>
+public sealed record AdvancedSequence(string PreviousNextNumber, string NextNumber) : ResultPayload
+{
+    public bool HasChanged => NextNumber != PreviousNextNumber;
+
+    internal static ResultDefinition Definition { get; } = new(kind: 21, Read);
+
+    internal override ResultDefinition GetDefinition() => Definition;
+
+    internal override void WriteFields(ByteWriter writer)
+    {
+        writer.WriteString(PreviousNextNumber);
+        writer.WriteString(NextNumber);
+    }
+
+    private static AdvancedSequence Read(ref ByteReader reader) => new(reader.ReadString(), reader.ReadString());
+}
+
+/// <summary>What a command has changed by recording used numbers or by resuming.</summary>
+/// <param name="RaisedCounterCount">How many counters were raised. Each period and series has its own.</param>
+/// <param name="HasResumed">Whether this command ended a suspension.</param>
+public sealed record ResumeOutcome(int RaisedCounterCount, bool HasResumed) : ResultPayload
+{
+    internal static CommandResult Unchanged => CommandResult.Ok(new ResumeOutcome(0, HasResumed: false));
+
+    internal static ResultDefinition Definition { get; } = new(kind: 22, Read);
+
+    internal override ResultDefinition GetDefinition() => Definition;
+
+    internal override void WriteFields(ByteWriter writer)
+    {
+        writer.WriteVarUInt64((ulong)RaisedCounterCount);
+        writer.WriteBool(HasResumed);
+    }
+
+    private static ResumeOutcome Read(ref ByteReader reader) =>
+        new(reader.ReadBoundedVarInt32(int.MaxValue), reader.ReadBool());
+}
+
+/// <summary>The payload of <see cref="CommandStatus.SequencesStillSuspended"/>.</summary>
+public sealed record RemainingSuspensions(int Count) : ResultPayload
+{
+    internal static ResultDefinition Definition { get; } = new(kind: 23, Read);
+
+    internal override ResultDefinition GetDefinition() => Definition;
+
+    internal override void WriteFields(ByteWriter writer) => writer.WriteVarUInt64((ulong)Count);
+
+    private static RemainingSuspensions Read(ref ByteReader reader) => new(reader.ReadBoundedVarInt32(int.MaxValue));
+}
+
+/// <summary>The payload of <see cref="CommandStatus.InvalidNumber"/>.</summary>
+/// <param name="Format">The newest format of the sequence, or an empty string if it has none.</param>
+public sealed record UnrecognizedNumber(string Number, string Format) : ResultPayload
+{
+    internal static ResultDefinition Definition { get; } = new(kind: 24, Read);
+
+    internal override ResultDefinition GetDefinition() => Definition;
+
+    internal override void WriteFields(ByteWriter writer)
+    {
+        writer.WriteString(Number);
+        writer.WriteString(Format);
+    }
+
+    private static UnrecognizedNumber Read(ref ByteReader reader) => new(reader.ReadString(), reader.ReadString());
 }

@@ -1,3 +1,6 @@
+using System;
+using System.Globalization;
+
 namespace Ordo.StateMachine;
 
 /// <summary>
@@ -10,6 +13,20 @@ public static class SequenceRules
     public const int MaxIdsPerCommand = 100_000;
 
     public const long MaxStep = 1_000_000_000;
+
+    public const int MaxUsedNumbersPerCommand = 1000;
+
+    /// <summary>Parses an ID. Returns null unless the text has only decimal digits and the ID is in range.</summary>
+    public static long? ParseId(ReadOnlySpan<char> text) =>
+        !text.ContainsAnyExceptInRange('0', '9') && long.TryParse(text, CultureInfo.InvariantCulture, out var id)
+            ? id
+            : null;
+
+    /// <summary>Checks the length of a number. Only the state machine knows whether it suits its sequence.</summary>
+    public static string? ValidateNumber(string? number) =>
+        number is { Length: > 0 and <= NumberFormat.MaxNumberLength }
+            ? null
+            : $"A number must be 1 to {NumberFormat.MaxNumberLength} characters, such as 41 or INV-2026-00041.";
 
     public static string? ValidateName(string? name) => ResourceNameRules.Validate(name, "sequence");
 

@@ -18,18 +18,15 @@ public readonly record struct SequenceState(
     /// </summary>
     internal ulong OwnerUserId { get; init; }
 
-    /// <summary>
-    /// Normally 0. If a restored backup lacks a sequence, an operator can recreate the sequence by stating its last
-    /// used ID. This property then holds the time of the backup, in Unix milliseconds. Removing such a sequence
-    /// discards the stated ID, so Ordo blocks the name again to prevent duplicate IDs.
-    /// </summary>
-    internal long RefenceOnRemovalBackupTimeMs { get; init; }
+    public Suspension Suspension { get; init; }
+
+    public bool IsSuspended => Suspension != Suspension.None;
 
     public static SequenceState Create(string name, long start, long step, long keyRetentionMs) =>
         new(name, start, step, start - step, keyRetentionMs);
 
     /// <summary>The next ID, or <see cref="long.MaxValue"/> if the sequence is exhausted.</summary>
-    internal long NextId => LastId > long.MaxValue - Step ? long.MaxValue : LastId + Step;
+    public long NextId => LastId > long.MaxValue - Step ? long.MaxValue : LastId + Step;
 
     /// <summary>Computes the state after issuing more IDs. Returns false if they would overflow.</summary>
     internal bool TryAdvance(int count, out SequenceState next)
@@ -43,17 +40,17 @@ public readonly record struct SequenceState(
     /// <summary>
     /// Computes a state whose next ID is above <paramref name="id"/>. Returns false if that would exhaust the sequence.
     /// </summary>
-    internal bool TrySkipPastId(long id, out SequenceState next)
+    public bool TrySkipPastId(long id, out SequenceState next)
     {
-        var steps = id <= LastId ? 0 : (((Int128)id - LastId) + Step - 1) / Step;
+        var steps = id <= LastId ? 0 : ((Int128)id - LastId) / Step;
         return TrySkipIds(steps, out next);
     }
 
     /// <summary>Computes the state after skipping IDs. Returns false if that would exhaust the sequence.</summary>
-    internal bool TrySkipIds(Int128 count, out SequenceState next)
+    public bool TrySkipIds(Int128 count, out SequenceState next)
     {
         var last = LastId + (count * Step);
-        var exhausted = last > long.MaxValue - Step;
+        var exhausted = count > 0 && last > long.MaxValue - Step;
         next = exhausted ? this : this with { LastId = (long)last };
         return !exhausted;
     }
@@ -68,7 +65,7 @@ public readonly record struct SequenceState(
         writer.WriteUInt64((ulong)LastId);
         writer.WriteUInt64((ulong)IdempotencyKeyRetentionMs);
         writer.WriteVarUInt64(OwnerUserId);
-        writer.WriteVarUInt64((ulong)RefenceOnRemovalBackupTimeMs);
+        writer.WriteByte((byte)Suspension);
     }
 
     internal static SequenceState Read(ref ByteReader reader)
@@ -83,7 +80,7 @@ public readonly record struct SequenceState(
         )
         {
             OwnerUserId = reader.ReadVarUInt64(),
-            RefenceOnRemovalBackupTimeMs = (long)reader.ReadVarUInt64(),
+            Suspension = (Suspension)reader.ReadByte(),
         };
         if (!ResourceNameRules.IsValid(name) || !row.IsValid)
         {
@@ -100,7 +97,7 @@ public readonly record struct SequenceState(
             ?? IdempotencyKeyRules.ValidateRetention(IdempotencyKeyRetentionMs)
         )
             is null
-        && RefenceOnRemovalBackupTimeMs is >= 0 and <= CommandCodec.MaxUnixTimeMs
+        && Enum.IsDefined(Suspension)
         && LastId >= StartId - Step
         && (ulong)(LastId - (StartId - Step)) % (ulong)Step == 0;
 }

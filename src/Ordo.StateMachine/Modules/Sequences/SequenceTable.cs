@@ -24,10 +24,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
 
     public bool IsAutoCreateEnabled { get; private set; } = true;
 
-    /// <summary>
-    /// The register module, which executes the commands that unblock registers after a restore. That module sets this
-    /// property in its constructor.
-    /// </summary>
+    /// <summary>The module that raises the counters of registers. It sets this property in its constructor.</summary>
     internal RegisterTable Registers { get; set; } = null!;
 
     public override void Register(ModuleRegistry registry)
@@ -36,13 +33,22 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         registry.AddCommand(CreateSequenceCommand.Definition, Declare);
         registry.AddCommand(RemoveSequenceCommand.Definition, Remove);
         registry.AddCommand(SetKeyRetentionCommand.Definition, SetIdempotencyKeyRetention);
-        registry.AddCommand(ReleaseFenceCommand.Definition, ReleaseRestoreFence);
+        registry.AddCommand(AdvanceSequenceCommand.Definition, Advance);
+        registry.AddCommand(RecordUsedNumbersCommand.Definition, (command, context) =>
+            RecordUsedNumbers(command.Name, command.Numbers, context)
+        );
+        registry.AddCommand(ResumeSequenceCommand.Definition, Resume);
+        registry.AddCommand(ResumeNewNamesCommand.Definition, (_, _) => ResumeNewNames());
         registry.AddCommand(SetAutoCreateCommand.Definition, (command, _) => SetAutoCreate(command.IsEnabled));
         registry.AddResults(
             IssuedIds.Definition,
             SequenceSettings.Definition,
             RemovedSequence.Definition,
-            FencedSequence.Definition
+            SuspendedSequence.Definition,
+            AdvancedSequence.Definition,
+            ResumeOutcome.Definition,
+            RemainingSuspensions.Definition,
+            UnrecognizedNumber.Definition
         );
         registry.AddView<ISequencesView>(this);
     }
@@ -115,7 +121,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
 
     /// <summary>
     /// Returns whether the request may get IDs from the sequence. A request can be rejected because the sequence is
-    /// missing, was removed, or is blocked after a restore. This method does not create the sequence.
+    /// missing, was removed, or is suspended. This method does not create the sequence.
     /// </summary>
     internal bool CanIssueIds(
         ReadOnlySpan<byte> name,
@@ -132,20 +138,12 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
             && _tombstones.TryFind(Encoding.ASCII.GetString(name), out var tombstone)
         )
         {
-            // A sequence can be both removed and blocked by a restore. Report that it was removed. The operator must
-            // recreate the sequence before unblocking it with its last used ID.
+            // This comes before the suspension, because the sequence must be created before it can resume.
             rejection = CommandResult.FromStatus(CommandStatus.SequenceRemoved, new RemovedSequence(tombstone.NextId));
         }
-        else if (
-            !RestoreFences.IsEmpty
-            && RestoreFences.FindEffectiveFence(sequence?.Row.Name ?? Encoding.ASCII.GetString(name))
-                is { IsActive: true } fence
-        )
+        else if (sequence?.Row.IsSuspended ?? AreNewNamesSuspended)
         {
-            rejection = CommandResult.FromStatus(
-                CommandStatus.FencedAfterRestore,
-                new FencedSequence(fence.BackupTimeMs, sequence?.Row.NextId ?? 0)
-            );
+            rejection = RejectAsSuspended(exists: sequence is not null);
         }
         else if (sequence is null && !(createIfMissing && IsAutoCreateEnabled))
         {
@@ -182,17 +180,6 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
             return rejection;
         }
 
-        // This name may still be blocked because a backup was restored. An operator can normally unblock a sequence by
-        // skipping enough IDs. That could produce duplicates here, because the new sequence does not continue from the
-        // backup's last ID. Require the operator to state the last used ID.
-        if (
-            RestoreFences.ContainsSequenceName(name)
-            && RestoreFences.FindEffectiveFence(name) is { State: RestoreFenceState.Fenced } fence
-        )
-        {
-            RestoreFences.FenceUntilLastNumberIsKnown(name, fence.BackupTimeMs);
-        }
-
         var retentionMs = request.IdempotencyKeyRetentionMs ?? IdempotencyKeyRules.DefaultRetentionMs;
         var added = Create(name, request.StartId, request.Step, retentionMs, context, out var removedNextId);
         return CommandResult.Ok(added.GetSettings(alreadyExisted: false) with { NextIdBeforeRemoval = removedNextId });
@@ -214,13 +201,20 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
     )
     {
         removedNextId = 0;
-        if (_tombstones.TryRemove(name, out var row))
+        var replacesRemovedSequence = _tombstones.TryRemove(name, out var row);
+        if (replacesRemovedSequence)
         {
             _contentHash.Remove(row);
             removedNextId = row.NextId;
         }
 
-        return Add(SequenceState.Create(name, start, step, retentionMs) with { OwnerUserId = context.OwnerUserId });
+        return Add(
+            SequenceState.Create(name, start, step, retentionMs) with
+            {
+                OwnerUserId = context.OwnerUserId,
+                Suspension = GetInitialSuspension(replacesRemovedSequence),
+            }
+        );
     }
 
     private CommandResult SetAutoCreate(bool isEnabled)
@@ -267,7 +261,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         }
 
         sequence.NumberRegister?.CountSearch();
-        if (sequence.NumberRegister?.RetainedNumberCount > 0)
+        if (sequence.NumberRegister is { HasRetainedNumbers: true })
         {
             return CommandResult.FromStatus(CommandStatus.RegisterNotEmpty);
         }
@@ -279,15 +273,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
 
         var nextId = sequence.RowWithEffectiveLastId.NextId;
         sequence.NumberRegister?.RemoveFromContentHashAndQuotas();
-        RestoreFences.OnSequenceRemoved(sequence.Row.Name);
-        if (sequence.Row.RefenceOnRemovalBackupTimeMs > 0)
-        {
-            // A restored backup lacked this sequence, and an operator recreated it by stating its last used ID.
-            // Removing the sequence discards that ID. Block the name again, so that a new sequence with this name
-            // cannot issue duplicates.
-            RestoreFences.FenceUntilLastNumberIsKnown(sequence.Row.Name, sequence.Row.RefenceOnRemovalBackupTimeMs);
-        }
-
+        SuspendedCount -= sequence.Row.IsSuspended ? 1 : 0;
         _contentHash.Remove(sequence.Row);
         _byName.Remove(sequence.Row.Name);
         _quotas.SubtractUsage(
@@ -363,7 +349,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
 
         parts.Add(new SequencesSnapshotPart(rows));
         parts.Add(_tombstones.CaptureSnapshot());
-        parts.Add(RestoreFences.CaptureSnapshot());
+        parts.Add(new RowsSnapshotPart<SuspendedNamesRow>(_suspendedNames is { } names ? [names] : []));
         parts.Add(new RowsSnapshotPart<AutoCreateDisabledRow>(IsAutoCreateEnabled ? [] : [default]));
     }
 
@@ -394,8 +380,10 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
                 return TombstoneRow.Read(ref fields) is var tombstone
                     && !fields.HasFailed
                     && TryLoadTombstone(tombstone, context.LogPosition);
-            case SequenceRecordKind.RestoreFence:
-                return RestoreFences.TryLoadSnapshotRecord(ref fields);
+            case SequenceRecordKind.SuspendedNames
+                when !AreNewNamesSuspended && SuspendedNamesRow.TryRead(ref fields, out var names):
+                SetSuspendedNames(names);
+                return true;
             case SequenceRecordKind.AutoCreateDisabled when IsAutoCreateEnabled:
                 SetAutoCreate(isEnabled: false);
                 return true;
@@ -520,6 +508,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
 
         var sequence = new Sequence(row);
         _byName.Add(row.Name, sequence);
+        SuspendedCount += row.IsSuspended ? 1 : 0;
         _contentHash.Add(row);
         _quotas.AddUsage(QuotaResource.Sequences, row.OwnerUserId, SequenceFootprint.ForSequence(row.Name.Length));
         return sequence;
@@ -565,6 +554,8 @@ internal sealed class Sequence(SequenceState row)
     /// </summary>
     public SequenceState RowWithEffectiveLastId =>
         NumberRegister?.LatestUsedOrNewestPeriod is { } newest ? Row with { LastId = newest.Row.LastIssuedId } : Row;
+
+    public bool HasIssuedNumbers => NumberRegister?.HasIssuedNumbers ?? Row.LastId >= Row.StartId;
 
     public SequenceSettings GetSettings(bool alreadyExisted) =>
         new(Row.StartId, Row.Step, RowWithEffectiveLastId.LastId, Row.IdempotencyKeyRetentionMs, alreadyExisted);

@@ -18,9 +18,6 @@ internal sealed class SequenceTombstones
 
     public int Count => _byName.Count;
 
-    /// <summary>All names, in no particular order.</summary>
-    public IEnumerable<string> Names => _byName.Keys;
-
     public bool TryFind(string name, out TombstoneRow row)
     {
         var found = _byName.TryGetValue(name, out var node);

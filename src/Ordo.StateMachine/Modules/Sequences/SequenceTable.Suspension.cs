@@ -1,0 +1,186 @@
+using System;
+using System.Collections.Generic;
+using System.Diagnostics;
+using System.Globalization;
+
+namespace Ordo.StateMachine;
+
+// This file suspends sequences after a restore, raises their counters, and resumes them. New names stay suspended for
+// as long as any sequence is, so removing and recreating a sequence does not end its suspension. A rejected command
+// changes nothing.
+internal sealed partial class SequenceTable
+{
+    private SuspendedNamesRow? _suspendedNames;
+
+    public int SuspendedCount { get; private set; }
+
+    public bool AreNewNamesSuspended => _suspendedNames is not null;
+
+    public long? BackupTimeMs => _suspendedNames?.BackupTimeMs;
+
+    public override void OnRestore(CommandContext context)
+    {
+        foreach (var sequence in _byName.Values)
+        {
+            SetSuspension(sequence, Suspend(sequence.Row.IsSuspended));
+        }
+
+        SetSuspendedNames(new SuspendedNamesRow(Suspend(AreNewNamesSuspended), BackupTimeMs ?? context.ClusterTimeMs));
+
+        static Suspension Suspend(bool wasSuspended) => wasSuspended ? Suspension.MustBeNamed : Suspension.Suspended;
+    }
+
+    public override bool AreLoadedRecordsConsistent() => SuspendedCount == 0 || AreNewNamesSuspended;
+
+    internal CommandResult RejectAsSuspended(bool exists)
+    {
+        var backupTimeMs = BackupTimeMs ?? throw new UnreachableException("New names were resumed before a sequence.");
+        return CommandResult.FromStatus(CommandStatus.SequenceSuspended, new SuspendedSequence(backupTimeMs, exists));
+    }
+
+    private Suspension GetInitialSuspension(bool replacesRemovedSequence) =>
+        _suspendedNames switch
+        {
+            null => Suspension.None,
+            _ when replacesRemovedSequence => Suspension.MustBeNamed,
+            { } names => names.Suspension,
+        };
+
+    private CommandResult Advance(AdvanceSequenceCommand command, CommandContext context)
+    {
+        if (Find(command.Name) is not { } sequence)
+        {
+            return DescribeMissing(command.Name);
+        }
+
+        if (sequence.NumberRegister is not null)
+        {
+            return Registers.Advance(sequence.NumberRegister, command.AfterNumber, context);
+        }
+
+        var previousNext = sequence.Row.NextId.ToString(CultureInfo.InvariantCulture);
+        var result = RecordUsedIds(sequence, [command.AfterNumber]);
+        var next = sequence.Row.NextId.ToString(CultureInfo.InvariantCulture);
+        return result.Status == CommandStatus.Ok ? CommandResult.Ok(new AdvancedSequence(previousNext, next)) : result;
+    }
+
+    private CommandResult RecordUsedNumbers(string name, IReadOnlyList<string> numbers, CommandContext context) =>
+        Find(name) switch
+        {
+            null => DescribeMissing(name),
+            { NumberRegister: { } register } => Registers.RecordUsedNumbers(register, numbers, context),
+            var sequence => RecordUsedIds(sequence, numbers),
+        };
+
+    private CommandResult Resume(ResumeSequenceCommand command, CommandContext context)
+    {
+        if (Find(command.Name) is not { } sequence)
+        {
+            return DescribeMissing(command.Name);
+        }
+
+        var result = command.Evidence switch
+        {
+            ResumeEvidence.UsedNumbers used => RecordUsedNumbers(command.Name, used.Numbers, context),
+            _ when !sequence.Row.IsSuspended => ResumeOutcome.Unchanged,
+            ResumeEvidence.NoNumbers => sequence.HasIssuedNumbers
+                ? CommandResult.FromStatus(CommandStatus.SequenceAlreadyUsed)
+                : ResumeOutcome.Unchanged,
+            ResumeEvidence.Omitted omitted => AcceptOmission(sequence, omitted.SkipCount),
+            _ => throw new UnreachableException(),
+        };
+        if (result.Status != CommandStatus.Ok || !sequence.Row.IsSuspended)
+        {
+            return result;
+        }
+
+        SetSuspension(sequence, Suspension.None);
+        return CommandResult.Ok(result.GetPayload<ResumeOutcome>() with { HasResumed = true });
+    }
+
+    private CommandResult ResumeNewNames()
+    {
+        if (SuspendedCount > 0)
+        {
+            var remaining = new RemainingSuspensions(SuspendedCount);
+            return CommandResult.FromStatus(CommandStatus.SequencesStillSuspended, remaining);
+        }
+
+        var outcome = new ResumeOutcome(RaisedCounterCount: 0, HasResumed: AreNewNamesSuspended);
+        SetSuspendedNames(null);
+        return CommandResult.Ok(outcome);
+    }
+
+    private CommandResult AcceptOmission(Sequence sequence, long? skipCount)
+    {
+        if (sequence.Row.Suspension == Suspension.MustBeNamed)
+        {
+            return CommandResult.FromStatus(CommandStatus.SequenceMustBeNamed);
+        }
+
+        if (sequence.NumberRegister is not null)
+        {
+            return ResumeOutcome.Unchanged; // A margin would be a gap in the document numbers.
+        }
+
+        if (skipCount is null)
+        {
+            return CommandResult.FromStatus(CommandStatus.SkipRequired);
+        }
+
+        return sequence.Row.TrySkipIds(skipCount.Value, out var raised)
+            ? Raise(sequence, raised)
+            : CommandResult.FromStatus(CommandStatus.SequenceExhausted);
+    }
+
+    private CommandResult RecordUsedIds(Sequence sequence, IReadOnlyList<string> numbers)
+    {
+        _contentHash.Work.CountScan(numbers.Count);
+        var highestId = 0L;
+        foreach (var number in numbers)
+        {
+            if (SequenceRules.ParseId(number) is not { } id)
+            {
+                return CommandResult.FromStatus(CommandStatus.InvalidNumber, new UnrecognizedNumber(number, ""));
+            }
+
+            highestId = Math.Max(highestId, id);
+        }
+
+        return sequence.Row.TrySkipPastId(highestId, out var raised)
+            ? Raise(sequence, raised)
+            : CommandResult.FromStatus(CommandStatus.SequenceExhausted);
+    }
+
+    private CommandResult Raise(Sequence sequence, in SequenceState raised)
+    {
+        if (raised.LastId <= sequence.Row.LastId)
+        {
+            return ResumeOutcome.Unchanged;
+        }
+
+        _contentHash.ReplaceRecordAndUpdateHash(ref sequence.Row, raised);
+        return CommandResult.Ok(new ResumeOutcome(RaisedCounterCount: 1, HasResumed: false));
+    }
+
+    private void SetSuspension(Sequence sequence, Suspension suspension)
+    {
+        SuspendedCount -= sequence.Row.IsSuspended ? 1 : 0;
+        _contentHash.ReplaceRecordAndUpdateHash(ref sequence.Row, sequence.Row with { Suspension = suspension });
+        SuspendedCount += sequence.Row.IsSuspended ? 1 : 0;
+    }
+
+    private void SetSuspendedNames(SuspendedNamesRow? row)
+    {
+        if (_suspendedNames is { } previous)
+        {
+            _contentHash.Remove(previous);
+        }
+
+        _suspendedNames = row;
+        if (row is { } added)
+        {
+            _contentHash.Add(added);
+        }
+    }
+}
