@@ -34,43 +34,26 @@ public sealed class BackupTests(SharedMember shared)
         );
         await using var up = TestChildProcess.StartOrdo(cluster.WorkingDirectory, "up", "--data", "restored", "--json");
         await up.WaitForOutputLineAsync(line => line.Contains("\"ready\"", StringComparison.Ordinal));
-        (await RunOnRestoredAsync("next", "invoices")).AssertFailedWithOneErrorLine(
-            1,
-            "restored from a backup",
-            "which idempotency keys were used",
-            "ordo seq release --above invoices=ID"
-        );
-        (await RunOnRestoredAsync("next", "new")).AssertFailedWithOneErrorLine(1, "restored from a backup");
+        (await RunOnRestoredAsync("next", "invoices")).AssertFailedWithOneErrorLine(1, "suspended", "ordo seq resume");
+        (await RunOnRestoredAsync("next", "new")).AssertFailedWithOneErrorLine(1, "suspended");
         // The backup contains this idempotency key, so the restored cluster must return the original ID.
         Assert.Equal(["1"], (await RunOnRestoredAsync("next", "tickets", "--key", "k")).AssertSuccess());
 
-        await File.WriteAllTextAsync(
-            Path.Combine(cluster.WorkingDirectory, "last"),
-            "# from the books\ninvoices 15\n\nnew=7\n",
-            TestContext.Current.CancellationToken
-        );
-        Assert.Equal(
-            ["invoices is released", "new did not exist and was created with start 1, step 1 and no format"],
-            (await RunOnRestoredAsync("seq", "release", "--above", "last"))
-                .AssertSuccess()
-                .Select(line => line.Split(';')[0])
-        );
-        Assert.Equal(["16"], (await RunOnRestoredAsync("next", "invoices")).AssertSuccess());
-        Assert.Equal(["8"], (await RunOnRestoredAsync("next", "new")).AssertSuccess());
-        Assert.Contains(
-            "'new' is already past 3",
-            Assert.Single((await RunOnRestoredAsync("seq", "release", "--above", "new=3")).ErrorLines),
-            StringComparison.Ordinal
-        );
-        (await RunOnRestoredAsync("next", "tickets")).AssertFailedWithOneErrorLine(1, "restored from a backup");
-        Assert.StartsWith(
-            "the sequences in the backup can issue IDs again",
-            Assert.Single((await RunOnRestoredAsync("seq", "release", "--advance", "100")).AssertSuccess()),
-            StringComparison.Ordinal
-        );
-        Assert.Equal(["102"], (await RunOnRestoredAsync("next", "tickets")).AssertSuccess());
-        (await RunOnRestoredAsync("next", "newer")).AssertFailedWithOneErrorLine(1, "--allow-new-names");
-        (await RunOnRestoredAsync("seq", "release", "--allow-new-names")).AssertSuccess();
+        // The backup lacks the sequence "new". The invoices resume, but --all has no effect.
+        using var restored = new MemberHttpClient(2, restoredAddress);
+        string[] used = ["sequence,number", "invoices,15", "invoices,9", "new,7"];
+        Assert.Equal(1, (await restored.ResumeAsync(used, "--all", "--skip=100")).ExitCode);
+        Assert.Equal(16, (await restored.NextIdsAsync("invoices")).FirstIssuedId);
+        (await RunOnRestoredAsync("seq", "create", "new")).AssertSuccess();
+        foreach (var name in new[] { "new", "newer", "tickets" })
+        {
+            Assert.Contains("sequence-suspended", (await restored.NextIdsAsync(name)).Body, StringComparison.Ordinal);
+        }
+
+        (await restored.ResumeAsync(used, "--all", "--skip=100")).AssertSuccess();
+        Assert.Equal(17, (await restored.NextIdsAsync("invoices")).FirstIssuedId);
+        Assert.Equal(8, (await restored.NextIdsAsync("new")).FirstIssuedId);
+        Assert.Equal(102, (await restored.NextIdsAsync("tickets")).FirstIssuedId);
         Assert.Equal(["1"], (await RunOnRestoredAsync("next", "newer")).AssertSuccess());
         Assert.Equal(["1\thello"], (await RunOnRestoredAsync("topic", "read", "news")).AssertSuccess());
 
@@ -106,24 +89,16 @@ public sealed class BackupTests(SharedMember shared)
         var restoredAddress = await RestoreClusterAndGetAddressAsync(
             cluster.WorkingDirectory,
             "cluster recover",
-            $"member-{survivor}",
-            "--advance",
-            "1000"
+            $"member-{survivor}"
         );
         await using var up = TestChildProcess.StartOrdo(cluster.WorkingDirectory, "up", "--data", "restored", "--json");
         await up.WaitForOutputLineAsync(line => line.Contains("\"ready\"", StringComparison.Ordinal));
-        Assert.Equal(
-            ["1004"],
-            (
-                await TestChildProcess.RunOrdoAsync(
-                    cluster.WorkingDirectory,
-                    "next",
-                    "invoices",
-                    "--server",
-                    restoredAddress
-                )
-            ).AssertSuccess()
-        );
+        using var restored = new MemberHttpClient(2, restoredAddress);
+        Assert.Contains("sequence-suspended", (await restored.NextIdsAsync("invoices")).Body, StringComparison.Ordinal);
+
+        // The survivor knows a higher ID than the file does.
+        (await restored.ResumeAsync(["invoices,1"])).AssertSuccess();
+        Assert.Equal(4, (await restored.NextIdsAsync("invoices")).FirstIssuedId);
     }
 
     [Fact]
@@ -160,9 +135,7 @@ public sealed class BackupTests(SharedMember shared)
                 "--member",
                 "2",
                 "--data",
-                "member-2",
-                "--above",
-                "invoices=70"
+                "member-2"
             )
         ).AssertSuccess();
         foreach (var id in new[] { 2, 1, 3 })
@@ -171,6 +144,7 @@ public sealed class BackupTests(SharedMember shared)
         }
 
         await cluster.WaitUntilReadyAsync();
+        (await cluster.GetMemberClient(3).ResumeAsync(["invoices,70"])).AssertSuccess();
         Assert.Equal(71, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstIssuedId);
     }
 
@@ -195,23 +169,8 @@ public sealed class BackupTests(SharedMember shared)
         (await RestoreAsync("cut", "new")).AssertFailedWithOneErrorLine(1, "truncated or corrupt");
         (await RestoreAsync("foreign", "new")).AssertFailedWithOneErrorLine(1, "not an Ordo backup");
         (await RestoreAsync("missing", "new")).AssertFailedWithOneErrorLine(1, "missing");
-        (await RestoreAsync("ordo.backup", "new", "--above", "invoices")).AssertFailedWithOneErrorLine(
-            2,
-            "--above must be NAME=ID or a file"
-        );
-        (
-            await RestoreAsync("ordo.backup", "new", "--above", "invoices=1", "--above", "invoices=2")
-        ).AssertFailedWithOneErrorLine(2, "'invoices' twice");
-        (await RestoreAsync("ordo.backup", "new", "--assume-complete", "--advance", "2")).AssertFailedWithOneErrorLine(
-            2,
-            "not both"
-        );
         Assert.False(Directory.Exists(Path.Combine(cluster.WorkingDirectory, "new")));
         (await RestoreAsync("ordo.backup", "ordo-data")).AssertFailedWithOneErrorLine(1, "'ordo-data' is in use");
-        (await cluster.RunOrdoAsync("seq", "release")).AssertFailedWithOneErrorLine(
-            2,
-            "Specify how sequences continue after the restore"
-        );
         (await cluster.RunOrdoAsync("backup", "ordo.backup", "--keep", "3")).AssertFailedWithOneErrorLine(
             2,
             "require a directory"
@@ -228,29 +187,8 @@ public sealed class BackupTests(SharedMember shared)
         Assert.Equal(backupBytes, await File.ReadAllBytesAsync(file, TestContext.Current.CancellationToken));
         Assert.Equal(["2"], await cluster.RunOrdoAndGetOutputAsync("next", "invoices"));
 
-        Task<ProcessResult> RestoreAsync(string backupFile, string dataDirectory, params string[] extraArguments) =>
-            TestChildProcess.RunOrdoAsync(
-                cluster.WorkingDirectory,
-                ["restore", backupFile, "--data", dataDirectory, .. extraArguments]
-            );
-    }
-
-    [Fact]
-    public async Task Fence_release_reports_whether_it_created_a_sequence()
-    {
-        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
-        await cluster.RunOrdoAndGetOutputAsync("next", "gone");
-        await cluster.RunOrdoAndGetOutputAsync("seq", "rm", "gone", "--yes");
-        var lines = await cluster.RunOrdoAndGetOutputAsync("seq", "release", "--above", "gone=1", "--above", "new=6");
-        Assert.StartsWith("gone stays removed", lines[0], StringComparison.Ordinal);
-        Assert.Contains("step 1 and no format; its next ID is 7", lines[1], StringComparison.Ordinal);
-
-        await cluster.RunOrdoAndGetOutputAsync("backup", "ordo.backup");
-        string[] restoreArguments = ["restore", "ordo.backup", "--data", "restored", "--above", "later=6"];
-        Assert.Contains(
-            (await TestChildProcess.RunOrdoAsync(cluster.WorkingDirectory, restoreArguments)).AssertSuccess(),
-            line => line.StartsWith("later did not exist and was created", StringComparison.Ordinal)
-        );
+        Task<ProcessResult> RestoreAsync(string backupFile, string dataDirectory) =>
+            TestChildProcess.RunOrdoAsync(cluster.WorkingDirectory, "restore", backupFile, "--data", dataDirectory);
     }
 
     [Fact]
@@ -277,7 +215,7 @@ public sealed class BackupTests(SharedMember shared)
 
         var report = await RestoreAsync("users.backup", "all");
         Assert.Contains("  fired: admin ''", report);
-        Assert.Contains("  invoices", report);
+        Assert.Contains(report, line => line.Contains("ordo seq resume", StringComparison.Ordinal));
         Assert.Contains(report, line => line.Contains("voided", StringComparison.Ordinal));
 
         await RestoreAsync("users.backup", "one", "--drop-user", "fired");

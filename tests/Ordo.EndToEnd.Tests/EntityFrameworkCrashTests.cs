@@ -121,20 +121,9 @@ public sealed class EntityFrameworkCrashTests
         await before.SaveChangesAsync(TestCancellationToken);
 
         // The restored register cannot know that the first number was 2026/01/1.
-        var basePort = MemberPorts.AllocateBasePort(1);
-        await cluster.RunOrdoAndGetOutputAsync(
-            $"restore empty.backup --data restored --members 1 --base-port {basePort} --above invoices=2026/02/2".Split(
-                ' '
-            )
-        );
-        await using var restoredCluster = TestChildProcess.StartOrdo(
-            cluster.WorkingDirectory,
-            "up",
-            "--data",
-            "restored"
-        );
-        await restoredCluster.WaitForOutputLineAsync(line => line.StartsWith("ready", StringComparison.Ordinal));
-        await using var restored = CreateClient($"127.0.0.1:{basePort + 10}");
+        await cluster.ReplaceWithBackupAsync("empty.backup");
+        (await cluster.GetMemberClient(1).ResumeAsync(["invoices,2026/02/2"])).AssertSuccess();
+        await using var restored = CreateClient(cluster.MemberClients[0].ApiAddress);
         await using var after = new BillingContext(BillingContext.CreateOptions(database).UseOrdo(restored).Options);
         var discrepancy = Assert.Single(await after.ReconcileNumbersAsync(VoidAtOnce, TestCancellationToken));
         Assert.Equal((1, DiscrepancyKind.Missing), (discrepancy.Entry.Id, discrepancy.Kind));

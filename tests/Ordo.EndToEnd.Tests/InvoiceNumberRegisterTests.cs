@@ -138,45 +138,21 @@ public sealed class InvoiceNumberRegisterTests(SharedMember shared)
         await cluster.RunOrdoAndGetOutputAsync("next", "invoices", "--date", "2026-12-31", "--count", "2");
         await cluster.RunOrdoAndGetOutputAsync("next", "invoices", "--date", "2027-01-01");
 
-        var port = MemberPorts.AllocateBasePort(1);
-        (
-            await TestChildProcess.RunOrdoAsync(
-                cluster.WorkingDirectory,
-                "restore",
-                "ordo.backup",
-                "--data",
-                "restored",
-                "--members",
-                "1",
-                "--base-port",
-                $"{port}",
-                "--above",
-                "invoices=INV-2026-004",
-                "--above",
-                "invoices=INV-2027-001"
-            )
-        ).AssertSuccess();
-        await using var up = TestChildProcess.StartOrdo(cluster.WorkingDirectory, "up", "--data", "restored", "--json");
-        await up.WaitForOutputLineAsync(line => line.Contains("\"ready\"", StringComparison.Ordinal));
+        await cluster.ReplaceWithBackupAsync("ordo.backup");
+        string[] used = ["invoices,INV-2026-004", "invoices,INV-2027-001"];
+        (await cluster.GetMemberClient(1).ResumeAsync(used)).AssertSuccess();
         Assert.Equal(
             ["INV-2026-005"],
-            (await RunOnRestoredAsync("next", "invoices", "--date", "2026-12-31")).AssertSuccess()
+            await cluster.RunOrdoAndGetOutputAsync("next", "invoices", "--date", "2026-12-31")
         );
         Assert.Equal(
             ["INV-2027-002"],
-            (await RunOnRestoredAsync("next", "invoices", "--date", "2027-12-31")).AssertSuccess()
+            await cluster.RunOrdoAndGetOutputAsync("next", "invoices", "--date", "2027-12-31")
         );
-        var forgotten = (await RunOnRestoredAsync("seq", "register", "invoices"))
-            .AssertSuccess()
+        var forgotten = (await cluster.RunOrdoAndGetOutputAsync("seq", "register", "invoices"))
             .Where(line => line.Contains("forgotten", StringComparison.Ordinal))
             .Select(line => line.Split(' ')[0]);
         Assert.Equal(["INV-2026-003", "INV-2026-004", "INV-2027-001"], forgotten);
-
-        Task<ProcessResult> RunOnRestoredAsync(params string[] arguments) =>
-            TestChildProcess.RunOrdoAsync(
-                cluster.WorkingDirectory,
-                [.. arguments, "--server", $"127.0.0.1:{port + 10}"]
-            );
     }
 
     [Fact]

@@ -97,13 +97,8 @@ public sealed class OperatorCommandTests
         Assert.Equal(["1"], [.. first.ErrorLines, .. first.OutputLines]);
 
         (await RunAsync("backup saved")).AssertSuccess();
-        await cluster.OrdoUpProcess.TerminateAndWaitAsync();
-        Directory.Delete(Path.Combine(cluster.WorkingDirectory, "ordo-data"), recursive: true);
-        var basePort = cluster.GetMemberClient(1).ApiPort - 10;
-        (
-            await RunAsync($"restore saved --data ordo-data --members 1 --base-port {basePort} --assume-complete")
-        ).AssertSuccess();
-        await cluster.RestartAsync();
+        await cluster.ReplaceWithBackupAsync("saved");
+        (await cluster.GetMemberClient(1).ResumeAsync(["a,1", "b,1"], "--all")).AssertSuccess();
         (await RunAsync("next c")).AssertFailedWithOneErrorLine(1, "does not create sequences automatically");
         await RunAsync("cluster settings --auto-create-sequences on");
         Assert.Equal(["1"], (await RunAsync("next c")).AssertSuccess());
@@ -137,7 +132,7 @@ public sealed class OperatorCommandTests
             "seq create a --format A{id}",
             "next a --date 2026-01-01",
             "seq register a --archive a.csv",
-            "seq release --assume-complete",
+            "seq advance a --after A5",
             "cluster transfer-leader 1",
             "cluster promote 1",
             "backup saved",

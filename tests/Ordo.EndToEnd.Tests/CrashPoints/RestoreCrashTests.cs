@@ -10,8 +10,7 @@ public sealed class RestoreCrashTests
     /// <summary>The last ID that the operator reports. The cluster has issued far fewer.</summary>
     private const int LastKnownId = 100;
 
-    private static readonly string[] Release = ["--above", $"invoices={LastKnownId}"];
-    private static readonly string[] MemberTarget = ["--config", "ordo.json", "--data", "member-1", .. Release];
+    private static readonly string[] MemberTarget = ["--config", "ordo.json", "--data", "member-1"];
     private static readonly string[] RestoreMember = ["restore", "ordo.backup", .. MemberTarget];
 
     [Fact]
@@ -19,7 +18,7 @@ public sealed class RestoreCrashTests
     {
         await using var cluster = await StartClusterAsync(1);
         var workload = await PopulateAndBackUpAsync(cluster);
-        string[] restore = ["restore", "ordo.backup", "--data", "ordo-data", .. cluster.GetUpOptions(), .. Release];
+        string[] restore = ["restore", "ordo.backup", "--data", "ordo-data", .. cluster.GetUpOptions()];
         await CrashPointExplorer.ExploreAsync("restore-up", "restoring", async run =>
         {
             await run.CrashCommandAsync(cluster, restore);
@@ -80,7 +79,7 @@ public sealed class RestoreCrashTests
             (await cluster.RunOrdoAsync(RestoreMember)).AssertSuccess();
             await run.CrashMemberAsync(cluster, 1, exited => workload.IssueNextIdAsync(member, exited));
             await cluster.AssertResumesAsync(1, workload);
-            await AssertOtherSequenceIsFencedAsync(member, workload);
+            await AssertOtherNamesAreSuspendedAsync(member, workload);
             await cluster.KillAndDeleteMemberAsync(1);
         });
     }
@@ -101,7 +100,7 @@ public sealed class RestoreCrashTests
             await cluster.AssertResumesAsync(1, workload);
             await run.CrashMemberAsync(cluster, 2, exited => workload.IssueNextIdAsync(newMember, exited));
             await cluster.AssertResumesAsync(2, workload);
-            await AssertOtherSequenceIsFencedAsync(newMember, workload);
+            await AssertOtherNamesAreSuspendedAsync(newMember, workload);
             await cluster.KillAndDeleteMemberAsync(1);
             await cluster.KillAndDeleteMemberAsync(2);
         });
@@ -125,6 +124,7 @@ public sealed class RestoreCrashTests
         return workload with
         {
             LastId = LastKnownId,
+            MustResume = true,
             FencingToken = null,
         };
     }
@@ -165,14 +165,14 @@ public sealed class RestoreCrashTests
 
             var workload = restored with { };
             await workload.AssertIntactAsync(member);
-            await AssertOtherSequenceIsFencedAsync(member, workload);
+            await AssertOtherNamesAreSuspendedAsync(member, workload);
             return true;
         }
     }
 
-    private static async Task AssertOtherSequenceIsFencedAsync(MemberHttpClient member, Workload workload)
+    private static async Task AssertOtherNamesAreSuspendedAsync(MemberHttpClient member, Workload workload)
     {
-        var response = await workload.SendAsync(member, HttpMethod.Post, "v1/sequences/tickets/next");
-        Assert.Contains("fenced-after-restore", response.Body, StringComparison.Ordinal);
+        await workload.AssertSuspendedAsync(member, "tickets/next");
+        await workload.AssertSuspendedAsync(member, "new/next");
     }
 }

@@ -22,6 +22,9 @@ internal sealed record Workload
     /// <summary>The last acknowledged ID of the sequence <c>invoices</c>.</summary>
     public long LastId { get; set; }
 
+    /// <summary>Whether the sequence was restored, and must be resumed after <see cref="LastId"/>.</summary>
+    public bool MustResume { get; set; }
+
     /// <summary>The fencing token of the lock that the workload holds, if any.</summary>
     public long? FencingToken { get; set; }
 
@@ -52,6 +55,20 @@ internal sealed record Workload
     /// </summary>
     public async Task IssueNextIdAsync(MemberHttpClient member, CancellationToken? stop = null)
     {
+        if (MustResume)
+        {
+            string[] usedNumbers = [$"{LastId}"];
+            var response = await SendAsync(
+                member,
+                HttpMethod.Post,
+                "v1/sequences/invoices/resume",
+                new { usedNumbers },
+                stop: stop
+            );
+            Assert.True(response.StatusCode == HttpStatusCode.OK, response.Body);
+            MustResume = false;
+        }
+
         await AssertIdAsync(member, LastId + 1, stop);
         LastId++;
     }
@@ -79,6 +96,13 @@ internal sealed record Workload
             var status = await SendAsync(member, HttpMethod.Get, "v1/locks/job");
             Assert.Equal(FencingToken, status.BodyJson.GetProperty("holder").GetProperty("token").GetInt64());
         }
+    }
+
+    /// <summary>Checks that a request such as <c>tickets/next</c> is rejected because of a suspension.</summary>
+    public async Task AssertSuspendedAsync(MemberHttpClient member, string request)
+    {
+        var response = await SendAsync(member, HttpMethod.Post, $"v1/sequences/{request}");
+        Assert.Contains("sequence-suspended", response.Body, StringComparison.Ordinal);
     }
 
     /// <summary>Waits until a member serves requests and reports itself as a voter.</summary>

@@ -49,8 +49,9 @@ public sealed class EtcdRecoveryTests
             await cluster.WaitUntilReadyAsync(member.MemberId);
         }
 
-        Assert.Equal(13, (await cluster.GetMemberClient(3).NextIdsAsync(SequenceName)).FirstIssuedId);
-        Assert.Equal(14, (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName)).FirstIssuedId);
+        await ResumeAsync(cluster);
+        Assert.Equal(3, (await cluster.GetMemberClient(3).NextIdsAsync(SequenceName)).FirstIssuedId);
+        Assert.Equal(4, (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName)).FirstIssuedId);
     }
 
     [Fact]
@@ -77,7 +78,8 @@ public sealed class EtcdRecoveryTests
         await RecoverClusterUnderNewPrefixAsync(etcd, cluster);
         cluster.StartMember(1);
         await cluster.WaitUntilReadyAsync();
-        Assert.Equal(61, (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName)).FirstIssuedId);
+        await ResumeAsync(cluster);
+        Assert.Equal(51, (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName)).FirstIssuedId);
     }
 
     [Fact]
@@ -129,13 +131,17 @@ public sealed class EtcdRecoveryTests
         await RecoverClusterUnderNewPrefixAsync(etcd, cluster);
         cluster.StartMember(1);
         await cluster.WaitUntilReadyAsync();
-        Assert.Equal(12, (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName)).FirstIssuedId);
+        await ResumeAsync(cluster);
+        Assert.Equal(2, (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName)).FirstIssuedId);
         Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName, "kept")).FirstIssuedId);
     }
 
+    /// <summary>Reports only the first ID as used, so that the next ID shows what the recovery has preserved.</summary>
+    private static async Task ResumeAsync(OrdoServeCluster cluster) =>
+        (await cluster.GetMemberClient(1).ResumeAsync([$"{SequenceName},1"])).AssertSuccess();
+
     /// <summary>
-    /// Recovers the cluster from the data of member 1. The recovered cluster uses a new key prefix in etcd, and each
-    /// sequence skips 10 IDs.
+    /// Recovers the cluster from the data of member 1. The recovered cluster uses a new key prefix in etcd.
     /// </summary>
     private static async Task RecoverClusterUnderNewPrefixAsync(EtcdTestCluster etcd, OrdoServeCluster cluster)
     {
@@ -152,9 +158,7 @@ public sealed class EtcdRecoveryTests
                 "--member",
                 "1",
                 "--data",
-                cluster.GetDataDirectory(1),
-                "--advance",
-                "10"
+                cluster.GetDataDirectory(1)
             )
         ).AssertSuccess();
     }

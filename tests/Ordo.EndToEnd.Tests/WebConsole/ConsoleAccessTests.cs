@@ -51,7 +51,7 @@ public sealed class ConsoleAccessTests(ChromiumFixture chromium) : ConsoleTest(c
         (string View, string Text)[] views =
         [
             ("sequences", "a.one"),
-            ("sequences/shop.one", "First ID"),
+            ("sequences/shop.one", "Starts at"),
             ("sequences/secret", "lacks the 'read' permission"),
             ("overview", "Healthy"),
             ("tree", "/app"),

@@ -35,7 +35,8 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
         // A JavaScript number would round this ID.
         var longName = new string('x', 200);
         await console.GoToAsync("sequences");
-        await console.RunAsync("Create sequence", ("Name", longName), ("First ID", "9007199254740993"));
+        await console.RunAsync("Create sequence", ("Name", longName));
+        await console.RunAsync("Advance", ("Continue after", "9007199254740992"), ("confirm", longName));
         Assert.Equal(9007199254740993, (await CallAsync($"POST sequences/{longName}/next")).FirstIssuedId);
         await Task.WhenAll(Enumerable.Range(0, 50).Select(i => CallAsync($"POST sequences/a{i}/next")));
         await console.GoToAsync("sequences");
@@ -48,6 +49,33 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
         await console.Page.ReloadAsync();
         await console.ListsAsync("invoices");
         await console.ShowsAsync("INV-2026-007");
+    }
+
+    [Fact]
+    public async Task Restored_sequence_is_shown_as_suspended_and_advancing_affects_only_one_period()
+    {
+        await CallAsync("PUT sequences/invoices", """{"format":"R-{yyyy}-{id}","period":"year"}""");
+        await CallAsync("POST sequences/invoices/next?date=2026-05-01");
+        await Cluster.RunOrdoAndGetOutputAsync("backup", "ordo.backup");
+        await Cluster.ReplaceWithBackupAsync("ordo.backup");
+        await using var console = await OpenAsync("overview");
+        await console.ShowsAsync("Needs resume");
+        await console.ShowsAsync("1 sequence and new sequence names are suspended");
+        await console.ShowsAsync("export all numbers that are in use");
+        await console.GoToAsync("sequences");
+        await console.ShowsAsync("invoices suspended");
+        await console.Link("invoices").ClickAsync();
+
+        await console.RunAsync("Advance", ("Continue after", "R-2026-41"), ("confirm", "invoices"));
+        await console.ShowsAsync("2026 suspended R-2026-41");
+        await console.AssertAccessibleAsync();
+        await console.RunAsync("Advance", ("Continue after", "R-2026-5"), ("confirm", "invoices"));
+        await Expect(console.Page.GetByText("Nothing changed. The next number is R-2026-42.")).ToBeVisibleAsync();
+
+        (await Cluster.GetMemberClient(1).ResumeAsync(["invoices,R-2026-41"], "--all")).AssertSuccess();
+        await console.ShowsAsync("2026 open");
+        await Expect(console.Main).Not.ToContainTextAsync("suspended");
+        Assert.Equal(1, (await CallAsync("POST sequences/invoices/next?date=2027-01-01")).FirstIssuedId);
     }
 
     [Fact]

@@ -1,15 +1,11 @@
-using Ordo.Client;
-
 namespace Ordo.FaultInjector;
 
 /// <summary>
 /// Takes a backup during the faults, and lets the clients continue. Then erases all members, and restores the backup as
-/// the runbook describes. The clients' history serves as the operator's record of the last numbers.
+/// the runbook describes. The clients return before the invoices are resumed.
 /// </summary>
 internal static class BackupAndRestore
 {
-    private const int NumbersPerRequest = 50;
-
     private static readonly string BackupPath = Path.Combine(Sandbox.ScratchDirectory, "ordo.backup");
 
     /// <summary>Long enough for the clients to request invoice numbers for each of the recent days.</summary>
@@ -32,26 +28,17 @@ internal static class BackupAndRestore
         await previous.StopAsync(context.Deadline);
 
         var restoreStart = context.Now;
-        var lastValues = CounterHistory
-            .Split(run.History)
-            .Where(counter => counter.AcknowledgedWrites.Any())
-            .ToDictionary(counter => counter.Name, counter => counter.Succeeded.Max(request => request.Reply.Value));
-        var lastInvoices = lastValues
-            .Keys.Where(name => name.StartsWith(Counter.Invoices.Prefix, StringComparison.Ordinal))
-            .OrderDescending(StringComparer.Ordinal)
-            .Select(name => $"{name}-{lastValues[name]}")
-            .ToList();
         var revokedUsers = run.History.All<Revocation>().Where(revocation => revocation.Time > backupStart);
+        await RestoreAsync(context, [.. revokedUsers.Select(revocation => $"--drop-user={revocation.User}")]);
+        var resume = new Resume(context);
+        await resume.TryIssueNumbersAsync();
 
-        // At first, the operator supplies the last invoice of only one period. The others must stay fenced.
-        await RestoreAsync(
-            context,
-            [
-                $"--above={previous.Ids.Name}={lastValues.GetValueOrDefault(previous.Ids.Name)}",
-                .. lastInvoices.Take(1).Select(number => $"--above={Counter.Invoices.SequenceName}={number}"),
-                .. revokedUsers.Select(revocation => $"--drop-user={revocation.User}"),
-            ]
-        );
+        // The IDs resume before the clients return. Until then, a read would return the last ID of the backup.
+        await resume.OnlyIdsAsync();
+        if (context.Random.OneIn(2))
+        {
+            await RestoreSuspendedBackupAsync(context, resume);
+        }
 
         // A backup is a linearizable read, so the checkers can verify what it contained.
         await using var admin = new DotNetApi(context.Cluster, context.Cluster.Admin);
@@ -76,13 +63,22 @@ internal static class BackupAndRestore
 
         await run.StartWorkloadsAsync(admin.Client);
         await Task.Delay(ClientTime);
-        var releases = lastInvoices.Skip(1).Chunk(NumbersPerRequest).Select(FenceRelease.AboveNumbers);
-        foreach (var release in releases.Append(FenceRelease.AllowNew))
-        {
-            await admin.Client.Admin.ReleaseFenceAsync(Counter.Invoices.SequenceName, release);
-        }
-
+        await resume.AllAsync();
         context.Record("restore", $"cluster {context.Cluster.Number}", restoreStart);
+    }
+
+    /// <summary>Takes a backup while the invoices are suspended, issues more numbers, and restores that backup.</summary>
+    private static async Task RestoreSuspendedBackupAsync(ActionContext context, Resume resume)
+    {
+        var start = context.Now;
+        await Retry.UntilSuccessAsync("The backup", () => BackUpAsync(context), context.Deadline);
+        context.Record("backup while suspended", $"{new FileInfo(BackupPath).Length} bytes", start);
+        await resume.AllAsync();
+        await resume.TryIssueNumbersAsync();
+
+        await RestoreAsync(context, []);
+        await resume.TryAllWithoutInvoicesAsync();
+        await resume.OnlyIdsAsync();
     }
 
     private static async Task BackUpAsync(ActionContext context)

@@ -10,7 +10,7 @@ internal static class ServiceCheckers
     [
         nameof(OrdoErrorCode.Unavailable),
         nameof(OrdoErrorCode.OutcomeUnknown),
-        nameof(OrdoErrorCode.FencedAfterRestore),
+        nameof(OrdoErrorCode.SequenceSuspended),
         nameof(OrdoErrorCode.StaleFencingToken),
         // A member with a memory limit lowers the quotas.
         nameof(OrdoErrorCode.KeyQuotaExceeded),

@@ -24,6 +24,9 @@ internal sealed class WorkloadSet(Cluster cluster, History history, Func<DateOnl
 
     public Counter Ids { get; } = new Counter.Sequence("ids");
 
+    public IEnumerable<Counter> RecentInvoices =>
+        Enumerable.Range(0, InvoiceDays).Select(age => new Counter.Invoices(today().AddDays(-age)));
+
     public Counter Topic { get; } = new Counter.Topic($"messages-{cluster.Number}");
 
     public Counter FencedTopic { get; } = new Counter.Topic($"fenced-{cluster.Number}");
@@ -111,8 +114,9 @@ internal sealed class WorkloadSet(Cluster cluster, History history, Func<DateOnl
         Start("final-writer", async client =>
         {
             await using var api = new HttpApi(cluster, cluster.Application);
-            var invoices = Enumerable.Range(0, InvoiceDays).Select(age => new Counter.Invoices(today().AddDays(-age)));
-            foreach (var write in invoices.Concat([Ids, Topic]).Select(counter => new Write(counter, HasKey: true)))
+            foreach (
+                var write in RecentInvoices.Concat([Ids, Topic]).Select(counter => new Write(counter, HasKey: true))
+            )
             {
                 await client.UntilSuccessAsync(() => client.WriteAsync(api, write));
             }

@@ -1,0 +1,121 @@
+using Microsoft.Data.Sqlite;
+using Ordo.Client;
+
+namespace Ordo.EndToEnd.Tests;
+
+/// <summary>Tests what an operator sees and does between a restore and the next number.</summary>
+public sealed class ResumeTests
+{
+    private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Thousand_sequences_continue_after_one_query_and_two_commands()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
+        var tenants = Enumerable.Range(0, 1000).ToList();
+        var format = new NumberFormat("R-{yyyy}-{id:00000}", NumberPeriod.Year);
+        await using var database = new SqliteConnection("Data Source=:memory:");
+        await database.OpenAsync(TestCancellationToken);
+        await using var create = new SqliteCommand(
+            "CREATE TABLE invoices (tenant, number, UNIQUE (tenant, number))",
+            database
+        );
+        await create.ExecuteNonQueryAsync(TestCancellationToken);
+
+        await ForEachAsync(tenants, sequence => sequence.CreateAsync(format));
+        await IssueAsync(tenants, 2026);
+        await cluster.RunOrdoAndGetOutputAsync("backup", "ordo.backup");
+        await IssueAsync(tenants.FindAll(tenant => tenant % 2 == 0), 2026);
+        await IssueAsync(tenants.FindAll(tenant => tenant % 3 == 0), 2027);
+
+        await using var query = new SqliteCommand(
+            "SELECT group_concat('tenant-' || tenant || ',' || number || char(10), '') FROM invoices",
+            database
+        );
+        var csv = (string?)await query.ExecuteScalarAsync(TestCancellationToken);
+        await File.WriteAllTextAsync(Path.Combine(cluster.WorkingDirectory, "used.csv"), csv, TestCancellationToken);
+        await cluster.ReplaceWithBackupAsync("ordo.backup");
+        await cluster.RunOrdoAndGetOutputAsync("seq", "resume", "--used", "used.csv", "--all", "--yes");
+
+        Assert.Equal(
+            tenants.Select(tenant => tenant % 2 == 0 ? "R-2026-00003" : "R-2026-00002"),
+            await IssueAsync(tenants, 2026)
+        );
+        Assert.Equal(
+            tenants.Select(tenant => tenant % 3 == 0 ? "R-2027-00002" : "R-2027-00001"),
+            await IssueAsync(tenants, 2027)
+        );
+        Assert.Equal(tenants.Select(_ => "R-2028-00001"), await IssueAsync(tenants, 2028));
+
+        async Task<T[]> ForEachAsync<T>(List<int> selected, Func<ISequence, Task<T>> call)
+        {
+            await using var client = new OrdoClient(
+                new OrdoClientOptions
+                {
+                    Endpoints = [cluster.GetMemberClient(1).ApiAddress],
+                    Timeout = Eventually.DefaultTimeout,
+                }
+            );
+            return await Task.WhenAll(selected.Select(tenant => call(client.GetSequence($"tenant-{tenant}"))));
+        }
+
+        async Task<string[]> IssueAsync(List<int> selected, int year)
+        {
+            var numbers = await ForEachAsync(selected, async sequence =>
+                (await sequence.NextAsync(new DateOnly(year, 1, 1))).Text
+            );
+            foreach (var (tenant, number) in selected.Zip(numbers))
+            {
+                await using var insert = new SqliteCommand("INSERT INTO invoices VALUES ($tenant, $number)", database);
+                insert.Parameters.AddWithValue("$tenant", tenant);
+                insert.Parameters.AddWithValue("$number", number);
+                await insert.ExecuteNonQueryAsync(TestCancellationToken);
+            }
+
+            return numbers;
+        }
+    }
+
+    [Fact]
+    public async Task Suspension_is_reported_until_everything_has_resumed_and_the_member_stays_ready()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
+        var member = cluster.GetMemberClient(1);
+        await member.NextIdsAsync("a");
+        await member.NextIdsAsync("b");
+        await cluster.RunOrdoAndGetOutputAsync("backup", "ordo.backup");
+        await cluster.ReplaceWithBackupAsync("ordo.backup");
+        await cluster.OrdoUpProcess.WaitForErrorLineAsync(line =>
+            line.Contains("2 of 2 sequences are suspended", StringComparison.Ordinal)
+        );
+        await AssertReportedAsync(sequences: 2, newNames: true, "2 sequences", "New sequence names");
+
+        (await member.ResumeAsync(["a,1", "b,1"])).AssertSuccess();
+        await AssertReportedAsync(sequences: 0, newNames: true, "New sequence names");
+
+        (await member.ResumeAsync(["a,1", "b,1"], "--all")).AssertSuccess();
+        await AssertReportedAsync(sequences: 0, newNames: false);
+
+        async Task AssertReportedAsync(int sequences, bool newNames, params string[] warningSubjects)
+        {
+            Assert.True(await member.IsReadyAsync());
+            var status = (await member.SendAsync(HttpMethod.Get, "v1/cluster")).BodyJson;
+            Assert.Equal(sequences, status.GetProperty("suspendedSequences").GetInt32());
+            Assert.Equal(newNames, status.GetProperty("newNamesSuspended").GetBoolean());
+
+            var metrics = (await member.SendAsync(HttpMethod.Get, "metrics")).Body;
+            Assert.Matches($@"\nordo_sequences_suspended\S* {sequences}\s", metrics);
+            Assert.Matches($@"\nordo_new_names_suspended\S* {(newNames ? 1 : 0)}\s", metrics);
+
+            foreach (var command in new[] { "health", "status" })
+            {
+                var lines = await cluster.RunOrdoAndGetOutputAsync("cluster", command);
+                var warnings = lines.Where(line => line.StartsWith("warning", StringComparison.Ordinal));
+                Assert.Equal(
+                    warningSubjects.Select(subject => $"warning: {subject}"),
+                    warnings.Select(line => line.Split(" are suspended")[0])
+                );
+            }
+        }
+    }
+}
