@@ -48,7 +48,7 @@ internal sealed record OrdoProblem(int Status, string Code, string Detail)
         }
 
         var isQuotaExceeded = ErrorTable.Get(code).HttpStatus == StatusCodes.Status503ServiceUnavailable;
-        return isQuotaExceeded || code == OrdoErrorCode.FencedAfterRestore ? Unavailable : InternalError;
+        return isQuotaExceeded || code == OrdoErrorCode.SequenceSuspended ? Unavailable : InternalError;
     }
 
     /// <summary>

@@ -171,6 +171,20 @@ public partial interface ISequence
     /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect. A retry is safe.</exception>
     Task<SequenceInfo> SetKeyRetentionAsync(TimeSpan keyRetention, CancellationToken cancellationToken = default);
 
+    /// <summary>Makes the sequence continue after a number, for example the last one of an old system.</summary>
+    /// <remarks>It never lowers a counter or resumes a suspended sequence. It needs the admin permission.</remarks>
+    /// <param name="after">
+    /// A formatted number such as <c>INV-2026-00041</c>, which selects its period and series. The series of the handle
+    /// is ignored. For a sequence without a format, pass an ID in decimal.
+    /// </param>
+    /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
+    /// <returns>The next number before and after the call.</returns>
+    /// <exception cref="ArgumentException">The number is empty.</exception>
+    /// <exception cref="OrdoRejectedException">The sequence does not exist, or the number does not fit it.</exception>
+    /// <exception cref="OrdoUnavailableException">The timeout expired, and nothing happened.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect. A retry is safe.</exception>
+    Task<AdvanceResult> AdvanceAsync(string after, CancellationToken cancellationToken = default);
+
     /// <summary>Reads the sequence's last issued ID and its definition, such as its step.</summary>
     /// <param name="readLevel">The consistency of the read.</param>
     /// <param name="cancellationToken">Cancels the read.</param>
@@ -252,6 +266,28 @@ public sealed record SequenceInfo(string Name, long Start, long Step, long LastI
     /// is null if no sequence was removed.
     /// </summary>
     public long? RemovedSequenceNextId { get; init; }
+
+    /// <summary>Whether the sequence issues no numbers until an admin resumes it after a restore.</summary>
+    public bool IsSuspended { get; init; }
+
+    /// <summary>
+    /// Whether <see cref="OrdoAdmin.ResumeOmittedSequenceAsync"/> rejects this suspended sequence, for example because
+    /// it was already suspended in the backup.
+    /// </summary>
+    public bool MustBeNamed { get; init; }
+}
+
+/// <summary>The result of <see cref="ISequence.AdvanceAsync"/>.</summary>
+public sealed class AdvanceResult
+{
+    /// <summary>The number that would have been next without the call.</summary>
+    public required string PreviousNext { get; init; }
+
+    /// <summary>The next number in the same period and series.</summary>
+    public required string Next { get; init; }
+
+    /// <summary>Whether the call raised the counter.</summary>
+    public bool IsChanged => Next != PreviousNext;
 }
 
 /// <summary>The consistency of a read.</summary>

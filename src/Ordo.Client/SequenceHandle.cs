@@ -193,6 +193,19 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
         return ProtocolMapper.ToSequenceInfo(reply);
     }
 
+    public async Task<AdvanceResult> AdvanceAsync(string after, CancellationToken cancellationToken = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(after);
+        var reply = await WriteAsync(
+                static (member, request, options) => member.SequencesClient.AdvanceAsync(request, options),
+                new AdvanceRequest { Name = Name, After = after },
+                static (request, session) => request.Session = session,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return new AdvanceResult { PreviousNext = reply.PreviousNext, Next = reply.Next };
+    }
+
     public async Task<SequenceInfo?> GetAsync(
         ReadLevel readLevel = ReadLevel.Linearizable,
         CancellationToken cancellationToken = default

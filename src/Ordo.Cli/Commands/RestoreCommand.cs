@@ -24,10 +24,9 @@ internal static class RestoreCommand
         return AddRestoreOptionsAndAction(
             new CliCommand(
                 "restore",
-                "Creates a new cluster from a backup. To avoid duplicates, the restored sequences issue no "
-                    + "IDs until you specify where each one continues, for example with --above.",
+                "Creates a new cluster from a backup. To avoid duplicates, every sequence is suspended until you "
+                    + "run 'ordo seq resume'.",
                 "ordo restore ordo.backup --data ordo-restored",
-                "ordo restore ordo.backup --data ordo-restored --above invoices=1236 --advance 10000",
                 "ordo restore ordo.backup --data ordo-restored --drop-user former-admin",
                 "ordo restore ordo.backup --config ordo.json --member 1 --data /var/lib/ordo"
             ),
@@ -104,10 +103,8 @@ internal static class RestoreCommand
             1,
             ClusterFile.MaxMembers
         );
-        var releases = new RestoreFenceReleaseOptions();
         command.Add(source);
         Array.ForEach<Option>([data, members, basePort, config, member], command.Add);
-        releases.AddTo(command);
         var users = new RestoreDropUserOptions();
         users.AddTo(command);
         command.SetAction(parsed =>
@@ -127,11 +124,9 @@ internal static class RestoreCommand
                 );
             }
 
-            var releaseCommands = releases.ParseReleaseCommands(parsed);
             RestoreAndPrintReport(
                 () => read(parsed.GetRequiredValue(source)),
                 CreateTarget,
-                releaseCommands,
                 users.Parse(parsed),
                 parsed.WantsJson
             );
@@ -151,7 +146,6 @@ internal static class RestoreCommand
     private static void RestoreAndPrintReport(
         Func<(Guid Cluster, OrdoState State)> read,
         Func<RestoreTarget> createTarget,
-        IReadOnlyList<ReleaseFenceCommand> releases,
         RestoreDropUserOptions.UserChanges users,
         bool json
     )
@@ -164,26 +158,11 @@ internal static class RestoreCommand
             var target = createTarget();
             target.EnsureEmptyOrInterruptedRestore();
             IReadOnlyList<string> unknownUsers = [];
-            HashSet<string> missingNames = [];
             var (sourceClusterId, state, configuration) = target.WriteRestoredCluster(() =>
             {
                 var (cluster, backup) = read();
-                releases =
-                [
-                    .. releases.Select(release =>
-                        RestoreFenceReleaseOptions.ResolveId(
-                            release,
-                            hasFormat: backup.Registers.Summarize(release.SequenceName) is not null
-                        )
-                    ),
-                ];
                 var now = DateTimeOffset.UtcNow;
                 unknownUsers = users.ApplyTo(backup, now);
-                missingNames.UnionWith(
-                    releases
-                        .Select(release => release.SequenceName)
-                        .Where(name => !backup.Sequences.TryGet(name, out _))
-                );
                 var others = target
                     .ClusterFile.Members.Select(member => member.Id)
                     .Where(id => id != target.FirstMemberId);
@@ -196,7 +175,6 @@ internal static class RestoreCommand
                         first,
                         others,
                         target.UsesPeerTls,
-                        releases,
                         now,
                         target.LogBackend
                     )
@@ -209,28 +187,6 @@ internal static class RestoreCommand
                     + $"UTC; the new cluster has the ID {configuration.ClusterId}"
             );
             report.WriteLine($"run it: {target.StartInstructions}");
-            foreach (var release in releases)
-            {
-                var exists = state.Sequences.TryGet(release.SequenceName, out var sequence);
-                report.WriteLine(
-                    RestoreFenceReleaseOptions.FormatReleaseResult(
-                        release,
-                        !missingNames.Contains(release.SequenceName),
-                        exists
-                    )
-                );
-                if (exists)
-                {
-                    var periods = state.Registers.DescribeRegister(release.SequenceName)?.Periods ?? [];
-                    RestoreFenceReleaseWarning.WriteIfBelowLastIssuedNumber(
-                        release,
-                        sequence.LastId,
-                        sequence.Step,
-                        periods.Select(period => period.LastFormattedNumber)
-                    );
-                }
-            }
-
             foreach (var name in unknownUsers)
             {
                 report.WriteLine(
@@ -253,7 +209,7 @@ internal static class RestoreCommand
                         ["clusterId"] = $"{configuration.ClusterId}",
                         ["sourceClusterId"] = $"{sourceClusterId}",
                         ["backupTime"] = JsonOutput.FormatTime(backupTime),
-                        ["fences"] = state.Sequences.ListActiveRestoreFences().Count,
+                        ["suspendedSequences"] = state.Sequences.SuspendedCount,
                         ["adminToken"] = users.NewAdminToken,
                     }
                 );
@@ -262,12 +218,6 @@ internal static class RestoreCommand
         catch (IOException failure) when (isRestored)
         {
             throw new CommandException($"The cluster was restored, but the report is incomplete: {failure.Message}");
-        }
-        catch (RestoreCommandRejectedException rejection) when (rejection.Command is ReleaseFenceCommand release)
-        {
-            throw new CommandException(
-                $"Nothing was restored: {RestoreFenceReleaseError.Format(release, rejection.Result)}"
-            );
         }
         catch (Exception failure)
             when (failure

@@ -5,8 +5,6 @@ namespace Ordo.Cli.Commands;
 /// <summary>Reports what a restore may have undone, and what the operator still has to do.</summary>
 internal static class RestoreReport
 {
-    private const int MaxRestoreFencesListed = 50;
-
     /// <param name="output">Where to write.</param>
     /// <param name="state">The state with which the new cluster starts.</param>
     /// <param name="newAdminToken">The token of the admin that replaced all users, or null.</param>
@@ -26,7 +24,14 @@ internal static class RestoreReport
         );
         output.WriteLine();
         WriteUsers(output, state.AccessControl.Users, newAdminToken);
-        WriteRestoreFences(output, state);
+        output.WriteLine();
+        output.WriteLine(
+            $"""
+            Every sequence is suspended: {state.Sequences.SuspendedCount:N0} in the backup, and all new names.
+            Stop your applications, and export the numbers that they use as CSV rows of sequence,number.
+            Then start the cluster, and run 'ordo seq resume --used FILE --all'.
+            """
+        );
     }
 
     private static void WriteUsers(TextWriter output, IReadOnlyList<AccessUser> users, string? newAdminToken)
@@ -73,58 +78,5 @@ internal static class RestoreReport
                 + "NAME or --drop-all-users. Do this before the cluster starts, so that their old tokens are "
                 + "never accepted."
         );
-    }
-
-    private static void WriteRestoreFences(TextWriter output, OrdoState state)
-    {
-        var fences = state.Sequences.ListActiveRestoreFences();
-        if (fences.Count == 0)
-        {
-            return;
-        }
-
-        output.WriteLine();
-        output.WriteLine(
-            "The restore blocked the following sequences and periods to avoid duplicates. "
-                + "They issue no numbers until you specify the last number that each one used:"
-        );
-        foreach (var fence in fences.Take(MaxRestoreFencesListed))
-        {
-            var suffix = fence.State == RestoreFenceState.Inherited ? " (still blocked by an earlier restore)" : "";
-            output.WriteLine($"  {FormatRestoreFence(fence, state)}{suffix}");
-        }
-
-        if (fences.Count > MaxRestoreFencesListed)
-        {
-            output.WriteLine($"  and {fences.Count - MaxRestoreFencesListed} more");
-        }
-
-        output.WriteLine(
-            "You do not need to repeat the restore. Start the cluster, and run 'ordo seq release --above "
-                + "NAME=NUMBER' with the last issued number of each sequence. See 'ordo seq release --help' for "
-                + "the other options."
-        );
-    }
-
-    private static string FormatRestoreFence(RestoreFence fence, OrdoState state)
-    {
-        if (fence.SequenceName.Length == 0)
-        {
-            return "every sequence name that is not in the backup";
-        }
-
-        if (state.Registers.DescribeRegister(fence.SequenceName) is not { } register)
-        {
-            return state.Sequences.TryGet(fence.SequenceName, out _)
-                ? fence.SequenceName
-                : $"{fence.SequenceName} (removed)";
-        }
-
-        var series = fence.Series.Length > 0 ? $", series {fence.Series}" : "";
-        var hasSeries = NumberFormat.Parse(register.Formats[0].Format, register.PeriodRule).HasSeries;
-        var scope = hasSeries ? "period and series" : "period";
-        return fence.PeriodStartDate is { } period
-            ? $"{fence.SequenceName}: period {register.PeriodRule.GetPeriodName(period)}{series}"
-            : $"{fence.SequenceName}: every {scope} that is not in the backup";
     }
 }

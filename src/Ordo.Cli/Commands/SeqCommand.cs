@@ -20,7 +20,8 @@ internal static partial class SeqCommand
             CreateNewSequenceCommand(),
             CreateShowCommand(),
             CreateSetCommand(),
-            CreateReleaseCommand(),
+            CreateAdvanceCommand(),
+            SeqResumeCommand.Create(),
             CreateRemoveCommand(),
             NumberRegisterCommands.CreateRegisterCommand(),
             NumberRegisterCommands.CreateVoidCommand(),
@@ -49,10 +50,15 @@ internal static partial class SeqCommand
                 return;
             }
 
-            var table = new TextTable("name", "last", "step");
+            var table = new TextTable("name", "last", "step", "state");
             foreach (var sequence in sequences)
             {
-                table.AddRow(sequence.Name, sequence.LastNumber ?? $"{sequence.LastId}", $"{sequence.Step}");
+                table.AddRow(
+                    sequence.Name,
+                    sequence.LastNumber ?? $"{sequence.LastId}",
+                    $"{sequence.Step}",
+                    sequence.IsSuspended ? "suspended" : "active"
+                );
             }
 
             table.WriteToConsole();
@@ -179,6 +185,7 @@ internal static partial class SeqCommand
                 ? await sequence.CreateAsync(firstId, stepSize, keyRetention)
                 : await sequence.CreateAsync(numberFormat);
             Console.Out.WriteLine(parsed.WantsJson ? FormatJson(created) : DescribeCreation(created));
+            WarnIfSuspended(created);
         });
         return command;
     }
@@ -274,41 +281,45 @@ internal static partial class SeqCommand
         return command;
     }
 
-    private static CliCommand CreateReleaseCommand()
+    private static CliCommand CreateAdvanceCommand()
     {
-        var options = new RestoreFenceReleaseOptions();
+        var name = CreateNameArgument();
+        var after = new Option<string>("--after")
+        {
+            Description = "The last number in use. A formatted number affects only its own period and series.",
+            HelpName = "NUMBER",
+            Required = true,
+            CustomParser = NumberRegisterCommands.CreateNonEmptyParser("--after"),
+        };
         var command = new CliCommand(
-            "release",
-            "Lets sequences issue IDs again after a restore. To prevent duplicates, a restore blocks each sequence "
-                + "until you specify where it continues.",
-            "ordo seq release --above tickets=1236",
-            "ordo seq release --above invoices=INV-2026-01236",
-            "ordo seq release --above last-ids.txt",
-            "ordo seq release --advance 10000",
-            "ordo seq release --allow-new-periods invoices --allow-new-names"
-        );
-        options.AddTo(command);
+            "advance",
+            "Makes a sequence continue after a number. It never lowers a counter, so it cannot be undone.",
+            "ordo seq advance tickets --after 1235",
+            "ordo seq advance invoices --after INV-2026-01235"
+        )
+        {
+            name,
+            after,
+        };
         command.SetAction(async parsed =>
         {
-            var releases = options.ParseReleaseCommands(parsed);
-            if (releases.Count == 0)
-            {
-                throw new CommandException(
-                    "Specify how sequences continue after the restore. Use --above NAME=ID to continue after an "
-                        + "ID, --advance N to skip N IDs, or --assume-complete if no IDs were issued after the "
-                        + "backup. To unblock sequences that are not in the backup, use --allow-new-names. To "
-                        + "unblock periods or series that are not in the backup, use --allow-new-periods NAME.",
-                    CommandException.UsageExitCode
-                );
-            }
-
             using var client = await parsed.ConnectAsync();
-            foreach (var release in await ResolveIdsAsync(client, releases))
-            {
-                var result = await ReleaseAsync(client, release);
-                var sequence = release.SequenceName.Length == 0 ? null : release.SequenceName;
-                parsed.PrintResult(result, new() { ["sequence"] = sequence, ["detail"] = result });
-            }
+            var sequence = client.GetSequence(parsed.GetRequiredValue(name));
+            var before = await sequence.GetAsync();
+            var result = await sequence.AdvanceAsync(parsed.GetRequiredValue(after));
+            parsed.PrintResult(
+                result.IsChanged
+                    ? $"{sequence.Name} continues with {result.Next} instead of {result.PreviousNext}"
+                    : $"nothing changed: {sequence.Name} already continues with {result.Next}",
+                new()
+                {
+                    ["name"] = sequence.Name,
+                    ["previousNext"] = result.PreviousNext,
+                    ["next"] = result.Next,
+                    ["changed"] = result.IsChanged,
+                }
+            );
+            WarnIfSuspended(before);
         });
         return command;
     }
@@ -323,59 +334,14 @@ internal static partial class SeqCommand
             (client, name) => client.GetSequence(name).RemoveAsync()
         );
 
-    private static async Task<List<ReleaseFenceCommand>> ResolveIdsAsync(
-        OrdoClient client,
-        IEnumerable<ReleaseFenceCommand> releases
-    )
+    private static void WarnIfSuspended(SequenceInfo? sequence)
     {
-        var resolved = new List<ReleaseFenceCommand>();
-        foreach (var release in releases)
+        if (sequence is { IsSuspended: true })
         {
-            var hasFormat =
-                release.LastUsedNumbers.Count > 0
-                && await client.GetSequence(release.SequenceName).GetAsync() is { Format: not null };
-            resolved.Add(RestoreFenceReleaseOptions.ResolveId(release, hasFormat));
-        }
-
-        return resolved;
-    }
-
-    /// <summary>Releases a fence, and returns a line that describes the result.</summary>
-    private static async Task<string> ReleaseAsync(OrdoClient client, ReleaseFenceCommand release)
-    {
-        var statement = release switch
-        {
-            { LastUsedNumbers.Count: > 0 } => FenceRelease.AboveNumbers(release.LastUsedNumbers),
-            { AllowNewNamesOrPeriods: true } => FenceRelease.AllowNew,
-            { IsSequenceNeverUsed: true } => FenceRelease.NeverUsed,
-            { LastUsedId: > 0 } => FenceRelease.AboveId(release.LastUsedId),
-            { SkipIdCount: > 0 } => FenceRelease.Advance(release.SkipIdCount),
-            _ => FenceRelease.AssumeComplete,
-        };
-        if (release.SequenceName.Length == 0)
-        {
-            await client.Admin.ReleaseAllFencesAsync(statement);
-            return RestoreFenceReleaseOptions.FormatReleaseResult(release, existed: false, exists: false);
-        }
-
-        var sequence = client.GetSequence(release.SequenceName);
-        var existed = release.LastUsedId > 0 && await sequence.GetAsync() is not null;
-        await client.Admin.ReleaseFenceAsync(sequence.Name, statement);
-        var statesLastNumber = release.LastUsedId > 0 || release.LastUsedNumbers.Count > 0;
-        var released = statesLastNumber ? await sequence.GetAsync() : null;
-
-        if (released is not null)
-        {
-            var lastNumbers = released.Register?.Periods.Select(period => period.LastNumber) ?? [];
-            RestoreFenceReleaseWarning.WriteIfBelowLastIssuedNumber(
-                release,
-                released.LastId,
-                released.Step,
-                lastNumbers
+            StandardError.WriteLine(
+                $"'{sequence.Name}' is suspended after a restore. Resume it with 'ordo seq resume --used FILE'."
             );
         }
-
-        return RestoreFenceReleaseOptions.FormatReleaseResult(release, existed, exists: released is not null);
     }
 
     private static string DescribeCreation(SequenceInfo sequence) =>
@@ -392,6 +358,11 @@ internal static partial class SeqCommand
     private static IEnumerable<string> Describe(SequenceInfo sequence)
     {
         yield return $"name: {sequence.Name}";
+        if (sequence.IsSuspended)
+        {
+            yield return "state: suspended after a restore, until you run 'ordo seq resume'";
+        }
+
         yield return $"last: {sequence.LastId}";
         yield return $"step: {sequence.Step}";
         yield return $"keys kept for: {DurationOption.Format((long)sequence.KeyRetention.TotalMilliseconds)}";
@@ -511,6 +482,7 @@ internal static partial class SeqCommand
             sequence.Step,
             (long)sequence.KeyRetention.TotalMilliseconds,
             sequence.Start,
+            sequence.IsSuspended,
             sequence.Format,
             sequence.LastNumber,
             sequence.RemovedSequenceNextId
@@ -523,6 +495,7 @@ internal static partial class SeqCommand
             sequence.Step,
             (long)sequence.KeyRetention.TotalMilliseconds,
             sequence.Start,
+            sequence.IsSuspended,
             register.Formats[^1].Format,
             sequence.LastNumber,
             NumberRegisterCommands.FormatPeriod(register.Period),
@@ -556,6 +529,7 @@ internal static partial class SeqCommand
         long Step,
         long KeyRetentionMs,
         long Start,
+        bool Suspended,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Format,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? LastText,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? RemovedNext
@@ -567,6 +541,7 @@ internal static partial class SeqCommand
         long Step,
         long KeyRetentionMs,
         long Start,
+        bool Suspended,
         string Format,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? LastText,
         string? Period,

@@ -44,26 +44,6 @@ public sealed record UserInfo(string Name, bool HasToken, UserPermissions Permis
 /// <param name="MaxBytes">The maximum memory, in bytes.</param>
 public sealed record QuotaInfo(string? User, string Resource, long Count, long MaxCount, long Bytes, long MaxBytes);
 
-/// <summary>
-/// A block that stops a sequence, or one of its periods, from issuing numbers after a restore. The block is called a
-/// fence. Without it, the sequence could repeat numbers that were issued after the backup. An admin removes it with a
-/// <see cref="FenceRelease"/>.
-/// </summary>
-/// <param name="Sequence">
-/// The blocked sequence, or null if the fence blocks every sequence name that is not in the backup.
-/// </param>
-/// <param name="PeriodStart">
-/// The first day of the blocked period. Null if the sequence has no format, or if the fence blocks every period of the
-/// sequence that is not in the backup.
-/// </param>
-/// <param name="NeedsLastNumber">Whether the admin must specify the last number in use to remove this fence.</param>
-/// <param name="BackupTime">The time of the backup. Numbers that were issued later are unknown to the cluster.</param>
-public sealed record FenceInfo(string? Sequence, DateOnly? PeriodStart, bool NeedsLastNumber, DateTimeOffset BackupTime)
-{
-    /// <summary>The blocked series within the period, or null if the fence does not apply to a single series.</summary>
-    public string? Series { get; init; }
-}
-
 /// <summary>The settings that are stored in a cluster.</summary>
 /// <param name="AutoCreateSequences">
 /// Whether a request for IDs may create its sequence. It is true in a new cluster. If it is false, a misspelled name is

@@ -30,6 +30,7 @@ namespace Ordo.Client;
 public sealed class OrdoAdmin
 {
     private const int TokenBytes = 20;
+    private const int MaxUsedNumbersPerRequest = 1000;
 
     private readonly OrdoClient _client;
 
@@ -384,86 +385,105 @@ public sealed class OrdoAdmin
         return size;
     }
 
-    /// <summary>
-    /// Lists the fences that remain after a restore. A fence blocks a sequence or period from issuing numbers until an
-    /// admin specifies where to continue.
-    /// </summary>
-    /// <param name="cancellationToken">Cancels the enumeration.</param>
-    /// <returns>
-    /// The fences, ordered by sequence and period. If sequence names that are not in the backup are blocked, that fence
-    /// comes first.
-    /// </returns>
-    /// <inheritdoc cref="ListUsersAsync" path="/exception"/>
-    public async IAsyncEnumerable<FenceInfo> ListFencesAsync(
-        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    /// <summary>Resumes a sequence after a restore, in all its periods and series.</summary>
+    /// <remarks>
+    /// No counter moves back. The numbers also raise a sequence that is not suspended. They are sent in batches of
+    /// 1,000, and only the last batch resumes the sequence. If a batch fails, the earlier ones stay in effect.
+    /// </remarks>
+    /// <param name="sequence">The name of the sequence.</param>
+    /// <param name="usedNumbers">
+    /// The highest number in use of every period and series, written as for <see cref="ISequence.AdvanceAsync"/>.
+    /// There must be at least one. If one is missing or too low, the sequence can issue duplicates.
+    /// </param>
+    /// <param name="cancellationToken">Ends the wait. The change may still take effect.</param>
+    /// <returns>False if nothing changed.</returns>
+    /// <exception cref="ArgumentException">An argument is outside its limits.</exception>
+    /// <exception cref="OrdoRejectedException">The sequence does not exist, or the request does not fit it.</exception>
+    /// <exception cref="OrdoUnavailableException">The sequence was not resumed.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect. A retry is safe.</exception>
+    public async Task<bool> ResumeSequenceAsync(
+        string sequence,
+        IReadOnlyCollection<string> usedNumbers,
+        CancellationToken cancellationToken = default
     )
     {
-        var request = new ListRequest();
-        while (true)
+        ClientLimits.CheckName(sequence);
+        ArgumentNullException.ThrowIfNull(usedNumbers);
+        ArgumentOutOfRangeException.ThrowIfZero(usedNumbers.Count);
+        var batches = usedNumbers.Chunk(MaxUsedNumbersPerRequest).ToArray();
+        var isChanged = false;
+        foreach (var batch in batches[..^1])
         {
-            var page = await _client
-                .UnaryInvoker.InvokeReadAsync(
-                    static (member, request, options) => member.ClusterClient.ListFencesAsync(request, options),
-                    request,
+            var reply = await _client
+                .WriteInvoker.InvokeWriteAsync(
+                    static (member, request, options) =>
+                        member.SequencesClient.RecordUsedNumbersAsync(request, options),
+                    new RecordUsedNumbersRequest { Name = sequence, Numbers = { batch } },
+                    static (request, session) => request.Session = session,
                     cancellationToken
                 )
                 .ConfigureAwait(false);
-            if (request.After.Length == 0 && page.NewNames is { } newNames)
-            {
-                yield return ToFenceInfo(newNames);
-            }
-
-            foreach (var fence in page.Fences)
-            {
-                yield return ToFenceInfo(fence);
-            }
-
-            if (page.Fences.Count < ClientLimits.ListPageSize)
-            {
-                yield break;
-            }
-
-            request.After = page.Fences[^1].Sequence;
+            isChanged |= reply.Changed;
         }
+
+        var last = new ResumeRequest
+        {
+            Name = sequence,
+            UsedNumbers = new UsedNumbers { Numbers = { batches[^1] } },
+        };
+        return await ResumeAsync(last, cancellationToken).ConfigureAwait(false) || isChanged;
     }
 
-    /// <summary>Lets one sequence of a restored cluster issue numbers again.</summary>
+    /// <summary>Resumes a sequence that has never issued a number, neither before nor after the backup.</summary>
     /// <param name="sequence">The name of the sequence.</param>
-    /// <param name="release">What you know about the numbers that were issued after the backup.</param>
     /// <param name="cancellationToken">Ends the wait. The change may still take effect.</param>
-    /// <returns>A task that completes when the change is in effect.</returns>
-    /// <exception cref="ArgumentException">An argument is invalid.</exception>
-    /// <exception cref="OrdoRejectedException">
-    /// The information does not fit the sequence, or is not enough to continue safely.
-    /// </exception>
-    /// <exception cref="OrdoUnavailableException">Nothing was changed.</exception>
-    /// <exception cref="OrdoOutcomeUnknownException">Use <see cref="ListFencesAsync"/> to see the outcome.</exception>
-    public Task ReleaseFenceAsync(string sequence, FenceRelease release, CancellationToken cancellationToken = default)
+    /// <inheritdoc cref="ResumeSequenceAsync" path="/returns|/exception"/>
+    public Task<bool> ResumeUnusedSequenceAsync(string sequence, CancellationToken cancellationToken = default)
     {
         ClientLimits.CheckName(sequence);
-        ArgumentNullException.ThrowIfNull(release);
-        var request = release.ToRequest();
-        request.Name = sequence;
-        return SendReleaseAsync(request, cancellationToken);
+        return ResumeAsync(new ResumeRequest { Name = sequence, NoNumbers = true }, cancellationToken);
     }
 
-    /// <summary>
-    /// Unblocks the sequences that were blocked by the latest restore. The same <see cref="FenceRelease"/> applies to
-    /// all of them.
-    /// </summary>
-    /// <param name="release">
-    /// <see cref="FenceRelease.Advance"/>, <see cref="FenceRelease.AssumeComplete"/> or
-    /// <see cref="FenceRelease.AllowNew"/>. Some fences can remain; <see cref="ListFencesAsync"/> shows them.
+    /// <summary>Resumes a sequence that your complete records do not mention. It continues from the backup.</summary>
+    /// <param name="sequence">The name of the sequence. <see cref="SequenceInfo.MustBeNamed"/> must be false.</param>
+    /// <param name="skip">
+    /// How many IDs to skip as a margin, at least 0. A suspended sequence without a format requires it. All other
+    /// sequences ignore it.
     /// </param>
     /// <param name="cancellationToken">Ends the wait. The change may still take effect.</param>
-    /// <returns>A task that completes when the change is in effect.</returns>
-    /// <inheritdoc cref="ReleaseFenceAsync" path="/exception"/>
-    public Task ReleaseAllFencesAsync(FenceRelease release, CancellationToken cancellationToken = default)
+    /// <inheritdoc cref="ResumeSequenceAsync" path="/returns|/exception"/>
+    public Task<bool> ResumeOmittedSequenceAsync(
+        string sequence,
+        long? skip,
+        CancellationToken cancellationToken = default
+    )
     {
-        ArgumentNullException.ThrowIfNull(release);
-        var request = release.ToRequest();
-        request.All = true;
-        return SendReleaseAsync(request, cancellationToken);
+        ClientLimits.CheckName(sequence);
+        var omitted = skip is { } count ? new OmittedSequence { Skip = count } : new OmittedSequence();
+        return ResumeAsync(new ResumeRequest { Name = sequence, Omitted = omitted }, cancellationToken);
+    }
+
+    /// <summary>Ends the suspension of new sequence names, which is the last step after a restore.</summary>
+    /// <param name="allSequencesCreated">
+    /// States that every sequence with numbers in use exists in this cluster. It must be true. A missing sequence would
+    /// start again at its first number.
+    /// </param>
+    /// <param name="cancellationToken">Ends the wait. The change may still take effect.</param>
+    /// <returns>False if new names were not suspended.</returns>
+    /// <exception cref="OrdoRejectedException">A sequence is still suspended, or the statement is false.</exception>
+    /// <exception cref="OrdoUnavailableException">Nothing was changed.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect. A retry is safe.</exception>
+    public async Task<bool> ResumeNewNamesAsync(bool allSequencesCreated, CancellationToken cancellationToken = default)
+    {
+        var reply = await _client
+            .WriteInvoker.InvokeWriteAsync(
+                static (member, request, options) => member.ClusterClient.ResumeNewNamesAsync(request, options),
+                new ResumeNewNamesRequest { AllSequencesCreated = allSequencesCreated },
+                static (request, session) => request.Session = session,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return reply.Changed;
     }
 
     private static uint ToMemberId(int memberId)
@@ -493,17 +513,6 @@ public sealed class OrdoAdmin
             quota.MaxBytes
         );
 
-    private static FenceInfo ToFenceInfo(Fence fence) =>
-        new(
-            ProtocolMapper.NullIfEmpty(fence.Sequence),
-            ProtocolMapper.ToDateOrNull(fence.PeriodStart),
-            fence.NeedsLastNumber,
-            DateTimeOffset.FromUnixTimeMilliseconds(fence.BackupTimeMs)
-        )
-        {
-            Series = ProtocolMapper.NullIfEmpty(fence.Series),
-        };
-
     private async Task<int> ChangeMembersAsync(ChangeMembersRequest request, CancellationToken cancellationToken)
     {
         var reply = await _client
@@ -516,14 +525,16 @@ public sealed class OrdoAdmin
         return (int)reply.Member;
     }
 
-    private Task<ReleaseFenceReply> SendReleaseAsync(
-        ReleaseFenceRequest request,
-        CancellationToken cancellationToken
-    ) =>
-        _client.WriteInvoker.InvokeWriteAsync(
-            static (member, request, options) => member.ClusterClient.ReleaseFenceAsync(request, options),
-            request,
-            static (request, session) => request.Session = session,
-            cancellationToken
-        );
+    private async Task<bool> ResumeAsync(ResumeRequest request, CancellationToken cancellationToken)
+    {
+        var reply = await _client
+            .WriteInvoker.InvokeWriteAsync(
+                static (member, request, options) => member.SequencesClient.ResumeAsync(request, options),
+                request,
+                static (request, session) => request.Session = session,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return reply.Changed;
+    }
 }

@@ -51,11 +51,4 @@ internal enum ErrorVariant
     /// that refers to a missing session.
     /// </summary>
     ClosingSession,
-
-    /// <summary>
-    /// After a restore, an admin tells Ordo the last number that a sequence issued. Ordo then adds the missing numbers
-    /// to the register. This variant applies if they would exceed the register quota. The admin probably mistyped the
-    /// number, so a retry would not help. The HTTP status is therefore 409 instead of 503.
-    /// </summary>
-    ReleasingFence,
 }

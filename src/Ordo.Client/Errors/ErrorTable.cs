@@ -71,7 +71,7 @@ internal static class ErrorTable
             OrdoErrorCode.SequenceRemoved => Stored("sequence-removed", 409, FailedPrecondition),
             OrdoErrorCode.SequenceExhausted => Stored("exhausted", 409, OutOfRange),
             OrdoErrorCode.ConfigurationMismatch => Stored("configuration-mismatch", 409, AlreadyExists),
-            OrdoErrorCode.FencedAfterRestore => Stored("fenced-after-restore", 409, FailedPrecondition),
+            OrdoErrorCode.SequenceSuspended => Stored("sequence-suspended", 409, FailedPrecondition),
 
             // Registers.
             OrdoErrorCode.NotARegister => Stored("not-a-register", 409, FailedPrecondition),
@@ -79,7 +79,7 @@ internal static class ErrorTable
             OrdoErrorCode.PeriodNotFound => Stored("period-not-found", 404, NotFound),
             OrdoErrorCode.PeriodClosed => Stored("period-closed", 409, FailedPrecondition),
             OrdoErrorCode.NumberNotFound => Stored("number-not-found", 404, NotFound),
-            OrdoErrorCode.NumberRequired => Stored("number-required", 400, FailedPrecondition),
+            OrdoErrorCode.NumberInvalid => Stored("number-invalid", 400, InvalidArgument),
             OrdoErrorCode.NumberAmbiguous => Stored("number-ambiguous", 409, FailedPrecondition),
             OrdoErrorCode.NumberVoided => Stored("number-voided", 409, FailedPrecondition),
             OrdoErrorCode.NumberArchived => Stored("number-archived", 409, FailedPrecondition),
@@ -144,7 +144,6 @@ internal static class ErrorTable
             ErrorVariant.Default => Get(code),
             ErrorVariant.UserQuota => Get(code) with { HttpStatus = 429 },
             ErrorVariant.ClosingSession => Get(code) with { HttpStatus = 404, GrpcStatus = NotFound },
-            ErrorVariant.ReleasingFence => Get(code) with { HttpStatus = 409, GrpcStatus = FailedPrecondition },
         };
 
     /// <summary>Creates the exception that the .NET client throws for an error.</summary>

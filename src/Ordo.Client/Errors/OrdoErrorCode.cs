@@ -96,10 +96,10 @@ public enum OrdoErrorCode
     ConfigurationMismatch = 25,
 
     /// <summary>
-    /// The cluster was restored from a backup. To avoid duplicates, the sequence issues no IDs until an admin chooses
-    /// the next ID, for example with <c>ordo seq release</c>.
+    /// The cluster was restored from a backup. To avoid duplicates, the sequence issues no IDs until an admin resumes
+    /// it with <c>ordo seq resume</c>.
     /// </summary>
-    FencedAfterRestore = 26,
+    SequenceSuspended = 26,
 
     /// <summary>The request needs a sequence with a number format, but this sequence issues plain IDs.</summary>
     NotARegister = 27,
@@ -119,11 +119,10 @@ public enum OrdoErrorCode
     NumberNotFound = 31,
 
     /// <summary>
-    /// The last used document numbers are missing from the request, or do not match the sequence's format. After a
-    /// restore from a backup, the sequence needs them to avoid issuing duplicates. Write them as they appear on the
-    /// documents, such as <c>R-2026-00042</c>.
+    /// The sequence cannot continue after this number. The number does not match the sequence's format, or it is so far
+    /// ahead that it is probably mistyped.
     /// </summary>
-    NumberRequired = 32,
+    NumberInvalid = 32,
 
     /// <summary>
     /// The ID occurs in several periods. For example, 42 could mean <c>R-2026-00042</c> or <c>R-2027-00042</c>. Specify

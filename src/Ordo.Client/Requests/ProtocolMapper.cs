@@ -75,6 +75,8 @@ internal static class ProtocolMapper
             FormatFromPeriod = NullIfEmpty(sequence.FormatFromPeriod),
             LastNumber = NullIfEmpty(sequence.LastText),
             AlreadyExisted = sequence.Existed,
+            IsSuspended = sequence.Suspended,
+            MustBeNamed = sequence.MustBeNamed,
             RemovedSequenceNextId = sequence.RemovedNext == 0 ? null : sequence.RemovedNext,
         };
 

@@ -4,24 +4,18 @@ using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
-using Ordo.Client;
 using Ordo.Protocol.V1;
 using Ordo.Server.Operations;
 
 namespace Ordo.Server.Http;
 
-/// <summary>
-/// The routes that take backups and unblock sequences after a restore. A backup lacks the IDs that were issued after it
-/// was taken. To avoid repeating those IDs, Ordo blocks restored sequences until an operator unblocks them. The code
-/// calls such a block a fence.
-/// </summary>
+/// <summary>The routes that take backups, and that resume sequences after a restore.</summary>
 internal static class BackupEndpoints
 {
     private const string ContentType = "application/octet-stream";
 
     public static void Map(IEndpointRouteBuilder routes)
     {
-        var quotaError = ErrorTable.Get(OrdoErrorCode.RegisterQuotaExceeded, ErrorVariant.ReleasingFence);
         routes
             .MapGet("/v1/cluster/backup", BackupAsync)
             .Calls(BackupOperations.Backup)
@@ -30,22 +24,20 @@ internal static class BackupEndpoints
             .WithSummary("Download a backup for 'ordo restore'")
             .WithDescription("The backup ends with a checksum, so 'ordo restore' can detect an incomplete download.");
         routes
-            .MapGet("/v1/cluster/fences", ListFencesAsync)
-            .Calls(BackupOperations.ListFences)
-            .WithName("listFences")
-            .WithSummary("List the sequences that are blocked from issuing IDs after a restore");
+            .MapPost("/v1/sequences/{name}/resume", ResumeAsync)
+            .Calls(BackupOperations.Resume)
+            .WithName("resumeSequence")
+            .WithSummary("Let a sequence issue numbers again after a restore");
         routes
-            .MapPost("/v1/sequences/{name}/release", ReleaseAsync)
-            .Calls(BackupOperations.ReleaseFence)
-            .WithMetadata(quotaError)
-            .WithName("releaseSequence")
-            .WithSummary("Let a sequence issue IDs again after a restore");
+            .MapPost("/v1/sequences/{name}/used-numbers", RecordUsedNumbersAsync)
+            .Calls(BackupOperations.RecordUsedNumbers)
+            .WithName("recordUsedNumbers")
+            .WithSummary("Record numbers that the restored backup lacks, without resuming the sequence");
         routes
-            .MapPost("/v1/cluster/release", ReleaseAllAsync)
-            .Calls(BackupOperations.ReleaseFence)
-            .WithMetadata(quotaError)
-            .WithName("releaseSequences")
-            .WithSummary("Unblock the sequences that the latest restore blocked to prevent duplicate IDs");
+            .MapPost("/v1/cluster/resume-new-names", ResumeNewNamesAsync)
+            .Calls(BackupOperations.ResumeNewNames)
+            .WithName("resumeNewNames")
+            .WithSummary("End the suspension of new sequence names, once every sequence is resumed");
     }
 
     private static async Task BackupAsync(RestCall call) =>
@@ -55,144 +47,83 @@ internal static class BackupEndpoints
             write: chunk => call.Response.BodyWriter.Write(chunk.Data.Span)
         );
 
-    private static Task<JsonResult<FenceListResponse>> ListFencesAsync(
-        [Description("Lists only the sequences whose names sort after this name.")] string? after,
-        [
-            IntegerRange(1, RequestFields.MaxPageSize),
-            Description("The maximum number of sequences to list. The default is 1,000.")
-        ]
-            long? limit,
-        RestCall call
-    ) =>
-        call.RunAsync(
-            BackupOperations.ListFences,
-            new()
-            {
-                After = after ?? "",
-                Limit = (uint)(limit ?? 0),
-                Level = call.ReadLevel,
-            },
-            FenceListResponse.From
-        );
-
-    private static Task<NoContentResult> ReleaseAsync(
+    private static Task<JsonResult<ChangedResponse>> ResumeAsync(
         string name,
-        JsonBody<ReleaseBody> body,
+        JsonBody<ResumeBody> body,
         SessionHeaders session,
         RestCall call
-    ) =>
-        call.RunAsync(
-            BackupOperations.ReleaseFence,
-            body.Value.AddTo(new() { Name = name, Session = session.Request })
-        );
-
-    private static Task<NoContentResult> ReleaseAllAsync(
-        JsonBody<ReleaseBody> body,
-        SessionHeaders session,
-        RestCall call
-    ) =>
-        call.RunAsync(BackupOperations.ReleaseFence, body.Value.AddTo(new() { All = true, Session = session.Request }));
-}
-
-[Description(
-    "Unblocks sequences after a restore. The backup may lack the most recent IDs, so Ordo blocks every sequence to "
-        + "prevent duplicates. Set `above` to continue after an ID, or `advance` to skip IDs. If Ordo issued no "
-        + "IDs after the backup, send an empty object."
-)]
-internal sealed record ReleaseBody(
-    [property: IntegerRange(0), Description("The last issued ID of a sequence without a format.")] long Above = 0,
-    [property: Description("The last formatted number, such as INV-2026-00017, of each period and series to unblock.")]
-        string[]? AboveNumbers = null,
-    [property:
-        IntegerRange(0),
-        Description(
-            "How many IDs to skip after the last ID in the backup. To avoid duplicates, skip at least as many "
-                + "IDs as the sequence issued after the backup."
-        )
-    ]
-        long Advance = 0,
-    [property: Description(
-        "Set this field to true to allow new sequences or periods after a restore. To avoid duplicates, first use "
-            + "`above` or `aboveNumbers` for each sequence or period that was first used after the backup. "
-            + "Then send this field to /v1/cluster/release to allow new sequences, or to "
-            + "/v1/sequences/NAME/release to allow new periods."
-    )]
-        bool? AllowNew = null,
-    [property: Description(
-        "Set this field to true to confirm that the sequence has never issued a number. Ordo then removes the "
-            + "block that a restore placed on the sequence."
-    )]
-        bool? NeverUsed = null
-)
-{
-    public ReleaseFenceRequest AddTo(ReleaseFenceRequest request)
+    )
     {
-        request.Advance = Advance;
-        request.AllowNew = RequireTrueOrAbsent("allowNew", AllowNew);
-        request.NeverUsed = RequireTrueOrAbsent("neverUsed", NeverUsed);
-        if (AboveNumbers is [])
+        ResumeRequest request = body.Value switch
         {
-            throw BindingException.InvalidValue("aboveNumbers", "[]", "at least one formatted number");
-        }
-
-        request.AboveId = Above;
-        request.AboveNumbers.Add(AboveNumbers ?? []);
-        return request;
+            ({ } numbers, null, null, Skip: null) => new() { UsedNumbers = new() { Numbers = { numbers } } },
+            (null, NoNumbers: true, null, Skip: null) => new() { NoNumbers = true },
+            (null, null, Omitted: true, Skip: null) => new() { Omitted = new() },
+            (null, null, Omitted: true, { } skip) => new() { Omitted = new() { Skip = skip } },
+            _ => throw BindingException.Invalid(
+                "The request must make exactly one statement. Send usedNumbers, or set noNumbers or omitted to true. "
+                    + "Send skip only with omitted."
+            ),
+        };
+        request.Name = name;
+        request.Session = session.Request;
+        return call.RunAsync(BackupOperations.Resume, request, ChangedResponse.From);
     }
 
-    /// <summary>
-    /// Returns true if the flag is true, and false if the request omits it. Throws if the flag is false. Otherwise
-    /// <c>{"neverUsed": false}</c> would act like <c>{}</c>, and could unblock a restored sequence by accident.
-    /// </summary>
-    private static bool RequireTrueOrAbsent(string name, bool? flag) =>
-        flag == false ? throw BindingException.InvalidValue(name, "false", "true, or omit the field") : flag.HasValue;
-}
+    private static Task<JsonResult<ChangedResponse>> RecordUsedNumbersAsync(
+        string name,
+        JsonBody<UsedNumbersBody> body,
+        SessionHeaders session,
+        RestCall call
+    ) =>
+        call.RunAsync(
+            BackupOperations.RecordUsedNumbers,
+            new()
+            {
+                Name = name,
+                Numbers = { body.Value.Numbers },
+                Session = session.Request,
+            },
+            ChangedResponse.From
+        );
 
-[Description(
-    "The sequences that Ordo has blocked to prevent duplicate IDs after a restore. If `newNames` is not null, "
-        + "Ordo also blocks all sequences that are not in the backup."
-)]
-internal sealed record FenceListResponse(IEnumerable<FenceResponse> Fences, FenceResponse? NewNames)
-{
-    public static FenceListResponse From(ListFencesReply reply) =>
-        new(
-            reply.Fences.Select(FenceResponse.From),
-            reply.NewNames is null ? null : FenceResponse.From(reply.NewNames)
+    private static Task<JsonResult<ChangedResponse>> ResumeNewNamesAsync(
+        JsonBody<ResumeNewNamesBody> body,
+        SessionHeaders session,
+        RestCall call
+    ) =>
+        call.RunAsync(
+            BackupOperations.ResumeNewNames,
+            new() { AllSequencesCreated = body.Value.AllSequencesCreated, Session = session.Request },
+            ChangedResponse.From
         );
 }
 
-[Description(
-    "A fence blocks a sequence, or one of its periods, after a restore. The fence prevents duplicates, because the "
-        + "backup may lack the most recent numbers. An admin removes the fence by telling Ordo where numbering "
-        + "continues."
-)]
-internal sealed record FenceResponse(
-    string? Sequence,
-    [property: Description(
-        "The first day of the blocked period, such as 2026-01-01 for the year 2026. It is set only if this "
-            + "entry describes a single period."
-    )]
-        string? PeriodStart,
-    [property: Description(
-        "If true, Ordo needs the last issued number before it can unblock this sequence. Send that number as "
-            + "`above` or `aboveNumbers` to /v1/sequences/NAME/release."
-    )]
-        bool NeedsLastNumber,
-    string BackupTime,
-    [property: Description("The blocked series within the period. Present only if the format has a series.")]
-        string? Series = null
-)
+[Description("What your records say about a sequence. Set one of `usedNumbers`, `noNumbers` and `omitted`.")]
+internal sealed record ResumeBody(
+    [property: Description("The highest number in use of every period and series. Send 1 to 1,000 numbers.")]
+        string[]? UsedNumbers = null,
+    [property: Description("States that the sequence has never issued a number. It must be true.")]
+        bool? NoNumbers = null,
+    [property: Description("States that your complete records do not mention the sequence. It must be true.")]
+        bool? Omitted = null,
+    [property: Description("How many IDs to skip. An omitted sequence without a format requires it.")] long? Skip = null
+);
+
+[Description("The highest numbers in use of 1 to 1,000 periods and series.")]
+internal sealed record UsedNumbersBody(string[] Numbers);
+
+[Description("States that every sequence with numbers in use exists in this cluster. The field must be true.")]
+internal sealed record ResumeNewNamesBody(bool AllSequencesCreated);
+
+[Description("Whether the request ended a suspension or raised a counter.")]
+internal sealed record ChangedResponse(bool Changed)
 {
-    public static FenceResponse From(Fence fence) =>
-        new(
-            RestJson.NullIfEmpty(fence.Sequence),
-            RestJson.NullIfEmpty(fence.PeriodStart),
-            fence.NeedsLastNumber,
-            UnixTime.ToIsoString(fence.BackupTimeMs),
-            RestJson.NullIfEmpty(fence.Series)
-        );
+    public static ChangedResponse From(ResumeReply reply) => new(reply.Changed);
 }
 
-[JsonSerializable(typeof(ReleaseBody))]
-[JsonSerializable(typeof(FenceListResponse))]
+[JsonSerializable(typeof(ResumeBody))]
+[JsonSerializable(typeof(UsedNumbersBody))]
+[JsonSerializable(typeof(ResumeNewNamesBody))]
+[JsonSerializable(typeof(ChangedResponse))]
 internal sealed partial class BackupJsonContext : JsonSerializerContext;

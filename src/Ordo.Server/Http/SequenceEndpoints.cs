@@ -49,6 +49,12 @@ internal static class SequenceEndpoints
             .WithName("updateSequence")
             .WithSummary("Change a sequence's number format or the retention time of its idempotency keys");
         routes
+            .MapPost("/v1/sequences/{name}/advance", AdvanceAsync)
+            .Calls(SequenceOperations.Advance)
+            .WithName("advanceSequence")
+            .WithSummary("Make a sequence continue after a number")
+            .WithDescription("Never lowers a counter, and never resumes a suspended sequence.");
+        routes
             .MapDelete("/v1/sequences/{name}", RemoveAsync)
             .Calls(SequenceOperations.Remove)
             .WithName("removeSequence")
@@ -211,6 +217,23 @@ internal static class SequenceEndpoints
             ),
             _ => throw BindingException.Invalid("Send exactly one of the fields keyRetentionMs and format."),
         };
+
+    private static Task<JsonResult<AdvanceResponse>> AdvanceAsync(
+        string name,
+        JsonBody<AdvanceBody> body,
+        SessionHeaders session,
+        RestCall call
+    ) =>
+        call.RunAsync(
+            SequenceOperations.Advance,
+            new()
+            {
+                Name = name,
+                After = body.Value.After,
+                Session = session.Request,
+            },
+            reply => new AdvanceResponse(name, reply.PreviousNext, reply.Next, reply.Next != reply.PreviousNext)
+        );
 
     private static Task<NoContentResult> RemoveAsync(string name, SessionHeaders session, RestCall call) =>
         call.RunAsync(SequenceOperations.Remove, new() { Name = name, Session = session.Request });
@@ -388,6 +411,15 @@ internal sealed record UpdateSequenceBody(
         string? FromPeriod = null
 );
 
+[Description("The number after which a sequence continues.")]
+internal sealed record AdvanceBody(
+    [property: NotEmpty, Description("A formatted number, or an ID as a string if the sequence has no format.")]
+        string After
+);
+
+[Description("The next number of the counter before and after the request.")]
+internal sealed record AdvanceResponse(string Name, string PreviousNext, string Next, bool Changed);
+
 [Description(
     "The settings and state of a sequence. The fields `format`, `formats`, `period`, `periods`, `yearBegins` "
         + "and `chronological` are present only if the sequence has a format. Of these fields, a list of sequences "
@@ -400,6 +432,8 @@ internal sealed record SequenceResponse(
     long Step,
     long KeyRetentionMs,
     [property: Description("The first ID.")] long Start,
+    [property: Description("Whether the sequence issues no numbers until it is resumed after a restore.")]
+        bool Suspended,
     string? Format = null,
     [property: Description("The last formatted number. Present only if the sequence has issued one.")]
         string? LastText = null,
@@ -432,6 +466,7 @@ internal sealed record SequenceResponse(
             sequence.Step,
             sequence.KeyRetentionMs,
             sequence.Start,
+            sequence.Suspended,
             RestJson.NullIfEmpty(sequence.Format),
             RestJson.NullIfEmpty(sequence.LastText),
             RestJson.NullIfEmpty(register?.Period ?? ""),
@@ -523,6 +558,8 @@ internal sealed record KeyResponse(
 [JsonSerializable(typeof(NextResponse))]
 [JsonSerializable(typeof(CreateSequenceBody))]
 [JsonSerializable(typeof(UpdateSequenceBody))]
+[JsonSerializable(typeof(AdvanceBody))]
+[JsonSerializable(typeof(AdvanceResponse))]
 [JsonSerializable(typeof(SequenceListResponse))]
 [JsonSerializable(typeof(KeyResponse))]
 internal sealed partial class SequenceJsonContext : JsonSerializerContext;

@@ -22,16 +22,17 @@ internal static class AuditPolicy
             ChangeMembersRequest change => DescribeMemberChange(change),
             SetSettingsRequest settings => new("", Join(("autoCreateSequences", settings.AutoCreateSequences))),
             BackupRequest => new(""),
-            ReleaseFenceRequest release => new(
-                release.Name,
+            AdvanceRequest advance => new(advance.Name, Join(("after", advance.After))),
+            RecordUsedNumbersRequest used => new(used.Name, Join(("numbers", used.Numbers))),
+            ResumeRequest resume => new(
+                resume.Name,
                 Join(
-                    ("aboveId", release.AboveId),
-                    ("aboveNumbers", release.AboveNumbers),
-                    ("advance", release.Advance),
-                    ("allowNew", release.AllowNew),
-                    ("neverUsed", release.NeverUsed)
+                    ("evidence", resume.EvidenceCase),
+                    ("numbers", resume.UsedNumbers?.Numbers),
+                    ("skip", resume.Omitted is { HasSkip: true } ? resume.Omitted.Skip : null)
                 )
             ),
+            ResumeNewNamesRequest => new(""),
             RemoveRequest remove => new(remove.Name),
             CreateRequest create => new(create.Name, Join(("start", create.Start), ("step", create.Step))),
             SetKeyRetentionRequest set => new(set.Name, Join(("keyRetentionMs", set.KeyRetentionMs))),

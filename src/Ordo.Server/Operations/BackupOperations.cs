@@ -5,15 +5,10 @@ using Ordo.Protocol.V1;
 using Ordo.Replication;
 using Ordo.StateMachine;
 using static Ordo.Client.OrdoErrorCode;
-using static Ordo.Server.Operations.RequestFields;
 
 namespace Ordo.Server.Operations;
 
-/// <summary>
-/// Takes backups, and unblocks sequences after a restore. A backup lacks the IDs that were issued after it was taken.
-/// To avoid repeating those IDs, Ordo blocks restored sequences until an operator unblocks them. The code calls such a
-/// block a fence.
-/// </summary>
+/// <summary>Takes backups, and resumes sequences after a restore.</summary>
 internal static class BackupOperations
 {
     /// <summary>Backups are limited to 25 MB/s. An unthrottled backup reduces ID throughput by about a third.</summary>
@@ -32,48 +27,47 @@ internal static class BackupOperations
         Run = StreamBackupAsync,
     };
 
-    public static readonly ReadOperation<ListRequest, ListFencesReply> ListFences = new(
-        Cluster.Descriptor,
-        nameof(ListFences),
-        Permission.Admin
+    public static readonly CommandOperation<ResumeRequest, ResumeReply> Resume = new(
+        Sequences.Descriptor,
+        nameof(Resume)
     )
     {
-        Target = _ => "",
-        Level = request => request.Level,
-        Validate = request => ValidateList(request, "sequence"),
-        Read = ReadFences,
+        Validate = request =>
+            request is { UsedNumbers: null, NoNumbers: false, Omitted: null }
+                ? "The request does not say which numbers are in use. Send the used numbers, state that there are "
+                    + "none, or state that your complete records omit the sequence."
+                : null,
+        ToCommand = request => new ResumeSequenceCommand(request.Name, ToEvidence(request)),
+        Session = request => request.Session,
+        ToReply = (_, result) => ToResumeReply(result),
+        Errors = [.. SequenceOperations.Advance.Errors, SequenceSuspended],
     };
 
-    public static readonly CommandOperation<ReleaseFenceRequest, ReleaseFenceReply> ReleaseFence = new(
-        Cluster.Descriptor,
-        nameof(ReleaseFence)
+    public static readonly CommandOperation<RecordUsedNumbersRequest, ResumeReply> RecordUsedNumbers = new(
+        Sequences.Descriptor,
+        nameof(RecordUsedNumbers)
     )
     {
-        // An empty name makes the command unblock every restored sequence. Accept an empty name only if request.All is
-        // true, so that a client cannot do this by accident.
-        Validate = request => request.All ? null : SequenceRules.ValidateName(request.Name),
-        ToCommand = request => new ReleaseFenceCommand(request.Name, request.AboveId, request.Advance)
-        {
-            LastUsedNumbers = [.. request.AboveNumbers],
-            AllowNewNamesOrPeriods = request.AllowNew,
-            IsSequenceNeverUsed = request.NeverUsed,
-        },
+        ToCommand = request => new RecordUsedNumbersCommand(request.Name, [.. request.Numbers]),
         Session = request => request.Session,
-        Errors =
-        [
-            SequenceNotFound,
-            SequenceExhausted,
-            ConfigurationMismatch,
-            FencedAfterRestore,
-            NotARegister,
-            NumberRequired,
-            NumberAmbiguous,
-            PeriodNotFound,
-            SeriesConflict,
-            SeriesLimitExceeded,
-            SequenceQuotaExceeded,
-            RegisterQuotaExceeded,
-        ],
+        ToReply = (_, result) => ToResumeReply(result),
+        Errors = SequenceOperations.Advance.Errors,
+    };
+
+    public static readonly CommandOperation<ResumeNewNamesRequest, ResumeReply> ResumeNewNames = new(
+        Cluster.Descriptor,
+        nameof(ResumeNewNames)
+    )
+    {
+        Validate = request =>
+            request.AllSequencesCreated
+                ? null
+                : "The request does not state that all sequences are created. Create every sequence that has numbers "
+                    + "in use, and then set allSequencesCreated to true.",
+        ToCommand = _ => new ResumeNewNamesCommand(),
+        Session = request => request.Session,
+        ToReply = (_, result) => ToResumeReply(result),
+        Errors = [SequenceSuspended],
     };
 
     private static async IAsyncEnumerable<OperationResult<BackupChunk>> StreamBackupAsync(
@@ -152,29 +146,14 @@ internal static class BackupOperations
         }
     }
 
-    private static OperationResult<ListFencesReply> ReadFences(ListRequest request, IStateView state)
-    {
-        var fences = state.Sequences.ListActiveRestoreFences();
-        var page = fences
-            .Where(fence => string.CompareOrdinal(fence.SequenceName, request.After) > 0)
-            .Where(fence => fence.SequenceName.StartsWith(request.Prefix, StringComparison.Ordinal))
-            .GroupBy(fence => fence.SequenceName)
-            .Take(GetPageSize(request))
-            .SelectMany(fencesOfSequence => fencesOfSequence);
-        return new ListFencesReply
+    private static ResumeEvidence ToEvidence(ResumeRequest request) =>
+        request switch
         {
-            Fences = { page.Select(ToFence) },
-            NewNames = fences is [{ SequenceName: "" } newNames, ..] ? ToFence(newNames) : null,
+            { NoNumbers: true } => new ResumeEvidence.NoNumbers(),
+            { Omitted: { } omitted } => new ResumeEvidence.Omitted(omitted.HasSkip ? omitted.Skip : null),
+            _ => new ResumeEvidence.UsedNumbers([.. request.UsedNumbers?.Numbers ?? []]),
         };
-    }
 
-    private static Fence ToFence(RestoreFence fence) =>
-        new()
-        {
-            Sequence = fence.SequenceName,
-            PeriodStart = RegisterOperations.FormatDate(fence.PeriodStartDate),
-            NeedsLastNumber = fence.State == RestoreFenceState.Inherited,
-            BackupTimeMs = fence.BackupTimeMs,
-            Series = fence.Series,
-        };
+    private static ResumeReply ToResumeReply(CommandResult result) =>
+        new() { Changed = result.GetPayload<ResumeOutcome>() is { HasResumed: true } or { RaisedCounterCount: > 0 } };
 }

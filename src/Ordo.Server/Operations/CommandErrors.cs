@@ -125,7 +125,7 @@ internal static class CommandErrors
             CommandStatus.FeatureLevelTooLow => OperationError.Unavailable(
                 "This request needs a feature that the cluster has not enabled yet. Retry in a moment."
             ),
-            CommandStatus.QuotaExceeded => Quota(result.GetPayload<ExceededQuota>(), command, name),
+            CommandStatus.QuotaExceeded => Quota(result.GetPayload<ExceededQuota>()),
             CommandStatus.ConfigurationMismatch => new(
                 OrdoErrorCode.ConfigurationMismatch,
                 DescribeMismatch(result, command, name)
@@ -183,11 +183,9 @@ internal static class CommandErrors
             ),
 
             // Sequences.
-            CommandStatus.SequenceNotFound when command is ReleaseFenceCommand => new(
+            CommandStatus.SequenceNotFound when RaisesCounter(command) => new(
                 OrdoErrorCode.SequenceNotFound,
-                $"There is no sequence '{name}'. The cluster was restored from a backup, so any sequence that was "
-                    + "created after the backup is missing. Run 'ordo seq create' with the original settings. Then "
-                    + "pass the last issued number to 'ordo seq release --above'."
+                $"There is no sequence '{name}'. Check the name, or first create the sequence with 'ordo seq create'."
             ),
             CommandStatus.SequenceNotFound when command is NextIdsCommand { CreateIfMissing: true } => new(
                 OrdoErrorCode.SequenceNotFound,
@@ -197,22 +195,30 @@ internal static class CommandErrors
             CommandStatus.SequenceNotFound => SequenceNotFound(name),
             CommandStatus.SequenceRemoved => SequenceRemoved(name, result.GetPayload<RemovedSequence>().NextId),
             CommandStatus.SequenceExhausted => new(OrdoErrorCode.SequenceExhausted, DescribeExhaustion(command, name)),
-            CommandStatus.FencedAfterRestore => new(
-                OrdoErrorCode.FencedAfterRestore,
-                DescribeFence(result, command, name)
+
+            // Advancing and resuming.
+            CommandStatus.SequenceSuspended => Suspended(result.GetPayload<SuspendedSequence>(), name),
+            CommandStatus.SequenceMustBeNamed => new(
+                OrdoErrorCode.SequenceSuspended,
+                $"'{name}' cannot resume as an omitted sequence, because its name was already suspended in the backup "
+                    + "or was removed. Send its numbers in use, or state that it has none."
             ),
-            CommandStatus.LastNumberRequired => new(
-                OrdoErrorCode.FencedAfterRestore,
-                $"'{name}' may have issued numbers that are not in the restored backup. To prevent duplicates, "
-                    + $"the sequence stays blocked until you give its last issued number. Run {FormatRelease(name)} "
-                    + "with that number. If the sequence never issued a number, see "
-                    + "docs/guides/runbooks/back-up-and-restore.md."
+            CommandStatus.SkipRequired => new(
+                OrdoErrorCode.SequenceSuspended,
+                $"'{name}' has no format, so it needs a margin to resume as an omitted sequence. Send how many IDs to "
+                    + "skip, or its highest ID in use."
             ),
             CommandStatus.SequenceAlreadyUsed => new(
-                OrdoErrorCode.ConfigurationMismatch,
-                $"'{name}' has already issued numbers, so --never-used does not apply. To unblock the sequence "
-                    + $"after the restore, give its last issued number with {FormatRelease(name)}."
+                OrdoErrorCode.SequenceSuspended,
+                $"The request states that '{name}' has no numbers, but it has issued some. Send its numbers in use."
             ),
+            CommandStatus.SequencesStillSuspended => new(
+                OrdoErrorCode.SequenceSuspended,
+                "New names cannot resume while a sequence is suspended. Resume the remaining "
+                    + $"{result.GetPayload<RemainingSuspensions>().Count:N0} first. 'ordo seq ls' shows them."
+            ),
+            CommandStatus.InvalidNumber => InvalidNumber(result.GetPayload<UnrecognizedNumber>(), name),
+            CommandStatus.NumberTooFarAhead => NumberTooFarAhead(result.GetPayload<DistantNumber>(), name),
 
             // Registers.
             CommandStatus.RegisterNotFound => new(
@@ -238,12 +244,6 @@ internal static class CommandErrors
             ),
             CommandStatus.NumberAlreadyVoided => AlreadyVoided(result.GetPayload<VoidedNumber>()),
             CommandStatus.NumberVoided => NumbersVoided(IssuedRange.From(result)),
-            CommandStatus.FormattedNumberRequired => new(
-                OrdoErrorCode.NumberRequired,
-                $"Cannot unblock '{name}' without numbers that match its format, such as INV-2026-00017. Run "
-                    + $"{FormatRelease(name)} with the last issued number of each period and series in use. If the "
-                    + "format changed after the backup, see docs/guides/runbooks/back-up-and-restore.md."
-            ),
             CommandStatus.NumberNotFound => new(
                 OrdoErrorCode.NumberNotFound,
                 $"'{name}' has issued no {DescribeNumber(command, number)}. To list the issued numbers, "
@@ -428,6 +428,7 @@ internal static class CommandErrors
         var action = command switch
         {
             ChangeFormatCommand => "Choose a shorter format.",
+            _ when RaisesCounter(command) => "Check the number for typos.",
             IssueNumbersCommand { Series.Length: > 0 } => "No number was consumed. Use a new or shorter series.",
             _ => "No number was consumed. Continue in another sequence with a different format.",
         };
@@ -457,22 +458,10 @@ internal static class CommandErrors
         return Caller.CreateForbiddenError("The user", permission, name);
     }
 
-    private static OperationError Quota(ExceededQuota exceeded, Command? command, string name)
+    private static OperationError Quota(ExceededQuota exceeded)
     {
         var resource = exceeded.Resource;
         var code = GetQuotaErrorCode(resource);
-        if (resource == QuotaResource.Registers && command is ReleaseFenceCommand)
-        {
-            return new(
-                code,
-                "The sequence stays blocked, because its register would exceed the quota for registers. Ordo "
-                    + "must add an entry for every number between the last one in the restored backup and the one "
-                    + "that you gave. Check the number for typos. If it is correct, free space with 'ordo seq "
-                    + $"register {name} --archive FILE', and then retry.",
-                ErrorVariant.ReleasingFence
-            );
-        }
-
         var advice = QuotaAdvice.GetAdviceText(resource);
         var quota = $"quota for {resource.ToString().ToLowerInvariant()} is exhausted. {advice}";
         return exceeded.Scope == QuotaScope.User
@@ -499,9 +488,8 @@ internal static class CommandErrors
         command switch
         {
             NextIdsCommand next => DescribeExhaustion(name, next.Count, current: null),
-            ReleaseFenceCommand =>
-                $"This request would advance a sequence past the largest possible ID, {long.MaxValue}. No "
-                    + "sequence was unblocked. Check the numbers in the request.",
+            _ when RaisesCounter(command) =>
+                $"The next ID of '{name}' would exceed {long.MaxValue}. Check the numbers in the request.",
             _ => $"'{name}' cannot issue that many numbers for this document date. The last number would exceed the "
                 + "largest possible ID.",
         };
@@ -548,37 +536,41 @@ internal static class CommandErrors
         };
 #pragma warning restore CS8524
 
-    private static string DescribeFence(in CommandResult result, Command? command, string name)
-    {
-        var release = FormatRelease(name);
-        var period = result.Payload as FencedPeriod;
-        var backupTime = UnixTime.ToUtc(period?.BackupTimeMs ?? result.GetPayload<FencedSequence>().BackupTimeMs);
-        var cause =
-            $"The cluster was restored from a backup of {backupTime:yyyy-MM-dd HH:mm:ss} UTC. The cluster does "
-            + "not know "
-            + $"which numbers of '{name}' were issued after that time, or which idempotency keys were used. To "
-            + "prevent duplicates, the cluster has blocked new numbers.";
-        if (period is { Template: var template })
-        {
-            var series = template.Series.Length > 0 ? $" in the series '{template.Series}'" : "";
-            return $"{cause} In your own records, find the last number in use for the period that contains "
-                + $"{template.DocumentDateText}{series}. Then run {release} with the full formatted number. "
-                + "If that period "
-                + $"issued nothing after the backup, use {template.Format(Math.Max(period.LastId, 0))} as the "
-                + "number. Repeat these steps for every period and series in use. In the last command, add "
-                + $"'--allow-new-periods {name}' so that future periods can start.";
-        }
+    private static bool RaisesCounter(Command? command) =>
+        command is AdvanceSequenceCommand or RecordUsedNumbersCommand or ResumeSequenceCommand;
 
-        return command is IssueNumbersCommand
-            ? $"{cause} Create the sequence again with its original format, using 'ordo seq create --format'. Then "
-                + $"find the last issued number of each period in your own records. Run {release} with each of "
-                + "those numbers."
-            : $"{cause} Find the last ID in use, and run 'ordo seq release --above {name}=ID'. For a sequence "
-                + "that has never issued an ID, see --never-used and --allow-new-names in "
-                + "docs/guides/runbooks/back-up-and-restore.md.";
+    private static OperationError Suspended(SuspendedSequence suspended, string name)
+    {
+        var action = suspended.Exists
+            ? "An admin must run 'ordo seq resume --used FILE' with the numbers in use."
+            : "The sequence does not exist. If it has numbers in use, an admin must first run 'ordo seq create'. "
+                + "'ordo seq resume --used FILE --all' resumes all sequences and new names.";
+        return new(
+            OrdoErrorCode.SequenceSuspended,
+            $"'{name}' is suspended, because the cluster was restored and does not know which numbers were issued "
+                + $"after {UnixTime.ToUtc(suspended.BackupTimeMs):yyyy-MM-dd HH:mm:ss} UTC. {action}"
+        );
     }
 
-    private static string FormatRelease(string name) => $"'ordo seq release --above {name}=NUMBER'";
+    private static OperationError InvalidNumber(UnrecognizedNumber number, string name)
+    {
+        var action =
+            number.Format.Length == 0
+                ? "The sequence has no format, so use an ID such as 41."
+                : $"Write the whole number in the format of its period. The newest format is {number.Format}.";
+        return new(
+            OrdoErrorCode.NumberInvalid,
+            $"{ClientInputText.QuoteAndTruncate(number.Number)} is not a number of '{name}'. {action}"
+        );
+    }
+
+    private static OperationError NumberTooFarAhead(DistantNumber number, string name) =>
+        new(
+            OrdoErrorCode.NumberInvalid,
+            $"{number.Number} is more than {RegisterRules.MaxNumbersPerRange:N0} numbers ahead, so it is probably "
+                + $"mistyped. If it is correct, run 'ordo seq advance {name} --after {number.HighestAllowedNumber}', "
+                + "and then repeat this request."
+        );
 
     private static string FormatDay(long unixMs) => $"{UnixTime.ToUtc(unixMs):yyyy-MM-dd}";
 

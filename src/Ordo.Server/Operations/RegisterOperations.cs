@@ -49,7 +49,7 @@ internal static class RegisterOperations
             NotARegister,
             SequenceRemoved,
             SequenceExhausted,
-            FencedAfterRestore,
+            SequenceSuspended,
             PeriodClosed,
             SeriesMismatch,
             SeriesConflict,
@@ -81,7 +81,7 @@ internal static class RegisterOperations
             SequenceRemoved,
             NotARegister,
             SequenceExhausted,
-            FencedAfterRestore,
+            SequenceSuspended,
             PeriodClosed,
             SeriesMismatch,
             SeriesConflict,
@@ -185,8 +185,7 @@ internal static class RegisterOperations
         new(name, ParseDate(issue?.Date) ?? default, ToCount(issue?.Count ?? 0), NullIfEmpty(key), issue?.Series ?? "");
 
     /// <summary>
-    /// Adds the register's details, such as its number formats, to the reply that describes a sequence. Does nothing if
-    /// the sequence has no register.
+    /// Adds the summary to the reply that describes a sequence, and the formats and periods if it has a register.
     /// </summary>
     public static Sequence AddDetails(Sequence sequence, IStateView state)
     {
@@ -215,10 +214,16 @@ internal static class RegisterOperations
     }
 
     /// <summary>
-    /// Adds the format and the last number to the reply that describes a sequence, if it has a format.
+    /// Adds the suspension to the reply that describes a sequence, and its format and last number if it has a format.
     /// </summary>
     public static Sequence AddSummary(Sequence sequence, IStateView state)
     {
+        if (state.Sequences.TryGet(sequence.Name, out var current))
+        {
+            sequence.Suspended = current.IsSuspended;
+            sequence.MustBeNamed = current.Suspension == Suspension.MustBeNamed;
+        }
+
         if (state.Registers.Summarize(sequence.Name) is var (format, lastNumber))
         {
             sequence.Format = format;

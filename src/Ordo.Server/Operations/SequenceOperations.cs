@@ -19,7 +19,7 @@ internal static class SequenceOperations
             SequenceNotFound,
             SequenceRemoved,
             SequenceExhausted,
-            FencedAfterRestore,
+            SequenceSuspended,
             DateMissing,
             IdempotencyKeyReused,
             KeyQuotaExceeded,
@@ -50,6 +50,7 @@ internal static class SequenceOperations
         ),
         Session = request => request.Session,
         ToReply = (request, result) => ToSequence(request.Name, result.GetPayload<SequenceSettings>()),
+        CompleteReply = (_, reply, state) => RegisterOperations.AddSummary(reply, state),
         Errors = [ConfigurationMismatch, SequenceQuotaExceeded],
     };
 
@@ -65,6 +66,27 @@ internal static class SequenceOperations
             ToSequence(request.Name, result.GetPayload<SequenceSettings>() with { AlreadyExisted = false }),
         CompleteReply = (_, reply, state) => RegisterOperations.AddDetails(reply, state),
         Errors = [SequenceNotFound],
+    };
+
+    public static readonly CommandOperation<AdvanceRequest, AdvanceReply> Advance = new(
+        Sequences.Descriptor,
+        nameof(Advance)
+    )
+    {
+        ToCommand = request => new AdvanceSequenceCommand(request.Name, request.After),
+        Session = request => request.Session,
+        ToReply = (_, result) => ToAdvanceReply(result.GetPayload<AdvancedSequence>()),
+        Errors =
+        [
+            SequenceNotFound,
+            SequenceRemoved,
+            SequenceExhausted,
+            NumberInvalid,
+            NumberTooLong,
+            SeriesConflict,
+            SeriesLimitExceeded,
+            RegisterQuotaExceeded,
+        ],
     };
 
     public static readonly CommandOperation<RemoveRequest, RemoveReply> Remove = new(
@@ -176,6 +198,9 @@ internal static class SequenceOperations
             Last = sequence.LastId,
             KeyRetentionMs = sequence.IdempotencyKeyRetentionMs,
         };
+
+    private static AdvanceReply ToAdvanceReply(AdvancedSequence advanced) =>
+        new() { PreviousNext = advanced.PreviousNextNumber, Next = advanced.NextNumber };
 
     private static string? ValidateKeyRequest(GetKeyRequest request) =>
         SequenceRules.ValidateName(request.Name) ?? IdempotencyKeyRules.Validate(request.Key);

@@ -407,7 +407,7 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
                 CommandStatus.QuotaExceeded => new ExceededQuota(QuotaResource.Keys, QuotaScope.Cluster),
                 CommandStatus.ConfigurationMismatch => new SettingMismatch(ResourceSetting.Step, "1", "2"),
                 CommandStatus.SequenceRemoved => new RemovedSequence(NextId: 1),
-                CommandStatus.FencedAfterRestore => new FencedSequence(BackupTimeMs: 0, NextId: 1),
+                CommandStatus.SequenceSuspended => new FencedSequence(BackupTimeMs: 0, NextId: 1),
                 CommandStatus.SeriesConflict => new ConflictingSeries("a", "A"),
                 CommandStatus.NumberTooLong => new OverlongNumber("A-10", 3),
                 CommandStatus.PeriodClosed => new ClosedPeriod(ClosedAtMs: 0),

@@ -18,7 +18,7 @@ public sealed class ExceptionHandlerTests
     [InlineData(OrdoErrorCode.OffsetMismatch, 412, "offset-mismatch")]
     [InlineData(OrdoErrorCode.IdempotencyKeyReused, 422, "key-reused")]
     [InlineData(OrdoErrorCode.KeyQuotaExceeded, 503, "unavailable")]
-    [InlineData(OrdoErrorCode.FencedAfterRestore, 503, "unavailable")]
+    [InlineData(OrdoErrorCode.SequenceSuspended, 503, "unavailable")]
     [InlineData(OrdoErrorCode.Unauthenticated, 500, "internal-error")]
     [InlineData(OrdoErrorCode.Forbidden, 500, "internal-error")]
     [InlineData(OrdoErrorCode.SequenceNotFound, 500, "internal-error")]

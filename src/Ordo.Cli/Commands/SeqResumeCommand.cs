@@ -1,0 +1,209 @@
+using System.CommandLine;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Ordo.Cli.Clients;
+using Ordo.Cli.Resume;
+using Ordo.Client;
+using Ordo.CommandLine;
+
+namespace Ordo.Cli.Commands;
+
+/// <summary><c>ordo seq resume</c>: lets sequences issue numbers again after a restore.</summary>
+internal static partial class SeqResumeCommand
+{
+    public static CliCommand Create()
+    {
+        var used = new Option<string>("--used")
+        {
+            Description =
+                "The numbers in use, as CSV rows of sequence,number, or - for standard input. Export them after you "
+                + "have stopped the applications. A header is optional. The row NAME,none names a sequence that has "
+                + "no numbers.",
+            HelpName = "FILE",
+            CustomParser = NumberRegisterCommands.CreateNonEmptyParser("--used"),
+        };
+        var all = new Option<bool>("--all")
+        {
+            Description =
+                "State that the file is complete for the whole cluster. This also resumes the sequences that it "
+                + "omits, and new names. A cluster that never issued a number needs no file.",
+        };
+        var skip = CliOptions.IntegerOption(
+            "--skip",
+            "With --all: how many IDs each omitted sequence without a format skips as a margin.",
+            0,
+            long.MaxValue
+        );
+        var dryRun = new Option<bool>("--dry-run") { Description = "Show the plan, and change nothing." };
+        var yes = new Option<bool>("--yes") { Description = "Do not ask for confirmation. Required in scripts." };
+        var command = new CliCommand(
+            "resume",
+            "Resumes suspended sequences after a restore. Each continues after its highest numbers in use.",
+            "ordo seq resume --used used.csv --all",
+            "ordo seq resume --used used.csv --all --skip 10000 --dry-run"
+        )
+        {
+            used,
+            all,
+            skip,
+            dryRun,
+            yes,
+        };
+        command.Validators.Add(result =>
+        {
+            if (!result.GetValue(all) && result.GetResult(skip) is not null)
+            {
+                result.AddError("--skip requires --all");
+            }
+            else if (!result.GetValue(all) && result.GetResult(used) is null)
+            {
+                result.AddError("specify the numbers in use with --used FILE");
+            }
+        });
+        command.SetAction(async parsed =>
+        {
+            using var client = await parsed.ConnectAsync();
+            var resumeAll = parsed.GetValue(all) ? new ResumeAll(parsed.GetValue(skip)) : null;
+            var plan = await CreatePlanAsync(client, parsed.GetValue(used), resumeAll);
+            var report = parsed.WantsJson ? Console.Error : Console.Out;
+            ResumePlanPrinter.Write(plan, report);
+            foreach (var (name, error) in plan.Errors)
+            {
+                StandardError.WriteLine($"{name}: {error}");
+            }
+
+            var run = new ResumeRun(client.Admin, plan);
+            if (!parsed.GetValue(dryRun) && (plan.Named.Count > 0 || plan.ResumesAll))
+            {
+                if (!parsed.GetValue(yes))
+                {
+                    Confirm();
+                }
+
+                await ExecuteAsync(run);
+            }
+
+            report.WriteLine(parsed.GetValue(dryRun) ? "Nothing changed, because this is a dry run." : Summarize(run));
+            if (parsed.WantsJson)
+            {
+                JsonOutput.Print(ToJson(plan, run), ResumeJsonContext.Default.ResumeJson);
+            }
+
+            ThrowIfFailed(plan, run);
+            if (resumeAll is null && (await client.DescribeClusterAsync()).AreNewNamesSuspended)
+            {
+                report.WriteLine("New names stay suspended until you run this command with --all.");
+            }
+        });
+        return command;
+    }
+
+    private static async Task<ResumePlan> CreatePlanAsync(OrdoClient client, string? path, ResumeAll? all)
+    {
+        var user = await client.Admin.GetCurrentUserAsync();
+        var sequences = await client.ListSequencesAsync().ToArrayAsync();
+
+        // The list lacks the formats and periods of registers.
+        await Parallel.ForAsync(0, sequences.Length, ResumeRun.Concurrency, async (index, stop) =>
+        {
+            if (sequences[index] is { Format: not null, Name: var name })
+            {
+                sequences[index] = await client.GetSequence(name).GetAsync(cancellationToken: stop)
+                    ?? throw ClientErrors.NotFound("sequence", name);
+            }
+        });
+        if (path is null)
+        {
+            return ResumePlan.Create(sequences, rows: null, all, user);
+        }
+
+        try
+        {
+            using var reader = new StreamReader(path == "-" ? Console.OpenStandardInput() : File.OpenRead(path));
+            return ResumePlan.Create(sequences, UsedNumbersFile.ReadRows(reader), all, user);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            throw new CommandException($"'{path}' cannot be read: {failure.Message}");
+        }
+    }
+
+    private static void Confirm()
+    {
+        if (Console.IsInputRedirected)
+        {
+            throw new CommandException(
+                "Nothing was changed. To confirm the plan without a terminal, add --yes.",
+                CommandException.UsageExitCode
+            );
+        }
+
+        Console.Error.Write("Apply this plan? It cannot be undone. [y/N] ");
+        if (StandardInput.Reader.ReadLine()?.Trim().ToLowerInvariant() is not ("y" or "yes"))
+        {
+            throw new CommandException("The plan was not confirmed, so nothing was changed.");
+        }
+    }
+
+    private static async Task ExecuteAsync(ResumeRun run)
+    {
+        try
+        {
+            await run.ExecuteAsync();
+        }
+        catch (OrdoException failure)
+        {
+            throw new CommandException(
+                $"The run did not finish, and it is safe to repeat. {ClientErrors.GetMessage(failure)}"
+            );
+        }
+    }
+
+    private static void ThrowIfFailed(ResumePlan plan, ResumeRun run)
+    {
+        if (run.Errors.Count > 0)
+        {
+            var consequence = plan.All is null ? "" : ", which blocks --all";
+            throw new CommandException(
+                $"{FormatCount(run.Errors.Count)} failed{consequence}. Fix the errors above, and run the command again."
+            );
+        }
+    }
+
+    private static string Summarize(ResumeRun run)
+    {
+        var newNames = run.HasResumedNewNames ? " and new names" : "";
+        var raised = run.RaisedCount > 0 ? $" Raised {FormatCount(run.RaisedCount)} that did not need resuming." : "";
+        var unchanged = run.Errors.Count == 0 ? "Nothing changed." : "Nothing was resumed.";
+        return run.HasChanged ? $"Resumed {FormatCount(run.ResumedCount)}{newNames}.{raised}" : unchanged;
+    }
+
+    private static string FormatCount(int count) => count == 1 ? "1 sequence" : $"{count:N0} sequences";
+
+    private static ResumeJson ToJson(ResumePlan plan, ResumeRun run) =>
+        new(
+            run.HasChanged,
+            run.ResumedCount,
+            run.HasResumedNewNames,
+            plan.Named.Select(named => named.Sequence.Name),
+            plan.Named.SelectMany(named => named.Counters),
+            plan.Omitted.Select(sequence => sequence.Name),
+            plan.Warnings,
+            run.Errors
+        );
+
+    private sealed record ResumeJson(
+        bool Changed,
+        int ResumedSequences,
+        bool ResumedNewNames,
+        IEnumerable<string> Named,
+        IEnumerable<CounterComparison> Counters,
+        IEnumerable<string> Omitted,
+        IEnumerable<string> Warnings,
+        IReadOnlyDictionary<string, string> Errors
+    );
+
+    [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
+    [JsonSerializable(typeof(ResumeJson))]
+    private sealed partial class ResumeJsonContext : JsonSerializerContext;
+}

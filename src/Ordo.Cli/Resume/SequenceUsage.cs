@@ -1,0 +1,155 @@
+using Ordo.Cli.Commands;
+using Ordo.Client;
+using Ordo.StateMachine;
+
+namespace Ordo.Cli.Resume;
+
+/// <summary>Compares the file with the cluster for one period and series, or for a sequence without a format.</summary>
+/// <param name="Last">The last number that the cluster knows, or null if it knows none.</param>
+/// <param name="Highest">The highest number in the file.</param>
+/// <param name="Ahead">By how many IDs the file is ahead of the cluster. It is negative if the file is behind.</param>
+internal sealed record CounterComparison(string Sequence, string? Last, string Highest, decimal Ahead);
+
+/// <summary>Collects the rows of one sequence, and keeps only the highest number of each period and series.</summary>
+/// <remarks>
+/// It predicts the cluster's rejections, so that a dry run reports them and a failing sequence is not changed in part.
+/// </remarks>
+internal sealed class SequenceUsage
+{
+    private readonly SequenceInfo _sequence;
+    private readonly PeriodRule _rule;
+    private readonly FormatSchedule? _formats;
+    private readonly Dictionary<Counter, RegisterPeriodInfo> _periods = [];
+    private readonly Dictionary<Counter, (long Id, string Number)> _highest = [];
+    private readonly HashSet<string> _series = new(StringComparer.OrdinalIgnoreCase);
+
+    public SequenceUsage(SequenceInfo sequence)
+    {
+        _sequence = sequence;
+        if (sequence.Register is not { } register)
+        {
+            return;
+        }
+
+        _rule = PeriodRule.Parse(NumberRegisterCommands.FormatPeriod(register.Period), register.YearStart);
+        _formats = new FormatSchedule(
+            _rule,
+            register.Formats.Select(format => (format.FromPeriod ?? "", format.Format))
+        );
+        _series.UnionWith(register.Periods.Select(period => period.Series).OfType<string>());
+        foreach (var period in register.Periods)
+        {
+            _rule.TryParsePeriodName(period.Name, out var start);
+            _periods.Add(new Counter(start, period.Series ?? ""), period);
+        }
+    }
+
+    public static bool HasIssuedNumbers(SequenceInfo sequence) =>
+        sequence.Format is null ? sequence.LastId >= sequence.Start : sequence.LastNumber is not null;
+
+    public static SequenceState ToState(SequenceInfo sequence) =>
+        default(SequenceState) with
+        {
+            StartId = sequence.Start,
+            Step = sequence.Step,
+            LastId = sequence.LastId,
+        };
+
+    /// <summary>Adds a number. Returns the problem and its remedy if the sequence cannot continue after it.</summary>
+    public string? Add(string number) => _formats is null ? AddId(number) : AddFormatted(number, _formats);
+
+    public List<CounterComparison> Compare() =>
+        [
+            .. _highest.Select(entry => new CounterComparison(
+                _sequence.Name,
+                GetLastNumber(entry.Key),
+                entry.Value.Number,
+                (decimal)entry.Value.Id - GetLastId(entry.Key)
+            )),
+        ];
+
+    /// <summary>Returns the last number of each period and series that has numbers but no row.</summary>
+    public IEnumerable<string> FindUncoveredNumbers() =>
+        _periods.Keys.Except(_highest.Keys).Select(GetLastNumber).OfType<string>();
+
+    private string? AddId(string number)
+    {
+        if (SequenceRules.ParseId(number) is not { } id)
+        {
+            return "is not an ID, and the sequence has no format. Correct the row.";
+        }
+
+        if (!ToState(_sequence).TrySkipPastId(id, out _))
+        {
+            return "leaves no ID to continue with. Correct the row.";
+        }
+
+        KeepHighest(default, id, number);
+        return null;
+    }
+
+    private string? AddFormatted(string number, FormatSchedule formats)
+    {
+        if (formats.ParseNumber(number) is not var (date, series, id))
+        {
+            return $"does not match the format of its period. The newest format is {_sequence.Format}. Correct the "
+                + "row, or remove it if the number is from another system. If the format changed after the backup, "
+                + $"run 'ordo seq set {_sequence.Name} --format FORMAT --from-period PERIOD'.";
+        }
+
+        if (id == long.MaxValue || number.Length > _sequence.Register!.MaxLength)
+        {
+            return "is longer or higher than the sequence allows. Correct the row.";
+        }
+
+        if (_series.TryGetValue(series, out var known) && known != series)
+        {
+            return $"has a series that differs from '{known}' only by case. Use one spelling.";
+        }
+
+        if (series.Length > 0 && _series.Add(series) && _series.Count > SeriesRules.MaxSeriesPerRegister)
+        {
+            return $"exceeds the limit of {SeriesRules.MaxSeriesPerRegister:N0} series. Check the query.";
+        }
+
+        var counter = new Counter(_rule.GetPeriodStartDate(date), series);
+        var lastId = GetLastId(counter);
+        var isLastIdKnown = _sequence.Register.OmittedPeriodCount == 0 || _periods.ContainsKey(counter);
+        if (isLastIdKnown && id - lastId > RegisterRules.MaxNumbersPerRange)
+        {
+            var template = formats.GetFormat(counter.PeriodStart).CreateTemplateForDate(date, series);
+            return $"is more than {RegisterRules.MaxNumbersPerRange:N0} numbers ahead, so it is probably mistyped. If "
+                + $"it is correct, first run 'ordo seq advance {_sequence.Name} --after "
+                + $"{template.Format(lastId + RegisterRules.MaxNumbersPerRange)}'.";
+        }
+
+        KeepHighest(counter, id, number);
+        return null;
+    }
+
+    private void KeepHighest(Counter counter, long id, string number)
+    {
+        if (!_highest.TryGetValue(counter, out var highest) || id > highest.Id)
+        {
+            _highest[counter] = (id, number);
+        }
+    }
+
+    private long GetLastId(Counter counter)
+    {
+        if (_formats is null)
+        {
+            return _sequence.LastId;
+        }
+
+        var start = _periods.GetValueOrDefault(counter with { Series = "" })?.Start ?? _sequence.Start;
+        return _periods.GetValueOrDefault(counter)?.LastId ?? start - 1;
+    }
+
+    private string? GetLastNumber(Counter counter) =>
+        _formats is null && HasIssuedNumbers(_sequence)
+            ? $"{_sequence.LastId}"
+            : _periods.GetValueOrDefault(counter)?.LastNumber;
+
+    private readonly record struct Counter(DateOnly PeriodStart, string Series);
+}
