@@ -62,7 +62,7 @@ public sealed class ResumeTests
         async Task<string[]> IssueAsync(List<int> selected, int year)
         {
             var numbers = await ForEachAsync(selected, async sequence =>
-                (await sequence.NextAsync(new DateOnly(year, 1, 1))).Text
+                (await sequence.NextAsync(new DateOnly(year, 1, 1))).FormattedNumbers[0]
             );
             foreach (var (tenant, number) in selected.Zip(numbers))
             {

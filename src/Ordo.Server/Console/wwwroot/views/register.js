@@ -135,7 +135,7 @@ function numberTable(name, numbers, mayVoid) {
     reason === null && button('Void', () => voidNumber(name, number), { subject: number, style: 'danger' });
   return table(numbers, entry => entry.number, [
     ['Number', entry => html`<code>${entry.number}</code>`, 'identifier'],
-    ['Date', entry => entry.date ?? 'lost in a restore', 'compact'],
+    ['Date', entry => entry.date ?? 'unknown', 'compact'],
     ['Issued', entry => formatTime(entry.time), 'compact'],
     ['Key', formatKey],
     ['Status', status],
