@@ -26,6 +26,8 @@ public sealed class UsageTests
             "seq create",
             "seq show",
             "seq set",
+            "seq advance",
+            "seq resume",
             "seq rm",
             "seq register",
             "seq void",
@@ -126,6 +128,10 @@ public sealed class UsageTests
     [InlineData("require --csv", "seq", "register", "a", "--bom")]
     [InlineData("--archive is empty", "seq", "register", "tickets", "--archive", "")]
     [InlineData("--period is empty", "seq", "register", "tickets", "--archive", "x", "--period", "")]
+    [InlineData("--used FILE", "seq", "resume", "--yes")]
+    [InlineData("--used is empty", "seq", "resume", "--all", "--used", "")]
+    [InlineData("--skip requires --all", "seq", "resume", "--used", "used.csv", "--skip", "5")]
+    [InlineData("--after", "seq", "advance", "tickets")]
     [InlineData("--issued is empty", "seq", "check", "tickets", "--issued", "")]
     [InlineData("FILE|DIR is empty", "backup", "")]
     [InlineData("there is no 'ordo seq typo'", "help", "seq", "typo")]

@@ -6,7 +6,7 @@ namespace Ordo.Cli.Resume;
 /// <summary>Prints a plan. What matters most comes last, next to the request for confirmation.</summary>
 internal static class ResumePlanPrinter
 {
-    private const int MaxListedItems = 20;
+    private const int MaxListedItems = 10;
 
     public static void Write(ResumePlan plan, TextWriter output)
     {

@@ -24,6 +24,9 @@ public sealed class GrpcContractTests
                 "CloseSession",
                 "AcknowledgeResponses",
                 "DescribeKey",
+                "Advance",
+                "Resume",
+                "RecordUsedNumbers",
             ],
             SequencesReflection.Descriptor.Services.Single().Methods.Select(FormatMethodNameWithStreaming)
         );
@@ -36,8 +39,7 @@ public sealed class GrpcContractTests
                 "GetSettings",
                 "SetSettings",
                 "Backup >",
-                "ListFences",
-                "ReleaseFence",
+                "ResumeNewNames",
             ],
             ClusterReflection.Descriptor.Services.Single().Methods.Select(FormatMethodNameWithStreaming)
         );

@@ -41,17 +41,6 @@ public sealed class AdminContractTests(ClientContractFixture clients) : IClassFi
 
     [Theory]
     [ClassData(typeof(AllTransports))]
-    public async Task Release_moves_a_sequence_above_the_stated_id(Transport transport)
-    {
-        var client = clients.GetClient(transport);
-        var sequence = client.GetSequence($"released-{transport}");
-        await client.Admin.ReleaseFenceAsync(sequence.Name, FenceRelease.AboveId(41), Token);
-        Assert.Equal(42, await sequence.NextAsync(Token));
-        Assert.Empty(await client.Admin.ListFencesAsync(Token).ToListAsync(Token));
-    }
-
-    [Theory]
-    [ClassData(typeof(AllTransports))]
     public async Task Impossible_changes_are_rejected(Transport transport)
     {
         var admin = clients.GetClient(transport).Admin;

@@ -73,6 +73,7 @@ public abstract class FenceContractTests : IClassFixture<ClientContractFixture>
         await AssertStaleAsync(fenced.CreateAsync(cancellationToken: Cancellation));
         await AssertStaleAsync(fenced.CreateAsync(Format, Cancellation));
         await AssertStaleAsync(fenced.SetKeyRetentionAsync(TimeSpan.FromDays(1), Cancellation));
+        await AssertStaleAsync(fenced.AdvanceAsync("41", Cancellation));
         await AssertStaleAsync(fenced.SetFormatAsync(Format.Format, Cancellation));
         await AssertStaleAsync(fenced.VoidNumberAsync("INV-2026-00001", "mistake", Cancellation));
         await AssertStaleAsync(fenced.ClosePeriodAsync("2026", Cancellation));

@@ -18,7 +18,7 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
         Assert.Equal(
             (
                 HttpStatusCode.Created,
-                """{"name":"invoices","last":0,"step":1,"keyRetentionMs":604800000,"start":1,"format":"INV-{yyyy}-{id:00000}","period":"year","yearBegins":"07-01","chronological":false,"formats":[{"from":null,"format":"INV-{yyyy}-{id:00000}"}],"periods":[]}"""
+                """{"name":"invoices","last":0,"step":1,"keyRetentionMs":604800000,"start":1,"suspended":false,"format":"INV-{yyyy}-{id:00000}","period":"year","yearBegins":"07-01","chronological":false,"formats":[{"from":null,"format":"INV-{yyyy}-{id:00000}"}],"periods":[]}"""
             ),
             (created.Status, created.BodyText)
         );
@@ -151,18 +151,14 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
     {
         const string path = "/v1/sequences/large";
         await CreateFormattedSequenceAsync("large");
-        await PostNextNumberAsync("""{"date":"2026-12-31"}""", "large");
-        await PostNextNumberAsync("""{"date":"2027-12-31"}""", "large");
-        var position = (await _api.GetAsync($"{path}/register")).GetHeader("Ordo-Position");
-        await _api.SendAsync("POST", $"{path}/archive", $$"""{"position":{{position}}}""");
         const long last = long.MaxValue - 5;
-        var released = await _api.SendAsync(
-            "POST",
-            $"{path}/release",
-            $$"""{"aboveNumbers":["V-2026-{{last}}","V-2027-{{last}}"]}"""
-        );
+        foreach (var year in new[] { 2026, 2027 })
+        {
+            var advanced = await _api.SendAsync("POST", $"{path}/advance", $$"""{"after":"V-{{year}}-{{last}}"}""");
+            Assert.Equal($"V-{year}-{last + 1}", (string?)advanced.BodyJson["next"]);
+            await PostNextNumberAsync($$"""{"date":"{{year}}-12-31"}""", "large");
+        }
 
-        Assert.True(released.RawResponse.IsSuccessStatusCode, released.BodyText);
         Assert.Equal(HttpStatusCode.OK, (await _api.GetAsync($"{path}/register")).Status);
     }
 
@@ -251,7 +247,7 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
     [InlineData("POST", "/void", """{"id":"261","reason":"jam"}""")]
     [InlineData("POST", "/void", """{"number":"261","id":261,"reason":"jam"}""")]
     [InlineData("POST", "/void", """{"reason":"jam"}""")]
-    [InlineData("POST", "/release", """{"above":"261"}""")]
+    [InlineData("POST", "/advance", """{"after":261}""")]
     [InlineData("PATCH", "", """{"keyRetentionMs":1000,"fromPeriod":"2027"}""")]
     public async Task Unclear_request_is_rejected(string method, string route, string body) =>
         Assert.Equal("invalid", (await _api.SendAsync(method, $"/v1/sequences/unclear{route}", body)).ErrorCode);

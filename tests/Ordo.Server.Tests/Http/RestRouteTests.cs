@@ -50,16 +50,36 @@ public sealed class RestRouteTests(SingleMemberFixture member) : IClassFixture<S
     }
 
     [Theory]
-    [InlineData("""{"above":null}""")]
-    [InlineData("""{"aboveNumbers":[]}""")]
-    [InlineData("""{"allowNew":false}""")]
-    [InlineData("""{"neverUsed":null}""")]
-    public async Task Release_without_a_value_is_rejected_instead_of_releasing_all_fences(string body) =>
-        Assert.Equal("invalid", (await _api.SendAsync("POST", "/v1/cluster/release", body)).ErrorCode);
+    [InlineData("sequences/a/resume", "")]
+    [InlineData("sequences/a/resume", "{}")]
+    [InlineData("sequences/a/resume", """{"usedNumbers":[]}""")]
+    [InlineData("sequences/a/resume", """{"noNumbers":false}""")]
+    [InlineData("sequences/a/resume", """{"omitted":false,"skip":0}""")]
+    [InlineData("sequences/a/resume", """{"skip":0}""")]
+    [InlineData("sequences/a/resume", """{"usedNumbers":["1"],"skip":5}""")]
+    [InlineData("sequences/a/resume", """{"usedNumbers":["1"],"noNumbers":true}""")]
+    [InlineData("sequences/a/used-numbers", """{"numbers":[]}""")]
+    [InlineData("sequences/a/advance", "")]
+    [InlineData("cluster/resume-new-names", "")]
+    [InlineData("cluster/resume-new-names", """{"allSequencesCreated":false}""")]
+    public async Task Request_without_one_clear_statement_is_rejected(string route, string body) =>
+        Assert.Equal("invalid", (await _api.SendAsync("POST", $"/v1/{route}", body)).ErrorCode);
 
-    [Fact]
-    public async Task A_cluster_that_was_never_restored_has_no_fences() =>
-        Assert.Equal("""{"fences":[],"newNames":null}""", (await _api.GetAsync("/v1/cluster/fences")).BodyText);
+    [Theory]
+    [InlineData("resume", """{"usedNumbers":["41"]}""", true)]
+    [InlineData("used-numbers", """{"numbers":["41"]}""", true)]
+    [InlineData("advance", """{"after":"41"}""", true)]
+    [InlineData("resume", """{"noNumbers":true}""", false)]
+    [InlineData("resume", """{"omitted":true,"skip":41}""", false)]
+    public async Task Response_says_whether_an_active_sequence_changed(string route, string body, bool raises)
+    {
+        var path = $"/v1/sequences/{Guid.NewGuid()}";
+        await _api.SendAsync("PUT", path, "{}");
+
+        Assert.Equal(raises, (bool?)(await _api.SendAsync("POST", $"{path}/{route}", body)).BodyJson["changed"]);
+        Assert.False((bool?)(await _api.SendAsync("POST", $"{path}/{route}", body)).BodyJson["changed"]);
+        Assert.Equal(raises ? 41 : 0, (long?)(await _api.GetAsync(path)).BodyJson["last"]);
+    }
 
     [Fact]
     public async Task Operations_reject_an_undeclared_query_parameter()

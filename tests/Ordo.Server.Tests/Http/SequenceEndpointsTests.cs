@@ -19,7 +19,10 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
     {
         var created = await _api.PutAsync("/v1/sequences/fives", """{"start":10,"step":5}""");
         Assert.Equal(
-            (HttpStatusCode.Created, """{"name":"fives","last":5,"step":5,"keyRetentionMs":604800000,"start":10}"""),
+            (
+                HttpStatusCode.Created,
+                """{"name":"fives","last":5,"step":5,"keyRetentionMs":604800000,"start":10,"suspended":false}"""
+            ),
             (created.Status, created.BodyText)
         );
         Assert.Equal("/v1/sequences/fives", created.GetHeader("Location"));
@@ -32,7 +35,7 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
             (await _api.PostAsync("/v1/sequences/fives/next?count=3")).BodyText
         );
         Assert.Equal(
-            """{"name":"fives","last":20,"step":5,"keyRetentionMs":604800000,"start":10}""",
+            """{"name":"fives","last":20,"step":5,"keyRetentionMs":604800000,"start":10,"suspended":false}""",
             (await _api.GetAsync("/v1/sequences/fives")).BodyText
         );
     }
@@ -176,7 +179,7 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
         Assert.Equal(
             (
                 HttpStatusCode.Created,
-                """{"name":"gone","last":0,"step":1,"keyRetentionMs":604800000,"start":1,"removedNext":6}"""
+                """{"name":"gone","last":0,"step":1,"keyRetentionMs":604800000,"start":1,"suspended":false,"removedNext":6}"""
             ),
             (created.Status, created.BodyText)
         );
@@ -189,7 +192,10 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
         await _api.PutAsync("/v1/sequences/kept", "{}");
         var updated = await _api.SendAsync("PATCH", "/v1/sequences/kept", """{"keyRetentionMs":2592000000}""");
         Assert.Equal(
-            (HttpStatusCode.OK, """{"name":"kept","last":0,"step":1,"keyRetentionMs":2592000000,"start":1}"""),
+            (
+                HttpStatusCode.OK,
+                """{"name":"kept","last":0,"step":1,"keyRetentionMs":2592000000,"start":1,"suspended":false}"""
+            ),
             (updated.Status, updated.BodyText)
         );
         Assert.Equal(updated.BodyText, (await _api.GetAsync("/v1/sequences/kept")).BodyText);

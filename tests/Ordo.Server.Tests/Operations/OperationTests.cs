@@ -442,7 +442,25 @@ public abstract class OperationTests(SingleMemberFixture member) : IClassFixture
     }
 
     [Fact]
-    public async Task The_cluster_reports_its_version_quotas_and_fences_and_streams_a_backup()
+    public async Task Default_requests_resume_nothing()
+    {
+        var sequences = new Sequences.SequencesClient(Invoker);
+        Task[] calls =
+        [
+            sequences.ResumeAsync(new() { Name = "a" }, Options).ResponseAsync,
+            sequences.ResumeAsync(new() { Name = "a", NoNumbers = false }, Options).ResponseAsync,
+            sequences.ResumeAsync(new() { Name = "a", UsedNumbers = new() }, Options).ResponseAsync,
+            sequences.ResumeAsync(new() { NoNumbers = true }, Options).ResponseAsync,
+            new Protocol.V1.Cluster.ClusterClient(Invoker).ResumeNewNamesAsync(new(), Options).ResponseAsync,
+        ];
+        foreach (var call in calls)
+        {
+            await AssertFailsAsync(StatusCode.InvalidArgument, "invalid", call);
+        }
+    }
+
+    [Fact]
+    public async Task The_cluster_reports_its_version_and_quotas_and_streams_a_backup()
     {
         var cluster = new Protocol.V1.Cluster.ClusterClient(Invoker);
         await new Sequences.SequencesClient(Invoker).NextAsync(new NextRequest { Name = "in-the-backup" }, Options);
@@ -450,13 +468,6 @@ public abstract class OperationTests(SingleMemberFixture member) : IClassFixture
         Assert.Contains((await cluster.ListQuotasAsync(new ListQuotasRequest(), Options)).Quotas, quota =>
             quota is { Resource: "sequences", Count: > 0 }
         );
-        Assert.Equal(new ListFencesReply(), await cluster.ListFencesAsync(new ListRequest(), Options));
-        await AssertFailsAsync(
-            StatusCode.InvalidArgument,
-            "invalid",
-            cluster.ReleaseFenceAsync(new ReleaseFenceRequest(), Options).ResponseAsync
-        );
-        await cluster.ReleaseFenceAsync(new ReleaseFenceRequest { All = true }, Options);
 
         var backup = (await ReadAllAsync(cluster.Backup(new BackupRequest(), Options)))
             .SelectMany(chunk => chunk.Data)

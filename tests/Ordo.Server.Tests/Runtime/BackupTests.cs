@@ -42,7 +42,6 @@ public sealed class BackupTests
             new MemberId(1),
             [2, 3],
             isSecure: true,
-            [new ReleaseFenceCommand("a", LastUsedId: 41)],
             DateTimeOffset.UnixEpoch
         );
         var clusterId = configuration.ClusterId;
@@ -54,8 +53,8 @@ public sealed class BackupTests
         using var storage = directory.OpenStorage(TestStorage.SmallLog);
         var state = storage.RecoveredState.StateMachineState;
         Assert.True(state.Sequences.TryGet("a", out var sequence));
-        Assert.Equal(41, sequence.LastId);
-        Assert.NotEmpty(state.Sequences.ListActiveRestoreFences());
+        Assert.True(sequence.IsSuspended);
+        Assert.True(state.Sequences.AreNewNamesSuspended);
         Assert.True(directory.Identity.Configuration!.RequiresPeerTls);
         Assert.Equal(
             (clusterId, 3, 2),
@@ -78,7 +77,6 @@ public sealed class BackupTests
             FirstMemberId,
             [],
             isSecure: false,
-            [],
             DateTimeOffset.UnixEpoch,
             etcdCluster is null ? null : new EtcdLogBackendFactory(etcdCluster)
         );
@@ -133,7 +131,6 @@ public sealed class BackupTests
                 FirstMemberId,
                 [],
                 isSecure: false,
-                [],
                 DateTimeOffset.UnixEpoch
             ),
             state
