@@ -535,14 +535,7 @@ public sealed class DuplicateClusterBootstrapTests
         state.Apply(command.WrittenSpan);
 
         var now = DateTimeOffset.FromUnixTimeMilliseconds(_network.NowUnixMs);
-        var configuration = ClusterRestore.ResetStateAndCreateConfiguration(
-            state,
-            first,
-            [2, 3],
-            isSecure: false,
-            [],
-            now
-        );
+        var configuration = ClusterRestore.ResetStateAndCreateConfiguration(state, first, [2, 3], isSecure: false, now);
         _network.StartHost(
             new SimulatedBootstrapNetwork.Host(
                 1,

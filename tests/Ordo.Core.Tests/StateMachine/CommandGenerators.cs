@@ -152,18 +152,18 @@ internal static class CommandGenerators
                 ],
                 random.NextBool(0.2)
             ),
-            14 when random.NextBool(0.3) => new ReleaseFenceCommand(random.NextBool(0.5) ? "" : NextName(random))
+            14 => random.Next(4) switch
             {
-                AllowNewNamesOrPeriods = true,
+                0 => new ResumeNewNamesCommand(),
+                1 => new AdvanceSequenceCommand(NextName(random), NextIdempotencyKey(random)),
+                2 => Resume.Unused(NextName(random)),
+                _ => Resume.Omitted(NextName(random), random.NextBool(0.5) ? null : NextPositiveInt64(random) - 1),
             },
-            14 => new ReleaseFenceCommand(
-                random.NextBool(0.2) ? "" : NextName(random),
-                SkipIdCount: random.NextBool(0.5) ? 0 : NextPositiveInt64(random)
+            15 when random.NextBool(0.5) => new RecordUsedNumbersCommand(
+                NextName(random),
+                [NextIdempotencyKey(random)]
             ),
-            15 => new ReleaseFenceCommand(NextName(random))
-            {
-                LastUsedNumbers = [.. Enumerable.Range(0, 1 + random.Next(3)).Select(_ => NextIdempotencyKey(random))],
-            },
+            15 => Resume.After(NextName(random), NextIdempotencyKey(random), NextIdempotencyKey(random)),
             16 when random.NextBool(0.5) => new CreateRegisterCommand(
                 NextName(random),
                 "{series}-{yy}{ww}-{id}{luhn}",

@@ -19,17 +19,15 @@ public sealed class DamagedRecordTests
     }
 
     [Theory]
-    [InlineData("a", "", false)]
-    [InlineData("a b", "", true)]
-    [InlineData("a", "BER", true)]
-    public void Fence_of_a_sequence_must_have_a_valid_name_and_no_series(string name, string series, bool fails)
+    [InlineData(Suspension.MustBeNamed, 1, true)]
+    [InlineData(Suspension.None, 1, false)]
+    [InlineData((Suspension)3, 1, false)]
+    [InlineData(Suspension.Suspended, -1, false)]
+    public void Suspended_names_must_have_a_suspension_and_a_time(Suspension suspension, long timeMs, bool isValid)
     {
-        var fence = new RestoreFence(name, PeriodStartDate: null, RestoreFenceState.Released, BackupTimeMs: 1, series);
-        var reader = new ByteReader(EncodeWithoutKind(fence));
+        var reader = new ByteReader(EncodeWithoutKind(new SuspendedNamesRow(suspension, timeMs)));
 
-        RestoreFence.Read(ref reader);
-
-        Assert.Equal(fails, reader.HasFailed);
+        Assert.Equal(isValid, SuspendedNamesRow.TryRead(ref reader, out _));
     }
 
     [Theory]

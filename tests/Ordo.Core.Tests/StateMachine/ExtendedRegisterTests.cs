@@ -151,24 +151,18 @@ public sealed class ExtendedRegisterTests
     }
 
     [Fact]
-    public void Restore_fences_each_series_including_those_that_the_backup_lacks()
+    public void Restore_suspends_each_series_including_those_that_the_backup_lacks()
     {
         Create(WithSeries);
         Issue("A");
         Issue("B");
         _driver.State.PrepareForRestoredCluster([], nowMs: 0);
         Reload();
-        AssertStatus(
-            CommandStatus.SeriesConflict,
-            new ReleaseFenceCommand(Name) { LastUsedNumbers = ["C-2026-1", "c-2026-1"] }
-        );
-        _driver.Apply(new ReleaseFenceCommand(Name) { LastUsedNumbers = ["A-2026-3", "C-2026-7"] });
-        Assert.Equal(["A-2026-4", "C-2026-8"], [Next("A"), Next("C")]);
-        Assert.Equal(CommandStatus.FencedAfterRestore, Issue("D").Status);
+        AssertStatus(CommandStatus.SeriesConflict, Resume.After(Name, "C-2026-1", "c-2026-1"));
+        Assert.All(["A", "D"], series => Assert.Equal(CommandStatus.SequenceSuspended, Issue(series).Status));
 
-        _driver.Apply(new ReleaseFenceCommand(Name) { AllowNewNamesOrPeriods = true });
-        Assert.Equal("D-2026-1", Next("D"));
-        Assert.Equal(CommandStatus.FencedAfterRestore, Issue("B").Status);
+        _driver.Apply(Resume.After(Name, "A-2026-3", "C-2026-7"));
+        Assert.Equal(["A-2026-4", "B-2026-2", "C-2026-8", "D-2026-1"], [Next("A"), Next("B"), Next("C"), Next("D")]);
     }
 
     [Fact]
@@ -272,7 +266,7 @@ public sealed class ExtendedRegisterTests
         AssertStatus(CommandStatus.Ok, new VoidNumberCommand(Name, "262", "unused"));
         AssertStatus(CommandStatus.NumberNotFound, new VoidNumberCommand(Name, "17", "unused"));
         AssertStatus(CommandStatus.NumberNotFound, new VoidNumberCommand(Name, "", "unused", Id: 2617));
-        AssertStatus(CommandStatus.FormattedNumberRequired, new ReleaseFenceCommand(Name, LastUsedId: 2617));
+        AssertStatus(CommandStatus.InvalidNumber, Resume.After(Name, "17"));
         Assert.Equal(["262", "26261"], Read(new RegisterQuery { IsVoid = true }));
 
         IssueInYears(2027);
@@ -298,10 +292,7 @@ public sealed class ExtendedRegisterTests
     )
     {
         Create(new CreateRegisterCommand(Name, format, new PeriodRule(kind, yearStart)) { IsChronological = true });
-        AssertStatus(
-            CommandStatus.FormattedNumberRequired,
-            new ReleaseFenceCommand(Name) { LastUsedNumbers = [numberIn2100] }
-        );
+        AssertStatus(CommandStatus.InvalidNumber, Resume.After(Name, numberIn2100));
         foreach (var date in (DateOnly[])[PeriodRule.MinDocumentDate, PeriodRule.MaxDocumentDate])
         {
             var ids = _driver.Apply(new IssueNumbersCommand(Name, date, IdempotencyKey: $"{date.Year}")).Ids;

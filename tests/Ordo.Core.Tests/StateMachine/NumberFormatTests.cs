@@ -115,13 +115,41 @@ public sealed class NumberFormatTests
             StringComparison.Ordinal
         );
 
-    [Fact]
-    public void Initial_feature_level_rejects_extra_leading_zeros()
+    [Theory]
+    [InlineData("R{id}", "R7", "R07")]
+    [InlineData("R{id}", "R7", "R7\0")]
+    [InlineData("R{id}", "R7", "R+7")]
+    [InlineData("{id}{luhn}", "75", "74")]
+    [InlineData("{yyyy}/{yy}-{id}", "2026/26-1", "2026/27-1")]
+    [InlineData("{MM}/{MM}-{id}", "03/03-1", "03/04-1")]
+    [InlineData("{q}/{MM}-{id}", "2/04-1", "1/04-1")]
+    [InlineData("{yy}{MM}{dd}-{id}", "280229-1", "270229-1")]
+    public void Parses_only_what_the_format_can_print(string pattern, string valid, string invalid)
     {
-        var format = NumberFormat.Parse("R{id}", NeverResetRule);
+        var format = NumberFormat.Parse(pattern, NeverResetRule);
 
-        Assert.NotNull(format.ParseNumberAtInitialLevel("R7"));
-        Assert.Null(format.ParseNumberAtInitialLevel("R07"));
+        Assert.NotNull(format.ParseNumber(valid));
+        Assert.Null(format.ParseNumber(invalid));
+    }
+
+    [Theory]
+    [InlineData(PeriodKind.Year, 101, "{yy}")]
+    [InlineData(PeriodKind.Year, 406, "{end:yy}")]
+    [InlineData(PeriodKind.Year, 1130, "{yyyy}")]
+    [InlineData(PeriodKind.Week, 101, "{ww}{yy}")]
+    public void Parsed_date_is_the_first_day_with_that_text(PeriodKind kind, int yearStart, string periodFields)
+    {
+        foreach (var fields in (string[])["", "{q}", "{dd}", "{MM}", "{dd}{MM}", "{dd}{q}", "{q}{MM}{dd}", "{MM}{q}"])
+        {
+            var format = NumberFormat.Parse(fields + periodFields + "-{id}", new PeriodRule(kind, yearStart));
+            var firstDays = new Dictionary<string, DateOnly>();
+            for (var date = PeriodRule.MinDocumentDate; date.Year < 2006; date = date.AddDays(1))
+            {
+                firstDays.TryAdd(format.CreateTemplateForDate(date).Format(1), date);
+            }
+
+            Assert.All(firstDays, first => Assert.Equal(first.Value, format.ParseNumber(first.Key)?.Date));
+        }
     }
 
     [Theory]

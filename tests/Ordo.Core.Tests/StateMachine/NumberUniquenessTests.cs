@@ -25,7 +25,7 @@ public sealed class NumberUniquenessTests
                 CommandStatus.FormatConflict,
                 CommandStatus.SeriesConflict,
                 CommandStatus.NumberTooLong,
-                CommandStatus.FencedAfterRestore,
+                CommandStatus.SequenceSuspended,
             },
             statuses
         );
@@ -200,7 +200,7 @@ public sealed class NumberUniquenessTests
 
         private void BackUp() => _backup = _driver.State.ToSnapshotBytes();
 
-        /// <summary>Restores the backup, and releases one counter at a time while requests keep arriving.</summary>
+        /// <summary>Restores the backup, and raises one counter at a time while requests keep arriving.</summary>
         private void Restore()
         {
             var state = SnapshotHelpers.LoadStateFromSnapshot(_backup);
@@ -210,10 +210,10 @@ public sealed class NumberUniquenessTests
             foreach (var (_, text) in _lastNumbers.Values.ToList())
             {
                 Issue();
-                Require(new ReleaseFenceCommand(Name) { LastUsedNumbers = [text] });
+                Require(new RecordUsedNumbersCommand(Name, [text]));
             }
 
-            Require(new ReleaseFenceCommand(Name) { AllowNewNamesOrPeriods = true });
+            Require(Resume.Omitted(Name));
         }
 
         private CommandResult Apply(Command command)

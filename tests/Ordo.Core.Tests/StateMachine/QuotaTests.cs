@@ -262,13 +262,10 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void Periods_created_by_a_fence_release_count_against_the_quota()
+    public void Periods_created_for_used_numbers_count_against_the_quota()
     {
         var admin = _driver.CreateOrUpdateUserWithPermission("tenant", Permission.Admin, "daily").TokenPrincipal;
-        FloodUntilRejected(admin, n => new ReleaseFenceCommand("daily")
-        {
-            LastUsedNumbers = [$"{SampleDocumentDate.AddDays(n):yyyyMMdd}-0"],
-        });
+        FloodUntilRejected(admin, n => Resume.After("daily", $"{SampleDocumentDate.AddDays(n):yyyyMMdd}-1"));
         Assert.InRange(_driver.State.Quotas.GetFractionUsed(QuotaResource.Registers), 0.2, 0.4);
     }
 

@@ -50,7 +50,7 @@ public sealed class ReferenceStateModelTests
                 or CommandStatus.CheckpointTooLarge
                 or CommandStatus.TopicReplaced
                 or (>= CommandStatus.UserNotFound and < CommandStatus.SequenceNotFound)
-                or (>= CommandStatus.FencedAfterRestore and < CommandStatus.TopicNotFound)
+                or (>= CommandStatus.SequenceSuspended and < CommandStatus.TopicNotFound)
                 or (>= CommandStatus.LeaseNotFound and <= CommandStatus.TooManyEphemerals);
 
     private static void RunWorkloadAndCompareWithModel(

@@ -318,26 +318,13 @@ public sealed class RegisterTests
         state.PrepareForRestoredCluster([1, 2, 3], 1_800_000_000_000);
         var restored = new StateMachineDriver(state);
         Assert.Equal(
-            CommandStatus.FencedAfterRestore,
-            restored.Apply(new IssueNumbersCommand("invoices", NewYearsEve)).Status
-        );
-        Assert.Equal(
-            CommandStatus.FormattedNumberRequired,
-            restored.Apply(new ReleaseFenceCommand("invoices", LastUsedId: 4)).Status
-        );
-        // A restore blocks all sequences, because the backup may lack their latest IDs. The next command unblocks plain
-        // sequences by skipping 10 IDs. The register must stay blocked, because it must not have gaps.
-        restored.Apply(new ReleaseFenceCommand("", SkipIdCount: 10));
-        Assert.Equal(
-            CommandStatus.FencedAfterRestore,
+            CommandStatus.SequenceSuspended,
             restored.Apply(new IssueNumbersCommand("invoices", NewYearsEve)).Status
         );
 
         Assert.Equal(
             CommandStatus.Ok,
-            restored
-                .Apply(new ReleaseFenceCommand("invoices") { LastUsedNumbers = ["INV-2026-00004", "INV-2027-00001"] })
-                .Status
+            restored.Apply(Resume.After("invoices", "INV-2026-00004", "INV-2027-00001")).Status
         );
         Assert.Equal(
             "INV-2026-00005",
@@ -361,76 +348,6 @@ public sealed class RegisterTests
                 .Select(number => (number.FormattedNumber, number.DocumentDate is not null))
         );
         restored.State.CreateSnapshot().VerifyContentHash();
-    }
-
-    [Fact]
-    public void Period_stays_fenced_after_a_restore_until_it_is_released()
-    {
-        IssueNumbers(NewYearsEve);
-        IssueNumbers(NewYearsDay);
-        var state = SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes());
-        state.PrepareForRestoredCluster([1, 2, 3], 1_800_000_000_000);
-        var restored = new StateMachineDriver(state);
-        restored.Apply(new ReleaseFenceCommand("invoices") { LastUsedNumbers = ["INV-2026-00003"] });
-        Assert.Equal(
-            "INV-2026-00004",
-            FormatFirstIssuedNumber(restored.Apply(new IssueNumbersCommand("invoices", NewYearsEve)))
-        );
-        Assert.Equal(
-            CommandStatus.FencedAfterRestore,
-            restored.Apply(new IssueNumbersCommand("invoices", NewYearsDay)).Status
-        );
-        restored.Apply(new ReleaseFenceCommand("invoices") { LastUsedNumbers = ["INV-2027-00002"] });
-        Assert.Equal(
-            "INV-2027-00003",
-            FormatFirstIssuedNumber(restored.Apply(new IssueNumbersCommand("invoices", NewYearsDay)))
-        );
-        Assert.Equal(
-            "INV-2026-00005",
-            FormatFirstIssuedNumber(restored.Apply(new IssueNumbersCommand("invoices", NewYearsEve)))
-        );
-    }
-
-    [Fact]
-    public void Fence_release_backfills_lost_numbers_or_skips_them_if_all_are_archived()
-    {
-        var driver = new StateMachineDriver(new StateLimits { MaxRetainedRegisterNumbers = 100 });
-        driver.Apply(new CreateRegisterCommand("a", "T{yyyy}-{id:000}", new PeriodRule(PeriodKind.None)));
-        driver.Apply(new IssueNumbersCommand("a", NewYearsEve));
-        Assert.Equal(
-            CommandStatus.Ok,
-            driver
-                .State.ApplyDuringRestore(
-                    new ReleaseFenceCommand("a") { LastUsedNumbers = ["T2026-003"] },
-                    wallClockMs: 0
-                )
-                .Status
-        );
-        Assert.Equal(
-            ["T2026-001", "T2026-002", "T2026-003"],
-            ReadAllNumbers(driver.State, "a").Select(number => number.FormattedNumber)
-        );
-        Assert.Equal(
-            QuotaResource.Registers,
-            driver
-                .State.ApplyDuringRestore(
-                    new ReleaseFenceCommand("a") { LastUsedNumbers = ["T2026-3000"] },
-                    wallClockMs: 0
-                )
-                .ExhaustedResource
-        );
-        driver.Apply(new ArchiveNumbersCommand("a", "", driver.State.Position));
-        Assert.Equal(
-            CommandStatus.Ok,
-            driver
-                .State.ApplyDuringRestore(
-                    new ReleaseFenceCommand("a") { LastUsedNumbers = ["T2026-3000"] },
-                    wallClockMs: 0
-                )
-                .Status
-        );
-        Assert.Equal("T2026-3001", FormatFirstIssuedNumber(driver.Apply(new IssueNumbersCommand("a", NewYearsEve))));
-        driver.State.CreateSnapshot().VerifyContentHash();
     }
 
     [Fact]

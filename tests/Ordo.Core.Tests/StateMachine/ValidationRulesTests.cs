@@ -21,17 +21,24 @@ public sealed class ValidationRulesTests
             SequenceRules.ValidateName(name)
         );
 
-    [Theory]
-    [InlineData("a b", 0, 0, "sequence name")]
-    [InlineData("a", -1, 0, "0 or more")]
-    [InlineData("a", 0, -1, "0 or more")]
-    [InlineData("a", 5, 5, "cannot be combined")]
-    public void Rejects_an_invalid_fence_release(string name, long lastUsedId, long skipIdCount, string error) =>
-        Assert.Contains(
-            error,
-            new ReleaseFenceCommand(name, lastUsedId, skipIdCount).Validate(),
-            StringComparison.Ordinal
-        );
+    [Fact]
+    public void Rejects_an_empty_or_invalid_statement_about_used_numbers()
+    {
+        var tooMany = Enumerable.Repeat("1", SequenceRules.MaxUsedNumbersPerCommand + 1).ToArray();
+        Command[] commands =
+        [
+            Resume.Unused(""),
+            Resume.After("a"),
+            Resume.After("a", "1", ""),
+            Resume.After("a", tooMany),
+            Resume.Omitted("a", skip: -1),
+            new RecordUsedNumbersCommand("a", []),
+            new AdvanceSequenceCommand("a", ""),
+        ];
+
+        Assert.All(commands, command => Assert.NotNull(command.Validate()));
+        Assert.Null(Resume.After("a", tooMany[1..]).Validate());
+    }
 
     [Fact]
     public void Rejects_a_batch_whose_messages_are_too_large_together()

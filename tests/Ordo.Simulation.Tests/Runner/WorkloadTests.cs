@@ -32,9 +32,12 @@ public sealed class WorkloadTests
             missing.Count == 0,
             $"Kinds that were never applied successfully: {string.Join(", ", missing.Select(command => command.Kind))}. Add them to {nameof(CommandGenerator)}."
         );
-        Assert.True(IsComplete(), "No member restarted from a snapshot, or no request was fenced.");
+        Assert.True(IsComplete(), "No member restarted from a snapshot, or no request or backup met a suspension.");
 
-        bool IsComplete() => missing.Count == 0 && counters is { RestartsFromSnapshot: > 0, RequestsFenced: > 0 };
+        bool IsComplete() =>
+            missing.Count == 0
+            && counters
+                is { RestartsFromSnapshot: > 0, RequestsRejectedAsSuspended: > 0, SequencesSuspendedInBackups: > 0 };
 
         void RecordAppliedKind(CommandExecution execution)
         {

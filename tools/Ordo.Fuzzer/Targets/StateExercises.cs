@@ -14,7 +14,7 @@ internal static class StateExercises
         yield return new GrantLeaseCommand(TtlMs);
         foreach (var sequence in state.Sequences.List("", int.MaxValue))
         {
-            yield return new ReleaseFenceCommand(sequence.Name);
+            yield return new ResumeSequenceCommand(sequence.Name, new ResumeEvidence.Omitted(SkipCount: 1));
             yield return new NextIdsCommand(sequence.Name, IdempotencyKey: "key");
             foreach (var command in UseRegister(state, sequence.Name))
             {
@@ -69,6 +69,7 @@ internal static class StateExercises
             };
             yield return new IssueNumbersCommand(name, date) { Series = number.Series };
             yield return new VoidNumberCommand(name, number.FormattedNumber, "typo");
+            yield return new AdvanceSequenceCommand(name, number.FormattedNumber + "0");
         }
 
         yield return new ChangeFormatCommand(name, $"Z/{register.Formats[^1].Format}");

@@ -14,45 +14,24 @@ internal sealed class NumberUniquenessChecker
 {
     private readonly Dictionary<SequencePeriodKey, (long Last, ulong Position)> _lastIssuedBySequencePeriod = [];
     private readonly HashSet<SequencePeriodKey> _closedPeriods = [];
-    private readonly HashSet<SequencePeriodKey> _periodsInBackup = [];
-    private readonly HashSet<string> _sequenceNamesInBackup = [];
+    private readonly Dictionary<string, long?> _marginsSinceBackup = [];
+
+    /// <summary>The permanent sequences that have issued a number in any cluster.</summary>
+    public IEnumerable<string> UsedSequenceNames =>
+        _lastIssuedBySequencePeriod.Keys.Select(counter => counter.Name).Distinct().Order(StringComparer.Ordinal);
 
     /// <summary>
-    /// Whether the latest backup contains every number that the cluster issued before the cluster was lost.
+    /// Returns how many IDs to skip for those that the lost cluster issued after the latest backup. Returns null if it
+    /// issued numbers that no margin covers, because they are formatted or the backup lacks their sequence.
     /// </summary>
-    public bool BackupCoversAllIssuedNumbers { get; private set; } = true;
+    public long? FindMarginSinceBackup(string name) => _marginsSinceBackup.GetValueOrDefault(name, 0);
 
-    /// <summary>
-    /// The largest amount by which any sequence in the latest backup advanced after the backup was taken. Registers are
-    /// not included.
-    /// </summary>
-    public long MaxIdsIssuedAfterBackup { get; private set; }
-
-    /// <summary>
-    /// Returns the last number that the original cluster or a restored cluster issued, or 0. The date selects a
-    /// register's period. For a sequence without periods, pass the default date.
-    /// </summary>
-    public long GetLastIssuedNumber(string name, DateOnly date, string series = "") =>
-        _lastIssuedBySequencePeriod.GetValueOrDefault(new SequencePeriodKey(name, date, series)).Last;
-
-    /// <summary>
-    /// Returns whether the restored cluster knows a last issued number for every sequence that the backup lacks.
-    /// Sequences that never issued a number are ignored.
-    /// </summary>
-    public bool CoversSequencesCreatedAfterBackup(IStateView state) =>
+    /// <summary>Lists the last issued number of each counter of a sequence that is lower in the given state.</summary>
+    public IEnumerable<ParsedNumber> ListNumbersThatStateLacks(IStateView state, string name) =>
         _lastIssuedBySequencePeriod
-            .Keys.Where(counter => !_sequenceNamesInBackup.Contains(counter.Name))
-            .GroupBy(counter => counter.Name)
-            .All(counters => counters.Any(counter => StateCoversLastIssuedNumber(state, counter)));
-
-    /// <summary>
-    /// Returns whether the restored register knows the last issued number of every period that the backup lacks.
-    /// Periods without issued numbers are ignored.
-    /// </summary>
-    public bool CoversPeriodsCreatedAfterBackup(IStateView state, string name) =>
-        _lastIssuedBySequencePeriod
-            .Keys.Where(counter => counter.Name == name && !_periodsInBackup.Contains(counter))
-            .All(counter => StateCoversLastIssuedNumber(state, counter));
+            .Where(entry => entry.Key.Name == name && !StateCoversLastIssuedNumber(state, entry.Key))
+            .OrderBy(entry => entry.Value.Position)
+            .Select(entry => new ParsedNumber(entry.Key.Date, entry.Key.Series, entry.Value.Last));
 
     public void OnCommandApplied(CommandExecution execution)
     {
@@ -82,38 +61,27 @@ internal sealed class NumberUniquenessChecker
     public void OnRestore(IStateView backup)
     {
         _closedPeriods.Clear();
-        _periodsInBackup.Clear();
-        _sequenceNamesInBackup.Clear();
-        MaxIdsIssuedAfterBackup = 0;
         foreach (
-            var sequence in backup
-                .Sequences.List("", int.MaxValue)
-                .Where(sequence => IsPermanentSequence(sequence.Name))
+            var sequence in backup.Sequences.EnumerateAfter("").Where(sequence => IsPermanentSequence(sequence.Name))
         )
         {
-            _sequenceNamesInBackup.Add(sequence.Name);
-            var (last, position) = _lastIssuedBySequencePeriod.GetValueOrDefault(
-                new SequencePeriodKey(sequence.Name, default)
-            );
-            if (position > backup.Position)
+            var periods = backup.Registers.DescribeRegister(sequence.Name)?.Periods ?? [];
+            foreach (var period in periods.Where(period => period.ClosedAtMs > 0))
             {
-                MaxIdsIssuedAfterBackup = Math.Max(MaxIdsIssuedAfterBackup, last - sequence.LastId);
-            }
-
-            foreach (var period in backup.Registers.DescribeRegister(sequence.Name)?.Periods ?? [])
-            {
-                var counter = SequencePeriodKey.ForPeriod(sequence.Name, period.Name, period.Series);
-                _periodsInBackup.Add(counter);
-                if (period.ClosedAtMs > 0)
-                {
-                    _closedPeriods.Add(counter with { Series = "" });
-                }
+                _closedPeriods.Add(SequencePeriodKey.ForPeriod(sequence.Name, period.Name));
             }
         }
 
-        BackupCoversAllIssuedNumbers = _lastIssuedBySequencePeriod.Values.All(issued =>
-            issued.Position <= backup.Position
-        );
+        _marginsSinceBackup.Clear();
+        foreach (var (counter, (last, position)) in _lastIssuedBySequencePeriod)
+        {
+            if (position > backup.Position)
+            {
+                var isPlainInBackup =
+                    backup.Sequences.TryGet(counter.Name, out var sequence) && counter.Date == default;
+                _marginsSinceBackup[counter.Name] = isPlainInBackup ? last - sequence.LastId : null;
+            }
+        }
     }
 
     private static bool IsPermanentSequence(string name) =>

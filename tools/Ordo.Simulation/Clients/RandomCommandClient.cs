@@ -36,7 +36,7 @@ internal sealed class RandomCommandClient(SimulationWorld world, int number, Com
             (_, _, result) =>
             {
                 generator.RecordOpenedSession(request.Command, result);
-                World.Counters.RequestsFenced += result.Status == CommandStatus.FencedAfterRestore ? 1 : 0;
+                World.Counters.RequestsRejectedAsSuspended += result.Status == CommandStatus.SequenceSuspended ? 1 : 0;
                 ScheduleNextRequest();
             },
             request.Principal

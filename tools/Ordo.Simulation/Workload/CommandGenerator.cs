@@ -22,7 +22,7 @@ internal sealed record GeneratedRequest(Command Command, SessionRequestId? Sessi
 /// backup. Temporary sequences are removed and created again with other settings.
 /// </para>
 /// </remarks>
-internal sealed class CommandGenerator
+internal sealed partial class CommandGenerator
 {
     public const string GeneratedNamePrefix = "gen.";
 
@@ -32,6 +32,7 @@ internal sealed class CommandGenerator
     /// </summary>
     public const string PermanentNamePrefix = GeneratedNamePrefix + "permanent.";
 
+    private const string PlainSequenceKind = "ids";
     private const string SeriesRegisterKind = "series";
     private const int CommandsPerNewName = 250;
     private const int CommandsPerDocumentDate = 40;
@@ -125,9 +126,8 @@ internal sealed class CommandGenerator
                     new ArchiveNumbersCommand(name, period, state.Position)
                 )
             ),
-            (2, _ => GenerateSequenceRestoreFenceRelease()),
-            (5, GeneratePeriodRestoreFenceRelease),
-            (1, GenerateBulkRestoreFenceRelease),
+            (2, GenerateRaise),
+            (8, GenerateResumeStep),
         ];
         _weightedCommandFactories =
         [
@@ -143,8 +143,7 @@ internal sealed class CommandGenerator
 
     /// <summary>Returns whether a command targets one of the sequences or topics that this generator uses.</summary>
     public static bool TargetsGeneratedName(Command command) =>
-        command.TargetName.StartsWith(GeneratedNamePrefix, StringComparison.Ordinal)
-        && command is not ReleaseFenceCommand;
+        command.TargetName.StartsWith(GeneratedNamePrefix, StringComparison.Ordinal);
 
     public static string PickTopicName(SeededRandom random) => $"{GeneratedNamePrefix}topic.{random.Next(2)}";
 
@@ -241,7 +240,7 @@ internal sealed class CommandGenerator
     private string PickTemporarySequenceName() => $"{GeneratedNamePrefix}temporary.{_random.Next(2)}";
 
     private string PickPlainSequenceName() =>
-        _random.NextBool(0.8) ? PickPermanentSequenceName("ids") : PickTemporarySequenceName();
+        _random.NextBool(0.8) ? PickPermanentSequenceName(PlainSequenceKind) : PickTemporarySequenceName();
 
     private string PickRegisterName() =>
         _random.Next(5) switch
@@ -275,7 +274,7 @@ internal sealed class CommandGenerator
 
     private CreateSequenceCommand GenerateCreateSequence() =>
         _random.NextBool(0.5)
-            ? new CreateSequenceCommand(PickPermanentSequenceName("ids"))
+            ? new CreateSequenceCommand(PickPermanentSequenceName(PlainSequenceKind))
             : new CreateSequenceCommand(
                 PickTemporarySequenceName(),
                 StartId: PickOneOf(0, 1, 100),
@@ -411,61 +410,6 @@ internal sealed class CommandGenerator
         )
         {
             QuotaPercent = PickOneOf(0, 1),
-        };
-    }
-
-    // A backup may lack the most recently issued numbers. A restored cluster therefore blocks its sequences until an
-    // operator releases them, for example by entering the last issued number. The methods below generate these release
-    // commands. The workload removes and recreates some sequences, which may then repeat numbers. For all other
-    // sequences, the commands never understate the last issued number, so a repeated number is a bug in the cluster.
-
-    private ReleaseFenceCommand GenerateSequenceRestoreFenceRelease()
-    {
-        if (_random.NextBool(0.4))
-        {
-            return _random.NextBool(0.7)
-                ? new ReleaseFenceCommand(PickTemporarySequenceName(), LastUsedId: PickOneOf(0, 0, 3, 120))
-                : new ReleaseFenceCommand(PickTemporarySequenceName(), SkipIdCount: 5);
-        }
-
-        var name = PickPermanentSequenceName("ids");
-        var last = _uniquenessChecker.GetLastIssuedNumber(name, date: default) + PickOneOf(0, 0, 2);
-        return new ReleaseFenceCommand(name, LastUsedId: last) { IsSequenceNeverUsed = last == 0 };
-    }
-
-    private ReleaseFenceCommand GeneratePeriodRestoreFenceRelease(IStateView state)
-    {
-        var (name, date) = PickRegisterAndDate();
-        var register = state.Registers.DescribeRegister(name);
-        var period = GetPeriodName(register, date);
-        var format = register?.Formats.Last(candidate => string.CompareOrdinal(candidate.From, period) <= 0).Format
-            ?? PickNumberFormat();
-        var series = PickSeries(name);
-        var template = NumberFormat
-            .Parse(format, register?.PeriodRule ?? DailyPeriodRule)
-            .CreateTemplateForDate(date, series);
-        var last = _uniquenessChecker.GetLastIssuedNumber(name, date, series) + PickOneOf(0, 0, 0, 1);
-        return new ReleaseFenceCommand(name) { LastUsedNumbers = [template.Format(last)] };
-    }
-
-    private ReleaseFenceCommand GenerateBulkRestoreFenceRelease(IStateView state)
-    {
-        var register = PickRegisterName();
-        return _random.Next(4) switch
-        {
-            0 when _uniquenessChecker.CoversSequencesCreatedAfterBackup(state) => new ReleaseFenceCommand("")
-            {
-                AllowNewNamesOrPeriods = true,
-            },
-            1 when _uniquenessChecker.CoversPeriodsCreatedAfterBackup(state, register) => new ReleaseFenceCommand(
-                register
-            )
-            {
-                AllowNewNamesOrPeriods = true,
-            },
-            2 when _uniquenessChecker.BackupCoversAllIssuedNumbers => new ReleaseFenceCommand(""),
-            3 => new ReleaseFenceCommand("", SkipIdCount: Math.Max(1, _uniquenessChecker.MaxIdsIssuedAfterBackup)),
-            _ => GenerateSequenceRestoreFenceRelease(),
         };
     }
 

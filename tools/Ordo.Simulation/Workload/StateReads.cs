@@ -27,9 +27,7 @@ internal static class StateReads
         new("ISequencesView.EnumerateAfter", (state, _) =>
             JoinWithCommas(state.Sequences.EnumerateAfter("").Take(MaxListedNames))
         ),
-        new("ISequencesView.ListActiveRestoreFences", (state, _) =>
-            JoinWithCommas(state.Sequences.ListActiveRestoreFences())
-        ),
+        new("Suspension", (state, _) => $"{state.Sequences.SuspendedCount} {state.Sequences.BackupTimeMs}"),
         new("ISequencesView.TryGet", (state, random) =>
             $"{state.Sequences.TryGet(PickSequenceName(state, random), out var info)} {info}"
         ),

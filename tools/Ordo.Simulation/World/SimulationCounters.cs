@@ -12,7 +12,8 @@ internal sealed class SimulationCounters
     public long ProcessStarts;
     public long RestartsFromSnapshot;
     public long BackupRestores;
-    public long RequestsFenced;
+    public long SequencesSuspendedInBackups;
+    public long RequestsRejectedAsSuspended;
     public long LeadersElected;
     public long StopsOnDiskError;
     public long GracefulShutdowns;

@@ -72,6 +72,7 @@ internal sealed partial class SimulationWorld
             var state = backup.LoadState();
             Trace.WriteLine($"RESTORE {restore} from the backup at position {state.Position}");
             uniquenessChecker.OnRestore(state);
+            Counters.SequencesSuspendedInBackups += state.Sequences.SuspendedCount;
             var others = MemberIds.Skip(1).Select(member => member.Value);
             var now = DateTimeOffset.FromUnixTimeMilliseconds(state.ClusterTimeMs);
             var configuration = ClusterRestore.ResetStateAndCreateConfiguration(
@@ -79,7 +80,6 @@ internal sealed partial class SimulationWorld
                 MemberIds[0],
                 others,
                 isSecure: false,
-                [],
                 now,
                 newGuid: NewGuid
             );
@@ -116,7 +116,7 @@ internal sealed partial class SimulationWorld
             Counters.BackupRestores++;
             Counters.LockHoldersRestored += LockWorkload.ListHolders(state).Count;
             Counters.EphemeralOwnersRestored += state.Tree.LeaseIds.Count();
-            Counters.RequestsFenced += restored.Counters.RequestsFenced;
+            Counters.RequestsRejectedAsSuspended += restored.Counters.RequestsRejectedAsSuspended;
             lostWorld = restored;
         }
     }

@@ -16,7 +16,8 @@ internal sealed class RunTotals
     [
         nameof(SimulationCounters.RestartsFromSnapshot),
         nameof(SimulationCounters.BackupRestores),
-        nameof(SimulationCounters.RequestsFenced),
+        nameof(SimulationCounters.SequencesSuspendedInBackups),
+        nameof(SimulationCounters.RequestsRejectedAsSuspended),
         nameof(SimulationCounters.ReadsDuringLeaderFault),
         nameof(SimulationCounters.ReadsAfterLeaderFault),
         nameof(SimulationCounters.LocalReads),

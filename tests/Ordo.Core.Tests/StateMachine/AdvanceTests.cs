@@ -1,0 +1,155 @@
+namespace Ordo.StateMachine.Tests;
+
+/// <summary>Tests raising a counter, and the ranges in which a register stores the numbers that it passes.</summary>
+public sealed class AdvanceTests
+{
+    private const string Name = "inv";
+
+    private static readonly DateOnly Date = new(2026, 5, 1);
+    private static readonly CreateRegisterCommand Yearly = new(Name, "R-{yyyy}-{id}", new PeriodRule(PeriodKind.Year));
+
+    private readonly ReloadingDriver _driver = new();
+
+    public AdvanceTests() => _driver.Require(new RaiseFeatureLevelCommand(FeatureLevel.ExtendedFormats));
+
+    [Theory]
+    [InlineData("0", "10")]
+    [InlineData("9", "10")]
+    [InlineData("10", "20")]
+    [InlineData("29", "30")]
+    public void Plain_sequence_continues_with_the_next_ID_that_its_step_allows(string after, string next)
+    {
+        var create = new CreateSequenceCommand(Name, StartId: 10, Step: 10);
+        _driver.Require(create);
+        Assert.Equal(new AdvancedSequence("10", next), Advance(after));
+        _driver.Require(create);
+        Assert.Equal(next, _driver.Next(Name));
+    }
+
+    [Fact]
+    public void Period_without_numbers_moves_its_start_and_can_still_be_declared()
+    {
+        var create = Yearly with { StartIdsByPeriodName = new Dictionary<string, long> { ["2026"] = 5 } };
+        _driver.Require(create);
+        Assert.Equal(new AdvancedSequence("R-2026-5", "R-2026-90000042"), Advance("R-2026-90000041"));
+        Assert.Equal(new AdvancedSequence("R-2026-90000042", "R-2026-90000042"), Advance("R-2026-7"));
+        _driver.Require(create);
+        _driver.Next(Name, Date);
+        _driver.Next(Name, Date.AddYears(1));
+        Assert.Equal(["R-2026-90000042", "R-2027-1"], Read(_driver.State).Select(number => number.FormattedNumber));
+    }
+
+    [Fact]
+    public void Period_with_a_moved_start_keeps_its_format()
+    {
+        // In the new format, ID 141 would get the text that the old system has printed for ID 41.
+        _driver.Require(Yearly with { FormatPattern = "R-{yyyy}-1{id}" });
+        Advance("R-2026-141");
+        _driver.Require(new ChangeFormatCommand(Name, "R-{yyyy}-{id}", "2026"), CommandStatus.FormatImmutable);
+        Assert.Equal(new ChangedFormat("2027"), _driver.Require(new ChangeFormatCommand(Name, "R-{yyyy}-{id}")));
+    }
+
+    [Fact]
+    public void Only_the_series_of_the_number_advances()
+    {
+        _driver.Require(Yearly with { FormatPattern = "{series}-{yyyy}-{id}", MaxLength = 9 });
+        Advance("A-2026-41");
+        _driver.Require(new AdvanceSequenceCommand(Name, "a-2026-50"), CommandStatus.SeriesConflict);
+        _driver.Require(new AdvanceSequenceCommand(Name, "A-2026-100"), CommandStatus.NumberTooLong);
+        Assert.Equal("A-2026-42", _driver.Next(Name, Date, series: "A"));
+        Assert.Equal("B-2026-1", _driver.Next(Name, Date, series: "B"));
+    }
+
+    [Fact]
+    public void Distant_number_is_reached_in_steps_that_take_almost_no_memory()
+    {
+        _driver.Require(Yearly);
+        _driver.Next(Name, Date);
+        var size = _driver.State.ToSnapshotBytes().Length;
+        Assert.Equal(
+            new DistantNumber("R-2026-15000000", "R-2026-10000001"),
+            _driver.Require(new AdvanceSequenceCommand(Name, "R-2026-15000000"), CommandStatus.NumberTooFarAhead)
+        );
+
+        Advance("R-2026-10000001");
+        Advance("R-2026-15000000");
+        Assert.InRange(_driver.State.ToSnapshotBytes().Length, size, size + 50);
+        _driver.Require(new VoidNumberCommand(Name, "R-2026-12345678", "never printed"));
+        Assert.Equal("R-2026-15000001", _driver.Next(Name, Date));
+        Assert.Equal(
+            new ArchivedNumbers(15_000_001),
+            _driver.Require(new ArchiveNumbersCommand(Name, "", _driver.State.Position))
+        );
+    }
+
+    [Fact]
+    public void Full_register_accepts_a_range()
+    {
+        var limits = new StateLimits { MaxRetainedRegisterNumbers = 2 };
+        var driver = new StateMachineDriver(limits);
+        driver.Apply(Yearly);
+        driver.Apply(new IssueNumbersCommand(Name, Date, Count: 2));
+        Assert.Equal(CommandStatus.Ok, driver.Apply(Resume.After(Name, "R-2026-300")).Status);
+        Assert.Equal(300, Read(SnapshotHelpers.LoadStateFromSnapshot(driver.State.ToSnapshotBytes(), limits)).Count);
+    }
+
+    [Fact]
+    public void Register_with_ranges_behaves_like_a_list_of_single_numbers()
+    {
+        var seed = TestSeed.Get();
+        var random = new Random(seed);
+        var driver = new StateMachineDriver();
+        driver.Apply(Yearly);
+        List<(long Id, string Key, ulong Position)> model = [];
+        HashSet<long> voided = [];
+        var (lastId, lastVoidPosition) = (0L, 0UL);
+        for (var step = 0; step < 1000; step++)
+        {
+            var count = random.Next(1, 5);
+            switch (random.Next(12))
+            {
+                case < 4:
+                    Append(new IssueNumbersCommand(Name, Date, count, $"key-{step}"), count, $"key-{step}");
+                    break;
+                case < 9:
+                    Append(new RecordUsedNumbersCommand(Name, [$"R-2026-{lastId + count}"]), count, key: "");
+                    break;
+                case 9 when model.Count > 0:
+                    var id = model[random.Next(model.Count)].Id;
+                    driver.Apply(new VoidNumberCommand(Name, $"R-2026-{id}", "unused"));
+                    voided.Add(id);
+                    lastVoidPosition = driver.State.Position;
+                    break;
+                case 10:
+                    var position = (ulong)random.NextInt64((long)lastVoidPosition, (long)driver.State.Position + 1);
+                    var archived = driver.Apply(new ArchiveNumbersCommand(Name, "", position));
+                    var removedCount = model.RemoveAll(number => number.Position <= position);
+                    Assert.True(archived.Payload == new ArchivedNumbers(removedCount), $"seed {seed}, step {step}");
+                    break;
+                default:
+                    var usage = driver.State.Quotas.GetUsage(QuotaResource.Registers);
+                    driver = driver.Restart();
+                    Assert.True(usage == driver.State.Quotas.GetUsage(QuotaResource.Registers), $"seed {seed}");
+                    break;
+            }
+
+            var expected = model.Select(number => (number.Id, number.Key, voided.Contains(number.Id)));
+            var actual = Read(driver.State).Select(number => (number.Id, number.IdempotencyKey, number.VoidedAtMs > 0));
+            Assert.True(expected.SequenceEqual(actual), $"seed {seed}, step {step}");
+        }
+
+        void Append(Command command, int count, string key)
+        {
+            driver.Apply(command);
+            for (var index = 0; index < count; index++)
+            {
+                model.Add((++lastId, key, driver.State.Position));
+            }
+        }
+    }
+
+    private static IReadOnlyList<IssuedNumberDescription> Read(OrdoState state) =>
+        state.Registers.ReadPage(Name, new RegisterQuery(), default, state.Position, limit: 10_000).Page!.Numbers;
+
+    private ResultPayload? Advance(string number) => _driver.Require(new AdvanceSequenceCommand(Name, number));
+}
