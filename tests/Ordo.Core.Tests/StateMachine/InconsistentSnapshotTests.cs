@@ -13,6 +13,8 @@ public sealed class InconsistentSnapshotTests
     private static readonly PeriodRow Archived = Used with { FirstRetainedId = 2, LastDocumentDate = default };
     private static readonly PeriodRow InSeries = Archived with { Series = "X", SeriesIndex = 1 };
     private static readonly VoidedNumberRow Voided = new("a", Day, NumberId: 1, 1, VoidedAtMs: 1, "typo", 0, "");
+    private static readonly SequenceState Active = SequenceState.Create("a", 1, 1, IdempotencyKeyRules.MinRetentionMs);
+    private static readonly SequenceState Suspended = Active with { Suspension = Suspension.Suspended };
     private static readonly TopicRow Topic = new("t", Id: 1, FirstRetainedOffset: 1, default, OwnerUserId: 0);
     private static readonly TreeNode Root = new("/");
     private static readonly TreeNode Child = new("/a") { CreatedPosition = 1 };
@@ -25,6 +27,10 @@ public sealed class InconsistentSnapshotTests
         ["numbers without a series"] = Registers(Yearly, SeriesFormat, Archived),
         ["missing number"] = Registers(Yearly, Format, Used),
         ["missing number is void"] = Registers(Yearly, Format, Used, Voided),
+        ["range beyond the last ID"] = Registers(Yearly, Format, Used, Range(2)),
+        ["empty range"] = Registers(Yearly, Format, Used, Range(0), Number(Day)),
+        ["start was lowered"] = Registers(Yearly, Format, Archived with { DeclaredStartId = 2 }),
+        ["sequence is suspended, but new names are not"] = [Section("sequences"), Suspended],
         ["number outside its period"] = Registers(Yearly, Format, Used, Number(Day.AddYears(1))),
         ["void time out of range"] = Registers(
             Yearly,
@@ -73,6 +79,8 @@ public sealed class InconsistentSnapshotTests
         Load(Registers(Yearly, Format, Archived));
         Load(Registers(Yearly, SeriesFormat, Used with { LastIssuedId = 0 }, InSeries));
         Load([Section("core"), new ApplyProgressRow(1, 0, 0), Section("topics"), Topic]);
+        Load(Registers(Yearly, Format, Used, Range(1), Voided));
+        Load([Section("sequences"), Suspended, new SuspendedNamesRow(Suspension.Suspended, BackupTimeMs: 1)]);
         Load(Tree(Root));
         Load([.. Tree(Root, Child), RootChildCount(1)]);
     }
@@ -93,12 +101,7 @@ public sealed class InconsistentSnapshotTests
         Assert.Single(new NumberTemplate(Day, "", 1, "").FormatRange(long.MaxValue, long.MaxValue).Take(2));
 
     private static IStateRecord[] Registers(params IStateRecord[] records) =>
-        [
-            Section("sequences"),
-            SequenceState.Create("a", start: 1, step: 1, IdempotencyKeyRules.DefaultRetentionMs),
-            Section("registers"),
-            .. records,
-        ];
+        [Section("sequences"), Active, Section("registers"), .. records];
 
     private static IStateRecord[] Tree(params TreeNode[] nodes) =>
         [Section("tree"), .. nodes.Select(node => new RawRecord(node.WriteTo))];
@@ -108,6 +111,9 @@ public sealed class InconsistentSnapshotTests
 
     private static RawRecord Number(DateOnly date) =>
         new(writer => IssuedNumberRow.Write(writer, position: 1, date, timeMs: 1, owner: 0, key: []));
+
+    private static RawRecord Range(int count) =>
+        new(writer => IssuedNumberRow.WriteRange(writer, position: 1, Day, count, owner: 0));
 
     private static RawRecord Section(string name) =>
         new(writer =>

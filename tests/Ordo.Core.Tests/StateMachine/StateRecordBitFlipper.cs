@@ -166,6 +166,7 @@ internal static class StateRecordBitFlipper
         {
             byte number => (byte)(number ^ (1 << (bit % 8))),
             TopicRetention retention => FlipBitInField(retention, bit * 7),
+            Suspension suspension => (Suspension)FlipBitInValue((byte)suspension, bit),
             bool flag => !flag,
             int number => number ^ (1 << (bit % 32)),
             long number => number ^ (1L << bit),

@@ -77,9 +77,11 @@ public sealed partial class NumberFormat
             return null;
         }
 
-        // A fiscal or ISO year can reach beyond the valid dates, and a snapshot with such a date does not load.
         var yearStart = _periodRule.GetYearStartDate(year);
         var yearEnd = _periodRule.GetYearStartDate(year + 1);
+        var firstQuarterStart = _periodRule.HasFiscalYear ? yearStart : new DateOnly(year, 1, 1);
+
+        // A fiscal or ISO year can reach beyond the valid dates, and a snapshot with such a date does not load.
         var date = yearStart < PeriodRule.MinDocumentDate ? PeriodRule.MinDocumentDate : yearStart;
         while (date < yearEnd && date <= PeriodRule.MaxDocumentDate)
         {
@@ -91,7 +93,7 @@ public sealed partial class NumberFormat
             // Skip only days on which this field cannot have its value.
             var earliest = field switch
             {
-                FormatField.Quarter => yearStart.AddMonths(3 * (value - 1)),
+                FormatField.Quarter => firstQuarterStart.AddMonths(3 * (value - 1)),
                 FormatField.Week => yearStart.AddDays(7 * (value - 1)),
                 FormatField.Day when value > date.Day => date.AddDays(value - date.Day),
                 FormatField.Day or FormatField.Month => date.AddDays(1 - date.Day).AddMonths(1),

@@ -269,7 +269,7 @@ public sealed class WriteAheadLogTests
         var exception = Assert.Throws<FormatTooNewException>(() => WalTestHelpers.OpenLog(disk));
         Assert.Equal(name, exception.FileName);
         Assert.Equal(
-            (7U, 5U, operationsBefore),
+            (7U, 6U, operationsBefore),
             (exception.FoundVersion, exception.MaxSupportedVersion, disk.MutatingOperationCount)
         );
     }
