@@ -56,7 +56,15 @@ public sealed class ResumeTests
                     Timeout = Eventually.DefaultTimeout,
                 }
             );
-            return await Task.WhenAll(selected.Select(tenant => call(client.GetSequence($"tenant-{tenant}"))));
+            List<T> results = [];
+            foreach (var batch in selected.Chunk(50))
+            {
+                results.AddRange(
+                    await Task.WhenAll(batch.Select(tenant => call(client.GetSequence($"tenant-{tenant}"))))
+                );
+            }
+
+            return [.. results];
         }
 
         async Task<string[]> IssueAsync(List<int> selected, int year)

@@ -4,7 +4,7 @@ using static Ordo.EndToEnd.Tests.CrashPoints.CrashTesting;
 
 namespace Ordo.EndToEnd.Tests.CrashPoints;
 
-/// <summary>Kills a restored member, together with <c>ordo seq resume</c>, at each of the member's crash points.</summary>
+/// <summary>Kills a restored member and <c>ordo seq resume</c> at each of the member's crash points.</summary>
 /// <remarks>
 /// The file names the plain sequence <c>invoices</c> and the daily sequence <c>receipts</c>. It omits <c>tickets</c>.
 /// </remarks>

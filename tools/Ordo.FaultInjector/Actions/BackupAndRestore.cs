@@ -67,7 +67,7 @@ internal static class BackupAndRestore
         context.Record("restore", $"cluster {context.Cluster.Number}", restoreStart);
     }
 
-    /// <summary>Takes a backup while the invoices are suspended, issues more numbers, and restores that backup.</summary>
+    /// <summary>Takes a backup while the invoices are suspended, issues more numbers, and restores it.</summary>
     private static async Task RestoreSuspendedBackupAsync(ActionContext context, Resume resume)
     {
         var start = context.Now;

@@ -36,7 +36,7 @@ internal sealed class Resume(ActionContext context)
     }
 
     /// <summary>
-    /// Claims that a file without invoices is complete. That must not resume invoices that were suspended in the backup.
+    /// Claims that a file without invoices is complete. If they were suspended in the backup, they must stay so.
     /// </summary>
     public async Task TryAllWithoutInvoicesAsync()
     {
