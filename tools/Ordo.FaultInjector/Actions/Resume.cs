@@ -19,9 +19,7 @@ internal sealed class Resume(ActionContext context)
         var start = context.Now;
         await using (var process = Start(rows, "--all"))
         {
-            // The CLI prints its plan just before it sends the first command.
-            await Eventually.TrueAsync("the plan is printed", () => process.OutputLines.Count > 0 || process.HasExited);
-            await Task.Delay(context.Random.Milliseconds(0, 50));
+            await Eventually.TrueAsync("the resume has begun", () => HasRecordedFirstBatch() || process.HasExited);
             process.Send(Signal.Kill);
             await ProcessFaults.LosePowerAsync(context);
             if (await process.ExitCodeTask != 0)
@@ -59,6 +57,10 @@ internal sealed class Resume(ActionContext context)
             await client.WriteAsync(api, new Write(counter, HasKey: true));
         }
     }
+
+    /// <summary>Searches the audit log, which the members have begun anew since the restore.</summary>
+    private bool HasRecordedFirstBatch() =>
+        context.Cluster.Members.Any(member => member.Host.Server.HasPrinted("action=Sequences.RecordUsedNumbers"));
 
     private IEnumerable<string> ExportIds() =>
         from attempt in GetAttemptsWithValues()

@@ -66,7 +66,8 @@ internal sealed class SupervisedProcess(string name, string address, History his
         _lock.Dispose();
     }
 
-    private bool HasPrinted(string text) => _output.Any(line => line.Contains(text, StringComparison.Ordinal));
+    /// <summary>Returns whether the latest process has printed a line that contains the text.</summary>
+    public bool HasPrinted(string text) => _output.Any(line => line.Contains(text, StringComparison.Ordinal));
 
     private void Start()
     {
