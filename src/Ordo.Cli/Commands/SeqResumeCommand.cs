@@ -173,9 +173,16 @@ internal static partial class SeqResumeCommand
     private static string Summarize(ResumeRun run)
     {
         var newNames = run.HasResumedNewNames ? " and new names" : "";
-        var raised = run.RaisedCount > 0 ? $" Raised {FormatCount(run.RaisedCount)} that did not need resuming." : "";
-        var unchanged = run.Errors.Count == 0 ? "Nothing changed." : "Nothing was resumed.";
-        return run.HasChanged ? $"Resumed {FormatCount(run.ResumedCount)}{newNames}.{raised}" : unchanged;
+        var resumed = $"Resumed {FormatCount(run.ResumedCount)}{newNames}.";
+        var raised = $"Raised {FormatCount(run.RaisedCount)} that did not need resuming.";
+        return run switch
+        {
+            { HasChanged: false, Errors.Count: 0 } => "Nothing changed.",
+            { HasChanged: false } => "Nothing was resumed.",
+            { RaisedCount: 0 } => resumed,
+            { ResumedCount: 0, HasResumedNewNames: false } => raised,
+            _ => $"{resumed} {raised}",
+        };
     }
 
     private static string FormatCount(int count) => count == 1 ? "1 sequence" : $"{count:N0} sequences";

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Ordo.Cli.Commands;
 using Ordo.Client;
 using Ordo.StateMachine;
@@ -39,7 +40,11 @@ internal sealed class SequenceUsage
         _series.UnionWith(register.Periods.Select(period => period.Series).OfType<string>());
         foreach (var period in register.Periods)
         {
-            _rule.TryParsePeriodName(period.Name, out var start);
+            if (!_rule.TryParsePeriodName(period.Name, out var start))
+            {
+                throw new UnreachableException($"'{sequence.Name}' has the invalid period '{period.Name}'.");
+            }
+
             _periods.Add(new Counter(start, period.Series ?? ""), period);
         }
     }

@@ -1,7 +1,6 @@
 using System.Text;
 using Ordo.CommandLine;
 using Ordo.Server;
-using Ordo.StateMachine;
 
 namespace Ordo.Cli.Resume;
 
