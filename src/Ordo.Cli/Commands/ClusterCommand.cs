@@ -182,6 +182,10 @@ internal static partial class ClusterCommand
         }
 
         table.WriteToConsole();
+        foreach (var warning in ClusterWarnings.Find(cluster))
+        {
+            Console.Out.WriteLine(ClusterWarnings.ToLine(warning));
+        }
     }
 
     /// <summary>Abbreviates the commit hash in a version such as <c>1.0.0+0123456789abcdef</c>.</summary>
@@ -200,7 +204,9 @@ internal static partial class ClusterCommand
             [.. cluster.Members.Select(ToJson)],
             cluster.Backend is { } backend ? ToJson(backend) : null,
             cluster.RespondingMemberId,
-            cluster.Id
+            cluster.Id,
+            cluster.SuspendedSequenceCount,
+            cluster.AreNewNamesSuspended
         );
 
     private static BackendJson ToJson(ClusterBackend backend) =>
@@ -224,7 +230,9 @@ internal static partial class ClusterCommand
         IReadOnlyList<MemberJson> Members,
         BackendJson? Backend,
         int Responder,
-        Guid? ClusterId
+        Guid? ClusterId,
+        int SuspendedSequences,
+        bool NewNamesSuspended
     );
 
     private sealed record BackendJson(string Name, IReadOnlyList<string> Endpoints, bool Healthy, string Detail);

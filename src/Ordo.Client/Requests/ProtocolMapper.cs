@@ -75,6 +75,8 @@ internal static class ProtocolMapper
             FormatFromPeriod = NullIfEmpty(sequence.FormatFromPeriod),
             LastNumber = NullIfEmpty(sequence.LastText),
             AlreadyExisted = sequence.Existed,
+            IsSuspended = sequence.Suspended,
+            MustBeNamed = sequence.MustBeNamed,
             RemovedSequenceNextId = sequence.RemovedNext == 0 ? null : sequence.RemovedNext,
         };
 
@@ -125,6 +127,8 @@ internal static class ProtocolMapper
             ]
         )
         {
+            SuspendedSequenceCount = reply.SuspendedSequences,
+            AreNewNamesSuspended = reply.NewNamesSuspended,
             Backend = reply.Backend is { } backend
                 ? new ClusterBackend(backend.Name, [.. backend.Endpoints], backend.Healthy, backend.Detail)
                 : null,

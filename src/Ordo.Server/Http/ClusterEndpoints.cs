@@ -111,7 +111,9 @@ internal sealed record ClusterResponse(
     IEnumerable<MemberResponse> Members,
     BackendResponse Backend,
     [property: Description("The ID of the member that sent this response.")] uint Responder,
-    [property: Description("The UUID of the cluster. Null while this member belongs to no cluster.")] string? ClusterId
+    [property: Description("The UUID of the cluster. Null while this member belongs to no cluster.")] string? ClusterId,
+    [property: Description("How many sequences are suspended after a restore.")] int SuspendedSequences,
+    [property: Description("Whether new sequence names are suspended after a restore.")] bool NewNamesSuspended
 )
 {
     public static ClusterResponse From(DescribeReply cluster) =>
@@ -121,7 +123,9 @@ internal sealed record ClusterResponse(
             cluster.Members.Select(MemberResponse.From),
             BackendResponse.From(cluster.Backend),
             cluster.ResponderId,
-            RestJson.NullIfEmpty(cluster.ClusterId)
+            RestJson.NullIfEmpty(cluster.ClusterId),
+            cluster.SuspendedSequences,
+            cluster.NewNamesSuspended
         );
 }
 
