@@ -33,7 +33,11 @@ internal sealed class EmbeddedMemberWorkload : IBenchmarkWorkload, IAsyncDisposa
     public static async Task<EmbeddedMemberWorkload> StartAsync(string directory, CancellationToken stop)
     {
         var builder = Host.CreateEmptyApplicationBuilder(
-            new HostApplicationBuilderSettings { ContentRootPath = directory, EnvironmentName = Environments.Development }
+            new HostApplicationBuilderSettings
+            {
+                ContentRootPath = directory,
+                EnvironmentName = Environments.Development,
+            }
         );
         builder.AddOrdoMember();
         var host = builder.Build();

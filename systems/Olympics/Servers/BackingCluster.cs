@@ -107,7 +107,9 @@ internal sealed class BackingCluster : IAsyncDisposable
     )
     {
         // In the Development environment, the members initialize their cluster once all three are running.
-        var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { EnvironmentName = Environments.Development });
+        var builder = Host.CreateEmptyApplicationBuilder(
+            new HostApplicationBuilderSettings { EnvironmentName = Environments.Development }
+        );
         builder.Services.AddSingleton<IHostLifetime, NoOpHostLifetime>();
         builder
             .Logging.AddSimpleConsole(console => console.SingleLine = true)
