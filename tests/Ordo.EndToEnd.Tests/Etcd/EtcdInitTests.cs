@@ -53,7 +53,7 @@ public sealed class EtcdInitTests
         var basePort = MemberPorts.AllocateBasePort(1);
         string[] up = ["up", "--data", "second", "--members", "1", "--base-port", $"{basePort}", "--json", .. backend];
         var collision = await TestChildProcess.RunOrdoAsync(directory, up);
-        Assert.Contains(collision.OutputLines, line => line.Contains("etcd:prefix", StringComparison.Ordinal));
+        Assert.Contains(collision.ErrorLines, line => line.Contains("etcd:prefix", StringComparison.Ordinal));
 
         string[] retry = [.. up, "--etcd-prefix", "other/"];
         var rejected = await TestChildProcess.RunOrdoAsync(directory, retry);
