@@ -47,7 +47,7 @@ internal static class HealthCommand
             var backend = cluster.Backend!;
             if (cluster.Id is null)
             {
-                return (false, backend.Detail, null);
+                return new Health(IsHealthy: false, backend.Detail, Tolerance: null, Warnings: []);
             }
 
             var tolerance = backend.Endpoints.Count == 0 ? FaultTolerance.Of(cluster.Members) : null;
