@@ -92,7 +92,7 @@ public enum CommandStatus
     /// <summary>A sequence without a format needs a <see cref="ResumeEvidence.Omitted.SkipCount"/>.</summary>
     SkipRequired = 38,
 
-    /// <summary>New names cannot resume yet. The payload is <see cref="RemainingSuspensions"/>.</summary>
+    /// <summary>New names cannot resume while a sequence is suspended.</summary>
     SequencesStillSuspended = 39,
 
     /// <summary>The text is not a number of the sequence. The payload is <see cref="UnrecognizedNumber"/>.</summary>

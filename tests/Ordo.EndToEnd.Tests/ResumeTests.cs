@@ -85,6 +85,25 @@ public sealed class ResumeTests
     }
 
     [Fact]
+    public async Task A_row_that_the_cluster_rejects_blocks_its_sequence_and_all()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
+        var member = cluster.GetMemberClient(1);
+        await member.NextIdsAsync("good");
+        await member.NextIdsAsync("omitted");
+        await member.NextIdsAsync("rejected");
+        await cluster.RunOrdoAndGetOutputAsync("backup", "ordo.backup");
+        await cluster.ReplaceWithBackupAsync("ordo.backup");
+
+        var result = await member.ResumeAsync(["good,5", "rejected,none"], "--all", "--skip", "0");
+
+        Assert.Equal(1, result.ExitCode);
+        var lines = await cluster.RunOrdoAndGetOutputAsync("seq", "ls");
+        var suspended = lines.Where(line => line.Contains("suspended", StringComparison.Ordinal));
+        Assert.Equal(["omitted", "rejected"], suspended.Select(line => line.Split(' ')[0]));
+    }
+
+    [Fact]
     public async Task Suspension_is_reported_until_everything_has_resumed_and_the_member_stays_ready()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);

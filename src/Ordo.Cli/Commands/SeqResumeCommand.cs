@@ -100,7 +100,16 @@ internal static partial class SeqResumeCommand
 
     private static async Task<ResumePlan> CreatePlanAsync(OrdoClient client, string? path, ResumeAll? all)
     {
-        var user = await client.Admin.GetCurrentUserAsync();
+        // Another user may not see every sequence, and would fail only after --all had resumed some of them.
+        if (
+            all is not null
+            && await client.Admin.GetCurrentUserAsync() is { } user
+            && !user.Permissions.Admin.Contains("")
+        )
+        {
+            throw new CommandException("--all needs the admin permission on all names. Omit it, or ask an admin.");
+        }
+
         var sequences = await client.ListSequencesAsync().ToArrayAsync();
 
         // The list lacks the formats and periods of registers.
@@ -114,13 +123,13 @@ internal static partial class SeqResumeCommand
         });
         if (path is null)
         {
-            return ResumePlan.Create(sequences, rows: null, all, user);
+            return ResumePlan.Create(sequences, rows: null, all);
         }
 
         try
         {
             using var reader = new StreamReader(path == "-" ? Console.OpenStandardInput() : File.OpenRead(path));
-            return ResumePlan.Create(sequences, UsedNumbersFile.ReadRows(reader), all, user);
+            return ResumePlan.Create(sequences, UsedNumbersFile.ReadRows(reader), all);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

@@ -12,6 +12,9 @@ internal sealed record NamedSequence(SequenceInfo Sequence, IReadOnlyList<Counte
 internal sealed record ResumeAll(long? Skip);
 
 /// <summary>What <c>ordo seq resume</c> will do. It depends only on the arguments of <see cref="Create"/>.</summary>
+/// <remarks>
+/// The plan only interprets the file. The cluster checks permissions and limits when it gets the requests.
+/// </remarks>
 internal sealed class ResumePlan
 {
     /// <summary>Bounds the memory for a file with swapped columns, in which every row seems to be a sequence.</summary>
@@ -22,10 +25,9 @@ internal sealed class ResumePlan
     private readonly Dictionary<string, string> _errors = [];
     private readonly List<NamedSequence> _named = [];
     private readonly List<string> _warnings = [];
-    private readonly UserInfo? _user;
 
-    private ResumePlan(IEnumerable<SequenceInfo> sequences, ResumeAll? all, UserInfo? user) =>
-        (_sequences, All, _user) = (sequences.ToDictionary(sequence => sequence.Name), all, user);
+    private ResumePlan(IEnumerable<SequenceInfo> sequences, ResumeAll? all) =>
+        (_sequences, All) = (sequences.ToDictionary(sequence => sequence.Name), all);
 
     public ResumeAll? All { get; }
 
@@ -48,21 +50,14 @@ internal sealed class ResumePlan
 
     /// <param name="sequences">All sequences, with the details of their registers.</param>
     /// <param name="rows">The rows of the file, or null without a file.</param>
-    /// <param name="user">The caller, or null if the cluster has no users.</param>
     /// <exception cref="CommandException">No sequence can safely resume.</exception>
     public static ResumePlan Create(
         IReadOnlyList<SequenceInfo> sequences,
         IEnumerable<UsedNumberRow>? rows,
-        ResumeAll? all,
-        UserInfo? user
+        ResumeAll? all
     )
     {
-        var plan = new ResumePlan(sequences, all, user);
-        if (all is not null && !plan.IsAdminOf(""))
-        {
-            throw new CommandException("--all needs the admin permission on all names. Omit it, or ask an admin.");
-        }
-
+        var plan = new ResumePlan(sequences, all);
         if (rows is not null)
         {
             plan.AddRows(rows);
@@ -91,9 +86,6 @@ internal sealed class ResumePlan
 
         return plan;
     }
-
-    private bool IsAdminOf(string name) =>
-        _user is null || _user.Permissions.Admin.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal));
 
     private void AddRows(IEnumerable<UsedNumberRow> rows)
     {
@@ -188,19 +180,6 @@ internal sealed class ResumePlan
             return;
         }
 
-        if (!IsAdminOf(sequence.Name))
-        {
-            _errors[sequence.Name] = "You lack the admin permission on this sequence. Ask an admin to resume it.";
-            return;
-        }
-
-        if (counters.Count == 0 && SequenceUsage.HasIssuedNumbers(sequence))
-        {
-            _errors[sequence.Name] =
-                $"The file says 'none', but the sequence has issued {FormatLast(sequence)}. List its numbers instead.";
-            return;
-        }
-
         _named.Add(new NamedSequence(sequence, counters));
         foreach (var behind in counters.Where(counter => counter is { Ahead: < 0, Last: not null }))
         {
@@ -230,6 +209,10 @@ internal sealed class ResumePlan
         }
     }
 
+    /// <summary>
+    /// The cluster rejects these omissions too, but one at a time. Finding them first keeps <c>--all</c> from resuming
+    /// the other omitted sequences.
+    /// </summary>
     private static string? FindOmissionError(SequenceInfo sequence, long? skip) =>
         (sequence, skip) switch
         {
@@ -240,11 +223,6 @@ internal sealed class ResumePlan
             (_, null) =>
                 "The sequence has no format and no row. Add its highest ID to the file, or pass --skip N with at "
                     + "least the number of IDs that it issued after the backup.",
-            (_, { } count) when !SequenceUsage.ToState(sequence).TrySkipIds(count, out _) =>
-                $"The sequence cannot skip {count:N0} IDs. Lower --skip, or add its highest ID to the file.",
             _ => null,
         };
-
-    public static string FormatLast(SequenceInfo sequence) =>
-        SequenceUsage.HasIssuedNumbers(sequence) ? sequence.LastNumber ?? $"{sequence.LastId}" : "none";
 }

@@ -1,3 +1,4 @@
+using Ordo.Client;
 using Ordo.Primitives;
 using Ordo.Server;
 
@@ -59,7 +60,7 @@ internal static class ResumePlanPrinter
     {
         var skip = plan.ResumesAll ? $", skips {plan.All?.Skip:N0}" : "";
         var lines = plan.Omitted.Select(sequence =>
-            $"{sequence.Name}: last number {ResumePlan.FormatLast(sequence)}{(sequence.Format is null ? skip : "")}"
+            $"{sequence.Name}: last number {FormatLast(sequence)}{(sequence.Format is null ? skip : "")}"
         );
         WriteList(
             output,
@@ -68,6 +69,9 @@ internal static class ResumePlanPrinter
             limit: plan.All is null ? MaxListedItems : int.MaxValue
         );
     }
+
+    private static string FormatLast(SequenceInfo sequence) =>
+        SequenceUsage.HasIssuedNumbers(sequence) ? sequence.LastNumber ?? $"{sequence.LastId}" : "none";
 
     private static void WriteList(
         TextWriter output,

@@ -12,9 +12,6 @@ namespace Ordo.Cli.Resume;
 internal sealed record CounterComparison(string Sequence, string? Last, string Highest, decimal Ahead);
 
 /// <summary>Collects the rows of one sequence, and keeps only the highest number of each period and series.</summary>
-/// <remarks>
-/// It predicts the cluster's rejections, so that a dry run reports them and a failing sequence is not changed in part.
-/// </remarks>
 internal sealed class SequenceUsage
 {
     private readonly SequenceInfo _sequence;
@@ -22,7 +19,6 @@ internal sealed class SequenceUsage
     private readonly FormatSchedule? _formats;
     private readonly Dictionary<Counter, RegisterPeriodInfo> _periods = [];
     private readonly Dictionary<Counter, (long Id, string Number)> _highest = [];
-    private readonly HashSet<string> _series = new(StringComparer.OrdinalIgnoreCase);
 
     public SequenceUsage(SequenceInfo sequence)
     {
@@ -37,7 +33,6 @@ internal sealed class SequenceUsage
             _rule,
             register.Formats.Select(format => (format.FromPeriod ?? "", format.Format))
         );
-        _series.UnionWith(register.Periods.Select(period => period.Series).OfType<string>());
         foreach (var period in register.Periods)
         {
             if (!_rule.TryParsePeriodName(period.Name, out var start))
@@ -52,15 +47,7 @@ internal sealed class SequenceUsage
     public static bool HasIssuedNumbers(SequenceInfo sequence) =>
         sequence.Format is null ? sequence.LastId >= sequence.Start : sequence.LastNumber is not null;
 
-    public static SequenceState ToState(SequenceInfo sequence) =>
-        default(SequenceState) with
-        {
-            StartId = sequence.Start,
-            Step = sequence.Step,
-            LastId = sequence.LastId,
-        };
-
-    /// <summary>Adds a number. Returns the problem and its remedy if the sequence cannot continue after it.</summary>
+    /// <summary>Adds a number. Returns the problem and its remedy if the number cannot be parsed.</summary>
     public string? Add(string number) => _formats is null ? AddId(number) : AddFormatted(number, _formats);
 
     public List<CounterComparison> Compare() =>
@@ -84,11 +71,6 @@ internal sealed class SequenceUsage
             return "is not an ID, and the sequence has no format. Correct the row.";
         }
 
-        if (!ToState(_sequence).TrySkipPastId(id, out _))
-        {
-            return "leaves no ID to continue with. Correct the row.";
-        }
-
         KeepHighest(default, id, number);
         return null;
     }
@@ -102,33 +84,7 @@ internal sealed class SequenceUsage
                 + $"run 'ordo seq set {_sequence.Name} --format FORMAT --from-period PERIOD'.";
         }
 
-        if (id == long.MaxValue || number.Length > _sequence.Register!.MaxLength)
-        {
-            return "is longer or higher than the sequence allows. Correct the row.";
-        }
-
-        if (_series.TryGetValue(series, out var known) && known != series)
-        {
-            return $"has a series that differs from '{known}' only by case. Use one spelling.";
-        }
-
-        if (series.Length > 0 && _series.Add(series) && _series.Count > SeriesRules.MaxSeriesPerRegister)
-        {
-            return $"exceeds the limit of {SeriesRules.MaxSeriesPerRegister:N0} series. Check the query.";
-        }
-
-        var counter = new Counter(_rule.GetPeriodStartDate(date), series);
-        var lastId = GetLastId(counter);
-        var isLastIdKnown = _sequence.Register.OmittedPeriodCount == 0 || _periods.ContainsKey(counter);
-        if (isLastIdKnown && id - lastId > RegisterRules.MaxNumbersPerRange)
-        {
-            var template = formats.GetFormat(counter.PeriodStart).CreateTemplateForDate(date, series);
-            return $"is more than {RegisterRules.MaxNumbersPerRange:N0} numbers ahead, so it is probably mistyped. If "
-                + $"it is correct, first run 'ordo seq advance {_sequence.Name} --after "
-                + $"{template.Format(lastId + RegisterRules.MaxNumbersPerRange)}'.";
-        }
-
-        KeepHighest(counter, id, number);
+        KeepHighest(new Counter(_rule.GetPeriodStartDate(date), series), id, number);
         return null;
     }
 
@@ -147,6 +103,7 @@ internal sealed class SequenceUsage
             return _sequence.LastId;
         }
 
+        // The period without a series holds the start for all series.
         var start = _periods.GetValueOrDefault(counter with { Series = "" })?.Start ?? _sequence.Start;
         return _periods.GetValueOrDefault(counter)?.LastId ?? start - 1;
     }

@@ -439,26 +439,14 @@ public sealed class OrdoAdmin
         ArgumentOutOfRangeException.ThrowIfZero(usedNumbers.Count);
         var batches = usedNumbers.Chunk(MaxUsedNumbersPerRequest).ToArray();
         var isChanged = false;
-        foreach (var batch in batches[..^1])
+        for (var index = 0; index < batches.Length; index++)
         {
-            var reply = await _client
-                .WriteInvoker.InvokeWriteAsync(
-                    static (member, request, options) =>
-                        member.SequencesClient.RecordUsedNumbersAsync(request, options),
-                    new RecordUsedNumbersRequest { Name = sequence, Numbers = { batch } },
-                    static (request, session) => request.Session = session,
-                    cancellationToken
-                )
-                .ConfigureAwait(false);
-            isChanged |= reply.Changed;
+            var batch = new UsedNumbers { Numbers = { batches[index] }, HasMore = index < batches.Length - 1 };
+            var request = new ResumeRequest { Name = sequence, UsedNumbers = batch };
+            isChanged |= await ResumeAsync(request, cancellationToken).ConfigureAwait(false);
         }
 
-        var last = new ResumeRequest
-        {
-            Name = sequence,
-            UsedNumbers = new UsedNumbers { Numbers = { batches[^1] } },
-        };
-        return await ResumeAsync(last, cancellationToken).ConfigureAwait(false) || isChanged;
+        return isChanged;
     }
 
     /// <summary>Resumes a sequence that has never issued a number, neither before nor after the backup.</summary>
@@ -497,7 +485,7 @@ public sealed class OrdoAdmin
     /// </param>
     /// <param name="cancellationToken">Ends the wait. The change may still take effect.</param>
     /// <returns>False if new names were not suspended.</returns>
-    /// <exception cref="OrdoRejectedException">A sequence is still suspended, or the statement is false.</exception>
+    /// <exception cref="OrdoRejectedException">A sequence is still suspended, or the argument is false.</exception>
     /// <exception cref="OrdoUnavailableException">Nothing was changed.</exception>
     /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect. A retry is safe.</exception>
     public async Task<bool> ResumeNewNamesAsync(bool allSequencesCreated, CancellationToken cancellationToken = default)

@@ -29,11 +29,6 @@ internal static class BackupEndpoints
             .WithName("resumeSequence")
             .WithSummary("Let a sequence issue numbers again after a restore");
         routes
-            .MapPost("/v1/sequences/{name}/used-numbers", RecordUsedNumbersAsync)
-            .Calls(BackupOperations.RecordUsedNumbers)
-            .WithName("recordUsedNumbers")
-            .WithSummary("Record numbers that the restored backup lacks, without resuming the sequence");
-        routes
             .MapPost("/v1/cluster/resume-new-names", ResumeNewNamesAsync)
             .Calls(BackupOperations.ResumeNewNames)
             .WithName("resumeNewNames")
@@ -56,36 +51,22 @@ internal static class BackupEndpoints
     {
         ResumeRequest request = body.Value switch
         {
-            ({ } numbers, null, null, Skip: null) => new() { UsedNumbers = new() { Numbers = { numbers } } },
-            (null, NoNumbers: true, null, Skip: null) => new() { NoNumbers = true },
-            (null, null, Omitted: true, Skip: null) => new() { Omitted = new() },
-            (null, null, Omitted: true, { } skip) => new() { Omitted = new() { Skip = skip } },
+            ({ } numbers, var hasMore, null, null, Skip: null) => new()
+            {
+                UsedNumbers = new() { Numbers = { numbers }, HasMore = hasMore ?? false },
+            },
+            (null, null, NoNumbers: true, null, Skip: null) => new() { NoNumbers = true },
+            (null, null, null, Omitted: true, Skip: null) => new() { Omitted = new() },
+            (null, null, null, Omitted: true, { } skip) => new() { Omitted = new() { Skip = skip } },
             _ => throw BindingException.Invalid(
                 "The request must make exactly one statement. Send usedNumbers, or set noNumbers or omitted to true. "
-                    + "Send skip only with omitted."
+                    + "Send hasMore only with usedNumbers, and skip only with omitted."
             ),
         };
         request.Name = name;
         request.Session = session.Request;
         return call.RunAsync(BackupOperations.Resume, request, ChangedResponse.From);
     }
-
-    private static Task<JsonResult<ChangedResponse>> RecordUsedNumbersAsync(
-        string name,
-        JsonBody<UsedNumbersBody> body,
-        SessionHeaders session,
-        RestCall call
-    ) =>
-        call.RunAsync(
-            BackupOperations.RecordUsedNumbers,
-            new()
-            {
-                Name = name,
-                Numbers = { body.Value.Numbers },
-                Session = session.Request,
-            },
-            ChangedResponse.From
-        );
 
     private static Task<JsonResult<ChangedResponse>> ResumeNewNamesAsync(
         JsonBody<ResumeNewNamesBody> body,
@@ -103,15 +84,14 @@ internal static class BackupEndpoints
 internal sealed record ResumeBody(
     [property: Description("The highest number in use of every period and series. Send 1 to 1,000 numbers.")]
         string[]? UsedNumbers = null,
+    [property: Description("Whether `usedNumbers` continues in another request. If so, this request does not resume.")]
+        bool? HasMore = null,
     [property: Description("States that the sequence has never issued a number. It must be true.")]
         bool? NoNumbers = null,
     [property: Description("States that your complete records do not mention the sequence. It must be true.")]
         bool? Omitted = null,
     [property: Description("How many IDs to skip. An omitted sequence without a format requires it.")] long? Skip = null
 );
-
-[Description("The highest numbers in use of 1 to 1,000 periods and series.")]
-internal sealed record UsedNumbersBody(string[] Numbers);
 
 [Description("States that every sequence with numbers in use exists in this cluster. The field must be true.")]
 internal sealed record ResumeNewNamesBody(bool AllSequencesCreated);
@@ -123,7 +103,6 @@ internal sealed record ChangedResponse(bool Changed)
 }
 
 [JsonSerializable(typeof(ResumeBody))]
-[JsonSerializable(typeof(UsedNumbersBody))]
 [JsonSerializable(typeof(ResumeNewNamesBody))]
 [JsonSerializable(typeof(ChangedResponse))]
 internal sealed partial class BackupJsonContext : JsonSerializerContext;

@@ -24,11 +24,11 @@ internal static class AuditPolicy
             SetSettingsRequest settings => new("", Join(("autoCreateSequences", settings.AutoCreateSequences))),
             BackupRequest => new(""),
             AdvanceRequest advance => new(advance.Name, Join(("after", advance.After))),
-            RecordUsedNumbersRequest used => new(used.Name, Join(("numbers", used.Numbers))),
             ResumeRequest resume => new(
                 resume.Name,
                 Join(
                     ("evidence", resume.EvidenceCase),
+                    ("hasMore", resume.UsedNumbers?.HasMore),
                     ("numbers", resume.UsedNumbers?.Numbers),
                     ("skip", resume.Omitted is { HasSkip: true } ? resume.Omitted.Skip : null)
                 )

@@ -43,17 +43,6 @@ internal static class BackupOperations
         Errors = [.. SequenceOperations.Advance.Errors, SequenceSuspended],
     };
 
-    public static readonly CommandOperation<RecordUsedNumbersRequest, ResumeReply> RecordUsedNumbers = new(
-        Sequences.Descriptor,
-        nameof(RecordUsedNumbers)
-    )
-    {
-        ToCommand = request => new RecordUsedNumbersCommand(request.Name, [.. request.Numbers]),
-        Session = request => request.Session,
-        ToReply = (_, result) => ToResumeReply(result),
-        Errors = SequenceOperations.Advance.Errors,
-    };
-
     public static readonly CommandOperation<ResumeNewNamesRequest, ResumeReply> ResumeNewNames = new(
         Cluster.Descriptor,
         nameof(ResumeNewNames)
@@ -151,9 +140,12 @@ internal static class BackupOperations
         {
             { NoNumbers: true } => new ResumeEvidence.NoNumbers(),
             { Omitted: { } omitted } => new ResumeEvidence.Omitted(omitted.HasSkip ? omitted.Skip : null),
-            _ => new ResumeEvidence.UsedNumbers([.. request.UsedNumbers?.Numbers ?? []]),
+            _ => new ResumeEvidence.UsedNumbers(
+                [.. request.UsedNumbers?.Numbers ?? []],
+                request.UsedNumbers is { HasMore: true }
+            ),
         };
 
     private static ResumeReply ToResumeReply(CommandResult result) =>
-        new() { Changed = result.GetPayload<ResumeOutcome>() is { HasResumed: true } or { RaisedCounterCount: > 0 } };
+        new() { Changed = result.GetPayload<ResumeOutcome>().HasChanged };
 }

@@ -214,8 +214,7 @@ internal static class CommandErrors
             ),
             CommandStatus.SequencesStillSuspended => new(
                 OrdoErrorCode.SequenceSuspended,
-                "New names cannot resume while a sequence is suspended. Resume the remaining "
-                    + $"{result.GetPayload<RemainingSuspensions>().Count:N0} first. 'ordo seq ls' shows them."
+                "New names cannot resume while a sequence is suspended. Resume those that 'ordo seq ls' shows first."
             ),
             CommandStatus.InvalidNumber => InvalidNumber(result.GetPayload<UnrecognizedNumber>(), name),
             CommandStatus.NumberTooFarAhead => NumberTooFarAhead(result.GetPayload<DistantNumber>(), name),
@@ -536,8 +535,7 @@ internal static class CommandErrors
         };
 #pragma warning restore CS8524
 
-    private static bool RaisesCounter(Command? command) =>
-        command is AdvanceSequenceCommand or RecordUsedNumbersCommand or ResumeSequenceCommand;
+    private static bool RaisesCounter(Command? command) => command is AdvanceSequenceCommand or ResumeSequenceCommand;
 
     private static OperationError Suspended(SuspendedSequence suspended, string name)
     {

@@ -73,10 +73,6 @@ public sealed class ResumePlanTests
     [InlineData("invoices,A/2026/6\ninvoices,6\ninvoices,A/2026/7", "line 2")]
     [InlineData("invoices,A/2026/6,paid", "does not match")]
     [InlineData("invoices,", "is empty")]
-    [InlineData("invoices,none", "has issued A/2026/5")]
-    [InlineData("invoices,a/2026/6", "only by case")]
-    [InlineData("invoices,B/2026/6\ninvoices,b/2027/6", "only by case")]
-    [InlineData("invoices,A/2026/10000006", "--after A/2026/10000005")]
     [InlineData("orders,5", "ordo seq create orders")]
     [InlineData("orders,NULL", "ordo seq create orders")]
     public void A_failing_row_stops_its_sequence_and_all(string rows, string message)
@@ -91,7 +87,6 @@ public sealed class ResumePlanTests
     [Theory]
     [InlineData(0L, false, true)]
     [InlineData(null, false, false)]
-    [InlineData(long.MaxValue, false, false)]
     [InlineData(0L, true, false)]
     public void An_omitted_sequence_needs_a_margin_and_a_current_backup(long? skip, bool mustBeNamed, bool resumes) =>
         Assert.Equal(
@@ -123,15 +118,6 @@ public sealed class ResumePlanTests
     }
 
     [Fact]
-    public void Missing_permissions_are_predicted()
-    {
-        var user = new UserInfo("support", true, new UserPermissions { Read = [""], Admin = ["tick"] }, 25);
-
-        Assert.Equal(["invoices"], Plan("tickets,8\ninvoices,A/2026/6\n", user: user).Errors.Keys);
-        Assert.Throws<CommandException>(() => Plan("tickets,8\n", new(0), user: user));
-    }
-
-    [Fact]
     public void A_large_plan_shows_the_largest_change_and_every_omitted_sequence()
     {
         var sequences = Enumerable.Range(0, 1030).Select(index => Tickets with { Name = $"t{index}" });
@@ -146,17 +132,11 @@ public sealed class ResumePlanTests
         Assert.InRange(lines.Length, 30, 70);
     }
 
-    private static ResumePlan Plan(
-        string? file,
-        ResumeAll? all = null,
-        SequenceInfo[]? sequences = null,
-        UserInfo? user = null
-    ) =>
+    private static ResumePlan Plan(string? file, ResumeAll? all = null, SequenceInfo[]? sequences = null) =>
         ResumePlan.Create(
             sequences ?? [Invoices, Tickets],
             file is null ? null : UsedNumbersFile.ReadRows(new StringReader(file)),
-            all,
-            user
+            all
         );
 
     private static SequenceInfo CreateRegister(string format, params RegisterPeriodInfo[] periods) =>

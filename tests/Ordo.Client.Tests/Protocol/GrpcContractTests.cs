@@ -26,7 +26,6 @@ public sealed class GrpcContractTests
                 "DescribeKey",
                 "Advance",
                 "Resume",
-                "RecordUsedNumbers",
             ],
             SequencesReflection.Descriptor.Services.Single().Methods.Select(FormatMethodNameWithStreaming)
         );

@@ -112,7 +112,7 @@ public sealed class AdvanceTests
                     Append(new IssueNumbersCommand(Name, Date, count, $"key-{step}"), count, $"key-{step}");
                     break;
                 case < 9:
-                    Append(new RecordUsedNumbersCommand(Name, [$"R-2026-{lastId + count}"]), count, key: "");
+                    Append(Resume.EarlierBatch(Name, $"R-2026-{lastId + count}"), count, key: "");
                     break;
                 case 9 when model.Count > 0:
                     var id = model[random.Next(model.Count)].Id;

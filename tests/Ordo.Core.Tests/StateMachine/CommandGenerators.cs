@@ -159,10 +159,7 @@ internal static class CommandGenerators
                 2 => Resume.Unused(NextName(random)),
                 _ => Resume.Omitted(NextName(random), random.NextBool(0.5) ? null : NextPositiveInt64(random) - 1),
             },
-            15 when random.NextBool(0.5) => new RecordUsedNumbersCommand(
-                NextName(random),
-                [NextIdempotencyKey(random)]
-            ),
+            15 when random.NextBool(0.5) => Resume.EarlierBatch(NextName(random), NextIdempotencyKey(random)),
             15 => Resume.After(NextName(random), NextIdempotencyKey(random), NextIdempotencyKey(random)),
             16 when random.NextBool(0.5) => new CreateRegisterCommand(
                 NextName(random),

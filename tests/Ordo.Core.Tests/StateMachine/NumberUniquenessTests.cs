@@ -210,7 +210,7 @@ public sealed class NumberUniquenessTests
             foreach (var (_, text) in _lastNumbers.Values.ToList())
             {
                 Issue();
-                Require(new RecordUsedNumbersCommand(Name, [text]));
+                Require(Resume.EarlierBatch(Name, text));
             }
 
             Require(Resume.Omitted(Name));

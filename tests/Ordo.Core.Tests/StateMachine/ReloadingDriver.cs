@@ -63,6 +63,9 @@ internal static class Resume
     public static ResumeSequenceCommand After(string name, params string[] numbers) =>
         new(name, new ResumeEvidence.UsedNumbers(numbers));
 
+    public static ResumeSequenceCommand EarlierBatch(string name, params string[] numbers) =>
+        new(name, new ResumeEvidence.UsedNumbers(numbers, HasMore: true));
+
     public static ResumeSequenceCommand Unused(string name) => new(name, new ResumeEvidence.NoNumbers());
 
     public static ResumeSequenceCommand Omitted(string name, long? skip = null) =>

@@ -9,7 +9,8 @@ public sealed class SuspensionTests
     private static readonly DateOnly October = new(2026, 10, 31);
     private static readonly DateOnly November = new(2026, 11, 30);
     private static readonly DateOnly December = new(2026, 12, 1);
-    private static readonly ResumeOutcome Unchanged = new(0, HasResumed: false);
+    private static readonly ResumeOutcome Changed = new(HasChanged: true);
+    private static readonly ResumeOutcome Unchanged = new(HasChanged: false);
 
     private readonly ReloadingDriver _driver = new();
 
@@ -40,12 +41,12 @@ public sealed class SuspensionTests
     public void Only_the_last_batch_resumes_and_it_resumes_all_periods()
     {
         _driver.BackUpAndRestore();
-        _driver.Require(new RecordUsedNumbersCommand("inv", ["INV-202610-003"]));
+        _driver.Require(Resume.EarlierBatch("inv", "INV-202610-003"));
         _driver.Require(new AdvanceSequenceCommand("inv", "INV-202609-002"));
         Assert.Equal([Suspended, Suspended], [Next("inv", September), Next("inv", October)]);
 
         var last = Resume.After("inv", "INV-202611-002", "INV-202611-007", "INV-202611-004", "INV-202610-001");
-        Assert.Equal(new ResumeOutcome(1, HasResumed: true), _driver.Require(last));
+        Assert.Equal(Changed, _driver.Require(last));
         Assert.Equal(Unchanged, _driver.Require(last));
         Assert.Equal(
             ["INV-202610-004", "INV-202611-008", "INV-202612-001", Suspended],
@@ -85,7 +86,7 @@ public sealed class SuspensionTests
         _driver.BackUpAndRestore();
         _driver.Require(Resume.After("ids", "3"));
         Assert.Equal("11", Next("ids"));
-        Assert.Equal(new ResumeOutcome(1, HasResumed: false), _driver.Require(Resume.After("ids", "900", "20")));
+        Assert.Equal(Changed, _driver.Require(Resume.After("ids", "900", "20")));
         Assert.Equal("901", Next("ids"));
     }
 
@@ -173,7 +174,7 @@ public sealed class SuspensionTests
         var firstBackupTimeMs = _driver.State.ClusterTimeMs;
         _driver.BackUpAndRestore();
         _driver.Require(Resume.After("resumed", "5"));
-        _driver.Require(new RecordUsedNumbersCommand("inv", ["INV-202610-003"]));
+        _driver.Require(Resume.EarlierBatch("inv", "INV-202610-003"));
         _driver.BackUpAndRestore();
         Assert.Equal(
             new SuspendedSequence(firstBackupTimeMs, Exists: false),
@@ -225,14 +226,11 @@ public sealed class SuspensionTests
     {
         _driver.BackUpAndRestore();
         _driver.Require(Resume.Omitted("inv"));
-        Assert.Equal(
-            new RemainingSuspensions(1),
-            _driver.Require(new ResumeNewNamesCommand(), CommandStatus.SequencesStillSuspended)
-        );
+        _driver.Require(new ResumeNewNamesCommand(), CommandStatus.SequencesStillSuspended);
 
         _driver.Require(new RemoveSequenceCommand("ids"));
         Assert.Equal(Suspended, Next("new"));
-        Assert.Equal(new ResumeOutcome(0, HasResumed: true), _driver.Require(new ResumeNewNamesCommand()));
+        Assert.Equal(Changed, _driver.Require(new ResumeNewNamesCommand()));
         Assert.Equal(Unchanged, _driver.Require(new ResumeNewNamesCommand()));
         Assert.Equal(["1", nameof(CommandStatus.SequenceRemoved)], [Next("new"), Next("ids")]);
     }

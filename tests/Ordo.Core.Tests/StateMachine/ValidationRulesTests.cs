@@ -32,7 +32,6 @@ public sealed class ValidationRulesTests
             Resume.After("a", "1", ""),
             Resume.After("a", tooMany),
             Resume.Omitted("a", skip: -1),
-            new RecordUsedNumbersCommand("a", []),
             new AdvanceSequenceCommand("a", ""),
         ];
 

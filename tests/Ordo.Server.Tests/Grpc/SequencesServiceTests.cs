@@ -408,7 +408,6 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
                 CommandStatus.ConfigurationMismatch => new SettingMismatch(ResourceSetting.Step, "1", "2"),
                 CommandStatus.SequenceRemoved => new RemovedSequence(NextId: 1),
                 CommandStatus.SequenceSuspended => new SuspendedSequence(BackupTimeMs: 0, Exists: true),
-                CommandStatus.SequencesStillSuspended => new RemainingSuspensions(1),
                 CommandStatus.InvalidNumber => new UnrecognizedNumber("x", "A-{id}"),
                 CommandStatus.NumberTooFarAhead => new DistantNumber("A-99999999", "A-10000000"),
                 CommandStatus.SeriesConflict => new ConflictingSeries("a", "A"),

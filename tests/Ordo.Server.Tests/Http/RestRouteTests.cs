@@ -58,7 +58,8 @@ public sealed class RestRouteTests(SingleMemberFixture member) : IClassFixture<S
     [InlineData("sequences/a/resume", """{"skip":0}""")]
     [InlineData("sequences/a/resume", """{"usedNumbers":["1"],"skip":5}""")]
     [InlineData("sequences/a/resume", """{"usedNumbers":["1"],"noNumbers":true}""")]
-    [InlineData("sequences/a/used-numbers", """{"numbers":[]}""")]
+    [InlineData("sequences/a/resume", """{"noNumbers":true,"hasMore":true}""")]
+    [InlineData("sequences/a/resume", """{"usedNumbers":["1"],"more":true}""")]
     [InlineData("sequences/a/advance", "")]
     [InlineData("cluster/resume-new-names", "")]
     [InlineData("cluster/resume-new-names", """{"allSequencesCreated":false}""")]
@@ -67,7 +68,7 @@ public sealed class RestRouteTests(SingleMemberFixture member) : IClassFixture<S
 
     [Theory]
     [InlineData("resume", """{"usedNumbers":["41"]}""", true)]
-    [InlineData("used-numbers", """{"numbers":["41"]}""", true)]
+    [InlineData("resume", """{"usedNumbers":["41"],"hasMore":true}""", true)]
     [InlineData("advance", """{"after":"41"}""", true)]
     [InlineData("resume", """{"noNumbers":true}""", false)]
     [InlineData("resume", """{"omitted":true,"skip":41}""", false)]

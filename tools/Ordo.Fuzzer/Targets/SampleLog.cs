@@ -102,7 +102,7 @@ internal sealed class SampleLog
         log.Append(new IssueNumbersCommand("a", date, Count: 2, IdempotencyKey: "key") { Series = "X" });
         log.Append(new VoidNumberCommand("a", "X-2026-1", "typo"));
         log.Append(new AdvanceSequenceCommand("a", "Y-2026-41"));
-        log.Append(new RecordUsedNumbersCommand("a", ["X-2026-5"]));
+        log.Append(new ResumeSequenceCommand("a", new ResumeEvidence.UsedNumbers(["X-2026-5"], HasMore: true)));
         log.Append(new ResumeSequenceCommand("a", new ResumeEvidence.UsedNumbers(["X-2026-7"])));
         log.Append(new ResumeNewNamesCommand());
         log.Append(new ChangeFormatCommand("a", "{series}/{yyyy}/{id}"));

@@ -39,7 +39,10 @@ internal sealed partial class CommandGenerator
         ];
         if (lacking.Length > UsedNumbersPerBatch)
         {
-            return new RecordUsedNumbersCommand(name, lacking[..UsedNumbersPerBatch]);
+            return new ResumeSequenceCommand(
+                name,
+                new ResumeEvidence.UsedNumbers(lacking[..UsedNumbersPerBatch], HasMore: true)
+            );
         }
 
         var numbers = lacking.Length > 0 ? lacking : ListLastKnownNumber(state, name);
@@ -56,7 +59,7 @@ internal sealed partial class CommandGenerator
         var number = FormatNumber(state, name, new ParsedNumber(date, PickSeries(name), _random.Next(12)));
         return _random.NextBool(0.6)
             ? new AdvanceSequenceCommand(name, number)
-            : new RecordUsedNumbersCommand(name, [number]);
+            : new ResumeSequenceCommand(name, new ResumeEvidence.UsedNumbers([number], HasMore: true));
     }
 
     private Command GenerateCreatePermanentSequence(string name)

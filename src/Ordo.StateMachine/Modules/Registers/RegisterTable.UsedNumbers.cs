@@ -66,7 +66,7 @@ internal sealed partial class RegisterTable
             register.AddRange(register.FindPeriod(key) ?? register.CreatePeriod(key, context), number, context);
         }
 
-        return CommandResult.Ok(new ResumeOutcome(raises.Count, HasResumed: false));
+        return CommandResult.Ok(new ResumeOutcome(HasChanged: raises.Count > 0));
     }
 
     private CommandResult MoveStart(Register register, PeriodKey key, long afterId, CommandContext context)

@@ -1,4 +1,3 @@
-using System.Collections.Generic;
 using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
@@ -9,7 +8,7 @@ namespace Ordo.StateMachine;
 /// </summary>
 /// <remarks>
 /// If the number's period and series have no numbers yet, their start moves. This continues the numbering of another
-/// system. Otherwise, the command has the effect of a <see cref="RecordUsedNumbersCommand"/>.
+/// system. Otherwise, the register lists the passed numbers without their details.
 /// </remarks>
 /// <param name="AfterNumber">A formatted number, or a decimal ID if the sequence has no format.</param>
 public sealed record AdvanceSequenceCommand(string Name, string AfterNumber) : Command
@@ -29,27 +28,6 @@ public sealed record AdvanceSequenceCommand(string Name, string AfterNumber) : C
 }
 
 /// <summary>
-/// Raises counters past numbers that are in use, without resuming the sequence. A register lists the numbers that it
-/// lacked without their details. On success, the payload is <see cref="ResumeOutcome"/>.
-/// </summary>
-/// <param name="Numbers">Formatted numbers, or decimal IDs if the sequence has no format.</param>
-public sealed record RecordUsedNumbersCommand(string Name, IReadOnlyList<string> Numbers) : Command
-{
-    public override string TargetName => Name;
-
-    internal static CommandDefinition<RecordUsedNumbersCommand> Definition { get; } =
-        new(kind: 8, Permission.Admin, static (name, ref reader) => new(name, UsedNumberList.Read(ref reader)));
-
-    public override string? Validate() => SequenceRules.ValidateName(Name) ?? UsedNumberList.Validate(Numbers);
-
-    public override long EstimateWork(IStateView state) => UsedNumberList.EstimateWork(Numbers);
-
-    internal override CommandDefinition GetDefinition() => Definition;
-
-    internal override void WriteFields(ByteWriter writer) => UsedNumberList.Write(writer, Numbers);
-}
-
-/// <summary>
 /// Lets a suspended sequence issue numbers again, in all periods and series. If the sequence is active, only used
 /// numbers have an effect, so the command can be repeated. On success, the payload is <see cref="ResumeOutcome"/>.
 /// </summary>
@@ -58,12 +36,14 @@ public sealed record ResumeSequenceCommand(string Name, ResumeEvidence Evidence)
     public override string TargetName => Name;
 
     internal static CommandDefinition<ResumeSequenceCommand> Definition { get; } =
-        new(kind: 9, Permission.Admin, static (name, ref reader) => new(name, ResumeEvidence.Read(ref reader)));
+        new(kind: 8, Permission.Admin, static (name, ref reader) => new(name, ResumeEvidence.Read(ref reader)));
 
     public override string? Validate() => SequenceRules.ValidateName(Name) ?? Evidence.Validate();
 
     public override long EstimateWork(IStateView state) =>
-        Evidence is ResumeEvidence.UsedNumbers used ? UsedNumberList.EstimateWork(used.Numbers) : CommandWork.Simple;
+        Evidence is ResumeEvidence.UsedNumbers used
+            ? CommandWork.Moderate + (CommandWork.IndexChange * used.Numbers.Count)
+            : CommandWork.Simple;
 
     internal override CommandDefinition GetDefinition() => Definition;
 
@@ -77,7 +57,7 @@ public sealed record ResumeSequenceCommand(string Name, ResumeEvidence Evidence)
 public sealed record ResumeNewNamesCommand : Command
 {
     internal static CommandDefinition<ResumeNewNamesCommand> Definition { get; } =
-        new(kind: 10, Permission.Admin, static (_, ref _) => new());
+        new(kind: 9, Permission.Admin, static (_, ref _) => new());
 
     public override string? Validate() => null;
 

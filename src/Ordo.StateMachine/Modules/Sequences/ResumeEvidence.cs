@@ -25,7 +25,13 @@ public abstract record ResumeEvidence
         switch ((Kind)reader.ReadByte())
         {
             case Kind.UsedNumbers:
-                return new UsedNumbers(UsedNumberList.Read(ref reader));
+                var numbers = new string[reader.ReadBoundedVarInt32(SequenceRules.MaxUsedNumbersPerCommand)];
+                for (var index = 0; index < numbers.Length; index++)
+                {
+                    numbers[index] = reader.ReadString();
+                }
+
+                return new UsedNumbers(numbers, HasMore: reader.ReadBool());
             case Kind.NoNumbers:
                 return new NoNumbers();
             case Kind.Omitted:
@@ -36,18 +42,28 @@ public abstract record ResumeEvidence
         }
     }
 
-    /// <summary>
-    /// These are the highest used numbers of all periods and series, apart from those that a
-    /// <see cref="RecordUsedNumbersCommand"/> has already recorded.
-    /// </summary>
-    public sealed record UsedNumbers(IReadOnlyList<string> Numbers) : ResumeEvidence
+    /// <summary>These are the highest used numbers of all periods and series.</summary>
+    /// <param name="Numbers">Formatted numbers, or decimal IDs if the sequence has no format.</param>
+    /// <param name="HasMore">
+    /// Whether the list continues in another command. If so, this command raises counters but does not resume.
+    /// </param>
+    public sealed record UsedNumbers(IReadOnlyList<string> Numbers, bool HasMore = false) : ResumeEvidence
     {
-        internal override string? Validate() => UsedNumberList.Validate(Numbers);
+        internal override string? Validate() =>
+            Numbers.Count is >= 1 and <= SequenceRules.MaxUsedNumbersPerCommand
+                ? Numbers.Select(SequenceRules.ValidateNumber).FirstOrDefault(static error => error is not null)
+                : $"Send 1 to {SequenceRules.MaxUsedNumbersPerCommand} used numbers per request, not {Numbers.Count}.";
 
         internal override void WriteTo(ByteWriter writer)
         {
             writer.WriteByte((byte)Kind.UsedNumbers);
-            UsedNumberList.Write(writer, Numbers);
+            writer.WriteVarUInt64((ulong)Numbers.Count);
+            foreach (var number in Numbers)
+            {
+                writer.WriteString(number);
+            }
+
+            writer.WriteBool(HasMore);
         }
     }
 
@@ -75,37 +91,5 @@ public abstract record ResumeEvidence
                 writer.WriteVarUInt64((ulong)count);
             }
         }
-    }
-}
-
-/// <summary>Validates and encodes the used numbers in a command.</summary>
-internal static class UsedNumberList
-{
-    public static string? Validate(IReadOnlyList<string> numbers) =>
-        numbers.Count is >= 1 and <= SequenceRules.MaxUsedNumbersPerCommand
-            ? numbers.Select(SequenceRules.ValidateNumber).FirstOrDefault(static error => error is not null)
-            : $"A request must list 1 to {SequenceRules.MaxUsedNumbersPerCommand} used numbers, not {numbers.Count}.";
-
-    public static long EstimateWork(IReadOnlyList<string> numbers) =>
-        CommandWork.Moderate + (CommandWork.IndexChange * numbers.Count);
-
-    public static void Write(ByteWriter writer, IReadOnlyList<string> numbers)
-    {
-        writer.WriteVarUInt64((ulong)numbers.Count);
-        foreach (var number in numbers)
-        {
-            writer.WriteString(number);
-        }
-    }
-
-    public static string[] Read(ref ByteReader reader)
-    {
-        var numbers = new string[reader.ReadBoundedVarInt32(SequenceRules.MaxUsedNumbersPerCommand)];
-        for (var index = 0; index < numbers.Length; index++)
-        {
-            numbers[index] = reader.ReadString();
-        }
-
-        return numbers;
     }
 }

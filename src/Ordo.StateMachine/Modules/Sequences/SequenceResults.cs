@@ -114,8 +114,6 @@ public sealed record SuspendedSequence(long BackupTimeMs, bool Exists) : ResultP
 /// <summary>The next number of a counter before and after an <see cref="AdvanceSequenceCommand"/>.</summary>
 public sealed record AdvancedSequence(string PreviousNextNumber, string NextNumber) : ResultPayload
 {
-    public bool HasChanged => NextNumber != PreviousNextNumber;
-
     internal static ResultDefinition Definition { get; } = new(kind: 21, Read);
 
     internal override ResultDefinition GetDefinition() => Definition;
@@ -129,44 +127,27 @@ public sealed record AdvancedSequence(string PreviousNextNumber, string NextNumb
     private static AdvancedSequence Read(ref ByteReader reader) => new(reader.ReadString(), reader.ReadString());
 }
 
-/// <summary>What a command has changed by recording used numbers or by resuming.</summary>
-/// <param name="RaisedCounterCount">How many counters were raised. Each period and series has its own.</param>
-/// <param name="HasResumed">Whether this command ended a suspension.</param>
-public sealed record ResumeOutcome(int RaisedCounterCount, bool HasResumed) : ResultPayload
+/// <summary>Whether a command has raised a counter or ended a suspension.</summary>
+public sealed record ResumeOutcome(bool HasChanged) : ResultPayload
 {
-    internal static CommandResult Unchanged => CommandResult.Ok(new ResumeOutcome(0, HasResumed: false));
+    internal static CommandResult Changed => CommandResult.Ok(new ResumeOutcome(HasChanged: true));
+
+    internal static CommandResult Unchanged => CommandResult.Ok(new ResumeOutcome(HasChanged: false));
 
     internal static ResultDefinition Definition { get; } = new(kind: 22, Read);
 
     internal override ResultDefinition GetDefinition() => Definition;
 
-    internal override void WriteFields(ByteWriter writer)
-    {
-        writer.WriteVarUInt64((ulong)RaisedCounterCount);
-        writer.WriteBool(HasResumed);
-    }
+    internal override void WriteFields(ByteWriter writer) => writer.WriteBool(HasChanged);
 
-    private static ResumeOutcome Read(ref ByteReader reader) =>
-        new(reader.ReadBoundedVarInt32(int.MaxValue), reader.ReadBool());
-}
-
-/// <summary>The payload of <see cref="CommandStatus.SequencesStillSuspended"/>.</summary>
-public sealed record RemainingSuspensions(int Count) : ResultPayload
-{
-    internal static ResultDefinition Definition { get; } = new(kind: 23, Read);
-
-    internal override ResultDefinition GetDefinition() => Definition;
-
-    internal override void WriteFields(ByteWriter writer) => writer.WriteVarUInt64((ulong)Count);
-
-    private static RemainingSuspensions Read(ref ByteReader reader) => new(reader.ReadBoundedVarInt32(int.MaxValue));
+    private static ResumeOutcome Read(ref ByteReader reader) => new(reader.ReadBool());
 }
 
 /// <summary>The payload of <see cref="CommandStatus.InvalidNumber"/>.</summary>
 /// <param name="Format">The newest format of the sequence, or an empty string if it has none.</param>
 public sealed record UnrecognizedNumber(string Number, string Format) : ResultPayload
 {
-    internal static ResultDefinition Definition { get; } = new(kind: 24, Read);
+    internal static ResultDefinition Definition { get; } = new(kind: 23, Read);
 
     internal override ResultDefinition GetDefinition() => Definition;
 

@@ -40,14 +40,14 @@ public readonly record struct SequenceState(
     /// <summary>
     /// Computes a state whose next ID is above <paramref name="id"/>. Returns false if that would exhaust the sequence.
     /// </summary>
-    public bool TrySkipPastId(long id, out SequenceState next)
+    internal bool TrySkipPastId(long id, out SequenceState next)
     {
         var steps = id <= LastId ? 0 : ((Int128)id - LastId) / Step;
         return TrySkipIds(steps, out next);
     }
 
     /// <summary>Computes the state after skipping IDs. Returns false if that would exhaust the sequence.</summary>
-    public bool TrySkipIds(Int128 count, out SequenceState next)
+    internal bool TrySkipIds(Int128 count, out SequenceState next)
     {
         var last = LastId + (count * Step);
         var exhausted = count > 0 && last > long.MaxValue - Step;

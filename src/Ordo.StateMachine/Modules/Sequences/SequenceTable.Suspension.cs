@@ -64,14 +64,6 @@ internal sealed partial class SequenceTable
         return result.Status == CommandStatus.Ok ? CommandResult.Ok(new AdvancedSequence(previousNext, next)) : result;
     }
 
-    private CommandResult RecordUsedNumbers(string name, IReadOnlyList<string> numbers, CommandContext context) =>
-        Find(name) switch
-        {
-            null => DescribeMissing(name),
-            { NumberRegister: { } register } => Registers.RecordUsedNumbers(register, numbers, context),
-            var sequence => RecordUsedIds(sequence, numbers),
-        };
-
     private CommandResult Resume(ResumeSequenceCommand command, CommandContext context)
     {
         if (Find(command.Name) is not { } sequence)
@@ -81,7 +73,9 @@ internal sealed partial class SequenceTable
 
         var result = command.Evidence switch
         {
-            ResumeEvidence.UsedNumbers used => RecordUsedNumbers(command.Name, used.Numbers, context),
+            ResumeEvidence.UsedNumbers used => sequence.NumberRegister is { } register
+                ? Registers.RecordUsedNumbers(register, used.Numbers, context)
+                : RecordUsedIds(sequence, used.Numbers),
             _ when !sequence.Row.IsSuspended => ResumeOutcome.Unchanged,
             ResumeEvidence.NoNumbers => sequence.HasIssuedNumbers
                 ? CommandResult.FromStatus(CommandStatus.SequenceAlreadyUsed)
@@ -89,24 +83,24 @@ internal sealed partial class SequenceTable
             ResumeEvidence.Omitted omitted => AcceptOmission(sequence, omitted.SkipCount),
             _ => throw new UnreachableException(),
         };
-        if (result.Status != CommandStatus.Ok || !sequence.Row.IsSuspended)
+        var hasMore = command.Evidence is ResumeEvidence.UsedNumbers { HasMore: true };
+        if (result.Status != CommandStatus.Ok || hasMore || !sequence.Row.IsSuspended)
         {
             return result;
         }
 
         SetSuspension(sequence, Suspension.None);
-        return CommandResult.Ok(result.GetPayload<ResumeOutcome>() with { HasResumed = true });
+        return ResumeOutcome.Changed;
     }
 
     private CommandResult ResumeNewNames()
     {
         if (SuspendedCount > 0)
         {
-            var remaining = new RemainingSuspensions(SuspendedCount);
-            return CommandResult.FromStatus(CommandStatus.SequencesStillSuspended, remaining);
+            return CommandResult.FromStatus(CommandStatus.SequencesStillSuspended);
         }
 
-        var outcome = new ResumeOutcome(RaisedCounterCount: 0, HasResumed: AreNewNamesSuspended);
+        var outcome = new ResumeOutcome(HasChanged: AreNewNamesSuspended);
         SetSuspendedNames(null);
         return CommandResult.Ok(outcome);
     }
@@ -160,7 +154,7 @@ internal sealed partial class SequenceTable
         }
 
         _contentHash.ReplaceRecordAndUpdateHash(ref sequence.Row, raised);
-        return CommandResult.Ok(new ResumeOutcome(RaisedCounterCount: 1, HasResumed: false));
+        return ResumeOutcome.Changed;
     }
 
     private void SetSuspension(Sequence sequence, Suspension suspension)

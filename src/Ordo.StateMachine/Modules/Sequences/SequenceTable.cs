@@ -34,9 +34,6 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         registry.AddCommand(RemoveSequenceCommand.Definition, Remove);
         registry.AddCommand(SetKeyRetentionCommand.Definition, SetIdempotencyKeyRetention);
         registry.AddCommand(AdvanceSequenceCommand.Definition, Advance);
-        registry.AddCommand(RecordUsedNumbersCommand.Definition, (command, context) =>
-            RecordUsedNumbers(command.Name, command.Numbers, context)
-        );
         registry.AddCommand(ResumeSequenceCommand.Definition, Resume);
         registry.AddCommand(ResumeNewNamesCommand.Definition, (_, _) => ResumeNewNames());
         registry.AddCommand(SetAutoCreateCommand.Definition, (command, _) => SetAutoCreate(command.IsEnabled));
@@ -47,7 +44,6 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
             SuspendedSequence.Definition,
             AdvancedSequence.Definition,
             ResumeOutcome.Definition,
-            RemainingSuspensions.Definition,
             UnrecognizedNumber.Definition
         );
         registry.AddView<ISequencesView>(this);
