@@ -7,7 +7,7 @@ public static class OrdoModules
     /// The highest feature level that this build supports. A feature level is a version of the set of commands. Members
     /// exchange their levels when they connect.
     /// </summary>
-    public const int MaxFeatureLevel = FeatureLevel.ExtendedFormats;
+    public const int MaxFeatureLevel = FeatureLevel.Initial;
 
     /// <summary>The modules that Ordo uses in production.</summary>
     public static ModuleSet Default { get; } = new(MaxFeatureLevel, CreateModules);

@@ -10,8 +10,6 @@ public sealed class AdvanceTests
 
     private readonly ReloadingDriver _driver = new();
 
-    public AdvanceTests() => _driver.Require(new RaiseFeatureLevelCommand(FeatureLevel.ExtendedFormats));
-
     [Theory]
     [InlineData("0", "10")]
     [InlineData("9", "10")]

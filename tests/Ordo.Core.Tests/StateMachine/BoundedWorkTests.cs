@@ -221,7 +221,6 @@ public sealed class BoundedWorkTests
 
     private void CreateDailyRegister(string prefix)
     {
-        _driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.ExtendedFormats));
         AssertOk(new CreateRegisterCommand("r", prefix + "{yyyy}{MM}{dd}-{id}", new PeriodRule(PeriodKind.Day)));
     }
 

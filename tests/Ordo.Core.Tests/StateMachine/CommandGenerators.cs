@@ -180,12 +180,11 @@ internal static class CommandGenerators
                     ? null
                     : new Dictionary<string, long> { ["2026"] = NextPositiveInt64(random), ["2027"] = 0 }
             ),
-            17 when random.NextBool(0.5) => new ChangeFormatCommand(
+            17 => new ChangeFormatCommand(
                 NextName(random),
                 "{series}/{yy}{q}{id}{mod97}",
                 random.NextBool(0.5) ? "" : "2027-Q1"
             ),
-            17 => new SetFormatCommand(NextName(random), $"{NextName(random)[..1]}{{yy}}{{id}}"),
             18 => new IssueNumbersCommand(
                 NextName(random),
                 PeriodRule.MinDocumentDate.AddDays(random.Next(36_000)),

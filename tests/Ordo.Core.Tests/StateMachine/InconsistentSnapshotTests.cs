@@ -6,7 +6,12 @@ namespace Ordo.StateMachine.Tests;
 public sealed class InconsistentSnapshotTests
 {
     private static readonly DateOnly Day = new(2026, 1, 1);
-    private static readonly RegisterRow Yearly = new("a", new PeriodRule(PeriodKind.Year), EnforcesDateOrder: true);
+    private static readonly RegisterRow Yearly = new(
+        "a",
+        new PeriodRule(PeriodKind.Year),
+        EnforcesDateOrder: true,
+        MaxLength: 0
+    );
     private static readonly NumberFormatRow Format = new("a", default, "{yyyy}-{id}", OwnerUserId: 0);
     private static readonly NumberFormatRow SeriesFormat = Format with { FormatPattern = "{series}-{yyyy}-{id}" };
     private static readonly PeriodRow Used = new("a", Day, StartId: 1, FirstRetainedId: 1, LastIssuedId: 1, Day, 0);
@@ -24,6 +29,7 @@ public sealed class InconsistentSnapshotTests
         ["register without a format"] = Registers(Yearly),
         ["formats disagree about series"] = Registers(Yearly, Format, SeriesFormat with { EffectiveFromDate = Day }),
         ["series that the format lacks"] = Registers(Yearly, Format, InSeries),
+        ["index without a series"] = Registers(Yearly, Format, Archived with { SeriesIndex = 1 }),
         ["numbers without a series"] = Registers(Yearly, SeriesFormat, Archived),
         ["missing number"] = Registers(Yearly, Format, Used),
         ["missing number is void"] = Registers(Yearly, Format, Used, Voided),

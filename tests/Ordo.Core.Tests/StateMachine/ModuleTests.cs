@@ -51,8 +51,7 @@ public sealed class ModuleTests
         Assert.Throws<MalformedCommandException>(() => new OrdoState().Apply(_driver.EncodeCommand(origin, Increment)));
 
         _driver.Apply(new RaiseFeatureLevelCommand(2));
-        var olderBuild = new ModuleSet(FeatureLevel.Initial, _ => []);
-        AssertFormatError("has feature level 2", _driver.State.ToSnapshotBytes(), olderBuild);
+        AssertFormatError("has feature level 2", _driver.State.ToSnapshotBytes(), OrdoModules.Default);
     }
 
     [Fact]

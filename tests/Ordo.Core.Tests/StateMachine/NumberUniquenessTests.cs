@@ -97,7 +97,6 @@ public sealed class NumberUniquenessTests
             _startId = Pick(1, 1, 9, 98);
             var format = GenerateFormat();
             var shortestLength = NumberFormat.Parse(format, _rule).FormatExample(_startId).Length;
-            Require(new RaiseFeatureLevelCommand(FeatureLevel.ExtendedFormats));
             Require(
                 new CreateRegisterCommand(
                     Name,

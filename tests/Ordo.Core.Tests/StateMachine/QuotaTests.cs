@@ -471,7 +471,7 @@ public sealed class QuotaTests
             ),
             5 => new VoidNumberCommand(name, $"2026-{1 + random.Next(5)}", "mistake"),
             6 => new ArchiveNumbersCommand(name, "", _driver.State.Position),
-            7 => new SetFormatCommand(name, random.NextBool(0.5) ? "A{yyyy}/{id}" : "BB{yyyy}/{id}"),
+            7 => new ChangeFormatCommand(name, random.NextBool(0.5) ? "A{yyyy}/{id}" : "BB{yyyy}/{id}"),
             8 => new ClosePeriodCommand(name, "2030", random.NextBool(0.5)),
             9 => new OpenSessionCommand(),
             10 => new SetTopicCommand(name, new TopicRetention(MaxMessages: random.Next(20)), IsUpdate: true),

@@ -27,24 +27,6 @@ public sealed class RegisterTests
         Assert.Equal(["INV-2026-00003", "INV-2026-00004"], FormatIssuedNumbers(IssueNumbers(NewYearsEve, count: 2)));
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_new_format_applies_whether_or_not_the_register_was_read(bool isRead)
-    {
-        IssueNumbers(NewYearsEve.AddDays(-1));
-        IssueNumbers(NewYearsEve);
-        VoidNumber("INV-2026-00001");
-        VoidNumber("INV-2026-00002");
-        Assert.Equal(CommandStatus.Ok, _driver.Apply(new SetFormatCommand("invoices", "B-{yyyy}-{id:000}")).Status);
-        if (isRead)
-        {
-            ReadInvoiceNumbers();
-        }
-
-        Assert.Equal("B-2026-003", FormatFirstIssuedNumber(IssueNumbers(NewYearsEve)));
-    }
-
     [Fact]
     public void Retry_with_the_same_key_returns_the_first_result_for_any_date()
     {
@@ -90,16 +72,16 @@ public sealed class RegisterTests
     public void Changed_format_applies_from_the_next_period()
     {
         IssueNumbers(NewYearsEve);
-        Assert.Equal(CommandStatus.Ok, _driver.Apply(new SetFormatCommand("invoices", "RE-{yyyy}-{id}")).Status);
+        Assert.Equal(CommandStatus.Ok, _driver.Apply(new ChangeFormatCommand("invoices", "RE-{yyyy}-{id}")).Status);
         Assert.Equal(
             ["INV-2026-00002", "RE-2027-1"],
             new[] { NewYearsEve, NewYearsDay }.Select(date => FormatFirstIssuedNumber(IssueNumbers(date)))
         );
         Assert.Equal(
             CommandStatus.FormatConflict,
-            _driver.Apply(new SetFormatCommand("invoices", "RE-{id}-{yyyy}")).Status
+            _driver.Apply(new ChangeFormatCommand("invoices", "RE-{id}-{yyyy}")).Status
         );
-        Assert.Equal(CommandStatus.InvalidFormat, _driver.Apply(new SetFormatCommand("invoices", "RE-{id}")).Status);
+        Assert.Equal(CommandStatus.InvalidFormat, _driver.Apply(new ChangeFormatCommand("invoices", "RE-{id}")).Status);
         Assert.Equal(
             ["", "2027"],
             _driver.State.Registers.DescribeRegister("invoices")!.Formats.Select(format => format.From)
@@ -109,7 +91,7 @@ public sealed class RegisterTests
     [Fact]
     public void Changed_format_applies_immediately_to_an_empty_register()
     {
-        _driver.Apply(new SetFormatCommand("invoices", "RE-{yyyy}-{id}"));
+        _driver.Apply(new ChangeFormatCommand("invoices", "RE-{yyyy}-{id}"));
         Assert.Equal("RE-2026-1", FormatFirstIssuedNumber(IssueNumbers(NewYearsEve)));
     }
 
@@ -181,7 +163,7 @@ public sealed class RegisterTests
             new DateOnly(2026, 1, 6),
             IssueNumbers(new DateOnly(2026, 1, 6), "receipts").Ids.Template!.DocumentDate
         );
-        _driver.Apply(new SetFormatCommand("receipts", "R{yyyy}-{id}"));
+        _driver.Apply(new ChangeFormatCommand("receipts", "R{yyyy}-{id}"));
         Assert.Equal("R2027-1", FormatFirstIssuedNumber(IssueNumbers(NewYearsDay, "receipts")));
     }
 

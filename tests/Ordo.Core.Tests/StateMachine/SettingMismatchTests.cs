@@ -10,7 +10,6 @@ public sealed class SettingMismatchTests
     [Fact]
     public void Register_names_each_setting()
     {
-        _driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.ExtendedFormats));
         const string format = "{yyyy}-{MM}-{id}";
         var create = new CreateRegisterCommand("a", format, new(PeriodKind.Year), IdempotencyKeyRetentionMs: 5000);
         var starts = new Dictionary<string, long> { ["2026"] = 7 };

@@ -214,7 +214,6 @@ public sealed class SuspensionTests
             _driver.Require(resume, CommandStatus.InvalidNumber)
         );
 
-        _driver.Require(new RaiseFeatureLevelCommand(FeatureLevel.ExtendedFormats));
         _driver.Require(new ChangeFormatCommand("inv", "RE-{yyyy}{MM}-{id:000}", "2026-12"));
         Assert.Equal(Suspended, Next("inv", December));
         _driver.Require(resume);

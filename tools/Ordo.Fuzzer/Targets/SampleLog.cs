@@ -108,7 +108,7 @@ internal sealed class SampleLog
         log.Append(new ChangeFormatCommand("a", "{series}/{yyyy}/{id}"));
         log.Append(new CreateRegisterCommand("b", "{yy}-{id:000}", yearly));
         log.Append(new IssueNumbersCommand("b", date));
-        log.Append(new SetFormatCommand("b", "B{yyyy}/{id}"));
+        log.Append(new ChangeFormatCommand("b", "B{yyyy}/{id}"));
         log.Append(new ClosePeriodCommand("b", "2026"));
         log.Append(new ArchiveNumbersCommand("b", "2026", log.State.Position));
         return log;

@@ -110,9 +110,8 @@ internal sealed partial class CommandGenerator
                 )
             ),
             (5, _ => GenerateCreateRegister()),
-            (8, _ => new SetFormatCommand(PickRegisterName(), PickNumberFormat())),
-            (2, _ => GenerateCreateExtendedRegister()),
-            (2, _ => GenerateChangeFormat()),
+            (2, _ => GenerateCreateRegisterWithRareSettings()),
+            (10, _ => GenerateChangeFormat()),
             (20, _ => GenerateIssueNumbers()),
             (10, GenerateVoidLastNumberCommand),
             (3, state =>
@@ -282,11 +281,11 @@ internal sealed partial class CommandGenerator
             );
 
     private ChangeFormatCommand GenerateChangeFormat() =>
-        _random.NextBool(0.7)
+        _random.NextBool(0.15)
             ? new(PickPermanentSequenceName(SeriesRegisterKind), PickSeriesFormat())
-            : new(PickTemporarySequenceName(), PickNumberFormat());
+            : new(PickRegisterName(), PickNumberFormat());
 
-    private CreateRegisterCommand GenerateCreateExtendedRegister() =>
+    private CreateRegisterCommand GenerateCreateRegisterWithRareSettings() =>
         _random.Next(6) switch
         {
             0 => new(
@@ -355,7 +354,7 @@ internal sealed partial class CommandGenerator
 
     /// <summary>
     /// Generates a command that voids the newest number in one period of a register. This can leave the period with
-    /// only voided numbers. That case needs testing, because Ordo then still allows a change of the number format.
+    /// only voided numbers. That case needs testing, because a format change must leave such a period out.
     /// </summary>
     private VoidNumberCommand GenerateVoidLastNumberCommand(IStateView state)
     {

@@ -29,7 +29,7 @@ internal sealed record InjectedBug(string Name, string? FaultThemeName = null)
         new("corruption-treated-as-torn-tail"),
         new("damaged-directory-emptied-too-early"),
         new("archive-without-the-last-voids"),
-        new("period-cache-ignores-format"),
+        new("period-cache-ignores-date"),
         new("unknown-period-not-suspended"),
         new("new-sequence-not-suspended"),
         new("first-batch-resumes"),

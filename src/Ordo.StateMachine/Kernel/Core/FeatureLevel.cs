@@ -13,11 +13,6 @@ public static class FeatureLevel
 {
     /// <summary>The level at which every cluster starts.</summary>
     public const int Initial = 1;
-
-    /// <summary>
-    /// Adds series, quarters, weeks, months of fiscal years, check digits and maximum lengths to registers.
-    /// </summary>
-    public const int ExtendedFormats = 2;
 }
 
 /// <summary>Raises the feature level. It has no effect if the cluster has already reached the level.</summary>

@@ -15,32 +15,31 @@ public sealed partial class NumberFormat
     /// </summary>
     /// <remarks>
     /// All series of a period have the same format, so two formats never meet within a period. The check is
-    /// conservative. It assumes that a numeric field can contain any digits.
+    /// conservative. It assumes that a numeric field can contain any digits, and it ignores the case of ASCII letters.
     /// </remarks>
-    /// <param name="ignoreCase">Whether texts count as the same if only the case of ASCII letters differs.</param>
-    public bool CanProduceSameTextAs(NumberFormat other, bool ignoreCase = true)
+    public bool CanProduceSameTextAs(NumberFormat other)
     {
-        var otherLayoutsByLength = other.GetLayouts(ignoreCase).ToLookup(static layout => layout.Count);
-        return GetLayouts(ignoreCase)
+        var otherLayoutsByLength = other.GetLayouts().ToLookup(static layout => layout.Count);
+        return GetLayouts()
             .Any(layout =>
                 otherLayoutsByLength[layout.Count].Any(otherLayout => CanLayoutsCollide(layout, otherLayout))
             );
     }
 
     /// <summary>Returns the layout of a number for each possible length of the ID and of the series.</summary>
-    private IEnumerable<List<Cell>> GetLayouts(bool ignoreCase)
+    private IEnumerable<List<Cell>> GetLayouts()
     {
         var seriesLengths = HasSeries ? Enumerable.Range(1, SeriesRules.MaxLength) : [0];
         foreach (var seriesLength in seriesLengths)
         {
             for (var idDigits = _minIdDigits; idDigits <= MaxIdDigits; idDigits++)
             {
-                yield return GetLayout(idDigits, seriesLength, ignoreCase);
+                yield return GetLayout(idDigits, seriesLength);
             }
         }
     }
 
-    private List<Cell> GetLayout(int idDigits, int seriesLength, bool ignoreCase)
+    private List<Cell> GetLayout(int idDigits, int seriesLength)
     {
         var cells = new List<Cell>(_segments.Sum(segment => segment.GetLength(idDigits, seriesLength)));
         foreach (var segment in _segments)
@@ -60,8 +59,8 @@ public sealed partial class NumberFormat
         return cells;
 
         // The case mappings of other letters depend on the Unicode version, which can differ between members.
-        char Normalize(char character) =>
-            ignoreCase && char.IsAsciiLetter(character) ? char.ToUpperInvariant(character) : character;
+        static char Normalize(char character) =>
+            char.IsAsciiLetter(character) ? char.ToUpperInvariant(character) : character;
     }
 
     /// <summary>Returns whether two layouts of equal length can show the same text in different periods.</summary>

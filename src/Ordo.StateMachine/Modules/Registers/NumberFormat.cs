@@ -118,18 +118,6 @@ public sealed partial class NumberFormat
     internal static string? ValidateSyntax(string? format) =>
         ParseSyntax(format, new PeriodRule(PeriodKind.None)).Error;
 
-    /// <summary>Returns whether a format or its rule requires <see cref="FeatureLevel.ExtendedFormats"/>.</summary>
-    internal static bool IsExtended(string format, PeriodRule rule)
-    {
-        var extendedFields = FormatField.Series | FormatField.Quarter | FormatField.Week | FormatField.AnyCheck;
-        if (rule.HasFiscalYear)
-        {
-            extendedFields |= FormatField.Month | FormatField.Day;
-        }
-
-        return rule.IsExtended || ParseSyntax(format, rule).Format?.HasField(extendedFields) == true;
-    }
-
     /// <summary>Returns an example of a number with this ID. No number with this ID is shorter.</summary>
     internal string FormatExample(long id, string? series = null) =>
         CreateTemplateForDate(PeriodRule.MinDocumentDate, HasSeries ? series ?? "A" : "").Format(id);

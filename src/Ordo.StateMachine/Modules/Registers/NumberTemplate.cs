@@ -10,9 +10,6 @@ public sealed record NumberTemplate(DateOnly DocumentDate, string Prefix, int Mi
 {
     private const string ZeroPadding = "000000000000000000";
 
-    /// <summary>Marks the encoded ID width of a template that has a series or check digits.</summary>
-    private const int ExtendedFlag = 0x80;
-
     /// <summary>The series, or an empty string. The prefix or the suffix already contains it.</summary>
     public string Series { get; init; } = "";
 
@@ -62,33 +59,22 @@ public sealed record NumberTemplate(DateOnly DocumentDate, string Prefix, int Mi
     {
         writer.WriteVarUInt64((ulong)DocumentDate.DayNumber);
         writer.WriteString(Prefix);
-        var isExtended = Series.Length > 0 || CheckDigitKind != CheckDigitKind.None;
-        writer.WriteByte((byte)(isExtended ? MinIdDigits | ExtendedFlag : MinIdDigits));
+        writer.WriteByte((byte)MinIdDigits);
         writer.WriteString(Suffix);
-        if (isExtended)
-        {
-            writer.WriteString(Series);
-            writer.WriteByte((byte)CheckDigitKind);
-            writer.WriteString(TextAfterCheckDigits);
-        }
+        writer.WriteString(Series);
+        writer.WriteByte((byte)CheckDigitKind);
+        writer.WriteString(TextAfterCheckDigits);
     }
 
     internal static NumberTemplate Read(ref ByteReader reader)
     {
         var date = NumberFormatRow.ReadDate(ref reader);
-        var prefix = reader.ReadString();
-        var widthAndFlag = reader.ReadByte();
-        var template = new NumberTemplate(date, prefix, widthAndFlag & ~ExtendedFlag, reader.ReadString());
-        if ((widthAndFlag & ExtendedFlag) != 0)
+        var template = new NumberTemplate(date, reader.ReadString(), reader.ReadByte(), reader.ReadString())
         {
-            template = template with
-            {
-                Series = reader.ReadString(),
-                CheckDigitKind = (CheckDigitKind)reader.ReadByte(),
-                TextAfterCheckDigits = reader.ReadString(),
-            };
-        }
-
+            Series = reader.ReadString(),
+            CheckDigitKind = (CheckDigitKind)reader.ReadByte(),
+            TextAfterCheckDigits = reader.ReadString(),
+        };
         if (template.MinIdDigits > ZeroPadding.Length + 1 || !Enum.IsDefined(template.CheckDigitKind))
         {
             reader.MarkFailed();

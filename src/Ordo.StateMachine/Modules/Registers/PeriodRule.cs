@@ -55,10 +55,6 @@ public readonly record struct PeriodRule(PeriodKind Kind, int YearStartMonthDay 
     /// <summary>Whether the year begins on a day other than January 1.</summary>
     internal bool HasFiscalYear => YearStartMonthDay != JanuaryFirstMonthDay;
 
-    /// <summary>Whether the rule requires <see cref="FeatureLevel.ExtendedFormats"/>.</summary>
-    internal bool IsExtended =>
-        Kind is PeriodKind.Quarter or PeriodKind.Week || (Kind == PeriodKind.Month && HasFiscalYear);
-
     /// <summary>Parses a rule. Invalid input yields a rule that <see cref="Validate"/> rejects.</summary>
     /// <param name="kind">A kind in lowercase, such as "year", or null if the numbering never restarts.</param>
     /// <param name="yearStart">The first day of the year, such as 07-01, or null for January 1.</param>

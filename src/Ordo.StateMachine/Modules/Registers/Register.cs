@@ -22,10 +22,9 @@ internal sealed class Register(
     private readonly List<NumberFormatRow> _formatRows = [];
     private readonly FormatSchedule _formats = new(row.PeriodRule, []);
 
-    private RegisterRow _row = row;
     private Period? _latestUsedPeriod;
 
-    public RegisterRow Row => _row;
+    public RegisterRow Row { get; } = row;
 
     public SeriesTable Series { get; } = new();
 
@@ -150,9 +149,6 @@ internal sealed class Register(
         contentHash.Add(next);
         quotas.AddUsage(QuotaResource.Registers, next.OwnerUserId, GetMemoryFootprint(next));
     }
-
-    /// <summary>Sets <see cref="RegisterRow.IsExtended"/>.</summary>
-    public void MarkExtended() => contentHash.ReplaceRecordAndUpdateHash(ref _row, _row with { IsExtended = true });
 
     /// <summary>Issues the next numbers of a period. The caller must have checked for overflow and quota.</summary>
     public void IssueNumbers(Period period, long count, DateOnly date, CommandContext context, ReadOnlySpan<byte> key)

@@ -47,16 +47,7 @@ public sealed record CreateRegisterCommand(
     private const int MaxPeriodStartIdCount = 1000;
 
     internal static CommandDefinition<CreateRegisterCommand> Definition { get; } =
-        new(kind: 80, Permission.Write, static (name, ref reader) => Read(name, ref reader, isExtended: false));
-
-    /// <summary>The encoding of a command with a setting that feature level 1 does not have.</summary>
-    internal static CommandDefinition<CreateRegisterCommand> ExtendedDefinition { get; } =
-        new(kind: 86, Permission.Write, static (name, ref reader) => Read(name, ref reader, isExtended: true))
-        {
-            RequiredFeatureLevel = FeatureLevel.ExtendedFormats,
-        };
-
-    internal bool IsExtended => MaxLength != 0 || NumberFormat.IsExtended(FormatPattern, PeriodRule);
+        new(kind: 80, Permission.Write, Read);
 
     public override (Permission Permission, string Name)? ExtraPermission => (Permission.Admin, RegisterName);
 
@@ -79,7 +70,7 @@ public sealed record CreateRegisterCommand(
     public override long EstimateWork(IStateView state) =>
         CommandWork.Moderate + (CommandWork.IndexChange * (StartIdsByPeriodName?.Count ?? 0));
 
-    internal override CommandDefinition GetDefinition() => IsExtended ? ExtendedDefinition : Definition;
+    internal override CommandDefinition GetDefinition() => Definition;
 
     internal override void WriteFields(ByteWriter writer)
     {
@@ -101,13 +92,10 @@ public sealed record CreateRegisterCommand(
             writer.WriteVarUInt64((ulong)start);
         }
 
-        if (IsExtended)
-        {
-            writer.WriteVarUInt64((ulong)MaxLength);
-        }
+        writer.WriteVarUInt64((ulong)MaxLength);
     }
 
-    private static CreateRegisterCommand Read(string name, ref ByteReader reader, bool isExtended)
+    private static CreateRegisterCommand Read(string name, ref ByteReader reader)
     {
         var command = new CreateRegisterCommand(
             name,
@@ -130,17 +118,11 @@ public sealed record CreateRegisterCommand(
             }
         }
 
-        if (isExtended)
+        return command with
         {
-            command = command with { MaxLength = reader.ReadBoundedVarInt32(NumberFormat.MaxNumberLength) };
-        }
-
-        if (command.IsExtended != isExtended)
-        {
-            reader.MarkFailed();
-        }
-
-        return startIds.Count == 0 ? command : command with { StartIdsByPeriodName = startIds };
+            StartIdsByPeriodName = startIds.Count == 0 ? null : startIds,
+            MaxLength = reader.ReadBoundedVarInt32(NumberFormat.MaxNumberLength),
+        };
     }
 
     private string? ValidateMaxLength()
@@ -182,12 +164,9 @@ public sealed record ChangeFormatCommand(string RegisterName, string FormatPatte
     : RegisterCommand(RegisterName)
 {
     internal static CommandDefinition<ChangeFormatCommand> Definition { get; } =
-        new(kind: 87, Permission.Admin, static (name, ref reader) =>
+        new(kind: 81, Permission.Admin, static (name, ref reader) =>
             new(name, reader.ReadString(), reader.ReadString())
-        )
-        {
-            RequiredFeatureLevel = FeatureLevel.ExtendedFormats,
-        };
+        );
 
     // The required date fields depend on the register's periods, so the state machine checks them.
     public override string? Validate() =>
@@ -209,34 +188,6 @@ public sealed record ChangeFormatCommand(string RegisterName, string FormatPatte
 }
 
 /// <summary>
-/// The format change of feature level 1. Members apply it, but propose <see cref="ChangeFormatCommand"/> instead. This
-/// command also reformats periods that have only void numbers, so a new number can get the text of a void one.
-/// </summary>
-public sealed record SetFormatCommand(string RegisterName, string FormatPattern) : RegisterCommand(RegisterName)
-{
-    internal static CommandDefinition<SetFormatCommand> Definition { get; } =
-        new(kind: 81, Permission.Admin, static (name, ref reader) => new(name, reader.ReadString()));
-
-    // The required date fields depend on whether the register restarts yearly, monthly or daily. The command does not
-    // contain that setting, so the state machine checks the date fields when it applies the command.
-    public override string? Validate() =>
-        SequenceRules.ValidateName(RegisterName)
-        ?? NumberFormat.Validate(FormatPattern, new PeriodRule(PeriodKind.None))
-        ?? (
-            NumberFormat.IsExtended(FormatPattern, new PeriodRule(PeriodKind.None))
-                ? "The format has a field that requires feature level 2."
-                : null
-        );
-
-    internal override CommandDefinition GetDefinition() => Definition;
-
-    internal override void WriteFields(ByteWriter writer)
-    {
-        writer.WriteString(FormatPattern);
-    }
-}
-
-/// <summary>
 /// Issues the next numbers for one document date. The command issues either all requested numbers or none. On success,
 /// the payload is <see cref="IssuedIds"/>.
 /// </summary>
@@ -254,17 +205,7 @@ public sealed record IssueNumbersCommand(
             IssueNumbersFields.Read(ref reader).ToCommand(name)
         )
         {
-            ValidateInPlace = static (name, fields) => IssueNumbersFields.IsValid(name, fields, hasSeries: false),
-        };
-
-    /// <summary>The encoding of a command with a series.</summary>
-    internal static CommandDefinition<IssueNumbersCommand> SeriesDefinition { get; } =
-        new(kind: 88, Permission.Write, static (name, ref reader) =>
-            IssueNumbersFields.Read(ref reader).ToCommand(name)
-        )
-        {
-            ValidateInPlace = static (name, fields) => IssueNumbersFields.IsValid(name, fields, hasSeries: true),
-            RequiredFeatureLevel = FeatureLevel.ExtendedFormats,
+            ValidateInPlace = IssueNumbersFields.IsValid,
         };
 
     public override string? Validate() =>
@@ -280,14 +221,14 @@ public sealed record IssueNumbersCommand(
 
     public override long EstimateWork(IStateView state) => CommandWork.Simple + (CommandWork.PerItem * Count);
 
-    internal override CommandDefinition GetDefinition() => Series.Length > 0 ? SeriesDefinition : Definition;
+    internal override CommandDefinition GetDefinition() => Definition;
 
     internal override void WriteFields(ByteWriter writer)
     {
         writer.WriteVarUInt64((ulong)DocumentDate.DayNumber);
         writer.WriteVarUInt64((ulong)Count);
         writer.WriteString(IdempotencyKey ?? "");
-        SeriesRules.WriteTrailing(writer, Series);
+        writer.WriteString(Series);
     }
 }
 
@@ -411,10 +352,10 @@ internal readonly ref struct IssueNumbersFields
             DocumentDate = NumberFormatRow.ReadDate(ref reader),
             Count = reader.ReadBoundedVarInt32(RegisterCommand.MaxNumbersPerCommand),
             IdempotencyKey = reader.ReadLengthPrefixedBytes(),
-            Series = SeriesRules.ReadTrailing(ref reader),
+            Series = SeriesRules.Read(ref reader),
         };
 
-    public static bool IsValid(ReadOnlySpan<byte> name, ReadOnlySpan<byte> fields, bool hasSeries)
+    public static bool IsValid(ReadOnlySpan<byte> name, ReadOnlySpan<byte> fields)
     {
         var reader = new ByteReader(fields);
         var request = Read(ref reader);
@@ -422,7 +363,6 @@ internal readonly ref struct IssueNumbersFields
             && ResourceNameRules.IsValid(name)
             && PeriodRule.ValidateDate(request.DocumentDate) is null
             && request.Count > 0
-            && (request.Series.Length > 0) == hasSeries
             && (request.IdempotencyKey.IsEmpty || IdempotencyKeyRules.IsValid(request.IdempotencyKey));
     }
 

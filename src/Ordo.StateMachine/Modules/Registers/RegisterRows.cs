@@ -9,23 +9,14 @@ namespace Ordo.StateMachine;
 /// Whether document dates never decrease within a period. If so, a request with an earlier date gets the date of the
 /// previous number.
 /// </param>
-internal readonly record struct RegisterRow(string RegisterName, PeriodRule PeriodRule, bool EnforcesDateOrder)
-    : IStateRecord
+/// <param name="MaxLength">The maximum length of a formatted number, or 0 for no limit.</param>
+internal readonly record struct RegisterRow(
+    string RegisterName,
+    PeriodRule PeriodRule,
+    bool EnforcesDateOrder,
+    int MaxLength
+) : IStateRecord
 {
-    /// <summary>
-    /// Whether a command of <see cref="FeatureLevel.ExtendedFormats"/> has created the register or changed its format.
-    /// Other registers must behave exactly as they do at feature level 1.
-    /// </summary>
-    public bool IsExtended
-    {
-        // A maximum length implies the flag. Testing both lets the hash detect a flipped bit in MaxLength.
-        get => field || MaxLength != 0;
-        init;
-    }
-
-    /// <summary>The maximum length of a formatted number, or 0 for no limit.</summary>
-    public int MaxLength { get; init; }
-
     public void WriteTo(ByteWriter writer)
     {
         writer.WriteByte((byte)RegisterRecordKind.Register);
@@ -33,10 +24,7 @@ internal readonly record struct RegisterRow(string RegisterName, PeriodRule Peri
         writer.WriteByte((byte)PeriodRule.Kind);
         writer.WriteVarUInt64((ulong)PeriodRule.YearStartMonthDay);
         writer.WriteBool(EnforcesDateOrder);
-        if (IsExtended)
-        {
-            writer.WriteVarUInt64((ulong)MaxLength);
-        }
+        writer.WriteVarUInt64((ulong)MaxLength);
     }
 
     public static RegisterRow Read(ref ByteReader reader)
@@ -44,13 +32,9 @@ internal readonly record struct RegisterRow(string RegisterName, PeriodRule Peri
         var row = new RegisterRow(
             reader.ReadString(),
             new PeriodRule((PeriodKind)reader.ReadByte(), reader.ReadBoundedVarInt32(int.MaxValue)),
-            reader.ReadBool()
+            reader.ReadBool(),
+            reader.ReadBoundedVarInt32(NumberFormat.MaxNumberLength)
         );
-        if (reader.RemainingBytes > 0)
-        {
-            row = row with { IsExtended = true, MaxLength = reader.ReadBoundedVarInt32(NumberFormat.MaxNumberLength) };
-        }
-
         if (row.PeriodRule.Validate() is not null)
         {
             reader.MarkFailed();
@@ -139,13 +123,8 @@ internal readonly record struct PeriodRow(
         writer.WriteUInt64((ulong)ClosedAtMs);
         writer.WriteVarUInt64((ulong)DeclaredStartId);
         writer.WriteVarUInt64(OwnerUserId);
-
-        // Only a series has an index. Testing both lets the hash detect a flipped bit in SeriesIndex.
-        if (Series.Length > 0 || SeriesIndex != 0)
-        {
-            writer.WriteString(Series);
-            writer.WriteVarUInt64((ulong)SeriesIndex);
-        }
+        writer.WriteString(Series);
+        writer.WriteVarUInt64((ulong)SeriesIndex);
     }
 
     public static PeriodRow Read(ref ByteReader reader)
@@ -169,16 +148,9 @@ internal readonly record struct PeriodRow(
         {
             DeclaredStartId = (long)reader.ReadVarUInt64(),
             OwnerUserId = reader.ReadVarUInt64(),
+            Series = SeriesRules.Read(ref reader),
+            SeriesIndex = reader.ReadBoundedVarInt32(SeriesRules.MaxSeriesPerRegister),
         };
-        if (reader.RemainingBytes > 0)
-        {
-            row = row with
-            {
-                Series = SeriesRules.Read(ref reader),
-                SeriesIndex = reader.ReadBoundedVarInt32(SeriesRules.MaxSeriesPerRegister),
-            };
-        }
-
         if (
             row.DeclaredStartId < 0
             || start < row.DeclaredStartId
@@ -234,7 +206,7 @@ internal readonly record struct VoidedNumberRow(
         writer.WriteVarUInt64((ulong)VoidedAtMs);
         writer.WriteString(Reason);
         writer.WriteVarUInt64(OwnerUserId);
-        SeriesRules.WriteTrailing(writer, Series);
+        writer.WriteString(Series);
     }
 
     public static VoidedNumberRow Read(ref ByteReader reader) =>
@@ -246,7 +218,7 @@ internal readonly record struct VoidedNumberRow(
             (long)reader.ReadVarUInt64(),
             reader.ReadString(),
             reader.ReadVarUInt64(),
-            SeriesRules.ReadTrailing(ref reader)
+            SeriesRules.Read(ref reader)
         );
 }
 

@@ -25,7 +25,7 @@ internal sealed partial class RegisterTable
             return CommandResult.FromStatus(CommandStatus.FormatImmutable);
         }
 
-        if (ScheduleFormat(register, pattern, from, isExtended: true, context) is { } rejection)
+        if (ScheduleFormat(register, pattern, from, context) is { } rejection)
         {
             return rejection;
         }
@@ -39,34 +39,18 @@ internal sealed partial class RegisterTable
         return CommandResult.Ok(new ChangedFormat(start == default ? "" : rule.GetPeriodName(start)));
     }
 
-    private CommandResult SetFormat(Register register, SetFormatCommand command, CommandContext context) =>
-        ScheduleFormat(
-            register,
-            command.FormatPattern,
-            register.NextUnusedPeriodStart,
-            register.Row.IsExtended,
-            context
-        ) ?? CommandResult.Ok();
-
     /// <summary>Sets the format from a period on and returns null, or returns a rejection.</summary>
-    /// <param name="isExtended">False to apply the rules of feature level 1.</param>
-    private CommandResult? ScheduleFormat(
-        Register register,
-        string pattern,
-        DateOnly from,
-        bool isExtended,
-        CommandContext context
-    )
+    private CommandResult? ScheduleFormat(Register register, string pattern, DateOnly from, CommandContext context)
     {
-        var (name, rule, _) = register.Row;
-        var keptPeriods = isExtended ? FindPeriodsWithNumbers(register, from) : [];
+        var (name, rule) = (register.Row.RegisterName, register.Row.PeriodRule);
+        var keptPeriods = FindPeriodsWithNumbers(register, from);
         var rows = PlanFormats(register, new NumberFormatRow(name, from, pattern, context.OwnerUserId), keptPeriods);
         if (rows.Select(WithoutOwner).SequenceEqual(register.FormatRows.Select(WithoutOwner)))
         {
             return null;
         }
 
-        if (NumberFormat.Validate(pattern, rule) is not null || (!isExtended && NumberFormat.IsExtended(pattern, rule)))
+        if (NumberFormat.Validate(pattern, rule) is not null)
         {
             return CommandResult.FromStatus(CommandStatus.InvalidFormat);
         }
@@ -77,7 +61,7 @@ internal sealed partial class RegisterTable
             .Sum(row => RegisterFootprint.ForNumberFormat(name.Length, row.FormatPattern.Length).MemoryBytes);
         var rejection = CheckSeriesPresence(register, format.HasSeries)
             ?? CheckLength(register, example)
-            ?? CheckPlannedFormats(register, rows, format, ignoreCase: isExtended)
+            ?? CheckPlannedFormats(register, rows, format)
             ?? CheckQuota(new QuotaUsage(0, bytes), context);
         if (rejection is not null)
         {
@@ -85,11 +69,6 @@ internal sealed partial class RegisterTable
         }
 
         rows.ForEach(register.SetFormatFromPeriod);
-        if (isExtended)
-        {
-            register.MarkExtended();
-        }
-
         return null;
 
         static NumberFormatRow WithoutOwner(NumberFormatRow row) => row with { OwnerUserId = 0 };
@@ -128,12 +107,7 @@ internal sealed partial class RegisterTable
     }
 
     /// <summary>Returns a rejection unless a new format may be used beside the other formats of a plan.</summary>
-    private CommandResult? CheckPlannedFormats(
-        Register register,
-        List<NumberFormatRow> rows,
-        NumberFormat format,
-        bool ignoreCase
-    )
+    private CommandResult? CheckPlannedFormats(Register register, List<NumberFormatRow> rows, NumberFormat format)
     {
         if (register.Row.PeriodRule.Kind == PeriodKind.None && rows.Count > 1)
         {
@@ -155,7 +129,7 @@ internal sealed partial class RegisterTable
         }
 
         _contentHash.Work.CountScan(remaining.Count * format.MaxLayoutCellCount);
-        return remaining.Exists(other => format.CanProduceSameTextAs(other, ignoreCase))
+        return remaining.Exists(format.CanProduceSameTextAs)
             ? CommandResult.FromStatus(CommandStatus.FormatConflict)
             : null;
     }

@@ -35,11 +35,8 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
     public override void Register(ModuleRegistry registry)
     {
         registry.AddInPlaceCommand(IssueNumbersCommand.Definition, IssueNumbers);
-        registry.AddInPlaceCommand(IssueNumbersCommand.SeriesDefinition, IssueNumbers);
         registry.AddCommand(CreateRegisterCommand.Definition, CreateRegister);
-        registry.AddCommand(CreateRegisterCommand.ExtendedDefinition, CreateRegister);
         registry.AddCommand(ChangeFormatCommand.Definition, OnExistingRegister<ChangeFormatCommand>(ChangeFormat));
-        registry.AddCommand(SetFormatCommand.Definition, OnExistingRegister<SetFormatCommand>(SetFormat));
         registry.AddCommand(VoidNumberCommand.Definition, OnExistingRegister<VoidNumberCommand>(VoidNumber));
         registry.AddCommand(ClosePeriodCommand.Definition, OnExistingRegister<ClosePeriodCommand>(CloseOrReopenPeriod));
         registry.AddCommand(
@@ -294,11 +291,7 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
         );
         var newRegister = AddRegister(
             added,
-            new RegisterRow(create.RegisterName, rule, create.IsChronological)
-            {
-                IsExtended = create.IsExtended,
-                MaxLength = create.MaxLength,
-            }
+            new RegisterRow(create.RegisterName, rule, create.IsChronological, create.MaxLength)
         );
         newRegister.SetFormatFromPeriod(
             new NumberFormatRow(

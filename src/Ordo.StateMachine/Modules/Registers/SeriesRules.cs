@@ -32,26 +32,11 @@ public static class SeriesRules
     internal static bool IsAllowedCharacter(char character) =>
         char.IsAsciiLetterOrDigit(character) || character is '.' or '_' or '-';
 
-    /// <summary>
-    /// Writes a series at the end of a command or record. Without a series, nothing is written, so that the bytes are
-    /// those of feature level 1.
-    /// </summary>
-    internal static void WriteTrailing(ByteWriter writer, string series)
-    {
-        if (series.Length > 0)
-        {
-            writer.WriteString(series);
-        }
-    }
-
-    internal static string ReadTrailing(scoped ref ByteReader reader) =>
-        reader.RemainingBytes == 0 ? "" : Read(ref reader);
-
-    /// <summary>Reads a series, and marks the reader as failed if the series is empty or invalid.</summary>
+    /// <summary>Reads a series, and marks the reader as failed if the series is invalid.</summary>
     internal static string Read(scoped ref ByteReader reader)
     {
         var series = reader.ReadString();
-        if (series.Length == 0 || Validate(series) is not null)
+        if (series.Length > 0 && Validate(series) is not null)
         {
             reader.MarkFailed();
         }

@@ -76,7 +76,9 @@ internal sealed class SeriesTable
     public bool IsConsistentWith(in PeriodRow period)
     {
         var isNew = period.SeriesIndex > 0 && !_namesByIndex.ContainsKey(period.SeriesIndex);
-        return isNew ? !_indexesByName.ContainsKey(period.Series) : GetName(period.SeriesIndex) == period.Series;
+        return isNew
+            ? period.Series.Length > 0 && !_indexesByName.ContainsKey(period.Series)
+            : GetName(period.SeriesIndex) == period.Series;
     }
 
     public void Add(in PeriodRow period)

@@ -1,7 +1,7 @@
 namespace Ordo.StateMachine.Tests;
 
-/// <summary>Tests what feature level 2 adds to registers: series, maximum lengths and safe format changes.</summary>
-public sealed class ExtendedRegisterTests
+/// <summary>Tests the series, maximum lengths and format changes of registers.</summary>
+public sealed class SeriesAndFormatTests
 {
     private const string Name = "invoices";
 
@@ -14,34 +14,6 @@ public sealed class ExtendedRegisterTests
     private static readonly CreateRegisterCommand WithoutSeries = WithSeries with { FormatPattern = "{yyyy}-{id}" };
 
     private StateMachineDriver _driver = new();
-
-    [Fact]
-    public void Only_new_features_require_feature_level_2()
-    {
-        var fiscal = WithoutSeries with { PeriodRule = new PeriodRule(PeriodKind.Year, 401) };
-        Command[] extended =
-        [
-            WithSeries,
-            WithoutSeries with
-            {
-                MaxLength = 16,
-            },
-            WithoutSeries with
-            {
-                FormatPattern = "{yy}{id}{luhn}",
-            },
-            fiscal with
-            {
-                FormatPattern = "{yy}{MM}{id}",
-            },
-            new IssueNumbersCommand(Name, Date, Series: "A"),
-            new ChangeFormatCommand(Name, "{yy}{id}"),
-        ];
-        Assert.All(extended, command => AssertStatus(CommandStatus.FeatureLevelTooLow, command));
-        AssertStatus(CommandStatus.Ok, fiscal);
-        AssertStatus(CommandStatus.InvalidFormat, new SetFormatCommand(Name, "{yy}{MM}{id}"));
-        Assert.Equal("2026-1", Next(""));
-    }
 
     [Fact]
     public void Register_that_starts_at_zero_survives_a_snapshot()
@@ -65,10 +37,17 @@ public sealed class ExtendedRegisterTests
         Assert.Equal(isValid, command.Validate() is null);
     }
 
-    [Fact]
-    public void Format_change_applies_to_a_period_that_has_only_a_start_value()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Format_change_applies_to_a_period_that_has_only_a_start_value(bool isPreviewed)
     {
         Create(WithoutSeries with { StartIdsByPeriodName = new Dictionary<string, long> { ["2026"] = 5 } });
+        if (isPreviewed)
+        {
+            // The read makes the period cache a template of the old format.
+            Assert.Equal("2026-", _driver.State.Registers.Preview(Name, Date, "").Ids.Template!.Prefix);
+        }
 
         AssertStatus(CommandStatus.Ok, new ChangeFormatCommand(Name, "R{yyyy}-{id}"));
 
@@ -317,11 +296,7 @@ public sealed class ExtendedRegisterTests
         }
     }
 
-    private void Create(CreateRegisterCommand command)
-    {
-        _driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.ExtendedFormats));
-        AssertStatus(CommandStatus.Ok, command);
-    }
+    private void Create(CreateRegisterCommand command) => AssertStatus(CommandStatus.Ok, command);
 
     private string ChangeFormat(string format, string fromPeriod = "") =>
         _driver.Apply(new ChangeFormatCommand(Name, format, fromPeriod)).GetPayload<ChangedFormat>().FromPeriod;
