@@ -11,7 +11,7 @@ internal sealed class SampleLog
     private const int GeneratedLogLength = 25;
     private const long TtlMs = 5000;
 
-    private SampleLog() => Append(new RaiseFeatureLevelCommand(State.Modules.MaxFeatureLevel));
+    private SampleLog() => Append(new RaiseFeatureLevelCommand(OrdoModules.MaxFeatureLevel));
 
     public OrdoState State { get; } = new(CounterModule.Modules);
 
