@@ -35,7 +35,6 @@ internal static class MemberHostFactory
             SelfId = options.MemberId,
             Members = [.. options.Members.Select(ToConfiguredMember)],
             DataDirectory = options.DataDirectory,
-            InitializationRefusal = options.InitializationRefusal,
             HasFirstAdmin = options.FirstAdminToken.Length > 0,
             SettingPrefix = options.SettingNamePrefixInMessages,
             LogBackend = CreateLogBackend(options),

@@ -105,8 +105,10 @@ public sealed class OrdoTestMember : IAsyncDisposable
         await _host.DisposeAsync();
     }
 
-    internal static MemberHost OpenHost(MemoryDisk disk, TestMemberClock clock) =>
-        MemberHost.Open(
+    internal static MemberHost OpenHost(MemoryDisk disk, TestMemberClock clock)
+    {
+        DataDirectories.InitializeSingleMemberIfEmpty(disk, MemberId);
+        return MemberHost.Open(
             new MemberHostOptions
             {
                 SelfId = MemberId,
@@ -119,6 +121,7 @@ public sealed class OrdoTestMember : IAsyncDisposable
             NullLoggerFactory.Instance,
             disk
         );
+    }
 
     private LeaseFaults CreateLeaseFaults() => new(_host, _client);
 
@@ -126,11 +129,6 @@ public sealed class OrdoTestMember : IAsyncDisposable
     {
         var host = OpenHost(_disk, _clock);
         host.Start();
-        if (host.ClusterId == Guid.Empty)
-        {
-            await EmbeddedInitializer.InitializeSingleMemberAsync(host, "memory", CancellationToken.None);
-        }
-
         await Task.WhenAny(host.StartupFinishedTask, host.StopReasonTask);
         if (host.StopReasonTask.IsCompleted)
         {

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Microsoft.Extensions.Logging.Abstractions;
 using Ordo.Client;
 using Ordo.Client.Declarations;
 using Ordo.Server;
@@ -48,7 +47,6 @@ public static class OrdoTestServiceCollectionExtensions
         services.Replace(
             ServiceDescriptor.Singleton<MemberHostOpener>((_, _) => OrdoTestMember.OpenHost(new MemoryDisk(), clock))
         );
-        services.Replace(ServiceDescriptor.Singleton(new EmbeddedInitializer(isAutomatic: true, NullLogger.Instance)));
         services.Replace(ServiceDescriptor.Singleton(provider => new OrdoFaults(() => CreateLeaseFaults(provider))));
         services.Replace(
             ServiceDescriptor.KeyedSingleton(ClientKey, (provider, _) =>
@@ -81,6 +79,7 @@ public static class OrdoTestServiceCollectionExtensions
         options.Members.Clear();
         options.MemberId = OrdoTestMember.MemberId;
         options.ApiPort = 0;
+        options.IsInitializedByHost = true;
         options.DataDirectory = "memory"; // This name only appears in log messages.
     }
 }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Text.Json.Nodes;
 using Microsoft.Extensions.Hosting.Systemd;
+using Ordo.Cli.Local;
 using Ordo.CommandLine;
 using Ordo.Server;
 using Ordo.Server.Options;
@@ -47,6 +48,7 @@ internal static class ServeCommand
             HelpName = "KEY=VALUE",
             CustomParser = ParseKeyValuePairs,
         };
+        var noInitAdvice = new Option<bool>(MemberCommandLine.NoInitAdviceOptionName) { Hidden = true };
         var withParent = ParentWatcher.CreateExitOnStdinCloseOption();
         var command = new CliCommand(
             "serve",
@@ -65,6 +67,7 @@ internal static class ServeCommand
             print,
             set,
             withParent,
+            noInitAdvice,
         };
         command.SetAction(
             async (parsed, _) =>
@@ -86,7 +89,8 @@ internal static class ServeCommand
                     values,
                     parsed.GetValue(print),
                     parsed.WantsJson,
-                    parsed.GetValue(withParent)
+                    parsed.GetValue(withParent),
+                    parsed.GetValue(noInitAdvice)
                 );
 
                 void Add(string key, string? value)
@@ -124,7 +128,8 @@ internal static class ServeCommand
         Dictionary<string, string?> values,
         bool printOnly,
         bool json,
-        bool isChild
+        bool isChild,
+        bool isInitializedByParent
     )
     {
         try
@@ -133,7 +138,7 @@ internal static class ServeCommand
             var configuration = ServerConfiguration.Read(file, values);
             if (!printOnly)
             {
-                var options = configuration.ToOptions();
+                var options = configuration.ToOptions() with { IsInitializedByHost = isInitializedByParent };
                 Action<ListenAddresses> onListening =
                     isChild ? _ => { }
                     : json ? PrintListenAddressesAsJson

@@ -171,7 +171,7 @@ internal static class UpCommand
         using var stop = new ShutdownSignals(() =>
             StandardError.WriteLine($"stopping; the data stays in {Path.GetDirectoryName(folder.ConfigPath)}")
         );
-        var commandLine = folder.CreateMemberCommandLine();
+        var commandLine = new MemberCommandLine(folder.ConfigPath, folder.NeedsInitialization);
         using var loggers = ServerLogging.CreateLoggerFactory(LogLevel.Warning, TimeProvider.System);
         await using var traces = processes
             ? null

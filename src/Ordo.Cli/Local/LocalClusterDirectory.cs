@@ -25,8 +25,6 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
         ReadEtcdServers(configPath) is not null
         && cluster.Members.All(member => IsUninitialized(ClusterFile.GetDataDirectory(configPath, member)));
 
-    public MemberCommandLine CreateMemberCommandLine() => new(configPath);
-
     /// <exception cref="CommandException">The configuration is invalid.</exception>
     public OrdoMemberOptions LoadMemberOptions(ClusterFileMember member)
     {

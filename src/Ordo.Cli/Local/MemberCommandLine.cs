@@ -4,15 +4,18 @@ using Ordo.Server.Options;
 namespace Ordo.Cli.Local;
 
 /// <summary>The command line that runs one member of a local cluster as a process of its own.</summary>
-internal sealed class MemberCommandLine(string configPath)
+internal sealed class MemberCommandLine(string configPath, bool isInitializedByParent = false)
 {
+    /// <summary>A hidden option of <c>ordo serve</c>. The member logs no advice about its empty directory.</summary>
+    public const string NoInitAdviceOptionName = "--no-init-advice";
+
     /// <summary>
     /// Starts the member as a child process, and forwards its output to standard error. In quiet mode, the child's own
     /// standard error is hidden.
     /// </summary>
     public ChildProcess StartProcess(ClusterFileMember member, bool isQuiet, string? executable) =>
         ChildProcess.Start(
-            GetArguments(member),
+            isInitializedByParent ? [.. GetArguments(member), NoInitAdviceOptionName] : GetArguments(member),
             Console.Error.WriteLine,
             isQuiet,
             ChildRuntimeSettings.OptimizeWithoutDelay,

@@ -12,7 +12,7 @@ internal sealed class TemporaryCluster(LocalClusterDirectory folder, string? exe
     /// <summary>How long a member may take to become ready. On an idle machine, it needs about 0.3 seconds.</summary>
     private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(60);
 
-    private readonly MemberCommandLine _commandLine = folder.CreateMemberCommandLine();
+    private readonly MemberCommandLine _commandLine = new(folder.ConfigPath);
     private readonly ConcurrentDictionary<int, MemberProcess> _processes = [];
 
     public IReadOnlyList<ClusterFileMember> Members => folder.ClusterFile.Members;

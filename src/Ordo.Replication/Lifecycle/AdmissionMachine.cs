@@ -59,15 +59,12 @@ public sealed class AdmissionMachine
     private const int MaxStoredIncarnations = 1000;
 
     private readonly IReadOnlyList<MemberId> _configuredMemberIds;
-    private readonly bool _requiresTls;
 
     /// <summary>Initializes the machine from the stored identity of the directory.</summary>
     /// <param name="members">The configured members.</param>
-    /// <param name="requiresTls">Whether a directory without a cluster trusts only handshakes over mutual TLS.</param>
-    public AdmissionMachine(IReadOnlyList<MemberId> members, DirectoryIdentity identity, bool requiresTls = false)
+    public AdmissionMachine(IReadOnlyList<MemberId> members, DirectoryIdentity identity)
     {
         _configuredMemberIds = members;
-        _requiresTls = requiresTls;
         Identity = identity;
         if (identity.Configuration is { } configuration && ValidateMemberList(configuration, members) is { } error)
         {
@@ -362,7 +359,6 @@ public sealed class AdmissionMachine
             Identity.Configuration is not null
             || handshake.SenderConfiguration is not { } configuration
             || configuration.FindByDirectoryId(Identity.DirectoryId) is not null
-            || (_requiresTls && !handshake.ArrivedOverMutualTls)
         )
         {
             return;

@@ -38,12 +38,6 @@ public sealed record Handshake(
 
     /// <summary>The proposal that the sender of a probe asks the receiver to accept, or null.</summary>
     public ClusterProposal? OfferedProposal { get; init; }
-
-    /// <summary>
-    /// Whether the handshake arrived over mutual TLS. The receiver sets this property locally, and it is not
-    /// transmitted.
-    /// </summary>
-    public bool ArrivedOverMutualTls { get; init; }
 }
 
 /// <summary>The reason why a peer connection must be closed after the handshake.</summary>

@@ -31,7 +31,7 @@ public enum InitializationOutcome
 /// <summary>The result of an <see cref="InitializationRequest"/>.</summary>
 /// <param name="Outcome">How the request ended.</param>
 /// <param name="Message">The explanation for the operator.</param>
-/// <param name="ClusterId">The ID of the new or existing cluster. It is empty for the other outcomes.</param>
+/// <param name="ClusterId">The ID of the new or existing cluster. It is empty if no cluster is known.</param>
 public sealed record InitializationResult(InitializationOutcome Outcome, string Message, Guid ClusterId = default);
 
 /// <summary>A cluster that may be created once all of the listed data directories have accepted it.</summary>

@@ -7,6 +7,10 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
         "If no number of that cluster is in use, you can start over: stop all members, empty their data directories, "
         + "start them and initialize again.";
 
+    private const string RejoinAdvice =
+        "This member waits until the other members form a quorum and let it rejoin with an empty directory. If they "
+        + "cannot form a quorum, see docs/guides/troubleshooting.md.";
+
     private string Directory => options.DataDirectory;
 
     private string JoinAdvice =>
@@ -14,12 +18,6 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
             ? $"To join an existing cluster, run 'ordo cluster replace {self.Id}', or 'ordo cluster add' for a new "
                 + "member."
             : $"To join an existing cluster, use its {options.LogBackend.Name} settings and an unused member ID.";
-
-    /// <summary>Initialization comes last, because it repeats the numbers of a cluster that existed before.</summary>
-    private string EmptyDirectoryAdvice =>
-        $"If this member has run before, check the path ({options.SettingPrefix}data) and its volume. {JoinAdvice} "
-        + "If the whole cluster is lost, restore a backup with 'ordo restore'. Only if this cluster has never existed, "
-        + "run 'ordo cluster init'.";
 
     public string DescribeContact(Guid clusterId) =>
         $"Member {self.Id} has been in contact with the existing cluster {clusterId}, and a new cluster would repeat "
@@ -47,20 +45,23 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
             DirectoryState.Uninitialized when externalLog is ExternalLogState.Occupied log => log.Reason,
             DirectoryState.Uninitialized when externalLog is ExternalLogState.Unavailable log => log.Reason,
             DirectoryState.Uninitialized when admission.Identity.DiscoveredClusterId != Guid.Empty =>
-                $"This member does not belong to cluster {admission.Identity.DiscoveredClusterId} yet. {JoinAdvice}",
+                $"This member does not belong to cluster {admission.Identity.DiscoveredClusterId} yet. If it has run "
+                    + $"before, check the path of its data directory. {JoinAdvice}",
+
+            // Initialization comes last, because it repeats the numbers of a cluster that existed before.
             DirectoryState.Uninitialized =>
-                $"This member is not initialized, because its data directory holds no cluster. {EmptyDirectoryAdvice}",
+                "This member is not initialized, because its data directory holds no cluster. If it has run before, "
+                    + $"check the path ({options.SettingPrefix}data) and its volume. {JoinAdvice} If the whole cluster "
+                    + "is lost, restore a backup with 'ordo restore'. Only if this cluster has never existed, run "
+                    + "'ordo cluster init'.",
             DirectoryState.DataLost => "The data directory of this member is empty, but the member joined cluster "
                 + $"{admission.Identity.DiscoveredClusterId} with a different directory. Without that data, the member "
-                + "does not vote. Put its original directory back. If that directory is lost, run: ordo "
-                + $"cluster replace {self.Id}",
+                + "does not vote. Put its original directory back and restart. If that directory is lost, run "
+                + $"'ordo cluster replace {self.Id}'.",
             DirectoryState.RolledBack =>
                 "The data directory of this member is an older copy that lacks acknowledged entries, so the member "
-                    + "does not vote. Put its newest directory back.",
-            DirectoryState.Corrupt or DirectoryState.Replaced => (
-                $"{corruption} This member waits until the other members form a quorum and let it rejoin with an "
-                + "empty directory."
-            ).TrimStart(),
+                    + "does not vote. Put its newest directory back and restart. See docs/guides/troubleshooting.md.",
+            DirectoryState.Corrupt or DirectoryState.Replaced => $"{corruption} {RejoinAdvice}".TrimStart(),
             DirectoryState.Removed =>
                 "This member was removed from the cluster, or another server replaced it. To let this member join "
                     + "again, start it with an empty directory.",
@@ -68,34 +69,21 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
         };
 
     /// <summary>Returns the notification for the current state, or null if the state needs no attention.</summary>
-    public LifecycleEffect.Notify? DescribeState(AdmissionMachine admission) =>
-        admission.State switch
+    /// <remarks>The log has the same explanation as a rejection, and adds the path, which clients do not see.</remarks>
+    public LifecycleEffect.Notify? DescribeState(AdmissionMachine admission)
+    {
+        var stateEvent = admission.State switch
         {
-            DirectoryState.Uninitialized => new(
-                LifecycleEvent.Uninitialized,
-                $"{Directory} holds no cluster, so this member waits. {EmptyDirectoryAdvice}"
-            ),
-            DirectoryState.DataLost => new(
-                LifecycleEvent.DataLost,
-                $"{Directory} is empty, but this member joined cluster {admission.Identity.DiscoveredClusterId} with a "
-                    + "different data directory. Without that data, the member neither votes nor acknowledges log "
-                    + "entries. Put the original directory back and restart. If it is lost, run 'ordo cluster "
-                    + $"replace {self.Id}'."
-            ),
-            DirectoryState.RolledBack => new(
-                LifecycleEvent.RolledBack,
-                $"{Directory} is an older copy of this member's directory. The copy lacks data that this member has "
-                    + "already acknowledged to other members, so this member neither votes nor acknowledges log "
-                    + "entries. Put the newest directory back and restart. See docs/guides/troubleshooting.md."
-            ),
-            DirectoryState.Removed => new(
-                LifecycleEvent.Removed,
-                "This member was removed from its cluster, or another server replaced it. The cluster no longer "
-                    + $"accepts the data in {Directory}. To let this member join again, start it with an empty "
-                    + "directory."
-            ),
-            _ => null,
+            DirectoryState.Uninitialized => LifecycleEvent.Uninitialized,
+            DirectoryState.DataLost => LifecycleEvent.DataLost,
+            DirectoryState.RolledBack => LifecycleEvent.RolledBack,
+            DirectoryState.Removed => LifecycleEvent.Removed,
+            _ => LifecycleEvent.None,
         };
+        return stateEvent == LifecycleEvent.None
+            ? null
+            : new(stateEvent, $"{Directory}: {DescribeRejection(admission, corruption: null, externalLog: null)}");
+    }
 
     /// <summary>Reports that a new data directory has become part of a cluster.</summary>
     public LifecycleEffect.Notify DescribeAdmission(DirectoryIdentity identity) =>
@@ -111,12 +99,7 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
             );
 
     public LifecycleEffect.Notify DescribeCorruption(string corruption) =>
-        new(
-            LifecycleEvent.Corrupt,
-            $"{Directory}: {corruption} This member waits until the other members form a quorum and let it rejoin "
-                + "with an empty directory. The corrupt directory has not been changed. If the other members "
-                + "cannot form a quorum, see docs/guides/troubleshooting.md."
-        );
+        new(LifecycleEvent.Corrupt, $"{Directory}: {corruption} The directory has not been changed. {RejoinAdvice}");
 
     public LifecycleEffect.Notify DescribeQuarantine(string folder) =>
         new(

@@ -23,9 +23,9 @@ public sealed record LifecycleOptions
 
     /// <summary>
     /// How long a member with an empty data directory listens for an existing cluster before it takes part in an
-    /// initialization. The period begins when the member starts. Null skips this wait.
+    /// initialization. The period begins when the member starts. Zero skips this wait.
     /// </summary>
-    public TimeSpan? DiscoveryPeriod { get; init; }
+    public TimeSpan DiscoveryPeriod { get; init; }
 
     public bool SupportsPeerTls { get; init; }
 

@@ -81,7 +81,7 @@ public sealed partial class MemberLifecycle
             identity = identity with { Configuration = configuration };
         }
 
-        _admission = new AdmissionMachine(MemberIds, identity, options.SupportsPeerTls);
+        _admission = new AdmissionMachine(MemberIds, identity);
         SaveIdentityIfChanged();
         _status = CreateStatus();
     }
@@ -126,7 +126,7 @@ public sealed partial class MemberLifecycle
             Effects.Enqueue(new LifecycleEffect.ConnectToPeers(_admission.Identity.Configuration));
         }
 
-        EnterPhase(MemberPhase.WaitingForCluster, _isListeningForCluster ? now + Options.DiscoveryPeriod!.Value : null);
+        EnterPhase(MemberPhase.WaitingForCluster, _isListeningForCluster ? now + Options.DiscoveryPeriod : null);
         FollowDirectoryState(now);
     }
 
@@ -488,7 +488,7 @@ public sealed partial class MemberLifecycle
             return;
         }
 
-        _admission = new AdmissionMachine(MemberIds, _directory.Identity, Options.SupportsPeerTls);
+        _admission = new AdmissionMachine(MemberIds, _directory.Identity);
         _isNewDirectory = true;
         _corruption = null;
         Progress.OnDirectoryReset();

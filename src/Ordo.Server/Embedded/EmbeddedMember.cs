@@ -22,7 +22,6 @@ internal sealed partial class EmbeddedMember(
     IHostEnvironment environment,
     IHostApplicationLifetime lifetime,
     MemberHostOpener openHost,
-    EmbeddedInitializer initializer,
     ILoggerFactory loggerFactory,
     DeclarationService? declarations = null
 ) : IHostedLifecycleService, IAsyncDisposable, IDisposable
@@ -63,19 +62,19 @@ internal sealed partial class EmbeddedMember(
         if (!Directory.Exists(options.DataDirectory))
         {
             // Fail before the directory is created. It would be in the way of the original directory or a restore.
-            initializer.ThrowIfInitArgumentIsRequired(options);
+            ThrowIfInitArgumentIsRequired();
         }
 
         var host = OpenMember();
         if (host.ClusterId == Guid.Empty)
         {
-            initializer.ThrowIfInitArgumentIsRequired(options);
+            ThrowIfInitArgumentIsRequired();
         }
 
         await StartMemberAsync(host, cancellationToken);
         if (host.ClusterId == Guid.Empty)
         {
-            await initializer.OnStartedWithoutClusterAsync(host, options, cancellationToken);
+            await OnStartedWithoutClusterAsync(host, cancellationToken);
         }
 
         // Wait for startup only if this member already belongs to a cluster, and never wait for a leader. If the
@@ -155,7 +154,6 @@ internal sealed partial class EmbeddedMember(
     private MemberHost OpenMember()
     {
         Options.Certificate = ReloadingCertificateProvider.Load(Options.TlsFiles, loggerFactory, Options.Clock);
-        Options.IsInitializedByHost = initializer.IsAutomatic || InitArgument.IsPresent;
         return _memberHost = openHost(Options, loggerFactory);
     }
 
@@ -170,32 +168,6 @@ internal sealed partial class EmbeddedMember(
 
         host.Start();
         _ = StartupSecurity.ProposeFirstAdminAsync(host, Options.FirstAdminToken);
-    }
-
-    /// <summary>Runs the member until it is initialized, and returns the path of its data directory.</summary>
-    private async Task<string> InitializeOnRequestAsync(CancellationToken cancellationToken)
-    {
-        if (Options.Members.Count > 1)
-        {
-            throw new ServerStartException(
-                $"{InitArgument.Name} initializes a single member, but {Options.Members.Count} members are configured. "
-                    + "Start all instances without it. If the cluster is new, then run 'ordo cluster init'."
-            );
-        }
-
-        var host = OpenMember();
-        if (host.ClusterId != Guid.Empty)
-        {
-            throw new ServerStartException(
-                $"The Ordo member in {Options.DataDirectory} is already initialized. "
-                    + $"Start the application without {InitArgument.Name}."
-            );
-        }
-
-        await StartMemberAsync(host, cancellationToken);
-        await EmbeddedInitializer.InitializeSingleMemberAsync(host, Options.DataDirectory, cancellationToken);
-        await DisposeAsync();
-        return Options.DataDirectory;
     }
 
     private void WarnAboutConflictingSettings(OrdoMemberOptions options)
@@ -219,6 +191,7 @@ internal sealed partial class EmbeddedMember(
     private OrdoMemberOptions LoadOptions()
     {
         var options = EmbeddedOptionsLoader.Read(configuration.GetSection(OrdoMemberOptions.SectionName));
+        options.IsInitializedByHost = environment.IsDevelopment() || InitArgument.IsPresent;
         foreach (var setup in setups)
         {
             setup.Apply(options);

@@ -1,7 +1,6 @@
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 using Ordo.Client;
 using Ordo.Client.Hosting;
 using Ordo.Server;
@@ -105,10 +104,6 @@ public static class OrdoMemberServiceCollectionExtensions
         }
 
         services.TryAddSingleton<MemberHostOpener>(MemberHostFactory.Open);
-        services.AddSingleton(provider => new EmbeddedInitializer(
-            isAutomatic: provider.GetRequiredService<IHostEnvironment>().IsDevelopment(),
-            provider.GetRequiredService<ILogger<EmbeddedMember>>()
-        ));
         services.AddSingleton<EmbeddedMember>();
         ServiceRegistrations.AddMemberHostedService(services, provider =>
             provider.GetRequiredService<EmbeddedMember>()

@@ -171,9 +171,6 @@ public sealed record OrdoMemberOptions : MemberSettings
     [Setting("insecure", Scope = SettingScope.Standalone)]
     internal bool AllowsInsecureInitialization { get; set; }
 
-    /// <summary>Why this member must not become part of a new cluster, or null. It is set at startup.</summary>
-    internal string? InitializationRefusal { get; set; }
-
     /// <summary>The URL of an OpenTelemetry collector for metrics and traces. Empty for none.</summary>
     [Setting("telemetry:otlp", Scope = SettingScope.Standalone), OptionalHttpUrl]
     internal string OtlpEndpoint { get; set; } = "";

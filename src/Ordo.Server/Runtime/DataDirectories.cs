@@ -23,6 +23,16 @@ internal static class DataDirectories
     public static MemberDirectory Open(IDisk disk, string path, MemberId member) =>
         MemberDirectory.Open(disk, path, member, SystemEnvironment);
 
+    /// <summary>Writes a new single-member cluster to an empty disk, for the in-memory member of a test.</summary>
+    public static void InitializeSingleMemberIfEmpty(MemoryDisk disk, int member)
+    {
+        if (MemberDirectory.LoadIdentity(disk) is null)
+        {
+            var identities = DirectoryIdentity.CreateForNewCluster(Guid.NewGuid(), [new(member)], Guid.NewGuid);
+            MemberDirectory.SaveIdentity(disk, identities[0]);
+        }
+    }
+
     /// <inheritdoc cref="PendingRestore.Begin"/>
     public static PendingRestore BeginRestore(IDisk disk, string path) =>
         PendingRestore.Begin(disk, path, SystemEnvironment);

@@ -28,9 +28,6 @@ internal sealed record MemberHostOptions : MemberSettings
     /// <summary>The path of the data directory, which is created if it does not exist.</summary>
     public required string DataDirectory { get; init; }
 
-    /// <inheritdoc cref="LifecycleOptions.InitializationRefusal"/>
-    public string? InitializationRefusal { get; init; }
-
     /// <summary>
     /// Returns the current certificates for peer TLS. The property is null if peer TLS is not configured.
     /// </summary>
@@ -71,7 +68,7 @@ internal sealed record MemberHostOptions : MemberSettings
             LogBackend = LogBackend.Factory,
             PeerHandshakeTimeout = ElectionTimeoutMin,
             InitializationRefusal = InitializationRefusal,
-            DiscoveryPeriod = hasPeerPort ? DiscoveryPeriod : null,
+            DiscoveryPeriod = hasPeerPort ? DiscoveryPeriod : TimeSpan.Zero,
             SupportsPeerTls = CertificateProvider is not null,
             HasFirstAdmin = HasFirstAdmin,
             ServerVersion = ProductVersion.InformationalVersion,

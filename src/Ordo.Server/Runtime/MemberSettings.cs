@@ -88,10 +88,15 @@ public record MemberSettings
     /// <summary>The clock for the member's dates, timeouts and timers. Tests replace it.</summary>
 #pragma warning disable RS0030 // This is where a member gets its clock.
     internal TimeProvider Clock { get; set; } = TimeProvider.System;
-
-    /// <summary>Whether the process initializes the cluster itself, so the operator needs no advice on that.</summary>
-    internal bool IsInitializedByHost { get; set; }
 #pragma warning restore RS0030
+
+    /// <summary>
+    /// Whether the application or <c>ordo up</c> initializes the cluster, so the operator needs no advice on that.
+    /// </summary>
+    internal bool IsInitializedByHost { get; set; }
+
+    /// <summary>Why this member must not become part of a new cluster, or null. It is set at startup.</summary>
+    internal string? InitializationRefusal { get; set; }
 
     /// <summary>Tests with a stopped clock turn off group commit and pacing, which wait for the clock.</summary>
     internal bool UsesGroupCommit { get; set; } = true;

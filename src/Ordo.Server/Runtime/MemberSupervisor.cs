@@ -260,7 +260,9 @@ internal sealed class MemberSupervisor : IAsyncDisposable
 
     private async Task ProbeAsync(LifecycleEffect.ProbePeer probe)
     {
-        var (reply, error) = await Peers.ProbeAsync(probe.Peer, probe.Request);
+        var (peer, request) = probe;
+        var address = _services.Options.Members.First(member => member.Id == peer.Value).PeerEndPoint;
+        var (reply, error) = await PeerLink.ProbeAsync(address, request, Peers.Certificates, _services.Clock);
         UpdateOrFail(now => Lifecycle.OnProbeCompleted(probe, reply, error, now));
     }
 

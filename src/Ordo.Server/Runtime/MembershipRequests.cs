@@ -233,12 +233,7 @@ internal sealed class MembershipRequests(RequestGateway gateway, PeerHost peers,
         }
 
         var request = peers.CreateOutgoingHandshake(MemberId.None);
-        var (handshake, error) = await PeerLink.ProbeWithHandshakeAsync(
-            endpoint,
-            request,
-            peers.Certificates,
-            options.Clock
-        );
+        var (handshake, error) = await PeerLink.ProbeAsync(endpoint, request, peers.Certificates, options.Clock);
         if (handshake is null)
         {
             var reason =

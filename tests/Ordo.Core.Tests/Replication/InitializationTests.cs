@@ -172,17 +172,6 @@ public sealed class InitializationTests : IDisposable
         Assert.Equal(Refused, Assert.Single(_results).Outcome);
     }
 
-    [Theory]
-    [InlineData(false, Initialized)]
-    [InlineData(true, Refused)]
-    public void Only_an_authenticated_contact_prevents_a_secure_cluster(bool usesTls, InitializationOutcome expected)
-    {
-        StartAllEmpty(Defaults with { SupportsPeerTls = true });
-        _members[3].HandleHandshake(CreateHandshakeOfOtherCluster(to: 3) with { ArrivedOverMutualTls = usesTls }, _now);
-
-        Assert.Equal(expected, Initialize(1).Outcome);
-    }
-
     [Fact]
     public void Emptied_quorum_cannot_create_a_second_cluster()
     {

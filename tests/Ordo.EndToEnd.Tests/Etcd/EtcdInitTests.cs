@@ -44,6 +44,22 @@ public sealed class EtcdInitTests
 
     [Fact]
     [Part(TestPart.Variants)]
+    public async Task Member_processes_of_up_do_not_ask_for_an_init()
+    {
+        await using var etcd = await EtcdTestCluster.StartAsync();
+        string[] options = ["--processes", "--backend", "etcd", "--etcd", etcd.CommaSeparatedClientEndpoints];
+        await using var cluster = await OrdoUpCluster.StartAsync(1, options);
+
+        Assert.Equal(["1"], await cluster.RunOrdoAndGetOutputAsync("next", SequenceName));
+        Assert.DoesNotContain(
+            "cluster init",
+            string.Concat(cluster.OrdoUpProcess.ErrorLines),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    [Part(TestPart.Variants)]
     public async Task Advice_after_a_prefix_collision_starts_the_cluster()
     {
         await using var etcd = await EtcdTestCluster.StartAsync();

@@ -148,7 +148,7 @@ internal sealed partial class PeerConnectionHandler(
             }
             else
             {
-                rejection = host.HandleHandshake(handshake with { ArrivedOverMutualTls = isAuthenticated });
+                rejection = host.HandleHandshake(handshake);
 
                 // Respond even to a rejected peer, because initializing and joining rely on the exchange of handshakes.
                 HandshakeCodec.Write(response, host.CreateOutgoingHandshake(handshake.From));

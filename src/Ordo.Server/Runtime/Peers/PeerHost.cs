@@ -50,8 +50,8 @@ internal sealed partial class PeerHost : IPeerHost, IAsyncDisposable
     public MemberCertificates? Certificates => _options.CertificateProvider?.Invoke();
 
     /// <remarks>
-    /// The value comes from the cluster configuration. While there is no configuration, TLS is required
-    /// if this member has certificates. This keeps it from initializing a cluster with unauthenticated peers.
+    /// The value comes from the cluster configuration. Without one, TLS is required if this member has certificates.
+    /// An unauthenticated peer can then neither take part in an initialization nor prevent one.
     /// </remarks>
     public bool RequiresTls =>
         Lifecycle.Status.Identity.Configuration?.RequiresPeerTls ?? _options.CertificateProvider is not null;
@@ -108,15 +108,6 @@ internal sealed partial class PeerHost : IPeerHost, IAsyncDisposable
         }
 
         return result.Rejection?.Reason;
-    }
-
-    /// <summary>Exchanges handshakes with a configured member over a new connection, and then closes it.</summary>
-    public async Task<(Handshake? Reply, string? Error)> ProbeAsync(MemberId peer, Handshake request)
-    {
-        var address = _options.Members.First(member => member.Id == peer.Value).PeerEndPoint;
-        var certificates = Certificates;
-        var (reply, error) = await PeerLink.ProbeWithHandshakeAsync(address, request, certificates, _options.Clock);
-        return (reply is null ? null : reply with { ArrivedOverMutualTls = certificates is not null }, error);
     }
 
     public void OnOutboundConnectionOpened(MemberId peer) => _supervisor.Inbox?.Post(new PeerConnectedInput(peer));

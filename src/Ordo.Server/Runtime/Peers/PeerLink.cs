@@ -1,6 +1,5 @@
 using System.IO.Pipelines;
 using System.Net;
-using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using Microsoft.Extensions.Logging;
@@ -204,17 +203,15 @@ internal sealed partial class PeerLink : IAsyncDisposable
             return false;
         }
 
-        handshake = handshake! with { ArrivedOverMutualTls = stream is SslStream };
-
         // Keep the connection only if the handshake is accepted and comes from the expected MemberId. A peer gets a new
         // MemberId when its data directory is replaced. HandleHandshake takes care of logging rejections.
-        return _host.HandleHandshake(handshake) is null && handshake.From == _peerId;
+        return _host.HandleHandshake(handshake!) is null && handshake!.From == _peerId;
     }
 
     /// <summary>Exchanges handshakes to identify the member at an address, and then disconnects.</summary>
     /// <param name="certificates">The certificates for TLS, or null to connect in plaintext.</param>
     /// <returns>The handshake or an error.</returns>
-    public static async Task<(Handshake? Handshake, string? Error)> ProbeWithHandshakeAsync(
+    public static async Task<(Handshake? Handshake, string? Error)> ProbeAsync(
         DnsEndPoint address,
         Handshake handshake,
         MemberCertificates? certificates,

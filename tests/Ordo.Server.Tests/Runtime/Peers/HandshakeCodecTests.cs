@@ -20,10 +20,6 @@ public sealed class HandshakeCodecTests
         Assert.Equal((SampleHandshake, null), RoundTrip(SampleHandshake));
 
     [Fact]
-    public void A_handshake_cannot_claim_to_be_authenticated() =>
-        Assert.Equal((SampleHandshake, null), RoundTrip(SampleHandshake with { ArrivedOverMutualTls = true }));
-
-    [Fact]
     public void Handshake_carries_the_corrupt_directory_flag()
     {
         var corrupt = SampleHandshake with { IsSenderDirectoryCorrupt = true };

@@ -45,7 +45,7 @@ public sealed class PeerLinkTests : IDisposable
             _peerListenerSocket.Listen();
         }
 
-        var probe = PeerLink.ProbeWithHandshakeAsync(
+        var probe = PeerLink.ProbeAsync(
             address,
             _fakePeerHost.CreateOutgoingHandshake(MemberId.None),
             certificates: null,
