@@ -17,6 +17,9 @@ internal sealed class RegisterReconciliation(IEnumerable<string> documentNumbers
         .ToDictionary(StringComparer.Ordinal);
     private readonly List<RegisterDiscrepancy> _differences = [];
 
+    /// <summary>The rows that have no date, and whose text is on no document.</summary>
+    private readonly List<RegisterCsvRow> _undatedRows = [];
+
     public IReadOnlyList<RegisterDiscrepancy> Differences => _differences;
 
     public int RegisterRowCount { get; private set; }
@@ -35,21 +38,33 @@ internal sealed class RegisterReconciliation(IEnumerable<string> documentNumbers
     {
         RegisterRowCount++;
         VoidedNumberCount += line.IsVoid ? 1 : 0;
-        var occurrences = _unmatchedDocumentCountsByNumber.Remove(line.FormattedNumber, out var count) ? count : 0;
+        if (line.DocumentDate.Length == 0 && !_unmatchedDocumentCountsByNumber.ContainsKey(line.FormattedNumber))
+        {
+            _undatedRows.Add(line);
+        }
+        else
+        {
+            Compare(line, line.FormattedNumber);
+        }
+    }
+
+    private void Compare(RegisterCsvRow line, string documentNumber)
+    {
+        var occurrences = _unmatchedDocumentCountsByNumber.Remove(documentNumber, out var count) ? count : 0;
         var description = (line.IsVoid, occurrences) switch
         {
             (true, 0) or (false, 1) => null,
             (true, _) => $"void ({line.VoidReason}), but issued",
             (false, 0) => line.DocumentDate.Length == 0
                 ? "not issued on any of your documents; the date and idempotency key are unknown, because the "
-                    + "cluster was restored from a backup that lacks this number"
+                    + "cluster was restored from a backup that lacks this number, or the sequence was advanced"
                 : "not issued",
             _ => $"issued {occurrences} times",
         };
         if (description is not null)
         {
             _differences.Add(
-                new RegisterDiscrepancy(line.FormattedNumber, line.DocumentDate, line.IdempotencyKey, description)
+                new RegisterDiscrepancy(documentNumber, line.DocumentDate, line.IdempotencyKey, description)
             );
         }
     }
@@ -62,6 +77,7 @@ internal sealed class RegisterReconciliation(IEnumerable<string> documentNumbers
     public void ClassifyUnmatchedNumbers(RegisterInfo register, string? periodFilter)
     {
         var rule = PeriodRule.Parse(NumberRegisterCommands.FormatPeriod(register.Period), register.YearStart);
+        CompareUndatedRows(register, rule);
         var formats = register.Formats.Select(entry => StateMachine.NumberFormat.Parse(entry.Format, rule)).ToList();
         var periods = register.Periods.ToDictionary(period => (period.Name, period.Series ?? ""));
         var firstPeriod = register.Periods is [var first, ..] ? first.Name : null;
@@ -98,5 +114,28 @@ internal sealed class RegisterReconciliation(IEnumerable<string> documentNumbers
                 _differences.Add(new RegisterDiscrepancy(number, "", "", "issued, but not in the register"));
             }
         }
+    }
+
+    /// <summary>Compares by period, series and ID, because a month or day in an undated row is only a guess.</summary>
+    private void CompareUndatedRows(RegisterInfo register, PeriodRule rule)
+    {
+        var formats = new FormatSchedule(
+            rule,
+            register.Formats.Select(entry => (entry.FromPeriod ?? "", entry.Format))
+        );
+        var documents = _unmatchedDocumentCountsByNumber.Keys.ToLookup(Identify);
+        foreach (var row in _undatedRows)
+        {
+            var document = Identify(row.FormattedNumber) is { } number ? documents[number].FirstOrDefault() : null;
+            Compare(row, document ?? row.FormattedNumber);
+        }
+
+        ParsedNumber? Identify(string text) =>
+            formats.ParseNumber(text) is { } number
+                ? number with
+                {
+                    Date = rule.GetPeriodStartDate(number.Date),
+                }
+                : null;
     }
 }

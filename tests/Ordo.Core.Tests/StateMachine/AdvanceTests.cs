@@ -81,6 +81,28 @@ public sealed class AdvanceTests
     }
 
     [Fact]
+    public void Void_in_a_range_does_not_let_chronological_dates_go_backward()
+    {
+        _driver.Require(Yearly with { IsChronological = true });
+        _driver.Next(Name, Date);
+        Advance("R-2026-5");
+        _driver.Require(new VoidNumberCommand(Name, "R-2026-3", "never printed"));
+        _driver.Next(Name, Date.AddMonths(-2));
+        Assert.Equal(Date, Read(_driver.State)[^1].DocumentDate);
+    }
+
+    [Fact]
+    public void Number_in_a_range_is_found_by_the_text_on_its_document()
+    {
+        _driver.Require(Yearly with { FormatPattern = "R-{yyyy}-{MM}-{id}" });
+        _driver.Next(Name, Date);
+        Advance("R-2026-07-5");
+        _driver.Require(new VoidNumberCommand(Name, "R-2026-06-3", "canceled"));
+        _driver.Require(new VoidNumberCommand(Name, "R-2026-06-1", "canceled"), CommandStatus.NumberNotFound);
+        Assert.Equal(3, Assert.Single(Read(_driver.State), number => number.VoidedAtMs > 0).Id);
+    }
+
+    [Fact]
     public void Full_register_accepts_a_range()
     {
         var limits = new StateLimits { MaxRetainedRegisterNumbers = 2 };

@@ -161,6 +161,14 @@ internal sealed class Register(
     /// <summary>Raises a period to a higher number, and stores one record for all numbers up to that one.</summary>
     public void AddRange(Period period, ParsedNumber last, CommandContext context)
     {
+        // The parsed date is the earliest one that fits the text. A void can make the date of the range the period's
+        // last date, so keep the current last date if it fits too. Otherwise, chronological dates could go backward.
+        var lastDate = period.Row.LastDocumentDate;
+        if (lastDate > last.Date && Format(last with { Date = lastDate }) == Format(last))
+        {
+            last = last with { Date = lastDate };
+        }
+
         var count = last.Id - period.Row.LastIssuedId;
         IssuedNumberRow.WriteRange(_scratch, context.LogPosition, last.Date, count, context.OwnerUserId);
         AddRangeRecord(period, _scratch.WrittenSpan, count);
@@ -284,6 +292,8 @@ internal sealed class Register(
         );
     }
 
+    private string Format(ParsedNumber number) => GetNumberTemplate(number.Date, number.Series).Format(number.Id);
+
     private void SetLastNumber(Period period, long id, DateOnly date)
     {
         var lastDate = date > period.Row.LastDocumentDate ? date : period.Row.LastDocumentDate;
@@ -313,6 +323,7 @@ internal sealed class Register(
     public ParsedNumber? ParseNumber(string text) => _formats.ParseNumber(text);
 
     /// <summary>Finds an issued number by its formatted text, such as R-2026-00042.</summary>
+    /// <remarks>The dates in a range are unknown, so its numbers match any month or day of their period.</remarks>
     public CommandStatus FindIssuedNumber(string number, out Period? period, out long id)
     {
         (period, id) = (null, 0);
@@ -321,7 +332,8 @@ internal sealed class Register(
             && FindPeriod(GetPeriodKey(parsed.Date, parsed.Series)) is { } parsedPeriod
             && (
                 !parsedPeriod.TryFindRetainedNumber(parsed.Id, out var row)
-                || GetNumberTemplate(row.DocumentDate, parsed.Series).Format(parsed.Id) == number
+                || row.IsRange
+                || Format(parsed with { Date = row.DocumentDate }) == number
             )
         )
         {

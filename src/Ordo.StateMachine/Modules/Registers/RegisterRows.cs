@@ -241,7 +241,7 @@ internal readonly ref struct IssuedNumberRow
 
     /// <summary>
     /// Whether the record stands for the numbers that a counter passed when an operator raised it. Their real document
-    /// dates are unknown, and <see cref="DocumentDate"/> is used only to format them.
+    /// dates are unknown, and <see cref="DocumentDate"/> is a date that fits the text of the last number.
     /// </summary>
     public bool IsRange { get; private init; }
 
