@@ -62,7 +62,7 @@ internal sealed class ResumePlan
         {
             plan.AddRows(rows);
         }
-        else if (sequences.FirstOrDefault(SequenceUsage.HasIssuedNumbers) is { } used)
+        else if (sequences.FirstOrDefault(plan.NeedsFile) is { } used)
         {
             throw new CommandException(
                 $"'{used.Name}' has issued numbers, so --all needs the numbers in use. Nothing was changed. Add --used "
@@ -115,6 +115,22 @@ internal sealed class ResumePlan
         }
     }
 
+    /// <summary>The margin that an interrupted run has skipped does not count, so the run can be repeated.</summary>
+    private bool NeedsFile(SequenceInfo sequence)
+    {
+        var hasOnlySkipped =
+            sequence is { IsSuspended: false, Format: null }
+            && (sequence.LastId - sequence.Start) / sequence.Step == All?.Skip - 1;
+        return SequenceUsage.HasIssuedNumbers(sequence) && !hasOnlySkipped;
+    }
+
+    /// <summary>Returns whether an invalid number begins like a valid one.</summary>
+    private static bool MayBeCutOff(string number, SequenceInfo sequence) =>
+        sequence.Register?.Formats.Any(format =>
+            format.Format.Zip(number).TakeWhile(pair => pair.First != '{').All(pair => pair.First == pair.Second)
+        )
+        ?? number.Length == 0;
+
     private bool CanBeData(UsedNumberRow row) =>
         _sequences.ContainsKey(row.Sequence)
         || row.IsNone
@@ -154,9 +170,16 @@ internal sealed class ResumePlan
             );
         }
 
-        if (!row.HasLineBreak && _sequences.ContainsKey(row.Sequence))
+        if (
+            !row.HasLineBreak
+            && _sequences.TryGetValue(row.Sequence, out var sequence)
+            && MayBeCutOff(row.Number, sequence)
+        )
         {
-            throw UsedNumbersFile.Reject(row.Line, "has an invalid number and no line break, so it seems cut off");
+            throw new CommandException(
+                $"Line {row.Line} has an invalid number and no line break, so the file seems cut off. Nothing was "
+                    + "changed. Export the numbers again. If the file is complete, add a line break at its end."
+            );
         }
 
         _errors.TryAdd(

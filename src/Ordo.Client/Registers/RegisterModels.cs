@@ -92,10 +92,10 @@ public sealed record RegisterEntryPage(IReadOnlyList<RegisterEntry> Entries, ulo
 /// <param name="Period">The name of its period.</param>
 /// <param name="Id">Its ID within the period.</param>
 /// <param name="DocumentDate">
-/// The date of the document, or null if the cluster was restored from a backup that lacks this number.
+/// The date of the document, or null if the sequence was resumed or advanced past this number.
 /// </param>
 /// <param name="IssuedAt">
-/// When the number was issued, or null if the cluster was restored from a backup that lacks this number.
+/// When the number was issued, or null if the sequence was resumed or advanced past this number.
 /// </param>
 /// <param name="IdempotencyKey">The idempotency key of the request, or null.</param>
 /// <param name="VoidedAt">When the number was voided, or null.</param>

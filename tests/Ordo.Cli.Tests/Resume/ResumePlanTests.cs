@@ -95,6 +95,26 @@ public sealed class ResumePlanTests
         );
 
     [Fact]
+    public void A_last_row_in_another_format_fails_only_its_sequence()
+    {
+        SequenceInfo[] sequences = [CreateRegister("INV-{yyyy}-{id}"), Tickets];
+
+        Assert.Equal(["invoices"], Plan("tickets,8\ninvoices,R-2027-1", sequences: sequences).Errors.Keys);
+        Assert.Throws<CommandException>(() => Plan("tickets,8\ninvoices,IN", sequences: sequences));
+        Assert.Throws<CommandException>(() => Plan("tickets,8\ntickets,", sequences: sequences));
+    }
+
+    [Fact]
+    public void A_run_without_a_file_can_be_repeated_with_the_same_margin()
+    {
+        SequenceInfo[] resumed = [Tickets with { IsSuspended = false }];
+
+        Assert.True(Plan(file: null, new(Skip: 7), resumed).ResumesAll);
+        Assert.Throws<CommandException>(() => Plan(file: null, new(Skip: 100), resumed));
+        Assert.Throws<CommandException>(() => Plan(file: null, new(Skip: 7), [Tickets]));
+    }
+
+    [Fact]
     public void A_cluster_without_numbers_needs_no_file() =>
         Assert.True(Plan(file: null, new(Skip: null), [CreateRegister("{yyyy}-{id}")]).ResumesAll);
 
