@@ -269,8 +269,8 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
     }
 
     /// <summary>
-    /// Creates the files of a new cluster. <c>ordo.json</c> is written last, and members cannot start without it. If
-    /// that file is missing after a crash, nothing has been committed, so it is safe to start over.
+    /// Creates the files of a new cluster. <c>ordo.json</c> is written last, and members cannot start without it. An
+    /// interrupted attempt therefore leaves only directories that were never used, which are safe to overwrite.
     /// </summary>
     private static ClusterFile CreateCluster(
         string path,
@@ -280,6 +280,21 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
         string? etcdPrefix
     )
     {
+        // Check all directories before writing any. New directories in place of lost ones could form a quorum.
+        foreach (var directory in Directory.EnumerateDirectories(Path.GetDirectoryName(path)!, "member-*"))
+        {
+            if (
+                MemberDirectory.LoadAndValidateIdentity(new PosixDisk(directory), directory) is { HasEverStarted: true }
+            )
+            {
+                throw new CommandException(
+                    $"Cannot create a new cluster, because {directory} holds the data of a member that has been "
+                        + "started before. To run the existing cluster, put its ordo.json back in the parent of that "
+                        + "directory. To create a new cluster, use a different --data directory."
+                );
+            }
+        }
+
         if (etcd is null)
         {
             DataDirectories.InitializeCluster(

@@ -41,7 +41,7 @@ internal static class DataDirectories
     public static bool HasPendingRestore(string path) => File.Exists(Path.Combine(path, PendingRestore.MarkerFileName));
 
     /// <summary>Writes the directories of a whole new cluster, as <c>ordo up</c> does.</summary>
-    /// <param name="paths">The directory of each member.</param>
+    /// <param name="paths">The directory of each member. No member may have been started in any of them.</param>
     /// <param name="voters">
     /// The number of voters, or null to make all members voters. The members with the lowest IDs are chosen.
     /// </param>
@@ -50,21 +50,7 @@ internal static class DataDirectories
         var members = paths.Keys.Order().Select(id => new MemberId(id)).ToList();
         foreach (var identity in DirectoryIdentity.CreateForNewCluster(Guid.NewGuid(), members, Guid.NewGuid, voters))
         {
-            var path = paths[identity.Member.Value];
-            var disk = PosixDisk.CreateDirectory(path);
-
-            // Overwrite an existing directory only if its member has never started. Such a directory is left over from
-            // an interrupted attempt to create the cluster.
-            if (MemberDirectory.LoadAndValidateIdentity(disk, path) is { HasEverStarted: true })
-            {
-                throw new MemberInvariantException(
-                    $"Cannot create a new cluster, because {path} holds the data of a member that has been started "
-                        + "before. To run the existing cluster, put its ordo.json back in the parent of that "
-                        + "directory. To create a new cluster, use a different --data directory."
-                );
-            }
-
-            MemberDirectory.SaveIdentity(disk, identity);
+            MemberDirectory.SaveIdentity(PosixDisk.CreateDirectory(paths[identity.Member.Value]), identity);
         }
     }
 

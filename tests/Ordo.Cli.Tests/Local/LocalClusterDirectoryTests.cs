@@ -51,6 +51,22 @@ public sealed class LocalClusterDirectoryTests : IDisposable
         Assert.Equal(3, reopened.ClusterFile.Members.Count);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public void Nothing_is_created_beside_the_last_directory_of_a_cluster(int members)
+    {
+        var survivor = Path.Combine(DataPath, "member-3");
+        DataDirectories.InitializeCluster(new Dictionary<int, string> { [3] = survivor });
+        using (var member = DataDirectories.Open(survivor, new MemberId(3)))
+        {
+            member.UpdateIdentity(member.Identity with { HasEverStarted = true });
+        }
+
+        Assert.Contains("started before", AssertOpenFails(members, _freeBasePort).Message, StringComparison.Ordinal);
+        Assert.Equal([survivor], Directory.GetDirectories(DataPath));
+    }
+
     [Fact]
     public void Missing_member_directory_prevents_replacing_the_cluster()
     {
