@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using Ordo.Primitives;
 using Ordo.Replication;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
@@ -256,6 +257,30 @@ public sealed class BackupTests(SharedMember shared)
             string dataDirectory,
             params string[] extraArguments
         ) => (await RunRestoreAsync(backupFile, dataDirectory, extraArguments)).AssertSuccess();
+    }
+
+    [Fact]
+    public async Task Restore_accepts_the_directory_of_a_stopped_member_only_if_it_has_no_cluster()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
+        await cluster.RunOrdoAndGetOutputAsync("backup", "ordo.backup");
+        var waiting = Path.Combine(cluster.WorkingDirectory, "waiting");
+        using (DataDirectories.Open(waiting, new MemberId(1)))
+        {
+            (await RestoreAsync(waiting)).AssertFailedWithOneErrorLine(1, "Stop it first");
+        }
+
+        (await RestoreAsync(waiting)).AssertSuccess();
+
+        var initialized = Path.Combine(cluster.WorkingDirectory, "initialized");
+        DataDirectories.InitializeCluster(new Dictionary<int, string> { [1] = initialized });
+        (await RestoreAsync(initialized)).AssertFailedWithOneErrorLine(1, "already contains files");
+
+        Task<ProcessResult> RestoreAsync(string directory) =>
+            TestChildProcess.RunOrdoAsync(
+                cluster.WorkingDirectory,
+                ["restore", "ordo.backup", "--config", "ordo-data/ordo.json", "--data", directory]
+            );
     }
 
     [Fact]

@@ -288,10 +288,16 @@ internal static class RestoreCommand
 
         public void EnsureEmptyOrInterruptedRestore()
         {
-            // A newly formatted ext4 volume contains lost+found and nothing else.
+            // A newly formatted ext4 volume contains lost+found. A member that has waited for a cluster leaves its
+            // identity file. PendingRestore does not replace an identity that belongs to a cluster.
             if (
                 !Directory.Exists(DataDirectory)
-                || DirectoryContainsOnly(DataDirectory, "lost+found", StorageLock.FileName)
+                || DirectoryContainsOnly(
+                    DataDirectory,
+                    "lost+found",
+                    StorageLock.FileName,
+                    MemberDirectory.IdentityFileName
+                )
             )
             {
                 return;

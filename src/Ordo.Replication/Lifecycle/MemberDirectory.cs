@@ -11,7 +11,7 @@ namespace Ordo.Replication;
 /// </summary>
 public sealed class MemberDirectory : IDisposable
 {
-    private const string IdentityFileName = "member";
+    public const string IdentityFileName = "member";
 
     /// <summary>
     /// A marker file that exists while <see cref="QuarantineAndReset"/> quarantines the directory's files.

@@ -33,7 +33,8 @@ public sealed class PendingRestore : IDisposable
         + "Do not initialize a new cluster instead, because it would issue the same numbers again.";
 
     /// <summary>
-    /// Locks a directory and writes the marker file. The directory must be empty or contain an interrupted restore.
+    /// Locks a directory and writes the marker file. The directory must be empty or contain an interrupted restore. It
+    /// counts as empty if a member has only waited in it for a cluster.
     /// </summary>
     /// <param name="disk">The directory.</param>
     /// <param name="path">The directory's path, as shown in error messages.</param>
@@ -56,7 +57,7 @@ public sealed class PendingRestore : IDisposable
     }
 
     /// <summary>
-    /// Writes the member's files. First moves any files left by an interrupted restore into a quarantine folder.
+    /// Writes the member's files. First moves any existing files into a quarantine folder.
     /// </summary>
     /// <param name="firstMember">
     /// The member that starts with the restored data. The other members join later with empty directories.
@@ -106,7 +107,7 @@ public sealed class PendingRestore : IDisposable
     /// Cancels the restore by deleting the marker file and the lock file. Does nothing if the directory may already
     /// contain restored data.
     /// </summary>
-    /// <returns>Whether the directory is empty now.</returns>
+    /// <returns>Whether the restore was canceled.</returns>
     public bool TryCancel()
     {
         if (_canCancel)
@@ -126,7 +127,8 @@ public sealed class PendingRestore : IDisposable
         var names = _disk.ListFiles();
         if (!names.Contains(MarkerFileName))
         {
-            if (names.Any(name => name != StorageLock.FileName))
+            var hasData = names.Any(name => name is not (StorageLock.FileName or MemberDirectory.IdentityFileName));
+            if (hasData || MemberDirectory.LoadIdentity(_disk) is { Configuration: not null })
             {
                 throw new MemberInvariantException(
                     $"{path} is in use: it already contains files. Restore into an empty directory."
