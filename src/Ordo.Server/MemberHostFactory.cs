@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
+using Ordo.Server.Access;
 using Ordo.Server.Backends;
 using Ordo.Server.Backends.Etcd;
 using Ordo.Server.Metrics;
@@ -35,7 +36,7 @@ internal static class MemberHostFactory
             SelfId = options.MemberId,
             Members = [.. options.Members.Select(ToConfiguredMember)],
             DataDirectory = options.DataDirectory,
-            HasFirstAdmin = options.FirstAdminToken.Length > 0,
+            AdminTokenFingerprint = Authenticator.GetFingerprint(options.FirstAdminToken),
             SettingPrefix = options.SettingNamePrefixInMessages,
             LogBackend = CreateLogBackend(options),
             CertificateProvider = options.Certificate is { HasCa: true } certificate ? () => certificate.Current : null,

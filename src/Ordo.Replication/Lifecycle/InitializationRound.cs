@@ -121,10 +121,11 @@ internal sealed class InitializationRound(IReadOnlyList<LifecycleEffect.ProbePee
                 + "Restart the members with the same settings.";
         }
 
-        // A coordinator without the token cannot have checked the caller's credentials.
-        return peerReport.HasFirstAdmin && !ownReport.HasFirstAdmin
-            ? $"Member {peer.From} is configured with an admin token, but member {own.From} is not. "
-                + "Configure the same admin token on all members."
+        // Only the coordinator has checked the caller's token, but any member's token can become the first admin's.
+        // Until that user exists, a member without a token would let anyone in.
+        return peerReport.AdminTokenFingerprint != ownReport.AdminTokenFingerprint
+            ? $"Members {own.From} and {peer.From} have different admin tokens, or only one of them has a token. "
+                + "Restart the members with the same access:admin setting."
             : null;
     }
 }

@@ -55,13 +55,13 @@ public sealed record ClusterProposal(Guid ClusterId, Guid AttemptId, IReadOnlyDi
 
 /// <summary>What a member without a cluster reports to the member that coordinates an initialization.</summary>
 /// <param name="Settings">A description of the settings that must be the same on all members.</param>
-/// <param name="HasFirstAdmin">Whether the member is configured with an admin token.</param>
+/// <param name="AdminTokenFingerprint">A short hash of the member's admin token, or null if it has none.</param>
 /// <param name="AcceptedProposal">The proposal that the directory has durably accepted, or null.</param>
 /// <param name="Refusal">Why the member refuses to create a cluster, or null.</param>
 /// <param name="WaitReason">Why the member cannot take part yet, or null.</param>
 public sealed record InitializationReport(
     string Settings,
-    bool HasFirstAdmin = false,
+    uint? AdminTokenFingerprint = null,
     ClusterProposal? AcceptedProposal = null,
     string? Refusal = null,
     string? WaitReason = null

@@ -30,10 +30,10 @@ public sealed record LifecycleOptions
     public bool SupportsPeerTls { get; init; }
 
     /// <summary>
-    /// Whether the member's startup options define the cluster's first admin user. If so, the member does not report
+    /// A short hash of the configured admin token, or null if there is none. With a token, the member does not report
     /// itself as ready until its state contains a user.
     /// </summary>
-    public bool HasFirstAdmin { get; init; }
+    public uint? AdminTokenFingerprint { get; init; }
 
     /// <summary>The version of the program, which peers show in the cluster status.</summary>
     public string ServerVersion { get; init; } = "";

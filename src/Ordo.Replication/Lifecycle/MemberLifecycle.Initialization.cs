@@ -190,7 +190,7 @@ public sealed partial class MemberLifecycle
 
         var report = new InitializationReport(
             _messages.DescribeSharedSettings(_externalLog),
-            Options.HasFirstAdmin,
+            Options.AdminTokenFingerprint,
             identity.AcceptedProposal,
             Options.InitializationRefusal
         );

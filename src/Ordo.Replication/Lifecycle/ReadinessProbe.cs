@@ -31,7 +31,7 @@ public sealed class ReadinessProbe(
 
     public void OnReadReady(IStateView state)
     {
-        var lacksFirstAdmin = lifecycle.Options.HasFirstAdmin && !lifecycle.Progress.HasAppliedUser;
+        var lacksFirstAdmin = lifecycle.Options.AdminTokenFingerprint is not null && !lifecycle.Progress.HasAppliedUser;
         var reason = lifecycle.Status.Rejection
             ?? lifecycle.Progress.BackendHealth.CommandRejection
             ?? (lacksFirstAdmin ? NoFirstAdminMessage : null);

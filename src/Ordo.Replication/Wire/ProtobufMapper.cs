@@ -213,15 +213,22 @@ internal static class ProtobufMapper
         );
     }
 
-    private static InitializationReportMessage ToMessage(InitializationReport report) =>
-        new()
+    private static InitializationReportMessage ToMessage(InitializationReport report)
+    {
+        var message = new InitializationReportMessage
         {
             Settings = report.Settings,
-            HasFirstAdmin = report.HasFirstAdmin,
             AcceptedProposal = ToBytes(report.AcceptedProposal),
             Refusal = report.Refusal ?? "",
             WaitReason = report.WaitReason ?? "",
         };
+        if (report.AdminTokenFingerprint is { } fingerprint)
+        {
+            message.AdminTokenFingerprint = fingerprint;
+        }
+
+        return message;
+    }
 
     private static InitializationReport? ToReport(InitializationReportMessage? message)
     {
@@ -232,7 +239,8 @@ internal static class ProtobufMapper
 
         var refusal = message.Refusal.Length > 0 ? message.Refusal : null;
         var waitReason = message.WaitReason.Length > 0 ? message.WaitReason : null;
-        return new InitializationReport(message.Settings, message.HasFirstAdmin, accepted, refusal, waitReason);
+        uint? fingerprint = message.HasAdminTokenFingerprint ? message.AdminTokenFingerprint : null;
+        return new InitializationReport(message.Settings, fingerprint, accepted, refusal, waitReason);
     }
 
     private static ByteString ToBytes(ClusterProposal? proposal)

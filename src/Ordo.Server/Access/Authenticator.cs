@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Net;
 using System.Security.Cryptography;
 using System.Text;
@@ -48,6 +49,10 @@ internal sealed class Authenticator(
         new("admin", HashToken(token), [new AccessRule(Permission.Admin, "")]);
 
     public static byte[] HashToken(string token) => SHA256.HashData(Encoding.UTF8.GetBytes(token));
+
+    /// <summary>Returns a short hash by which members compare their admin tokens, or null for no token.</summary>
+    public static uint? GetFingerprint(string token) =>
+        token.Length == 0 ? null : BinaryPrimitives.ReadUInt32LittleEndian(HashToken(token));
 
     /// <summary>Counts a failed authentication. Returns false if the address has exceeded its limit.</summary>
     public bool TryCountFailure(IPAddress? address) => throttle.TryCountFailureWithinLimit(address);

@@ -143,7 +143,7 @@ internal sealed class MemberHost : IAsyncDisposable
     /// the task completes immediately.
     /// </summary>
     public Task FirstAdminCreatedTask =>
-        _options.HasFirstAdmin ? _supervisor.Milestones.FirstUserApplied : Task.CompletedTask;
+        _options.AdminTokenFingerprint is not null ? _supervisor.Milestones.FirstUserApplied : Task.CompletedTask;
 
     /// <inheritdoc cref="MemberMilestones.StopReason"/>
     public Task<string?> StopReasonTask => _supervisor.Milestones.StopReason;

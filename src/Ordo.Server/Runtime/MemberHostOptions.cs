@@ -35,10 +35,8 @@ internal sealed record MemberHostOptions : MemberSettings
 
     public ILogBackendProvider LogBackend { get; init; } = new RaftBackendProvider();
 
-    /// <summary>
-    /// Whether an admin token is configured. If so, the cluster must not serve clients until the admin user exists.
-    /// </summary>
-    public bool HasFirstAdmin { get; init; }
+    /// <inheritdoc cref="LifecycleOptions.AdminTokenFingerprint"/>
+    public uint? AdminTokenFingerprint { get; init; }
 
     /// <summary>The prefix that messages put before the name of a setting, such as <c>--</c> for the CLI.</summary>
     public string SettingPrefix { get; init; } = "--";
@@ -70,7 +68,7 @@ internal sealed record MemberHostOptions : MemberSettings
             InitializationRefusal = InitializationRefusal,
             DiscoveryPeriod = hasPeerPort ? DiscoveryPeriod : TimeSpan.Zero,
             SupportsPeerTls = CertificateProvider is not null,
-            HasFirstAdmin = HasFirstAdmin,
+            AdminTokenFingerprint = AdminTokenFingerprint,
             ServerVersion = ProductVersion.InformationalVersion,
             DataDirectory = DataDirectory,
             SettingPrefix = SettingPrefix,

@@ -140,7 +140,7 @@ public sealed class InitializationTests : IDisposable
         {
             "member list [1, 3]" => Defaults with { Members = [Defaults.Members[0], Defaults.Members[2]] },
             "peer TLS on" => Defaults with { SupportsPeerTls = true },
-            "admin token" => Defaults with { HasFirstAdmin = true },
+            "admin token" => Defaults with { AdminTokenFingerprint = 1 },
             _ => Defaults with { InitializationRefusal = problem },
         };
         Restart(3, options);

@@ -67,14 +67,18 @@ public sealed class InitializationTests
         Assert.Equal(OrdoErrorCode.AlreadyInitialized, await GetRejectionAsync(cluster, 1, AdminToken));
     }
 
-    [Fact]
-    public async Task Member_without_the_token_is_no_way_around_a_member_with_it()
+    [Theory]
+    [InlineData(null, AdminToken)]
+    [InlineData(AdminToken, "")]
+    [InlineData(AdminToken, "the-token-of-another-admin")]
+    public async Task Members_must_have_the_same_admin_token(string? coordinatorToken, string peerToken)
     {
         await using var cluster = new TestCluster(2, isInitialized: false);
+        cluster.ConfigureOptions = options => options with { FirstAdminToken = coordinatorToken ?? "" };
         await cluster.OpenPortsAsync(1);
-        cluster.ConfigureOptions = options => options with { FirstAdminToken = AdminToken };
+        cluster.ConfigureOptions = options => options with { FirstAdminToken = peerToken };
         await cluster.OpenPortsAsync(2);
-        Assert.Equal(OrdoErrorCode.Rejected, await GetRejectionAsync(cluster, 1));
+        Assert.Equal(OrdoErrorCode.Rejected, await GetRejectionAsync(cluster, 1, coordinatorToken));
     }
 
     [Fact]

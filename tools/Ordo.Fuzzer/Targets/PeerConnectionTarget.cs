@@ -34,7 +34,13 @@ internal sealed class PeerConnectionTarget : AsyncFuzzTarget
             handshake with
             {
                 SenderConfiguration = null,
-                InitializationReport = new("settings", HasFirstAdmin: true, SampleCluster.Proposal, "refusal", "wait"),
+                InitializationReport = new(
+                    "settings",
+                    AdminTokenFingerprint: 1,
+                    SampleCluster.Proposal,
+                    "refusal",
+                    "wait"
+                ),
                 OfferedProposal = SampleCluster.Proposal,
             },
         ];
