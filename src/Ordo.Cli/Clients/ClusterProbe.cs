@@ -1,4 +1,5 @@
 using Ordo.Client;
+using Ordo.CommandLine;
 
 namespace Ordo.Cli.Clients;
 
@@ -55,6 +56,7 @@ internal static class ClusterProbe
     /// retries until the timeout, because an election may be in progress.
     /// </summary>
     /// <exception cref="OrdoUnavailableException">No member answered.</exception>
+    /// <exception cref="CommandException">The members that answered belong to different clusters.</exception>
     internal static async Task<ClusterInfo> FetchMostCompleteStatusAsync(
         IReadOnlyList<Func<Task<ClusterInfo>>> members,
         TimeSpan timeout,
@@ -76,7 +78,7 @@ internal static class ClusterProbe
 
     /// <remarks>
     /// A member that has just started or has just lost its leader may report healthy members as unreachable. This
-    /// method therefore continues until a status shows a quorum and no unreachable or joining member.
+    /// method therefore continues until a status shows a quorum and no unreachable, awaited or joining member.
     /// </remarks>
     private static async Task<ClusterInfo> AskInTurnAsync(
         IReadOnlyList<Func<Task<ClusterInfo>>> members,
@@ -98,8 +100,28 @@ internal static class ClusterProbe
         await Task.WhenEach(requests).AnyAsync(request => request.IsCompletedSuccessfully);
         return await GetBestAsync() ?? await requests[^1];
 
-        async Task<ClusterInfo?> GetBestAsync() =>
-            (await Task.WhenAll(requests.Where(request => request.IsCompletedSuccessfully))).MinBy(CountUnknowns);
+        async Task<ClusterInfo?> GetBestAsync()
+        {
+            var answers = await Task.WhenAll(requests.Where(request => request.IsCompletedSuccessfully));
+            EnsureSameCluster(answers);
+            return answers.MinBy(CountUnknowns);
+        }
+    }
+
+    private static void EnsureSameCluster(ClusterInfo[] answers)
+    {
+        if (
+            answers.Where(answer => answer.Id is not null).DistinctBy(answer => answer.Id).ToList()
+            is [var first, var second, ..]
+        )
+        {
+            throw new CommandException(
+                $"Member {first.RespondingMemberId} belongs to cluster {first.Id}, but member "
+                    + $"{second.RespondingMemberId} belongs to cluster {second.Id}. Two clusters can issue the same "
+                    + "numbers. Check --server. If it is right, stop the members of the wrong cluster, and move their "
+                    + "data directories away."
+            );
+        }
     }
 
     private static async Task<T> CallAsync<T>(
@@ -123,12 +145,12 @@ internal static class ClusterProbe
         cluster.LeaderId is not null || cluster.Backend is { IsHealthy: true };
 
     /// <summary>
-    /// Scores how incomplete a cluster status is. Lower is better. Each unreachable or joining member adds 1, and so
-    /// does a responder that accepts no commands. A status without a quorum gets a penalty, so it always scores worse
-    /// than a status with a quorum.
+    /// Scores how incomplete a cluster status is. Lower is better. Each unreachable, awaited or joining member adds 1,
+    /// and so does a responder that accepts no commands. A status without a quorum gets a penalty, so it always scores
+    /// worse than a status with a quorum.
     /// </summary>
     private static int CountUnknowns(ClusterInfo cluster) =>
-        cluster.Members.Count(member => member.Role is "unreachable" or "joining")
+        cluster.Members.Count(member => member.Role is "unreachable" or "awaited" or "joining")
         + (cluster.Backend is { IsHealthy: false } ? 1 : 0)
         + (ReachesQuorum(cluster) ? 0 : 2 + cluster.Members.Count);
 }

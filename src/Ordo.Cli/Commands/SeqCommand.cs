@@ -352,7 +352,7 @@ internal static partial class SeqCommand
             { Register: null } => $"created {sequence.Name}; an earlier sequence with this name was removed, and the "
                 + $"removed sequence's next ID would have been {sequence.RemovedSequenceNextId}",
             _ => $"created {sequence.Name}; an earlier sequence with this name was removed. The new sequence may "
-                + "repeat the old numbers, unless its --start value is higher than all the old numbers.",
+                + "repeat the old numbers. To continue after them, run 'ordo seq advance'.",
         };
 
     private static IEnumerable<string> Describe(SequenceInfo sequence)

@@ -183,7 +183,9 @@ internal static partial class SeqResumeCommand
     {
         var newNames = run.HasResumedNewNames ? " and new names" : "";
         var resumed = $"Resumed {FormatCount(run.ResumedCount)}{newNames}.";
-        var raised = $"Raised {FormatCount(run.RaisedCount)} that did not need resuming.";
+        var raised =
+            $"Raised {FormatCount(run.RaisedCount)} that had already resumed. "
+            + "Check the numbers that were issued since then for duplicates.";
         return run switch
         {
             { HasChanged: false, Errors.Count: 0 } => "Nothing changed.",

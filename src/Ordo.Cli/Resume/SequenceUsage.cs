@@ -68,7 +68,8 @@ internal sealed class SequenceUsage
     {
         if (SequenceRules.ParseId(number) is not { } id)
         {
-            return "is not an ID, and the sequence has no format. Correct the row.";
+            return "is not an ID, and the sequence has no format. Correct the row. If the sequence should have a "
+                + $"format, run 'ordo seq rm {_sequence.Name}', and create it again with --format.";
         }
 
         KeepHighest(default, id, number);

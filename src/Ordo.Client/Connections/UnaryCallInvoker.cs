@@ -355,7 +355,7 @@ internal sealed class UnaryCallInvoker(
         if (remaining == TimeSpan.Zero)
         {
             throw new OrdoUnavailableException(
-                $"No member responded {WithinTimeoutPhrase}. Last error: {connections.LastFailureMessage}",
+                $"No member completed the request {WithinTimeoutPhrase}. Last error: {connections.LastFailureMessage}",
                 connections.ConnectFailures.Values.FirstOrDefault()
             );
         }

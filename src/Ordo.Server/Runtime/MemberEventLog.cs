@@ -6,8 +6,7 @@ using Ordo.StateMachine;
 namespace Ordo.Server.Runtime;
 
 /// <summary>
-/// Logs what changes in a running member: its role, the availability of its log, its quota usage, and the suspension
-/// after a restore.
+/// Logs what changes in a running member: its role, the availability of its log, and its quota usage.
 /// </summary>
 internal sealed partial class MemberEventLog(MemberHostOptions options, ILogger log)
 {
@@ -16,7 +15,6 @@ internal sealed partial class MemberEventLog(MemberHostOptions options, ILogger 
         .. Enum.GetValues<QuotaResource>().Select(resource => new QuotaMonitor(resource)),
     ];
     private (LogStatus Status, bool IsAvailable)? _lastLogged;
-    private bool _wasSuspended;
 
     /// <summary>
     /// Logs what changed in the last iteration of the event loop. Returns whether the member's role or the log's
@@ -25,7 +23,6 @@ internal sealed partial class MemberEventLog(MemberHostOptions options, ILogger 
     public bool LogChanges(Member member)
     {
         LogQuotaWarnings(member);
-        LogSuspensionChange(member);
         var status = member.LogBackend.Status;
         var isAvailable = member.LogBackend.Health.IsAvailable;
         if (
@@ -80,26 +77,6 @@ internal sealed partial class MemberEventLog(MemberHostOptions options, ILogger 
         }
     }
 
-    private void LogSuspensionChange(Member member)
-    {
-        // New names are resumed last, so they are suspended for as long as anything is.
-        var sequences = member.State.Sequences;
-        if (!member.IsCaughtUp || sequences.AreNewNamesSuspended == _wasSuspended)
-        {
-            return;
-        }
-
-        _wasSuspended = sequences.AreNewNamesSuspended;
-        if (_wasSuspended)
-        {
-            LogSuspended(sequences.SuspendedCount, sequences.Count);
-        }
-        else
-        {
-            LogResumed();
-        }
-    }
-
     [LoggerMessage(
         EventId = 11,
         Level = LogLevel.Information,
@@ -135,15 +112,4 @@ internal sealed partial class MemberEventLog(MemberHostOptions options, ILogger 
         Message = "Member {Member}: connected to {Backend} at {Endpoints}."
     )]
     private partial void LogBackendAvailable(int member, string backend, string endpoints);
-
-    [LoggerMessage(
-        EventId = 96,
-        Level = LogLevel.Warning,
-        Message = "New sequence names and {Suspended} of {Total} sequences are suspended after a restore. Export all "
-            + "numbers that are in use, and run 'ordo seq resume --used FILE --all'."
-    )]
-    private partial void LogSuspended(int suspended, int total);
-
-    [LoggerMessage(EventId = 97, Level = LogLevel.Information, Message = "Resumed all sequences and new names.")]
-    private partial void LogResumed();
 }

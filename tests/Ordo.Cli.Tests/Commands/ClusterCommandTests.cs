@@ -1,6 +1,7 @@
 using Ordo.Cli.Clients;
 using Ordo.Cli.Commands;
 using Ordo.Client;
+using Ordo.CommandLine;
 
 namespace Ordo.Cli.Tests.Commands;
 
@@ -32,6 +33,17 @@ public sealed class ClusterCommandTests
     [Fact]
     public async Task Status_prefers_the_most_complete_response() =>
         Assert.Same(UnreachableLeader, await FetchAsync(Member(NoLeader), Member(UnreachableLeader)));
+
+    [Fact]
+    public async Task Status_fails_if_a_restored_cluster_awaits_a_member_of_another_cluster()
+    {
+        var restored = CreateStatus(leader: 1, term: 1, "awaited");
+        Assert.Same(restored, await FetchAsync(Member(restored), Member(NoLeader with { Id = null })));
+
+        var other = Healthy with { Id = Guid.NewGuid(), RespondingMemberId = 2 };
+        var failure = await Assert.ThrowsAsync<CommandException>(() => FetchAsync(Member(restored), Member(other)));
+        Assert.Contains($"member 2 belongs to cluster {other.Id}", failure.Message, StringComparison.Ordinal);
+    }
 
     [Fact]
     public async Task Status_waits_for_an_election()
