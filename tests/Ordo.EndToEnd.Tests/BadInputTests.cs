@@ -138,7 +138,10 @@ public sealed class BadInputTests(SharedMember shared)
             cluster.GetMemberClient(1).ApiAddress
         );
         Assert.Contains("last: 120", output);
-        Assert.Equal(["name     last  step", "tickets  120   10"], await cluster.RunOrdoAndGetOutputAsync("seq", "ls"));
+        Assert.Equal(
+            ["name     last  step  state", "tickets  120   10    active"],
+            await cluster.RunOrdoAndGetOutputAsync("seq", "ls")
+        );
         Assert.Equal(
             ["tickets keeps new keys for 36 hours"],
             await cluster.RunOrdoAndGetOutputAsync("seq", "set", "tickets", "--key-retention", "36h")

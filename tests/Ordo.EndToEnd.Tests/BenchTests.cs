@@ -87,7 +87,7 @@ public sealed class BenchTests
         Assert.StartsWith("callers", output[0], StringComparison.Ordinal);
         Assert.StartsWith("6 ", output[1], StringComparison.Ordinal);
         Assert.StartsWith("No ID was lost or duplicated: ", output[^1], StringComparison.Ordinal);
-        Assert.Equal(["name  last  step"], await cluster.RunOrdoAndGetOutputAsync("seq", "ls"));
+        Assert.Equal(["name  last  step  state"], await cluster.RunOrdoAndGetOutputAsync("seq", "ls"));
 
         (
             await cluster.RunOrdoAsync([
@@ -179,7 +179,7 @@ public sealed class BenchTests
         );
         Assert.Equal(1, await bench.TerminateAndWaitAsync());
         Assert.Contains("was interrupted", Assert.Single(bench.ErrorLines), StringComparison.Ordinal);
-        Assert.Equal(["name  last  step"], await cluster.RunOrdoAndGetOutputAsync("seq", "ls"));
+        Assert.Equal(["name  last  step  state"], await cluster.RunOrdoAndGetOutputAsync("seq", "ls"));
     }
 
     [Fact]

@@ -128,8 +128,8 @@ internal static class Initialization
     private static Task RequestAsync(ActionContext context, Host host) =>
         RecordClusterIdAsync(context, host, HttpMethod.Post, "/v1/cluster/init");
 
-    private static Task RecordClusterIdsAsync(ActionContext context) =>
-        Task.WhenAll(
+    private static async Task RecordClusterIdsAsync(ActionContext context) =>
+        await Task.WhenAll(
             context.Cluster.Members.Select(member =>
                 RequestErrors.TryAsync(() => RecordClusterIdAsync(context, member.Host, HttpMethod.Get, "/v1/cluster"))
             )
