@@ -54,7 +54,7 @@ public sealed class MemoryLimitTests
 
         TestChildProcess StartMember()
         {
-            var environment = new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = "0x18000000" };
+            var environment = new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = "18000000" };
             return TestChildProcess.Start(
                 folder.Path,
                 Repository.OrdoExecutablePath,

@@ -46,7 +46,12 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
             DirectoryState.Uninitialized when externalLog is ExternalLogState.Unavailable log => log.Reason,
             DirectoryState.Uninitialized when admission.Identity.DiscoveredClusterId != Guid.Empty =>
                 $"This member does not belong to cluster {admission.Identity.DiscoveredClusterId} yet. If it has run "
-                    + $"before, check the path of its data directory. {JoinAdvice}",
+                    + "before, check the path of its data directory. "
+                    + (
+                        options.LogBackend.StoresLogLocally
+                            ? $"To add it, run 'ordo cluster add {self.PeerAddress}'."
+                            : JoinAdvice
+                    ),
 
             // Initialization comes last, because it repeats the numbers of a cluster that existed before.
             DirectoryState.Uninitialized =>
