@@ -28,6 +28,9 @@ public sealed class FullEtcdTests
         try
         {
             await server.StartAsync(TestContext.Current.CancellationToken);
+            await _clock.RunUntilAsync(
+                server.MemberHost.InitializeClusterAsync(TimeSpan.FromHours(1), TestContext.Current.CancellationToken)
+            );
             await _clock.RunUntilAsync(TestCluster.WaitUntilReadyAsync(server));
 
             await FillAsync(etcd);
@@ -80,6 +83,7 @@ public sealed class FullEtcdTests
                 Members = [member],
                 DataDirectory = member.Data,
                 Clock = _clock,
+                DiscoveryPeriod = TimeSpan.Zero,
                 LogBackendName = "etcd",
                 EtcdOptions = new EtcdBackendOptions
                 {
