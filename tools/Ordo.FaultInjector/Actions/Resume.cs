@@ -58,7 +58,7 @@ internal sealed class Resume(ActionContext context)
         }
     }
 
-    /// <summary>Searches the audit log, which the members have begun anew since the restore.</summary>
+    /// <summary>Searches the audit log, which holds only the entries since the restore.</summary>
     private bool HasRecordedFirstBatch() =>
         context.Cluster.Members.Any(member => member.Host.Server.HasPrinted("hasMore: true"));
 
