@@ -13,6 +13,7 @@ public sealed partial class RaftMachine
     private LogIndex _replicatedIndex;
 
     private long _appendedBytesAtLastLimitCheck;
+    private long _lastSentSnapshotBytes;
 
     // On a leader, the metadata of the snapshot that is being sent.
     private SnapshotPart? _outgoingSnapshot;
@@ -57,8 +58,12 @@ public sealed partial class RaftMachine
     /// </summary>
     public void DiscardEntriesOverLimit()
     {
+        // A transfer starts again if the entries after its snapshot are discarded. A larger snapshot takes longer to
+        // send, so under a fixed limit, even slow writes could keep a follower from ever catching up.
+        var limitBytes = Math.Max(_options.MaxRetainedLogBytes, _lastSentSnapshotBytes);
+
         // The check visits every retained entry. Running it rarely keeps the cost per entry constant.
-        var intervalBytes = _options.MaxRetainedLogBytes / 4;
+        var intervalBytes = limitBytes / 4;
         if (_log.TotalAppendedBytes - _appendedBytesAtLastLimitCheck < intervalBytes)
         {
             return;
@@ -66,7 +71,7 @@ public sealed partial class RaftMachine
 
         _appendedBytesAtLastLimitCheck = _log.TotalAppendedBytes;
         var last = LogIndex.Min(_lastApplied, _log.FlushedIndex);
-        _log.CompactTo(_log.FindCompactionIndex(last, int.MaxValue, _options.MaxRetainedLogBytes - intervalBytes));
+        _log.CompactTo(_log.FindCompactionIndex(last, int.MaxValue, limitBytes - intervalBytes));
     }
 
     /// <summary>Discards entries that a durable local snapshot includes.</summary>
@@ -99,6 +104,7 @@ public sealed partial class RaftMachine
         if (Role == RaftRole.Leader && IsSendingSnapshot() && _log.TermAt(snapshot.Index) is not null)
         {
             _outgoingSnapshot = snapshot;
+            _lastSentSnapshotBytes = snapshot.TotalBytes;
         }
         else
         {

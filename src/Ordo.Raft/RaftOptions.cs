@@ -90,7 +90,8 @@ public sealed record RaftOptions
 
     /// <summary>
     /// About how many bytes of applied entries may stay in memory for followers that lag behind or are receiving a
-    /// snapshot. A follower that needs older entries gets a new snapshot. The default is 1 GiB.
+    /// snapshot. A follower that needs older entries gets a new snapshot. If the last snapshot that this member sent
+    /// was larger, its size is the limit instead. The default is 1 GiB.
     /// </summary>
     public long MaxRetainedLogBytes { get; init; } = 1024L * 1024 * 1024;
 

@@ -1,3 +1,4 @@
+using Ordo.Primitives;
 using Ordo.Raft;
 using Ordo.StateMachine;
 
@@ -7,6 +8,7 @@ namespace Ordo.Replication.Tests;
 public sealed class LogMemoryTests
 {
     private const int MessageBytes = 50_000;
+    private const int MessagesPerRetainedLog = ThreeMemberCluster.MaxRetainedLogBytes / MessageBytes;
 
     private static readonly PublishCommand Publish = new("t", [new MessageContent(new byte[MessageBytes])]);
 
@@ -33,13 +35,29 @@ public sealed class LogMemoryTests
     public void Follower_that_lags_beyond_the_retained_log_gets_a_snapshot()
     {
         var follower = _cluster.FirstFollowerId;
-        _cluster.IsolatedMemberIds.Add(follower);
-        PublishMessages(count: (ThreeMemberCluster.MaxRetainedLogBytes / MessageBytes) + 5);
 
-        _cluster.IsolatedMemberIds.Clear();
-        _cluster.RunUntil(() => _cluster[follower].AppliedIndex == _cluster[_cluster.LeaderId].AppliedIndex);
+        LagAndCatchUp(follower, MessagesPerRetainedLog + 5);
 
         Assert.Contains(_cluster.EventsByMember[follower].Delivered, delivered => delivered is SnapshotInstalled);
+    }
+
+    [Fact]
+    public void Leader_retains_a_log_that_is_smaller_than_the_snapshot_that_it_has_sent()
+    {
+        var follower = _cluster.FirstFollowerId;
+
+        LagAndCatchUp(follower, 3 * MessagesPerRetainedLog);
+        LagAndCatchUp(follower, MessagesPerRetainedLog + 5);
+
+        Assert.Single(_cluster.EventsByMember[follower].Delivered, delivered => delivered is SnapshotInstalled);
+    }
+
+    private void LagAndCatchUp(MemberId follower, int messageCount)
+    {
+        _cluster.IsolatedMemberIds.Add(follower);
+        PublishMessages(messageCount);
+        _cluster.IsolatedMemberIds.Clear();
+        _cluster.RunUntil(() => _cluster[follower].AppliedIndex == _cluster[_cluster.LeaderId].AppliedIndex);
     }
 
     private void PublishMessages(int count)
