@@ -126,13 +126,22 @@ public sealed class TlsProtocolNegotiationTests : IDisposable
         return request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
     }
 
-    private Task<MultiProtocolPortHarness> StartTlsServerAsync(int maxConnections = 100) =>
-        MultiProtocolPortHarness.StartAsync(
+    private Task<MultiProtocolPortHarness> StartTlsServerAsync(int maxConnections = 100)
+    {
+        // The first certificate chain of a process loads the system's root certificates, which is slow on a busy
+        // machine. Build the chain before the handshake, because Kestrel times the handshake with the real clock.
+        var context = SslStreamCertificateContext.Create(
+            _serverCertificate,
+            additionalCertificates: null,
+            offline: true
+        );
+        return MultiProtocolPortHarness.StartAsync(
             maxConnections,
             tls: new TlsHandshakeCallbackOptions
             {
                 OnConnection = _ =>
-                    ValueTask.FromResult(new SslServerAuthenticationOptions { ServerCertificate = _serverCertificate }),
+                    ValueTask.FromResult(new SslServerAuthenticationOptions { ServerCertificateContext = context }),
             }
         );
+    }
 }
