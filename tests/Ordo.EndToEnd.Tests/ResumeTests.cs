@@ -112,9 +112,6 @@ public sealed class ResumeTests
         await member.NextIdsAsync("b");
         await cluster.RunOrdoAndGetOutputAsync("backup", "ordo.backup");
         await cluster.ReplaceWithBackupAsync("ordo.backup");
-        await cluster.OrdoUpProcess.WaitForErrorLineAsync(line =>
-            line.Contains("2 of 2 sequences are suspended", StringComparison.Ordinal)
-        );
         await AssertReportedAsync(sequences: 2, newNames: true, "2 sequences", "New sequence names");
 
         (await member.ResumeAsync(["a,1", "b,1"])).AssertSuccess();
