@@ -33,7 +33,7 @@ public sealed record Handshake(
     string ServerVersion = ""
 )
 {
-    /// <summary>Whether the sender can take part in an initialization. Null if it belongs to a cluster.</summary>
+    /// <summary>Whether the sender can participate in an initialization. Null if it belongs to a cluster.</summary>
     public InitializationReport? InitializationReport { get; init; }
 
     /// <summary>The proposal that the sender of a probe asks the receiver to accept, or null.</summary>

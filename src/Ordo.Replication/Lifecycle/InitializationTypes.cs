@@ -58,7 +58,7 @@ public sealed record ClusterProposal(Guid ClusterId, Guid AttemptId, IReadOnlyDi
 /// <param name="AdminTokenFingerprint">A short hash of the member's admin token, or null if it has none.</param>
 /// <param name="AcceptedProposal">The proposal that the directory has durably accepted, or null.</param>
 /// <param name="Refusal">Why the member refuses to create a cluster, or null.</param>
-/// <param name="WaitReason">Why the member cannot take part yet, or null.</param>
+/// <param name="WaitReason">Why the member cannot participate yet, or null.</param>
 public sealed record InitializationReport(
     string Settings,
     uint? AdminTokenFingerprint = null,

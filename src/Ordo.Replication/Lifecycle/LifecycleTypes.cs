@@ -22,7 +22,7 @@ public sealed record LifecycleOptions
     public string? InitializationRefusal { get; init; }
 
     /// <summary>
-    /// How long a member with an empty data directory listens for an existing cluster before it takes part in an
+    /// How long a member with an empty data directory listens for an existing cluster before it participates in an
     /// initialization. The period begins when the member starts. Zero skips this wait.
     /// </summary>
     public TimeSpan DiscoveryPeriod { get; init; }

@@ -51,7 +51,7 @@ internal sealed partial class PeerHost : IPeerHost, IAsyncDisposable
 
     /// <remarks>
     /// The value comes from the cluster configuration. Without one, TLS is required if this member has certificates.
-    /// An unauthenticated peer can then neither take part in an initialization nor prevent one.
+    /// An unauthenticated peer can then neither participate in an initialization nor prevent one.
     /// </remarks>
     public bool RequiresTls =>
         Lifecycle.Status.Identity.Configuration?.RequiresPeerTls ?? _options.CertificateProvider is not null;
