@@ -17,7 +17,7 @@ internal enum CommandClass
     /// <summary>A command with which a member cleans up after the user, such as the expiry of a lease.</summary>
     Cleanup,
 
-    /// <summary>A member's change of the feature level or the quotas. No later command may overtake it.</summary>
+    /// <summary>A member's change of the feature level or the budget. No later command may overtake it.</summary>
     Prerequisite,
 }
 
@@ -36,7 +36,7 @@ internal readonly record struct CommandSource(ulong UserId, CommandClass Class)
         var command = input.Command;
         if (input.Principal == Principal.System)
         {
-            if (command is RaiseFeatureLevelCommand or SetQuotasCommand)
+            if (command is RaiseFeatureLevelCommand or SetMemoryBudgetCommand)
             {
                 return new CommandSource(SystemUserId, CommandClass.Prerequisite);
             }

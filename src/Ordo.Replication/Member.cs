@@ -38,7 +38,7 @@ public sealed class Member
     private readonly LinearizableReadQueue _reads;
     private readonly StateHashChecker _stateHashChecker;
     private readonly MembershipManager _membershipManager;
-    private readonly QuotaProposer _quotaProposer;
+    private readonly MemoryBudgetProposer _budgetProposer;
     private readonly LeaseExpirer _leaseExpirer;
     private readonly MemberEffects _effects = new();
     private readonly SortedDictionary<MemberId, (MemberStatus Status, Instant ReceivedAt)> _peerStatuses = new(
@@ -87,7 +87,7 @@ public sealed class Member
             options.SupportsPeerTls,
             recovered.StateMachineState.Modules.MaxFeatureLevel
         );
-        _quotaProposer = new QuotaProposer(options.QuotaCapacity);
+        _budgetProposer = new MemoryBudgetProposer(options.MaxBudgetBytes);
         _stateHashChecker = new StateHashChecker { ParticipatingMemberCount = HashCheckMemberCount };
         Incarnation = recovered.IncarnationRecord.Incarnation;
         FlushedRecordNumber = recovered.IncarnationRecord.RecordNumber;
@@ -153,8 +153,8 @@ public sealed class Member
         LogBackend.BeginStep(time);
         Pacer.BeginStep(Now, Configuration);
 
-        // Propose the quotas before handling the inputs, so that they apply even to the first client command.
-        ProposeQuotas();
+        // Propose the budget before handling the inputs, so that it applies even to the first client command.
+        ProposeMemoryBudget();
         foreach (var input in inputs)
         {
             HandleInput(input);
@@ -426,12 +426,12 @@ public sealed class Member
         }
     }
 
-    private void ProposeQuotas()
+    private void ProposeMemoryBudget()
     {
-        var smallest = Now >= _nextStatusBroadcastAt && IsCaughtUp ? GetSmallestQuotaCapacity() : null;
+        var smallest = Now >= _nextStatusBroadcastAt && IsCaughtUp ? GetSmallestBudgetCapacity() : null;
         if (
             LogBackend.Health.CommandRejection is not null
-            || _quotaProposer.TryStartProposal(State.Quotas.CurrentQuotas, smallest) is not { } command
+            || _budgetProposer.TryStartProposal(State.Quotas.BudgetBytes, smallest) is not { } command
         )
         {
             return;
@@ -440,7 +440,7 @@ public sealed class Member
         if (
             _proposals.EnqueueOrReject(
                 new SubmitCommandInput(
-                    _quotaProposer,
+                    _budgetProposer,
                     command,
                     SessionRequestId: null,
                     Instant.DistantFuture,
@@ -451,22 +451,22 @@ public sealed class Member
             { } failure
         )
         {
-            _quotaProposer.OnFailed(failure);
+            _budgetProposer.OnFailed(failure);
         }
     }
 
     /// <summary>
-    /// Returns the largest quotas that every member has enough memory for, or null until all members have reported
+    /// Returns the largest budget that every member has enough memory for, or null until all members have reported
     /// their capacity.
     /// </summary>
-    private Quotas? GetSmallestQuotaCapacity()
+    private long? GetSmallestBudgetCapacity()
     {
-        var smallest = _options.QuotaCapacity;
+        var smallest = _options.MaxBudgetBytes;
         foreach (var entry in Configuration.Members)
         {
             if (_peerStatuses.TryGetValue(entry.Id, out var peer))
             {
-                smallest = Quotas.Min(smallest, peer.Status.QuotaCapacity);
+                smallest = Math.Min(smallest, peer.Status.MaxBudgetBytes);
             }
             else if (entry.Id != _options.RaftOptions.Self)
             {
@@ -757,7 +757,7 @@ public sealed class Member
             ClusterTimeReport: default,
             new IncarnationRecord(Incarnation, FlushedRecordNumber),
             State.Hash,
-            _options.QuotaCapacity,
+            _options.MaxBudgetBytes,
             _flushTime
         );
         LogBackend.PublishStatus(status, _effects);

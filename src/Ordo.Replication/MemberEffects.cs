@@ -141,7 +141,7 @@ public sealed record SnapshotToSave(LogIndex Index, Term Term, StateSnapshot Sta
 /// member later starts with an older copy of its data directory.
 /// </param>
 /// <param name="StateHash">The hash of the state at <paramref name="AppliedIndex"/>, which peers compare.</param>
-/// <param name="QuotaCapacity">The largest quotas that the member has enough memory for.</param>
+/// <param name="MaxBudgetBytes">The largest memory budget that the member has enough memory for.</param>
 /// <param name="FlushTime">See <see cref="LocalMemberInfo.FlushTime"/>.</param>
 public sealed record MemberStatus(
     ConsensusRole Role,
@@ -149,7 +149,7 @@ public sealed record MemberStatus(
     ClusterTimeReport ClusterTimeReport,
     IncarnationRecord LastFlushedRecord,
     StateHash StateHash,
-    Quotas QuotaCapacity = default,
+    long MaxBudgetBytes = 0,
     TimeSpan FlushTime = default
 ) : PeerMessage;
 

@@ -63,10 +63,10 @@ public sealed record MemberOptions
     public long MinStateBytesToDiscardEntries { get; init; } = 16L * 1024 * 1024;
 
     /// <summary>
-    /// The largest quotas that this member has enough memory for. The cluster uses the lowest values among all its
+    /// The largest budget that this member has enough memory for. The cluster uses the lowest value among all its
     /// members.
     /// </summary>
-    public Quotas QuotaCapacity { get; init; } = Quotas.Default;
+    public long MaxBudgetBytes { get; init; } = MemoryBudget.DefaultBytes;
 
     /// <summary>
     /// How many log entries stay in memory after they are included in a snapshot. They let a slightly lagging follower

@@ -1,8 +1,8 @@
 namespace Ordo.StateMachine;
 
 /// <summary>
-/// The maximum number of records in each table. <see cref="Quotas"/> additionally limits the size of the tables in
-/// bytes.
+/// The maximum number of records in each table. These limits bound the work of a command and of capturing a snapshot,
+/// however large the <see cref="MemoryBudget"/> is.
 /// </summary>
 /// <remarks>
 /// All members must use the same limits, so they are not configurable. Only tests use other values.
@@ -12,7 +12,7 @@ public sealed record StateLimits
     /// <summary>
     /// The limit of a table that may grow with the members' memory. It keeps counts from overflowing.
     /// </summary>
-    private const int LimitedByMemory = 1_000_000_000;
+    internal const int LimitedByMemory = 1_000_000_000;
 
     public static StateLimits Default { get; } = new();
 
@@ -25,9 +25,7 @@ public sealed record StateLimits
     /// <summary>The maximum number of idempotency keys.</summary>
     public int MaxIdempotencyKeys { get; init; } = LimitedByMemory;
 
-    /// <summary>
-    /// The maximum number of register entries. An entry with a 36-character idempotency key uses about 70 bytes.
-    /// </summary>
+    /// <summary>The maximum number of register entries.</summary>
     public int MaxRetainedRegisterNumbers { get; init; } = LimitedByMemory;
 
     /// <summary>The maximum number of open sessions. An idle session uses about 300 bytes.</summary>
@@ -39,8 +37,8 @@ public sealed record StateLimits
     public int MaxStoredResponses { get; init; } = 1_048_576;
 
     /// <summary>
-    /// How many bytes of sessions, and how many of stored responses, each user may hold even if the cluster's quota is
-    /// full. A user cannot evict the sessions that other users have abandoned, and must not be locked out by them.
+    /// How many bytes of sessions, and how many of stored responses, each user may hold regardless of all other
+    /// limits. A client needs a session even for the commands that free memory.
     /// </summary>
     public int GuaranteedSessionBytesPerUser { get; init; } = 8 * 1024;
 
@@ -55,7 +53,7 @@ public sealed record StateLimits
     public int MaxSessionsEvictedPerCommand { get; init; } = 16;
 
     /// <summary>
-    /// The maximum number of topics. The same limit applies separately to the total number of consumers.
+    /// The maximum number of topics. The same limit applies separately to all consumers and skipped messages together.
     /// </summary>
     public int MaxTopics { get; init; } = 10_000;
 
@@ -81,4 +79,21 @@ public sealed record StateLimits
     /// delaying the command for long.
     /// </summary>
     public int MaxSessionsExpiredPerCommand { get; init; } = 16;
+
+    /// <summary>The number of archived register entries after which a command stops removing them.</summary>
+    public int MaxEntriesPurgedPerCommand { get; init; } = 4096;
+
+    internal long GetMaxCount(QuotaResource resource) =>
+        resource switch
+        {
+            QuotaResource.Sequences => MaxSequences,
+            QuotaResource.Keys => MaxIdempotencyKeys,
+            QuotaResource.Registers => MaxRetainedRegisterNumbers,
+            QuotaResource.Sessions => MaxSessions,
+            QuotaResource.Responses => MaxStoredResponses,
+            QuotaResource.Topics or QuotaResource.Consumers => MaxTopics,
+            QuotaResource.Leases => MaxLeases,
+            QuotaResource.Locks => MaxLockClaims,
+            _ => LimitedByMemory,
+        };
 }

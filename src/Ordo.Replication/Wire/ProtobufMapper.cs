@@ -111,8 +111,7 @@ internal static class ProtobufMapper
             LastFlushedRecord = ToMessage(status.LastFlushedRecord),
             ContentHash = status.StateHash.ContentHash,
             ResultChainHash = status.StateHash.ResultChainHash,
-            MaxTopicBytes = status.QuotaCapacity.MaxTotalTopicBytes,
-            MaxOtherStateBytes = status.QuotaCapacity.MaxNonTopicStateBytes,
+            MaxBudgetBytes = status.MaxBudgetBytes,
             FlushTimeMicroseconds = uint.CreateSaturating(status.FlushTime.TotalMicroseconds),
         };
 
@@ -123,8 +122,7 @@ internal static class ProtobufMapper
             return null;
         }
 
-        var quotaCapacity = new Quotas(message.MaxTopicBytes, message.MaxOtherStateBytes);
-        if (!quotaCapacity.IsValid)
+        if (!MemoryBudget.IsValid(message.MaxBudgetBytes))
         {
             return null;
         }
@@ -135,7 +133,7 @@ internal static class ProtobufMapper
             new ClusterTimeReport(message.ClusterTimeMs, message.IsClusterTimeConfirmed),
             ToRecord(message.LastFlushedRecord),
             new StateHash(message.ContentHash, message.ResultChainHash),
-            quotaCapacity,
+            message.MaxBudgetBytes,
             TimeSpan.FromMicroseconds(message.FlushTimeMicroseconds)
         );
     }

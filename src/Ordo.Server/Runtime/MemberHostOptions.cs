@@ -84,7 +84,7 @@ internal sealed record MemberHostOptions : MemberSettings
             SnapshotIntervalBytes = SnapshotEveryBytes,
             MaxPendingCommands = MaxPendingRequests,
             MaxWaitingBytes = EffectiveMemoryBytes / 4,
-            QuotaCapacity = Quotas.FromAvailableMemory(EffectiveMemoryBytes, MaxTopicBytes),
+            MaxBudgetBytes = MemoryBudget.FromHeapSize(EffectiveMemoryBytes),
             SupportsPeerTls = CertificateProvider is not null,
             InitialConfiguration = identity.Configuration!,
             RaftOptions = new RaftOptions

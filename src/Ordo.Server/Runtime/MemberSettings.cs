@@ -51,16 +51,6 @@ public record MemberSettings
     public int SegmentBytes { get; set; } = 16 * 1024 * 1024;
 
     /// <summary>
-    /// The maximum total size of all topic messages and checkpoints, in bytes (<c>topics:maxBytes</c>).
-    /// </summary>
-    /// <remarks>
-    /// 1 MiB to 16 GiB. Default 256 MiB. The cluster uses a lower limit if any member has a lower value for this
-    /// setting, or too little memory.
-    /// </remarks>
-    [Setting("topics:maxBytes"), Range(1L << 20, 16L << 30, ErrorMessage = "{1} to {2} bytes")]
-    public long MaxTopicBytes { get; set; } = 256L * 1024 * 1024;
-
-    /// <summary>
     /// How often the cluster deletes empty container nodes and expired TTL nodes (<c>tree:sweepIntervalMs</c>).
     /// </summary>
     /// <remarks>100 ms to 60 s. Default 2 s.</remarks>
@@ -69,8 +59,8 @@ public record MemberSettings
 
     /// <summary>The heap size in bytes that this member plans for (<c>quotas:memoryBytes</c>).</summary>
     /// <remarks>
-    /// The cluster calculates its quotas from the smallest heap size of any member. The default, 0, means the heap
-    /// limit of the process. Set it if the member shares its process or its machine.
+    /// The cluster derives its memory budget from the smallest heap size of any member. The default, 0, means the
+    /// heap limit of the process. Set it if the member shares its process or its machine.
     /// </remarks>
     [Setting("quotas:memoryBytes"), Range(0, 1L << 40, ErrorMessage = "{1} to {2} bytes")]
     public long MemoryBytes { get; set; }

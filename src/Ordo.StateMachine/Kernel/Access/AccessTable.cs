@@ -18,8 +18,6 @@ internal enum AccessRecordKind : byte
 /// <summary>The users and their permissions. While there are no users, every client may do everything.</summary>
 internal sealed class AccessTable : StateModule, IAccessView
 {
-    private const int MaxUsers = 1000;
-
     private readonly IncrementalStateHash _contentHash;
     private readonly SessionTable _sessions;
     private readonly UserRevocationTable _userRevocations;
@@ -112,7 +110,7 @@ internal sealed class AccessTable : StateModule, IAccessView
             users.Add(BuildUserFromGrant(request, existing, context.LogPosition));
         }
 
-        if (users.Count > MaxUsers)
+        if (users.Count > AccessUser.MaxUsers)
         {
             return CommandResult.Transient(CommandStatus.UserLimitExceeded);
         }

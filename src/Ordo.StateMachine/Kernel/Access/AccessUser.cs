@@ -86,16 +86,13 @@ public sealed record AccessUser(string Name, ReadOnlyMemory<byte> TokenHash, IRe
 {
     public const int TokenHashLength = 32;
 
-    /// <summary>
-    /// The percentage of each cluster-wide quota that a user may use by default. The default for a cluster admin is 100
-    /// percent.
-    /// </summary>
-    public const int DefaultQuotaPercent = 25;
+    public const int MaxUsers = 1000;
 
     private const int MaxRules = 100;
 
     /// <summary>
-    /// The percentage of each cluster-wide quota that the user may use, from 1 to 100, or 0 for the default.
+    /// The percentage of the memory budget and of each maximum record count that an admin has limited the user to, or
+    /// 0 if no admin has set one.
     /// </summary>
     public int QuotaPercent { get; init; }
 
@@ -123,18 +120,8 @@ public sealed record AccessUser(string Name, ReadOnlyMemory<byte> TokenHash, IRe
     /// <summary>Whether the user has the admin permission on all resources, and so administers the cluster.</summary>
     public bool IsClusterAdmin => HasPermission(Permission.Admin, "");
 
-    /// <summary>
-    /// The percentage of each cluster-wide quota that the user may use. This is <see cref="QuotaPercent"/>, or the
-    /// default if that is 0.
-    /// </summary>
-    public int EffectiveQuotaPercent
-    {
-        get
-        {
-            var defaultPercent = IsClusterAdmin ? 100 : DefaultQuotaPercent;
-            return QuotaPercent > 0 ? QuotaPercent : defaultPercent;
-        }
-    }
+    /// <summary>The <see cref="QuotaPercent"/>, or 100 if no admin has set one.</summary>
+    public int EffectiveQuotaPercent => QuotaPercent > 0 ? QuotaPercent : 100;
 
     /// <summary>
     /// Returns whether the user has a permission on the named sequence or topic. Pass an empty name to check for the

@@ -22,8 +22,7 @@ public sealed record SetAccessCommand(
 ) : Command
 {
     /// <summary>
-    /// The percentage of each cluster-wide quota that the user may use, from 1 to 100, or 0 to keep the current
-    /// percentage.
+    /// The new <see cref="AccessUser.QuotaPercent"/>, from 1 to 100, or 0 to keep the current percentage.
     /// </summary>
     public int QuotaPercent { get; init; }
 

@@ -3,20 +3,24 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>Whose quota a command has exceeded.</summary>
+/// <summary>Whose limit a command has exceeded.</summary>
 public enum QuotaScope
 {
-    /// <summary>The quota of the whole cluster.</summary>
+    /// <summary>The cluster is full, except for what is reserved for other users and for more important data.</summary>
     Cluster,
 
-    /// <summary>
-    /// The quota of the user who sent the command. A user's quota is a percentage of the cluster's quota.
-    /// </summary>
+    /// <summary>The limit that an admin has set for the user. See <see cref="AccessUser.QuotaPercent"/>.</summary>
     User,
 }
 
 /// <summary>The payload of <see cref="CommandStatus.QuotaExceeded"/>.</summary>
-public sealed record ExceededQuota(QuotaResource Resource, QuotaScope Scope) : ResultPayload
+/// <param name="Resource">The kind of data that the command would have added.</param>
+/// <param name="LargestResource">
+/// The kind of data that takes the most memory in the scope. Null if the command has exceeded the maximum number of
+/// records instead of the memory.
+/// </param>
+public sealed record ExceededQuota(QuotaResource Resource, QuotaScope Scope, QuotaResource? LargestResource = null)
+    : ResultPayload
 {
     internal static ResultDefinition Definition { get; } = new(kind: 1, Read);
 
@@ -32,12 +36,25 @@ public sealed record ExceededQuota(QuotaResource Resource, QuotaScope Scope) : R
     {
         writer.WriteByte((byte)Resource);
         writer.WriteByte((byte)Scope);
+        writer.WriteBool(LargestResource.HasValue);
+        if (LargestResource is { } largest)
+        {
+            writer.WriteByte((byte)largest);
+        }
     }
 
     private static ExceededQuota Read(ref ByteReader reader)
     {
-        var quota = new ExceededQuota((QuotaResource)reader.ReadByte(), (QuotaScope)reader.ReadByte());
-        if (!Enum.IsDefined(quota.Resource) || !Enum.IsDefined(quota.Scope))
+        var quota = new ExceededQuota(
+            (QuotaResource)reader.ReadByte(),
+            (QuotaScope)reader.ReadByte(),
+            reader.ReadBool() ? (QuotaResource)reader.ReadByte() : null
+        );
+        if (
+            !Enum.IsDefined(quota.Resource)
+            || !Enum.IsDefined(quota.Scope)
+            || !Enum.IsDefined(quota.LargestResource ?? quota.Resource)
+        )
         {
             reader.MarkFailed();
         }

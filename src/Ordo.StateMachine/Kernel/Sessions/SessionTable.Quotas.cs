@@ -9,12 +9,6 @@ namespace Ordo.StateMachine;
 /// </remarks>
 internal sealed partial class SessionTable
 {
-    /// <summary>
-    /// The oldest request of a session may exceed the response quota by this much. Each client can then still complete
-    /// one request at a time while a burst fills the quota.
-    /// </summary>
-    private const int OldestRequestExtraPercent = 10;
-
     /// <summary>Evicts the sessions that have been idle longest. Returns a rejection if there are none.</summary>
     private CommandResult? FreeSpaceForSession(CommandContext context)
     {
@@ -67,10 +61,12 @@ internal sealed partial class SessionTable
         {
             if (remainingEvictions == 0 || FindIdleResponseHolder(owner, context.ClusterTimeMs) is not { } idle)
             {
+                // The oldest request of a session has a higher priority. Each client can then still complete one
+                // request at a time while a burst fills the quota.
                 var bytesOnly = needed with { RecordCount = 0 };
                 return session.HasResponseBelow(number)
                     ? rejection
-                    : quotas.CheckQuota(QuotaResource.Responses, context.User, bytesOnly, OldestRequestExtraPercent);
+                    : quotas.CheckQuota(QuotaResource.Responses, context.User, bytesOnly, QuotaPriority.Session);
             }
 
             Remove(idle);
@@ -87,7 +83,5 @@ internal sealed partial class SessionTable
             : null;
 
     private CommandResult? CheckQuota(QuotaResource resource, AccessUser? user, long ownedBytes, QuotaUsage needed) =>
-        ownedBytes < limits.GuaranteedSessionBytesPerUser
-            ? quotas.CheckUserQuota(resource, user, needed)
-            : quotas.CheckQuota(resource, user, needed);
+        ownedBytes < limits.GuaranteedSessionBytesPerUser ? null : quotas.CheckQuota(resource, user, needed);
 }

@@ -183,7 +183,7 @@ internal sealed class LeaseTable(ModuleServices services) : StateModule, ILeases
                 return NotFound;
             }
 
-            if (services.Quotas.CheckUserQuota(QuotaResource.Leases, user, Footprint) is { } rejection)
+            if (services.Quotas.CheckGrowth(QuotaResource.Leases, user, Footprint, clusterGrowth: default) is { } rejection)
             {
                 return rejection;
             }

@@ -56,7 +56,7 @@ internal sealed class Topic(TopicRow row)
     public long LastOffset => Messages.NextOffset - 1;
 
     /// <summary>
-    /// The size of this topic's messages and checkpoints, in bytes. It counts against the quota that all topics share.
+    /// The size of this topic's messages and checkpoints, in bytes.
     /// </summary>
     public long SizeBytes =>
         Messages.SizeBytes

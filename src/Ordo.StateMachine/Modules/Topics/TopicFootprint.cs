@@ -10,10 +10,10 @@ internal static class TopicFootprint
     public static QuotaUsage PerCheckpointPart => new(0, 48);
 
     /// <summary>
-    /// The record of a skipped message. It counts against <see cref="QuotaResource.Consumers"/>, whose small maximum
+    /// The record of a skipped message. It counts against <see cref="QuotaResource.Consumers"/>, whose maximum count
     /// bounds the work of removing these records one by one.
     /// </summary>
-    public static QuotaUsage PerSkippedMessage => new(0, 128);
+    public static QuotaUsage PerSkippedMessage => new(1, 128);
 
     public static QuotaUsage ForTopic(int nameLength) => new(1, 2400 + (4 * nameLength));
 

@@ -20,6 +20,9 @@ public static class TopicRules
 
     public const int MaxCheckpointPartBytes = 512 * 1024;
 
+    /// <summary>The maximum number of parts of a checkpoint. It bounds the work of removing the checkpoint.</summary>
+    public const int MaxCheckpointParts = 16_384;
+
     /// <summary>The maximum number of messages that one read returns.</summary>
     public const int MaxPageMessages = 1000;
 

@@ -11,12 +11,6 @@ namespace Ordo.StateMachine;
 /// <summary>The module for topics, which are named and totally ordered lists of messages.</summary>
 internal sealed partial class TopicTable(ModuleServices services) : StateModule, ITopicsView
 {
-    /// <summary>
-    /// The percentage by which checkpoints may exceed the quota. Saving a checkpoint allows old messages to be trimmed.
-    /// Saving must therefore remain possible when messages have filled the quota.
-    /// </summary>
-    private const int CheckpointQuotaOveragePercent = 25;
-
     private readonly SortedNameMap<Topic> _topics = new();
 
     /// <summary>
@@ -457,24 +451,15 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         }
 
         long bytes = Checkpoint.PartHeaderBytes + request.Data.Length;
-        if ((pendingUpload?.SizeBytes ?? 0) + bytes > TopicRules.MaxCheckpointBytes + TopicRules.MaxCheckpointPartBytes)
+        if (
+            request.PartIndex >= TopicRules.MaxCheckpointParts
+            || (pendingUpload?.SizeBytes ?? 0) + bytes > TopicRules.MaxCheckpointBytes + TopicRules.MaxCheckpointPartBytes
+        )
         {
             return CommandResult.FromStatus(CommandStatus.CheckpointTooLarge);
         }
 
-        if (
-            _quotas.CheckQuota(
-                QuotaResource.Topics,
-                context.User,
-                TopicFootprint.PerCheckpointPart,
-                CheckpointQuotaOveragePercent
-            ) is
-            { } tooManyParts
-        )
-        {
-            return tooManyParts;
-        }
-
+        bytes += TopicFootprint.PerCheckpointPart.MemoryBytes;
         if (pendingUpload is null && topic.UploadingCheckpoint is { } abandoned)
         {
             // Part 0 starts a new checkpoint upload and discards the unfinished one. Count this user's discarded parts
@@ -482,18 +467,18 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
             _contentHash.Work.CountScan(abandoned.PartRecords.Count);
             bytes -= abandoned
                 .PartRecords.Where(part => Checkpoint.ReadOwnerUserId(part) == context.OwnerUserId)
-                .Sum(part => part.Length);
+                .Sum(part => part.Length + TopicFootprint.PerCheckpointPart.MemoryBytes);
         }
 
         // First try to free space by trimming messages whose effect a checkpoint already includes. If the part still
-        // does not fit, let it exceed the quota by up to CheckpointQuotaOveragePercent.
+        // does not fit, check it again with the higher priority of checkpoints.
         if (
-            TrimToFitQuota(topic, bytes, context) is not null
+            TrimToFitQuota(topic, bytes, bytes, context) is not null
             && _quotas.CheckQuota(
                 QuotaResource.Messages,
                 context.User,
                 TopicFootprint.ForMessages(bytes),
-                CheckpointQuotaOveragePercent
+                QuotaPriority.Checkpoint
             )
                 is { } rejection
         )
@@ -628,7 +613,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         long bytes = request.Payload.Length + (request.MessageCount * StoredMessage.MaxHeaderBytes);
         if (topic is null)
         {
-            return TrimToFitQuota(topic, bytes, context);
+            return TrimToFitQuota(topic, bytes, bytes, context);
         }
 
         var excess = CountMessagesExceedingRetention(
@@ -642,7 +627,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
             // A checkpoint already includes the effect of these messages, so trimming them is safe even if the command
             // is then rejected.
             TrimMessages(topic, excess);
-            return TrimToFitQuota(topic, bytes, context);
+            return TrimToFitQuota(topic, bytes, bytes, context);
         }
 
         if (_quotas.CheckQuota(QuotaResource.Messages, context.User, TopicFootprint.ForMessages(bytes)) is null)
@@ -653,15 +638,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         // For the user's own limit, subtract only the trimmed messages that this user owns. Trimming the messages of
         // other users frees only the cluster's quota.
         var ownBytes = bytes - CountOwnedBytesInOldestMessages(context.OwnerUserId, topic, excess);
-        if (
-            _quotas.CheckUserQuota(QuotaResource.Messages, context.User, TopicFootprint.ForMessages(ownBytes)) is
-            { } rejection
-        )
-        {
-            return rejection;
-        }
-
-        return TrimToFitQuota(topic, bytes - topic.Messages.GetSizeOfFirst(excess), context with { User = null });
+        return TrimToFitQuota(topic, ownBytes, bytes - topic.Messages.GetSizeOfFirst(excess), context);
     }
 
     /// <summary>
@@ -677,32 +654,34 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         topic.Messages.SummarizeFirst(count, StoredMessage.Summarize, topic.HashSeed, _contentHash.Work);
 
     /// <summary>
-    /// Frees quota for <paramref name="bytes"/> more bytes by trimming old messages whose effect a checkpoint already
-    /// includes.
+    /// Frees memory for new data by trimming old messages whose effect a checkpoint already includes.
     /// </summary>
     /// <remarks>
     /// If the cluster's quota is exceeded, the given topic is trimmed before other topics. If the user's own limit is
     /// exceeded, only that user's messages in the given topic are trimmed.
     /// </remarks>
+    /// <param name="ownBytes">How much the user's data will grow.</param>
+    /// <param name="bytes">How much the cluster's data will grow.</param>
     /// <returns>The result that rejects the command, or null if the bytes fit.</returns>
-    private CommandResult? TrimToFitQuota(Topic? topic, long bytes, CommandContext context)
+    private CommandResult? TrimToFitQuota(Topic? topic, long ownBytes, long bytes, CommandContext context)
     {
-        while (
-            _quotas.CheckQuota(QuotaResource.Messages, context.User, TopicFootprint.ForMessages(bytes)) is { } rejection
-        )
+        var (ownGrowth, clusterGrowth) = (TopicFootprint.ForMessages(ownBytes), TopicFootprint.ForMessages(bytes));
+        while (_quotas.CheckGrowth(QuotaResource.Messages, context.User, ownGrowth, clusterGrowth) is { } rejection)
         {
             var isUserQuota = rejection.GetPayload<ExceededQuota>().Scope == QuotaScope.User;
+            var freeBytes = _quotas.GetMaxBytes(QuotaResource.Messages, context.User) - _quotas.GetUsedBytes(context.User);
+            var missingBytes = (isUserQuota ? ownBytes : bytes) - freeBytes;
             var isTrimmable = topic is not null && _trimmableTopicNames.Contains(topic.Row.Name);
             if (
                 isTrimmable
                 && (!isUserQuota || CountOwnedBytesInOldestMessages(context.OwnerUserId, topic!, messageCount: 1) > 0)
             )
             {
-                TrimMessages(topic!, CountMessagesToFreeQuota(topic!, bytes, isUserQuota ? context.User : null));
+                TrimMessages(topic!, CountMessagesToFreeQuota(topic!, missingBytes, isUserQuota ? context.User : null));
             }
             else if (!isUserQuota && _trimmableTopicNames.Min is { } name && _topics.TryGet(name, out var other))
             {
-                TrimMessages(other, CountMessagesToFreeQuota(other, bytes, user: null));
+                TrimMessages(other, CountMessagesToFreeQuota(other, missingBytes, user: null));
             }
             else
             {
@@ -714,19 +693,16 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
     }
 
     /// <summary>
-    /// Counts the oldest messages to trim so that <paramref name="bytes"/> more bytes fit. The count ends early at a
+    /// Counts the oldest messages that together have at least <paramref name="bytes"/> bytes. The count ends early at a
     /// message that must stay.
     /// </summary>
     /// <param name="user">The user whose limit is exceeded, or null for the cluster's quota.</param>
     private int CountMessagesToFreeQuota(Topic topic, long bytes, AccessUser? user)
     {
         var log = topic.Messages;
-        var available = user is null
-            ? _quotas.GetLimit(QuotaResource.Messages).Minus(_quotas.GetUsage(QuotaResource.Messages))
-            : _quotas.GetLimit(QuotaResource.Messages, user).Minus(_quotas.GetUsage(QuotaResource.Messages, user));
         var count = log.CountFirstWhile(index =>
             log.FirstOffset + index <= topic.MaxTrimmableOffset
-            && available.MemoryBytes + log.GetSizeOfFirst(index) < bytes
+            && log.GetSizeOfFirst(index) < bytes
         );
         return MayTrim(count) ? count : log.CountFirstWhile(index => MayTrim(index + 1));
 

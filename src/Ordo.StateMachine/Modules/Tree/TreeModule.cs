@@ -197,8 +197,7 @@ internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
             userGrowth = owner == context.OwnerUserId ? userGrowth.Plus(usage) : userGrowth;
         }
 
-        return _services.Quotas.CheckUserQuota(QuotaResource.Tree, context.User, userGrowth)
-            ?? _services.Quotas.CheckQuota(QuotaResource.Tree, user: null, clusterGrowth);
+        return _services.Quotas.CheckGrowth(QuotaResource.Tree, context.User, userGrowth, clusterGrowth);
     }
 
     private CommandResult Sweep(CommandContext context)
