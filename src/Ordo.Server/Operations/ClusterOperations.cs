@@ -246,14 +246,14 @@ internal static class ClusterOperations
         var quotas = state.Quotas;
         var resources = Enum.GetValues<QuotaResource>();
         var ofCluster = resources.Select(resource =>
-            ToQuota("", resource, quotas.GetUsage(resource), quotas.GetLimit(resource))
+            ToQuota("", resource, quotas.GetUsage(resource), new(quotas.GetMaxCount(resource) ?? 0, quotas.BudgetBytes))
         );
         var ofUsers =
             from user in state.AccessControl.Users
             from resource in resources
             let used = quotas.GetUsage(resource, user)
             where used != default
-            select ToQuota(user.Name, resource, used, quotas.GetLimit(resource, user));
+            select ToQuota(user.Name, resource, used, new(quotas.GetMaxCount(resource, user) ?? 0, quotas.GetMaxBytes(resource, user)));
         return ofCluster.Concat(ofUsers);
     }
 

@@ -401,7 +401,7 @@ internal static class CommandErrors
     private static OrdoErrorCode GetQuotaErrorCode(QuotaResource resource) =>
         resource switch
         {
-            QuotaResource.Registers => OrdoErrorCode.RegisterQuotaExceeded,
+            QuotaResource.Registers or QuotaResource.VoidReserve => OrdoErrorCode.RegisterQuotaExceeded,
             QuotaResource.Leases => OrdoErrorCode.LeaseQuotaExceeded,
             QuotaResource.Locks => OrdoErrorCode.LockQuotaExceeded,
             QuotaResource.Tree => OrdoErrorCode.TreeQuotaExceeded,

@@ -70,7 +70,8 @@ internal sealed partial class MemberEventLog(MemberHostOptions options, ILogger 
 
         foreach (var monitor in _quotaMonitors)
         {
-            if (monitor.ShouldWarn(member.State.Quotas.GetFractionUsed(monitor.Resource)))
+            var quotas = member.State.Quotas;
+            if (monitor.ShouldWarn((double)quotas.GetUsage(monitor.Resource).MemoryBytes / quotas.BudgetBytes))
             {
                 LogQuotaAlmostUsed(monitor.Resource, QuotaAdvice.GetAdviceText(monitor.Resource));
             }
