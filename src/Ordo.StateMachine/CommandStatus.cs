@@ -182,9 +182,6 @@ public enum CommandStatus
     /// </summary>
     FormatLimitExceeded = 68,
 
-    /// <summary>The period has reached <see cref="RegisterRules.MaxVoidedNumbersPerPeriod"/>.</summary>
-    TooManyVoidedNumbers = 70,
-
     /// <summary>
     /// A counter would rise by more than <see cref="RegisterRules.MaxNumbersPerRange"/>. The payload is
     /// <see cref="DistantNumber"/>.
@@ -226,7 +223,7 @@ public enum CommandStatus
     /// <summary>Parts of the checkpoint are missing, usually because another upload has replaced them.</summary>
     CheckpointIncomplete = 88,
 
-    /// <summary>The uploaded parts exceed the fixed size limit of a checkpoint.</summary>
+    /// <summary>The uploaded parts exceed the maximum size or number of parts of a checkpoint.</summary>
     CheckpointTooLarge = 89,
 
     /// <summary>The lease does not exist, has ended, or belongs to another user.</summary>

@@ -253,7 +253,12 @@ internal static class ClusterOperations
             from resource in resources
             let used = quotas.GetUsage(resource, user)
             where used != default
-            select ToQuota(user.Name, resource, used, new(quotas.GetMaxCount(resource, user) ?? 0, quotas.GetMaxBytes(resource, user)));
+            select ToQuota(
+                user.Name,
+                resource,
+                used,
+                new(quotas.GetMaxCount(resource, user) ?? 0, quotas.GetMaxBytes(resource, user))
+            );
         return ofCluster.Concat(ofUsers);
     }
 

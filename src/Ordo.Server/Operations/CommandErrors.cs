@@ -176,6 +176,13 @@ internal static class CommandErrors
                 "The session used this request number for another request. To retry the earlier request, send it "
                     + "unchanged. For a new request, use the next request number."
             ),
+            CommandStatus.IdempotencyKeyReused when result.Payload is ReusedIdempotencyKey { Number: not "" } key =>
+                new(
+                    OrdoErrorCode.IdempotencyKeyReused,
+                    $"This idempotency key belongs to {key.Number}, which was requested with another date, series or "
+                        + "count. To retry that request, send it unchanged. For a new document, use a key that is "
+                        + "unique in the whole sequence, for example one that includes the year and the series."
+                ),
             CommandStatus.IdempotencyKeyReused => new(
                 OrdoErrorCode.IdempotencyKeyReused,
                 "This idempotency key was used for another request. To retry the earlier request, send it "
@@ -285,11 +292,6 @@ internal static class CommandErrors
                 $"The sequence '{name}' would have too many formats. The limit is {RegisterRules.MaxFormatHistory}, "
                     + $"or {SeriesRules.MaxFormatsPerRegister} for a sequence with series. Create another sequence "
                     + "with the new format."
-            ),
-            CommandStatus.TooManyVoidedNumbers => new(
-                OrdoErrorCode.RegisterQuotaExceeded,
-                $"A period of '{name}' cannot store more than {RegisterRules.MaxVoidedNumbersPerPeriod} void numbers. "
-                    + $"Run 'ordo seq register {name} --archive FILE', and note in that file that this number is void."
             ),
             CommandStatus.FormatImmutable
                 when command

@@ -72,7 +72,10 @@ internal sealed class FeatureMetrics : IStateListener
         Volatile.Write(ref _leaseCount, state.Leases.Count);
         Volatile.Write(ref _lockCount, state.Locks.Count);
         Volatile.Write(ref _treeNodeCount, state.Tree.NodeCount);
-        Volatile.Write(ref _highestQuotaUsedPercent, 100 * state.Quotas.TotalUsedBytes / Math.Max(1, state.Quotas.BudgetBytes));
+        Volatile.Write(
+            ref _highestQuotaUsedPercent,
+            100 * state.Quotas.TotalUsedBytes / Math.Max(1, state.Quotas.BudgetBytes)
+        );
     }
 
     public void OnEvents(IReadOnlyList<StateEvent> events, IStateView state)

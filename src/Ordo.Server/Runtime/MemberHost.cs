@@ -179,7 +179,7 @@ internal sealed class MemberHost : IAsyncDisposable
     public void Start()
     {
         _supervisor.Update(_lifecycle.Start);
-        _ = TreeSweeper.RunAsync(this, _options.TreeSweepInterval);
+        _ = StateSweeper.RunAsync(this, _options.TreeSweepInterval);
     }
 
     /// <summary>Creates a new cluster, and waits until it serves requests. Call <see cref="Start"/> first.</summary>

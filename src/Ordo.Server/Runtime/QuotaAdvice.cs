@@ -15,7 +15,8 @@ internal static class QuotaAdvice
             QuotaResource.Keys =>
                 "Wait for idempotency keys to expire. To keep keys for a shorter time, such as one day, "
                     + "run 'ordo seq set NAME --key-retention 1d'. To raise the quota, give all members more memory.",
-            QuotaResource.Registers or QuotaResource.VoidReserve => "Archive a large register with 'ordo seq register NAME --archive FILE'.",
+            QuotaResource.Registers or QuotaResource.VoidReserve =>
+                "Archive a large register with 'ordo seq register NAME --archive FILE'.",
             QuotaResource.Sessions => "Reuse clients, and close sessions that are no longer needed.",
             QuotaResource.Responses =>
                 "The cluster stores each response until the client confirms receiving it. HTTP clients confirm "

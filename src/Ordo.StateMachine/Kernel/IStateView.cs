@@ -26,7 +26,9 @@ public interface IStateView
     /// <summary>The version of the command set that the cluster has enabled. See <see cref="FeatureLevel"/>.</summary>
     int ClusterFeatureLevel { get; }
 
-    /// <summary>The number of idempotency keys, including expired ones that have not been removed yet.</summary>
+    /// <summary>
+    /// The number of idempotency keys outside register entries, including expired ones that have not been removed yet.
+    /// </summary>
     int IdempotencyKeyCount { get; }
 
     IAccessView AccessControl { get; }

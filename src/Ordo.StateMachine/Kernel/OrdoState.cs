@@ -258,7 +258,11 @@ public sealed class OrdoState : IStateView
     public StateSnapshot CreateSnapshot() => new(this);
 
     /// <summary>Completes a state after all records of its snapshot have been loaded.</summary>
-    internal void FinishLoading() => _idempotencyKeys.FinishLoading();
+    internal void FinishLoading()
+    {
+        _idempotencyKeys.FinishLoading();
+        Array.ForEach(_modules, static module => module.FinishLoading());
+    }
 
     private EncodedCommand ReadCommand(ReadOnlySpan<byte> entry) =>
         EncodedCommand.TryRead(entry, Modules, out var command, _pausedCommand)

@@ -40,7 +40,7 @@ public sealed partial class ModuleIsolationTests
     public void Event_loop_and_waiting_reads_know_no_feature_module() =>
         Assert.Equal(
             // CommandLatencyRecorder and FeatureMetrics choose each feature's name in metrics and traces. The others
-            // belong to services of leases and the tree. The event loop does not refer to them.
+            // belong to services of the features. The event loop does not refer to them.
             [
                 "ChangeBatch",
                 "CommandLatencyRecorder",
@@ -48,9 +48,9 @@ public sealed partial class ModuleIsolationTests
                 "LeaseCountdown",
                 "PublishedTree",
                 "RecordedChange",
+                "StateSweeper",
                 "TreeFeed",
                 "TreeHistory",
-                "TreeSweeper",
             ],
             FindUsersOfFeatures(
                 ProjectAssembly.Load("Ordo.Server").GetTypes().Where(type => type.Namespace == "Ordo.Server.Runtime")

@@ -59,7 +59,7 @@ public sealed class SortedRecordsTests
 
         foreach (var record in all)
         {
-            records = records.Without(TreeKey.OfRecord(record), out var removed);
+            records = records.Without(SortedRecords.GetKey(record), out var removed);
             Assert.Same(record, removed);
         }
 
@@ -67,7 +67,7 @@ public sealed class SortedRecordsTests
         Assert.Single(records.With(all[0], out _).EnumerateFrom([]));
     }
 
-    private static byte[] CreateKey(int number) => TreeKey.OfRecord(CreateRecord(number)).ToArray();
+    private static byte[] CreateKey(int number) => SortedRecords.GetKey(CreateRecord(number)).ToArray();
 
     private static byte[] CreateRecord(int number)
     {

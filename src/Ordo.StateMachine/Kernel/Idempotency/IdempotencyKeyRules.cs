@@ -1,4 +1,5 @@
 using System;
+using System.Text;
 
 namespace Ordo.StateMachine;
 
@@ -41,6 +42,14 @@ public static class IdempotencyKeyRules
         milliseconds is >= MinRetentionMs and <= MaxRetentionMs
             ? null
             : "The retention of idempotency keys must be 1000 to 2592000000 milliseconds (1 second to 30 days).";
+
+    /// <summary>Returns how long a key is kept, given the retention of its sequence or topic.</summary>
+    internal static long GetRetentionMs(ReadOnlySpan<byte> key, long configuredMs)
+    {
+        var isShortLived =
+            key.Length >= ShortLivedPrefix.Length && Ascii.Equals(key[..ShortLivedPrefix.Length], ShortLivedPrefix);
+        return isShortLived ? Math.Min(configuredMs, ShortLivedRetentionMs) : configuredMs;
+    }
 
     internal static bool IsValid(ReadOnlySpan<byte> key) =>
         key.Length is > 0 and <= MaxLength && !key.ContainsAnyExceptInRange((byte)MinVisibleChar, (byte)MaxVisibleChar);

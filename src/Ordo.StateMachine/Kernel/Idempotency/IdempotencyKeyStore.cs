@@ -5,14 +5,15 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>The idempotency keys of all modules. A key is removed when it expires, and never to free space.</summary>
+/// <remarks>The key of a document number is part of its register entry, and moves here when that is archived.</remarks>
 internal sealed class IdempotencyKeyStore(IncrementalStateHash contentHash, StateLimits limits, QuotaTable quotas)
 {
-    /// <summary>The non-empty queues of all resources. The one with the next key to expire comes first.</summary>
-    private readonly PriorityQueue<KeyQueue, ExpiryQueueEntry> _queuesByExpiry = new();
+    /// <summary>The queues of all resources. The one whose oldest key expires next comes first.</summary>
+    private readonly PriorityQueue<KeyQueue, (ExpiryQueueEntry Expiry, byte QueueId)> _queuesByExpiry = new();
 
     private readonly ByteWriter _scratch = new();
 
-    public int TotalKeyCount => (int)quotas.GetUsage(QuotaResource.Keys).RecordCount;
+    public int TotalKeyCount { get; private set; }
 
     /// <summary>
     /// Returns a rejection if storing the key would exceed the quota. Returns null if the key fits or is empty.
@@ -20,14 +21,15 @@ internal sealed class IdempotencyKeyStore(IncrementalStateHash contentHash, Stat
     public CommandResult? CheckQuota(ReadOnlySpan<byte> key, CommandContext context) =>
         key.IsEmpty ? null : quotas.CheckQuota(QuotaResource.Keys, context.User, MemoryFootprint.ForIdempotencyKeys(1));
 
-    /// <summary>Adds a record, which hides any older one with the same key. The caller has checked the quota.</summary>
+    /// <summary>Adds a record. The table must not have an unexpired record with the same key.</summary>
     public void Add(IdempotencyKeyTable table, in IdempotencyRecord record)
     {
-        var queue = table.GetOrCreateQueue(record.Key);
+        var queue = table.GetOrCreateQueue(record.QueueId);
         contentHash.Add(queue.Add(record, _scratch));
-        quotas.AddUsage(QuotaResource.Keys, record.OwnerUserId, MemoryFootprint.ForIdempotencyKeys(1));
+        ChargeKeys(queue, record.OwnerUserId, count: 1);
         if (queue.Count == 1)
         {
+            ChargeQueue(queue, count: 1);
             ScheduleExpiry(queue);
         }
     }
@@ -35,13 +37,12 @@ internal sealed class IdempotencyKeyStore(IncrementalStateHash contentHash, Stat
     /// <summary>Adds a record from a snapshot. Returns false if it is out of order or exceeds the limit.</summary>
     public bool TryLoad(IdempotencyKeyTable table, in IdempotencyRecord record)
     {
-        var queue = table.GetOrCreateQueue(record.Key);
-        if (TotalKeyCount >= limits.MaxIdempotencyKeys || record.ExpiresAtMs < queue.LatestExpiresAtMs)
+        if (TotalKeyCount >= limits.MaxIdempotencyKeys || (table.Queues is [.., var last] && last.Id > record.QueueId))
         {
             return false;
         }
 
-        if (queue.Count == 0)
+        if (table.GetOrCreateQueue(record.QueueId) is { Count: 0 } queue)
         {
             queue.Index.BeginBulkLoad();
         }
@@ -66,11 +67,13 @@ internal sealed class IdempotencyKeyStore(IncrementalStateHash contentHash, Stat
     public void RemoveExpired(long timeMs)
     {
         var remaining = limits.MaxIdempotencyKeysExpiredPerCommand;
-        while (remaining > 0 && _queuesByExpiry.TryPeek(out var queue, out var expiry) && expiry.ExpiresAtMs <= timeMs)
+        while (
+            remaining > 0 && _queuesByExpiry.TryPeek(out var queue, out var next) && next.Expiry.ExpiresAtMs <= timeMs
+        )
         {
             do
             {
-                RefundQuota(queue.Oldest.OwnerUserId, keyCount: 1);
+                ChargeKeys(queue, queue.Oldest.OwnerUserId, count: -1);
                 contentHash.Remove(queue.RemoveOldest());
                 remaining--;
             } while (remaining > 0 && queue.Count > 0 && queue.Oldest.ExpiresAtMs <= timeMs);
@@ -80,29 +83,61 @@ internal sealed class IdempotencyKeyStore(IncrementalStateHash contentHash, Stat
             {
                 ScheduleExpiry(queue);
             }
+            else
+            {
+                ChargeQueue(queue, count: -1);
+                queue.Table.Queues.Remove(queue);
+            }
         }
     }
 
     /// <summary>Removes all idempotency keys of a sequence or topic that is being removed.</summary>
     public void RemoveTable(IdempotencyKeyTable table)
     {
-        contentHash.Work.CountScan(_queuesByExpiry.Count);
-        foreach (var queue in table.NonEmptyQueues)
+        foreach (var queue in table.Queues)
         {
+            contentHash.Work.CountScan(_queuesByExpiry.Count);
             contentHash.Remove(queue.RecordHashSum);
             _queuesByExpiry.Remove(queue, out _, out _);
+            ChargeQueue(queue, count: -1);
             foreach (var (owner, keyCount) in queue.CountsByOwner)
             {
-                RefundQuota(owner, keyCount);
+                ChargeKeys(queue, owner, -keyCount);
             }
         }
     }
 
-    private void RefundQuota(ulong owner, int keyCount) =>
-        quotas.SubtractUsage(QuotaResource.Keys, owner, MemoryFootprint.ForIdempotencyKeys(keyCount));
+    /// <summary>Updates the usage for keys that were added, or with a negative count, removed.</summary>
+    private void ChargeKeys(KeyQueue queue, ulong owner, int count)
+    {
+        TotalKeyCount += count;
+        var usage = MemoryFootprint.ForIdempotencyKeys(count);
+        if (queue.Id == IdempotencyRecord.ArchivedQueueId)
+        {
+            quotas.AddUsage(QuotaResource.Registers, owner, usage with { RecordCount = 0 });
+        }
+        else
+        {
+            quotas.AddUsage(QuotaResource.Keys, owner, usage);
+        }
+    }
+
+    /// <remarks>
+    /// A register has paid for its queue in advance, so that archiving never needs additional memory.
+    /// </remarks>
+    private void ChargeQueue(KeyQueue queue, int count)
+    {
+        if (queue.Id != IdempotencyRecord.ArchivedQueueId)
+        {
+            quotas.AddUsage(QuotaResource.Keys, queue.Table.OwnerUserId, MemoryFootprint.ForKeyQueues(count));
+        }
+    }
 
     private void ScheduleExpiry(KeyQueue queue) =>
-        _queuesByExpiry.Enqueue(queue, new ExpiryQueueEntry(queue.Oldest.ExpiresAtMs, queue.Name));
+        _queuesByExpiry.Enqueue(
+            queue,
+            (new ExpiryQueueEntry(queue.Oldest.ExpiresAtMs, queue.Table.ScopeName), queue.Id)
+        );
 }
 
 /// <summary>

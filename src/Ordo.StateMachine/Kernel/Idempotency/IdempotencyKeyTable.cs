@@ -1,21 +1,25 @@
 using System;
 using System.Collections.Generic;
-using System.Linq;
 using System.Text;
 using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
 /// <summary>The idempotency keys of one sequence or topic. Only <see cref="IdempotencyKeyStore"/> changes it.</summary>
-/// <remarks>Keys expire in the order of their queue, so short-lived keys have a queue of their own.</remarks>
+/// <remarks>
+/// A key's memory is freed only after that of all older keys in its queue. Keys with very different retentions
+/// therefore have separate queues. See <see cref="IdempotencyRecord.QueueId"/>.
+/// </remarks>
 /// <param name="scopeName">Identifies the resource. It must be unique among all modules.</param>
-internal sealed class IdempotencyKeyTable(string scopeName)
+/// <param name="ownerUserId">The owner of the resource, who is charged for the overhead of the queues.</param>
+internal sealed class IdempotencyKeyTable(string scopeName, ulong ownerUserId)
 {
-    private KeyQueue? _ordinary;
-    private KeyQueue? _shortLived;
+    public string ScopeName => scopeName;
 
-    public IEnumerable<KeyQueue> NonEmptyQueues =>
-        new[] { _ordinary, _shortLived }.OfType<KeyQueue>().Where(static queue => queue.Count > 0);
+    public ulong OwnerUserId => ownerUserId;
+
+    /// <summary>The queues, ordered by ID. None of them is empty.</summary>
+    public List<KeyQueue> Queues { get; } = [];
 
     /// <summary>Computes the seed that makes equal records of different resources hash differently.</summary>
     public static ulong ComputeHashSeed(string scopeName)
@@ -27,34 +31,41 @@ internal sealed class IdempotencyKeyTable(string scopeName)
     /// <summary>Finds a key that has not expired. Returns false if <paramref name="key"/> is null.</summary>
     public bool TryFind(KeyDigest? key, long timeMs, out IdempotencyRecord record)
     {
-        var queue = key is { IsShortLived: true } ? _shortLived : _ordinary;
-        var found = key is null ? null : queue?.Find(key.Value);
-        record = found.GetValueOrDefault();
-        return found?.ExpiresAtMs > timeMs;
+        for (var i = 0; key is not null && i < Queues.Count; i++)
+        {
+            if (Queues[i].Find(key.Value, timeMs) is { } found)
+            {
+                record = found;
+                return true;
+            }
+        }
+
+        record = default;
+        return false;
     }
 
-    /// <summary>Computes when a new key expires. A key never expires before an older key of its queue.</summary>
-    public long ComputeExpiry(KeyDigest key, long timeMs, long retentionMs)
+    public KeyQueue GetOrCreateQueue(byte id)
     {
-        var maxRetentionMs = key.IsShortLived ? IdempotencyKeyRules.ShortLivedRetentionMs : long.MaxValue;
-        return Math.Max(timeMs + Math.Min(retentionMs, maxRetentionMs), GetOrCreateQueue(key).LatestExpiresAtMs);
+        var index = 0;
+        while (index < Queues.Count && Queues[index].Id < id)
+        {
+            index++;
+        }
+
+        if (index == Queues.Count || Queues[index].Id != id)
+        {
+            Queues.Insert(index, new KeyQueue(this, id));
+        }
+
+        return Queues[index];
     }
 
-    public KeyQueue GetOrCreateQueue(KeyDigest key) =>
-        key.IsShortLived
-            ? _shortLived ??= new KeyQueue(scopeName + " (short-lived)", ComputeHashSeed(scopeName))
-            : _ordinary ??= new KeyQueue(scopeName, ComputeHashSeed(scopeName));
-
-    public Snapshot CaptureSnapshot() =>
-        new(_ordinary?.Records.CaptureSnapshot(), _shortLived?.Records.CaptureSnapshot());
+    public Snapshot CaptureSnapshot() => new(Queues.ConvertAll(static queue => queue.Records.CaptureSnapshot()));
 
     /// <summary>The captured keys, which may be read on another thread. The default value has no keys.</summary>
-    internal readonly struct Snapshot(RecordLog.RecordLogSnapshot? ordinary, RecordLog.RecordLogSnapshot? shortLived)
+    internal readonly struct Snapshot(List<RecordLog.RecordLogSnapshot>? queues)
     {
-        public void WriteTo(StateSnapshotWriter writer, ulong seed)
-        {
-            ordinary?.WriteTo(writer, seed);
-            shortLived?.WriteTo(writer, seed);
-        }
+        public void WriteTo(StateSnapshotWriter writer, ulong seed) =>
+            queues?.ForEach(log => log.WriteTo(writer, seed));
     }
 }

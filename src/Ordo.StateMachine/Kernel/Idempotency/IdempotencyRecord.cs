@@ -5,6 +5,7 @@ namespace Ordo.StateMachine;
 
 /// <summary>One idempotency key and the result of its request.</summary>
 /// <param name="Kind">The kind of the record in the snapshot section of the module that owns it.</param>
+/// <param name="QueueId">Selects the <see cref="KeyQueue"/>. See <see cref="GetQueueId"/>.</param>
 /// <param name="Fingerprint">Distinguishes a retry from a different request with the same key.</param>
 /// <param name="First">The first issued ID or offset, from which the module rebuilds the result.</param>
 /// <param name="ExpiresAtMs">The cluster time at which the key expires, in Unix milliseconds.</param>
@@ -12,12 +13,22 @@ namespace Ordo.StateMachine;
 internal readonly record struct IdempotencyRecord(
     byte Kind,
     KeyDigest Key,
+    byte QueueId,
     ulong Fingerprint,
     long First,
     long ExpiresAtMs,
     ulong OwnerUserId
 )
 {
+    /// <summary>The queue for the keys of archived document numbers.</summary>
+    public const byte ArchivedQueueId = 0;
+
+    /// <summary>
+    /// Returns the queue for new keys with a retention. Retentions that differ by less than a factor of two may share a
+    /// queue, which bounds the number of queues that a lookup has to search.
+    /// </summary>
+    public static byte GetQueueId(long retentionMs) => (byte)long.Log2(retentionMs);
+
     /// <summary>Reads a record that is already part of the state.</summary>
     public static IdempotencyRecord Read(ReadOnlySpan<byte> bytes)
     {
@@ -31,6 +42,7 @@ internal readonly record struct IdempotencyRecord(
         var reader = new ByteReader(bytes);
         record = Read(ref reader);
         return reader.IsFullyConsumed
+            && record.QueueId <= GetQueueId(IdempotencyKeyRules.MaxRetentionMs)
             && record.First >= 0
             && record.ExpiresAtMs is >= 0 and <= CommandCodec.MaxUnixTimeMs + IdempotencyKeyRules.MaxRetentionMs;
     }
@@ -40,7 +52,7 @@ internal readonly record struct IdempotencyRecord(
         writer.WriteByte(Kind);
         writer.WriteUInt64((ulong)Key.Value);
         writer.WriteUInt64((ulong)(Key.Value >> 64));
-        writer.WriteBool(Key.IsShortLived);
+        writer.WriteByte(QueueId);
         writer.WriteVarUInt64(Fingerprint);
         writer.WriteVarUInt64((ulong)First);
         writer.WriteVarUInt64((ulong)ExpiresAtMs);
@@ -50,7 +62,8 @@ internal readonly record struct IdempotencyRecord(
     private static IdempotencyRecord Read(ref ByteReader reader) =>
         new(
             reader.ReadByte(),
-            new KeyDigest(new UInt128(lower: reader.ReadUInt64(), upper: reader.ReadUInt64()), reader.ReadBool()),
+            new KeyDigest(new UInt128(lower: reader.ReadUInt64(), upper: reader.ReadUInt64())),
+            reader.ReadByte(),
             reader.ReadVarUInt64(),
             (long)reader.ReadVarUInt64(),
             (long)reader.ReadVarUInt64(),

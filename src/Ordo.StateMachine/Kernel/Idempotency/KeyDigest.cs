@@ -5,13 +5,12 @@ using System.Text;
 
 namespace Ordo.StateMachine;
 
-/// <summary>What the state keeps of an idempotency key. Its size does not depend on the length of the key.</summary>
+/// <summary>What a key table keeps of an idempotency key. Its size does not depend on the length of the key.</summary>
 /// <param name="Value">
 /// The first 128 bits of the key's SHA-256 hash. Among a billion keys, the probability that any two collide is about
 /// 10⁻²¹. A client cannot construct a key that collides with a key of another client.
 /// </param>
-/// <param name="IsShortLived">Whether the key starts with <see cref="IdempotencyKeyRules.ShortLivedPrefix"/>.</param>
-internal readonly record struct KeyDigest(UInt128 Value, bool IsShortLived)
+internal readonly record struct KeyDigest(UInt128 Value)
 {
     /// <summary>Returns the digest of a key, or null if the key is empty.</summary>
     public static KeyDigest? Of(ReadOnlySpan<byte> key)
@@ -23,9 +22,7 @@ internal readonly record struct KeyDigest(UInt128 Value, bool IsShortLived)
 
         Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
         SHA256.HashData(key, hash);
-        const string prefix = IdempotencyKeyRules.ShortLivedPrefix;
-        var isShortLived = key.Length >= prefix.Length && Ascii.Equals(key[..prefix.Length], prefix);
-        return new KeyDigest(BinaryPrimitives.ReadUInt128LittleEndian(hash), isShortLived);
+        return new KeyDigest(BinaryPrimitives.ReadUInt128LittleEndian(hash));
     }
 
     /// <inheritdoc cref="Of(ReadOnlySpan{byte})"/>

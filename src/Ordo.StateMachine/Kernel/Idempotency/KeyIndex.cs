@@ -5,18 +5,37 @@ using System.Runtime.InteropServices;
 
 namespace Ordo.StateMachine;
 
-/// <summary>A hash index that finds idempotency records in a <see cref="RecordLog"/> by their keys.</summary>
+/// <summary>The hash of a key for a <see cref="KeyIndex{TLocation}"/>. It is never 0.</summary>
+internal readonly record struct KeyHash(uint Value)
+{
+    /// <remarks>
+    /// A client could search for keys that fall into the same slots. The runtime's string hash prevents that, because
+    /// each process seeds it randomly. It differs between members, so it must not affect any result.
+    /// </remarks>
+    public static KeyHash Of(ReadOnlySpan<byte> key)
+    {
+        Span<char> text = stackalloc char[(key.Length + 1) / 2];
+        text.Clear();
+        key.CopyTo(MemoryMarshal.AsBytes(text));
+        return new KeyHash(Math.Max((uint)string.GetHashCode(text, StringComparison.Ordinal), 1));
+    }
+}
+
+/// <summary>A hash index that finds records by their idempotency keys. It does not store the keys.</summary>
 /// <remarks>
 /// A <c>Dictionary</c> would need several times the memory, and would block the event loop while it rehashed millions
-/// of keys. This index needs 10 to 15 bytes per key while it grows. A large index is divided into shards, which are
+/// of keys. While this index grows, it has 1.25 to 1.8 slots per key. A large index is divided into shards, which are
 /// resized independently.
 /// </remarks>
-internal sealed class KeyIndex(RecordLog records)
+/// <typeparam name="TLocation">Identifies a record. Each slot holds one location and a hash of four bytes.</typeparam>
+internal sealed class KeyIndex<TLocation>
+    where TLocation : unmanaged, IEquatable<TLocation>
 {
     private const int ShardCountWhenLarge = 1024;
     private const int MinKeysToShard = 32_768;
 
     private Shard[] _shards = [new()];
+    private int _keyCount;
 
     /// <summary>Starts to fill an empty index. Only <see cref="Add"/> works until the bulk load ends.</summary>
     /// <remarks>
@@ -26,53 +45,32 @@ internal sealed class KeyIndex(RecordLog records)
 
     public void EndBulkLoad() => Array.ForEach(_shards, static shard => shard.Rebuild());
 
-    public void Add(KeyDigest key, long offset)
+    public void Add(KeyHash hash, TLocation location)
     {
-        var hash = ComputeHash(key);
-        GetShard(hash).Add(new Slot(hash, (uint)offset));
-        if (_shards.Length == 1 && records.Count >= MinKeysToShard)
+        GetShard(hash.Value).Add(new Slot(hash.Value, location));
+        _keyCount++;
+        if (_shards.Length == 1 && _keyCount >= MinKeysToShard)
         {
             Reshard(ShardCountWhenLarge);
         }
     }
 
-    public void Remove(KeyDigest key, long offset)
+    /// <summary>Removes an entry, which must be in the index.</summary>
+    public void Remove(KeyHash hash, TLocation location)
     {
-        var hash = ComputeHash(key);
-        GetShard(hash).Remove(new Slot(hash, (uint)offset));
-        if (_shards.Length > 1 && records.Count < MinKeysToShard / 4)
+        GetShard(hash.Value).Remove(new Slot(hash.Value, location));
+        _keyCount--;
+        if (_shards.Length > 1 && _keyCount < MinKeysToShard / 4)
         {
             Reshard(1);
         }
     }
 
-    /// <summary>Returns the offset of the newest record with this key, or 0 if the key is unknown.</summary>
-    public long FindNewest(KeyDigest key)
-    {
-        var hash = ComputeHash(key);
-        var shard = GetShard(hash);
-        long newest = 0;
-        for (var index = shard.GetHome(hash); shard[index] is { IsEmpty: false } slot; index = shard.GetNext(index))
-        {
-            var offset = records.FirstOffset + unchecked(slot.OffsetBits - (uint)records.FirstOffset);
-            if (slot.Hash == hash && IdempotencyRecord.Read(records[offset].Span).Key == key)
-            {
-                newest = Math.Max(newest, offset);
-            }
-        }
-
-        return newest;
-    }
-
-    /// <remarks>
-    /// A client could search for keys whose digests fall into the same slots. The runtime's string hash prevents that,
-    /// because each process seeds it randomly. It differs between members, so it must not affect any result.
-    /// </remarks>
-    private static uint ComputeHash(KeyDigest key)
-    {
-        var hash = (uint)string.GetHashCode(MemoryMarshal.Cast<UInt128, char>([key.Value]), StringComparison.Ordinal);
-        return Math.Max(hash, 1);
-    }
+    /// <summary>
+    /// Returns the locations of all keys with a hash. The caller must compare the keys. The order differs between
+    /// members.
+    /// </summary>
+    public Candidates FindCandidates(KeyHash hash) => new(GetShard(hash.Value), hash.Value);
 
     private Shard GetShard(uint hash) => _shards[hash % (uint)_shards.Length];
 
@@ -92,15 +90,39 @@ internal sealed class KeyIndex(RecordLog records)
         }
     }
 
+    /// <summary>Enumerates the result of a lookup without allocating.</summary>
+    internal struct Candidates(Shard shard, uint hash)
+    {
+        private int _index = shard.GetHome(hash);
+
+        public TLocation Current { get; private set; }
+
+        public readonly Candidates GetEnumerator() => this;
+
+        public bool MoveNext()
+        {
+            while (shard[_index] is { IsEmpty: false } slot)
+            {
+                _index = shard.GetNext(_index);
+                if (slot.Hash == hash)
+                {
+                    Current = slot.Location;
+                    return true;
+                }
+            }
+
+            return false;
+        }
+    }
+
     /// <param name="Hash">The hash of the key, or 0 if the slot is empty.</param>
-    /// <param name="OffsetBits">The low bits of the offset. They suffice, because a log has under 2³¹ records.</param>
-    private readonly record struct Slot(uint Hash, uint OffsetBits)
+    internal readonly record struct Slot(uint Hash, TLocation Location)
     {
         public bool IsEmpty => Hash == 0;
     }
 
     /// <summary>A hash table with linear probing (Knuth, The Art of Computer Programming, volume 3, §6.4).</summary>
-    private sealed class Shard
+    internal sealed class Shard
     {
         private const int MinCapacity = 4;
         private const double MinLoad = 0.3;

@@ -1,33 +1,28 @@
+using System;
 using System.Collections.Generic;
+using System.Runtime.InteropServices;
 using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>
-/// Idempotency records in insertion order, which is also their expiry order, with an index for lookups.
-/// </summary>
-/// <remarks>The records are packed into blocks, so the garbage collector sees no object per key.</remarks>
-internal sealed class KeyQueue
+/// <summary>Idempotency records in insertion order, with an index for lookups.</summary>
+/// <remarks>
+/// The records are packed into blocks, so the garbage collector sees no object per key. Only the oldest record can be
+/// removed. A later record that expires earlier stays in memory until then, but lookups no longer find it.
+/// </remarks>
+internal sealed class KeyQueue(IdempotencyKeyTable table, byte id)
 {
-    /// <summary>Blocks start small, because most resources have few keys.</summary>
-    private const int MinBlockBytes = 64;
-
-    private readonly ulong _hashSeed;
+    private readonly ulong _hashSeed = IdempotencyKeyTable.ComputeHashSeed(table.ScopeName);
     private readonly Dictionary<ulong, int> _countsByOwner = [];
 
-    public KeyQueue(string name, ulong hashSeed)
-    {
-        Name = name;
-        _hashSeed = hashSeed;
-        Index = new KeyIndex(Records);
-    }
+    public IdempotencyKeyTable Table => table;
 
-    /// <summary>A unique name, which orders queues whose oldest keys expire at the same time.</summary>
-    public string Name { get; }
+    public byte Id => id;
 
-    public RecordLog Records { get; } = new(MinBlockBytes);
+    public RecordLog Records { get; } = new();
 
-    public KeyIndex Index { get; }
+    /// <summary>Maps each key to the low bits of its offset in <see cref="Records"/>.</summary>
+    public KeyIndex<uint> Index { get; } = new();
 
     /// <summary>The number of records, including expired ones that have not been removed yet.</summary>
     public int Count => Records.Count;
@@ -38,30 +33,31 @@ internal sealed class KeyQueue
     /// <summary>How many records each user owns. It lets a queue be removed without reading its records.</summary>
     public IReadOnlyDictionary<ulong, int> CountsByOwner => _countsByOwner;
 
-    /// <summary>The record that expires first. The queue must not be empty.</summary>
+    /// <summary>The oldest record. The queue must not be empty.</summary>
     public IdempotencyRecord Oldest => IdempotencyRecord.Read(Records[Records.FirstOffset].Span);
 
-    /// <summary>The expiry time of the newest record, or 0 if the queue is empty.</summary>
-    public long LatestExpiresAtMs
+    /// <summary>Returns the record of a key, or null if the key is unknown or has expired.</summary>
+    public IdempotencyRecord? Find(KeyDigest key, long timeMs)
     {
-        get => Count > 0 ? field : 0;
-        private set;
+        foreach (var offsetBits in Index.FindCandidates(ComputeHash(key)))
+        {
+            var record = IdempotencyRecord.Read(Records[Records.ExpandOffset(offsetBits)].Span);
+            if (record.Key == key && record.ExpiresAtMs > timeMs)
+            {
+                return record;
+            }
+        }
+
+        return null;
     }
 
-    /// <summary>
-    /// Returns the newest record with this key, even if it has expired. Returns null for an unknown key.
-    /// </summary>
-    public IdempotencyRecord? Find(KeyDigest key) =>
-        Index.FindNewest(key) is > 0 and var offset ? IdempotencyRecord.Read(Records[offset].Span) : null;
-
-    /// <summary>Adds a record and returns its hash. It must not expire before any existing record.</summary>
+    /// <summary>Adds a record and returns its hash.</summary>
     public ulong Add(in IdempotencyRecord record, ByteWriter scratch)
     {
         scratch.Clear();
         record.WriteTo(scratch);
-        Index.Add(record.Key, Records.NextOffset);
+        Index.Add(ComputeHash(record.Key), (uint)Records.NextOffset);
         Records.Add(scratch.WrittenSpan);
-        LatestExpiresAtMs = record.ExpiresAtMs;
         UpdateOwnerCount(record.OwnerUserId, +1);
 
         var hash = IncrementalStateHash.ComputeRecordHash(scratch.WrittenSpan, _hashSeed);
@@ -69,12 +65,12 @@ internal sealed class KeyQueue
         return hash;
     }
 
-    /// <summary>Removes the record that expires first, and returns its hash.</summary>
+    /// <summary>Removes the oldest record, and returns its hash.</summary>
     public ulong RemoveOldest()
     {
         var bytes = Records[Records.FirstOffset].Span;
         var record = IdempotencyRecord.Read(bytes);
-        Index.Remove(record.Key, Records.FirstOffset);
+        Index.Remove(ComputeHash(record.Key), (uint)Records.FirstOffset);
         Records.RemoveFirst();
         UpdateOwnerCount(record.OwnerUserId, -1);
 
@@ -82,6 +78,9 @@ internal sealed class KeyQueue
         RecordHashSum -= hash;
         return hash;
     }
+
+    private static KeyHash ComputeHash(KeyDigest key) =>
+        KeyHash.Of(MemoryMarshal.AsBytes((ReadOnlySpan<UInt128>)[key.Value]));
 
     private void UpdateOwnerCount(ulong owner, int change)
     {

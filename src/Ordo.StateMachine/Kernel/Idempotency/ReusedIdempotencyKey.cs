@@ -3,15 +3,23 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>The payload of <see cref="CommandStatus.IdempotencyKeyReused"/>.</summary>
-/// <param name="ExpiresAtMs">The cluster time at which the key becomes free again, in Unix milliseconds.</param>
-public sealed record ReusedIdempotencyKey(long ExpiresAtMs) : ResultPayload
+/// <param name="ExpiresAtMs">
+/// The cluster time at which the key's retention ends, in Unix milliseconds. The key of a document number stays in use
+/// beyond that time, until its register entry is archived.
+/// </param>
+/// <param name="Number">The first document number that the key received, or empty if it received none.</param>
+public sealed record ReusedIdempotencyKey(long ExpiresAtMs, string Number = "") : ResultPayload
 {
     internal static ResultDefinition Definition { get; } =
-        new(kind: 2, static (ref reader) => new ReusedIdempotencyKey(reader.ReadVarInt64()));
+        new(kind: 2, static (ref reader) => new ReusedIdempotencyKey(reader.ReadVarInt64(), reader.ReadString()));
 
     public CommandResult ToResult() => CommandResult.FromStatus(CommandStatus.IdempotencyKeyReused, this);
 
     internal override ResultDefinition GetDefinition() => Definition;
 
-    internal override void WriteFields(ByteWriter writer) => writer.WriteVarInt64(ExpiresAtMs);
+    internal override void WriteFields(ByteWriter writer)
+    {
+        writer.WriteVarInt64(ExpiresAtMs);
+        writer.WriteString(Number);
+    }
 }

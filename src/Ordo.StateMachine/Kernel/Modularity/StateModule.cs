@@ -95,6 +95,9 @@ internal abstract class StateModule
     /// last record of the snapshot.
     /// </summary>
     public virtual bool AreLoadedRecordsConsistent() => true;
+
+    /// <summary>Completes the module's indexes after a snapshot has been loaded and checked.</summary>
+    public virtual void FinishLoading() { }
 }
 
 /// <summary>The services that <see cref="OrdoState"/> shares with all feature modules.</summary>

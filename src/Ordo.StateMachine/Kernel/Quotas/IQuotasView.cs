@@ -1,6 +1,8 @@
 namespace Ordo.StateMachine;
 
-/// <summary>Read-only access to the <see cref="MemoryBudget"/>, the limits that follow from it, and the usage.</summary>
+/// <summary>
+/// Read-only access to the <see cref="MemoryBudget"/>, the limits that follow from it, and the usage.
+/// </summary>
 /// <remarks>Wherever a user is null, it stands for the clients of a cluster without users.</remarks>
 public interface IQuotasView
 {
@@ -24,9 +26,13 @@ public interface IQuotasView
     /// </summary>
     long GetMaxBytes(QuotaResource resource, AccessUser? user);
 
-    /// <summary>Returns how many records of a resource the cluster may have, or null if only memory limits them.</summary>
+    /// <summary>
+    /// Returns how many records of a resource the cluster may have, or null if only memory limits them.
+    /// </summary>
     long? GetMaxCount(QuotaResource resource);
 
-    /// <summary>Returns how many records of a resource a user may now have, or null if only memory limits them.</summary>
+    /// <summary>
+    /// Returns how many records of a resource a user may now have, or null if only memory limits them.
+    /// </summary>
     long? GetMaxCount(QuotaResource resource, AccessUser? user);
 }

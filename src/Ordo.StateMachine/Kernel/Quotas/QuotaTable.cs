@@ -204,7 +204,12 @@ internal sealed class QuotaTable : StateModule, IQuotasView
 
         /// <summary>Returns the record count and the bytes that the limits of a resource are compared with.</summary>
         public QuotaUsage GetLimitedUsage(QuotaResource resource) =>
-            resource == QuotaResource.VoidReserve ? this[resource] : this[resource] with { MemoryBytes = BudgetedBytes };
+            resource == QuotaResource.VoidReserve
+                ? this[resource]
+                : this[resource] with
+                {
+                    MemoryBytes = BudgetedBytes,
+                };
 
         public QuotaResource FindLargestResource() => Resources.MaxBy(resource => this[resource].MemoryBytes);
 

@@ -9,6 +9,8 @@ public readonly record struct QuotaUsage(long RecordCount, long MemoryBytes)
 
     internal QuotaUsage Minus(QuotaUsage other) =>
         new(RecordCount - other.RecordCount, MemoryBytes - other.MemoryBytes);
+
+    internal QuotaUsage Times(long factor) => new(RecordCount * factor, MemoryBytes * factor);
 }
 
 /// <summary>
@@ -24,6 +26,8 @@ internal static class MemoryFootprint
     public static QuotaUsage PerSession => new(1, 256);
 
     public static QuotaUsage ForIdempotencyKeys(int count) => new(count, 64L * count);
+
+    public static QuotaUsage ForKeyQueues(int count) => new(0, 768L * count);
 
     public static QuotaUsage ForStoredResponse(int recordLength) => new(1, 40 + recordLength);
 }

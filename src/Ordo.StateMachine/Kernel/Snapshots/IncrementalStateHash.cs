@@ -53,13 +53,13 @@ internal sealed class IncrementalStateHash
         Work.CountRecords(1);
     }
 
-    public ulong ComputeRecordHash<TRecord>(in TRecord record)
+    public ulong ComputeRecordHash<TRecord>(in TRecord record, ulong seed = 0)
         where TRecord : struct, IStateRecord
     {
         _scratch.Clear();
         record.WriteTo(_scratch);
         Work.CountRecords(1);
         Work.CountBytes(_scratch.Length);
-        return ComputeRecordHash(_scratch.WrittenSpan, seed: 0);
+        return ComputeRecordHash(_scratch.WrittenSpan, seed);
     }
 }

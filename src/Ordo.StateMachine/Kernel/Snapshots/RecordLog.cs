@@ -13,15 +13,17 @@ namespace Ordo.StateMachine;
 /// The records are packed into append-only blocks, in the encoding that is hashed and written to snapshots. This keeps
 /// the overhead per record small, and lets snapshots and readers share the bytes without copying them.
 /// </remarks>
-internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockBytes)
+internal sealed class RecordLog
 {
     // Blocks start small and grow with the log. A record that is larger than the maximum block size gets a block of its
     // own.
-    private const int DefaultMinBlockBytes = 1024;
     private const int MaxBlockBytes = 128 * 1024;
 
-    /// <summary>Smaller blocks keep no summaries, which would add too much to their memory.</summary>
-    private const int MinSummarizedBlockBytes = 4096;
+    /// <summary>
+    /// A smaller block grows by copying, because many tiny blocks would have too much overhead. For the same reason, it
+    /// keeps no summaries.
+    /// </summary>
+    private const int SmallBlockBytes = 4096;
 
     private readonly List<RecordBlock> _blocks = [];
 
@@ -45,6 +47,9 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
         }
     }
 
+    /// <summary>Returns the offset of a record from its low 32 bits. A log has fewer than 2³¹ records.</summary>
+    public long ExpandOffset(uint lowBits) => FirstOffset + unchecked(lowBits - (uint)FirstOffset);
+
     /// <summary>Sets the offset that the first record will get. The log must be empty.</summary>
     public void SetFirstOffset(long offset)
     {
@@ -56,16 +61,7 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
     {
         if (_blocks.Count == 0 || !_blocks[^1].HasCapacity(record.Length))
         {
-            if (_blocks.Count > 0 && _blocks[^1].UnusedBytes > _blocks[^1].CapacityBytes / 8)
-            {
-                _blocks[^1] = _blocks[^1].CloneFromOffset(FirstOffset);
-            }
-
-            // Make the new block about as large as all existing records together. The allocated memory then stays
-            // within about twice the size of the records.
-            var size = (int)Math.Clamp(SizeBytes, minBlockBytes, MaxBlockBytes);
-            var startByte = _blocks.Count == 0 ? 0 : GetBytePosition(NextOffset);
-            _blocks.Add(new RecordBlock(NextOffset, startByte, Math.Max(size, record.Length)));
+            Grow(record.Length);
         }
 
         _blocks[^1].Add(record);
@@ -79,7 +75,7 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
     public void Add(ReadOnlySpan<byte> record, in RecordSummary summary)
     {
         Add(record);
-        if (_blocks[^1] is { CapacityBytes: >= MinSummarizedBlockBytes } block)
+        if (_blocks[^1] is { CapacityBytes: >= SmallBlockBytes } block)
         {
             var summaries = block.SummariesByOwner ??= [];
             ref var total = ref CollectionsMarshal.GetValueRefOrAddDefault(summaries, summary.OwnerUserId, out _);
@@ -152,30 +148,51 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
 
         // Replace a mostly empty block with a smaller copy. Quotas count only the remaining records, so they would not
         // account for the unused memory.
-        if (_blocks.Count > 0 && _blocks[0].CapacityBytes > 2 * Math.Max(SizeBytes, minBlockBytes))
+        if (_blocks.Count > 0 && _blocks[0].CapacityBytes > 2 * SizeBytes)
         {
-            _blocks[0] = _blocks[0].CloneFromOffset(FirstOffset);
+            _blocks[0] = _blocks[0].Copy(FirstOffset, spareBytes: 0);
         }
     }
 
-    /// <summary>
-    /// Returns a copy that lacks the oldest records. Both logs share their blocks, so only one of them may be changed.
-    /// </summary>
-    public RecordLog WithoutFirst(int count)
+    /// <summary>Returns a copy. Both logs share their blocks, so only one of them may be changed.</summary>
+    public RecordLog Clone()
     {
-        var copy = new RecordLog(minBlockBytes)
+        var copy = new RecordLog
         {
             FirstOffset = FirstOffset,
             Count = Count,
             SizeBytes = SizeBytes,
         };
         copy._blocks.AddRange(_blocks);
-        copy.RemoveFirst(count);
         return copy;
     }
 
     /// <summary>Captures the current records. The result may be read on another thread.</summary>
     public RecordLogSnapshot CaptureSnapshot() => new([.. _blocks], FirstOffset, NextOffset);
+
+    /// <summary>Makes space for one more record. The unused space stays within about an eighth of the log.</summary>
+    private void Grow(int recordLength)
+    {
+        var spareBytes = Math.Max(recordLength, (int)Math.Min(SizeBytes / 8, MaxBlockBytes));
+        if (_blocks is [.., var last])
+        {
+            if (last.CapacityBytes + spareBytes < SmallBlockBytes)
+            {
+                _blocks[^1] = last.Copy(FirstOffset, spareBytes);
+                return;
+            }
+
+            if (last.UnusedBytes > last.CapacityBytes / 8)
+            {
+                _blocks[^1] = last.Copy(FirstOffset, spareBytes: 0);
+            }
+
+            _blocks[^1].TrimOffsets();
+        }
+
+        var startByte = _blocks.Count == 0 ? 0 : GetBytePosition(NextOffset);
+        _blocks.Add(new RecordBlock(NextOffset, startByte, spareBytes));
+    }
 
     private long GetBytePosition(long offset) => _blocks[FindBlockIndex(offset)].GetBytePosition(offset);
 
@@ -238,18 +255,20 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
 
         public bool HasCapacity(int length) => UnusedBytes >= length;
 
-        /// <summary>Copies the records at and after an offset into a new block of exactly the required size.</summary>
+        /// <summary>Copies the records at and after an offset into a new block with some unused bytes.</summary>
         /// <remarks>This block does not change, because snapshots and readers may still use it.</remarks>
-        public RecordBlock CloneFromOffset(long offset)
+        public RecordBlock Copy(long offset, int spareBytes)
         {
             var from = Math.Max(offset, first);
             var copy = new RecordBlock(
                 from,
                 GetBytePosition(from),
-                GetByteLengthOfFirstRecords(_recordCount) - GetByteLengthOfFirstRecords((int)(from - first))
+                GetByteLengthOfFirstRecords(_recordCount)
+                    - GetByteLengthOfFirstRecords((int)(from - first))
+                    + spareBytes
             )
             {
-                SummariesByOwner = from == first ? SummariesByOwner : null,
+                SummariesByOwner = from == first && spareBytes == 0 ? SummariesByOwner : null,
             };
             for (var next = from; next < NextRecordOffset; next++)
             {
@@ -258,6 +277,9 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
 
             return copy;
         }
+
+        /// <summary>Frees the unused part of the table of offsets, when the block is full.</summary>
+        public void TrimOffsets() => Array.Resize(ref _recordEndByteOffsets, _recordCount);
 
         public ReadOnlyMemory<byte> GetRecord(long offset)
         {

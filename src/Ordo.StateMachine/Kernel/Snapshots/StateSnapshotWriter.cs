@@ -31,12 +31,12 @@ internal sealed class StateSnapshotWriter(Action<ReadOnlySpan<byte>>? sink)
         _pendingSectionHeader.WriteByte(version);
     }
 
-    public void WriteRecord<TRecord>(in TRecord record)
+    public void WriteRecord<TRecord>(in TRecord record, ulong seed = 0)
         where TRecord : struct, IStateRecord
     {
         _recordBuffer.Clear();
         record.WriteTo(_recordBuffer);
-        WriteRecord(_recordBuffer.WrittenSpan, seed: 0);
+        WriteRecord(_recordBuffer.WrittenSpan, seed);
     }
 
     /// <summary>Writes a record that is already encoded.</summary>

@@ -183,7 +183,10 @@ internal sealed class LeaseTable(ModuleServices services) : StateModule, ILeases
                 return NotFound;
             }
 
-            if (services.Quotas.CheckGrowth(QuotaResource.Leases, user, Footprint, clusterGrowth: default) is { } rejection)
+            if (
+                services.Quotas.CheckGrowth(QuotaResource.Leases, user, Footprint, clusterGrowth: default) is
+                { } rejection
+            )
             {
                 return rejection;
             }

@@ -5,8 +5,16 @@ namespace Ordo.StateMachine;
 /// <summary>Read-only access to the registers.</summary>
 public interface IRegistersView
 {
-    /// <summary>The number of entries in all registers, not counting archived ones and those in ranges.</summary>
+    /// <summary>The number of entries that all registers have in memory, not counting ranges.</summary>
     int RetainedNumberCount { get; }
+
+    /// <summary>Whether archived entries are still in memory. See <see cref="PurgeArchivedEntriesCommand"/>.</summary>
+    bool HasEntriesToPurge { get; }
+
+    /// <summary>
+    /// Finds the register with the most series, or null if no register has one. It visits all sequences.
+    /// </summary>
+    (string Name, int SeriesCount)? FindRegisterWithMostSeries();
 
     /// <summary>Describes the register of a sequence. Returns null if it has none.</summary>
     RegisterDescription? DescribeRegister(string name);

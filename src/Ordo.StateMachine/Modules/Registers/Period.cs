@@ -1,51 +1,70 @@
 using System;
 using System.Collections.Generic;
+using System.Collections.Immutable;
 using System.Text;
 using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
 /// <summary>
-/// Holds the numbers that a register has issued in one period, such as the year 2026. Only <see cref="Register"/>
-/// and <see cref="ArchiveDraft"/> change a period.
+/// A counter that has entries in memory, such as the invoice numbers of 2026. Only an instance that
+/// <see cref="PeriodTable.GetForUpdate"/> has returned may be changed, because snapshots share the others.
 /// </summary>
-/// <remarks>
-/// A register with series has one instance for each series in a period. Its instance without a series issues no
-/// numbers. That instance stores what applies to all series: a custom start ID, and whether the period is closed.
-/// </remarks>
-internal sealed class Period(PeriodRow row)
+internal sealed class Period
 {
-    // Blocks start small, because a register with daily periods has many periods with few numbers.
-    private const int MinRecordLogBlockBytes = 64;
+    private static readonly ImmutableSortedSet<VoidedNumberRow> NoVoids =
+        ImmutableSortedSet<VoidedNumberRow>.Empty.WithComparer(
+            Comparer<VoidedNumberRow>.Create(static (x, y) => x.NumberId.CompareTo(y.NumberId))
+        );
+
+    /// <summary>
+    /// Where the ranges are in <see cref="Entries"/>, in order. Between them, IDs and offsets rise together.
+    /// </summary>
+    private ImmutableList<(long Offset, long FirstId, long LastId)> _ranges = [];
 
     private (NumberFormat Format, NumberTemplate Template)? _cachedTemplate;
 
     /// <summary>The period's snapshot record. Code that changes it must also update the state's content hash.</summary>
-    public PeriodRow Row = row;
+    public PeriodRow Row;
 
-    /// <summary>
-    /// The issued numbers that the register still stores. Archiving removes numbers after a client has exported them.
-    /// Each record is an <see cref="IssuedNumberRow"/>, and stands for one number or for a range.
-    /// </summary>
-    public RecordLog IssuedNumbers { get; set; } = new(MinRecordLogBlockBytes);
+    public Period(PeriodRow row, ulong registerHashSeed, int version)
+    {
+        Row = row;
+        Version = version;
+        HashSeed = Hash64.Compute(
+            [.. BitConverter.GetBytes(row.PeriodStartDate.DayNumber), .. Encoding.ASCII.GetBytes(row.Series)],
+            registerHashSeed
+        );
+    }
 
-    /// <summary>
-    /// Where the ranges are in <see cref="IssuedNumbers"/>, in order. Between them, IDs and offsets rise together.
-    /// </summary>
-    public List<(long Offset, long FirstId, long LastId)> Ranges { get; } = [];
-
-    /// <summary>The ID that follows the last record in <see cref="IssuedNumbers"/>.</summary>
-    public long NextStoredId => GetIdAt(IssuedNumbers.NextOffset);
-
-    /// <summary>The voided numbers, sorted by ID.</summary>
-    public List<VoidedNumberRow> VoidedNumbers { get; set; } = [];
+    /// <summary>The version of the <see cref="PeriodTable"/> in which this instance was created.</summary>
+    public int Version { get; private set; }
 
     /// <summary>The seed of the record hashes. It makes equal records of different periods hash differently.</summary>
-    public ulong HashSeed { get; } =
-        Hash64.Compute(
-            [.. BitConverter.GetBytes(row.PeriodStartDate.DayNumber), .. Encoding.ASCII.GetBytes(row.Series)],
-            IdempotencyKeyTable.ComputeHashSeed(row.RegisterName)
-        );
+    public ulong HashSeed { get; }
+
+    /// <summary>
+    /// The records of type <see cref="IssuedNumberRow"/>, from <see cref="PeriodRow.FirstStoredId"/> on.
+    /// </summary>
+    public RecordLog Entries { get; private set; } = new();
+
+    /// <summary>The voids of the stored entries, sorted by ID.</summary>
+    public ImmutableSortedSet<VoidedNumberRow> Voids { get; private set; } = NoVoids;
+
+    /// <summary>No void of this period has a later log position.</summary>
+    public ulong LastVoidLogPosition { get; private set; }
+
+    /// <summary>The ID that follows the last record in <see cref="Entries"/>.</summary>
+    public long NextStoredId => GetIdAt(Entries.NextOffset);
+
+    /// <summary>Returns a copy that can be changed without affecting this instance.</summary>
+    public Period CopyForVersion(int version)
+    {
+        var copy = (Period)MemberwiseClone();
+        copy.Version = version;
+        copy.Entries = Entries.Clone();
+        return copy;
+    }
 
     /// <summary>
     /// Returns the template that formats the document numbers of a date. The most recent result is cached.
@@ -70,56 +89,99 @@ internal sealed class Period(PeriodRow row)
         return template;
     }
 
-    /// <summary>Finds an issued number that has not been archived.</summary>
-    public bool TryFindRetainedNumber(long id, out IssuedNumberRow number)
-    {
-        var isRetained = id >= Row.FirstRetainedId && id <= Row.LastIssuedId;
-        number = isRetained ? IssuedNumberRow.Read(IssuedNumbers[GetOffsetOf(id)].Span) : default;
-        return isRetained;
-    }
+    /// <summary>Returns the entry of a number. The entry must be in memory.</summary>
+    public IssuedNumberRow GetEntry(long id) => GetEntryAt(GetOffsetOf(id));
 
-    /// <summary>Returns the first ID of the record at an offset of <see cref="IssuedNumbers"/>.</summary>
+    public IssuedNumberRow GetEntryAt(long offset) => IssuedNumberRow.Read(Entries[offset].Span);
+
+    /// <summary>Returns the first ID of the record at an offset of <see cref="Entries"/>.</summary>
     public long GetIdAt(long offset)
     {
-        var earlier = CountBelow(Ranges, offset, static range => range.Offset);
+        var earlier = CountRangesBelow(offset, static range => range.Offset);
         return earlier == 0
-            ? Row.FirstRetainedId + (offset - IssuedNumbers.FirstOffset)
-            : Ranges[earlier - 1].LastId + (offset - Ranges[earlier - 1].Offset);
+            ? Row.FirstStoredId + (offset - Entries.FirstOffset)
+            : _ranges[earlier - 1].LastId + (offset - _ranges[earlier - 1].Offset);
     }
 
-    /// <summary>Returns whether a number in a range is void. The range includes both ends.</summary>
-    public bool HasVoidedNumberBetween(long firstId, long lastId)
-    {
-        var index = FindVoidedNumberIndex(firstId);
-        return index >= 0 || (~index < VoidedNumbers.Count && VoidedNumbers[~index].NumberId <= lastId);
-    }
+    /// <summary>Counts the entries that were issued at or before a log position.</summary>
+    public int CountEntriesUpTo(ulong position) =>
+        GetEntryAt(Entries.NextOffset - 1).IssuedAtLogPosition <= position
+            ? Entries.Count
+            : Entries.CountFirstWhile(index => GetEntryAt(Entries.FirstOffset + index).IssuedAtLogPosition <= position);
+
+    /// <summary>Returns the ID that follows the entries that were issued at or before a log position.</summary>
+    public long GetFirstIdAfter(ulong position) => GetIdAt(Entries.FirstOffset + CountEntriesUpTo(position));
+
+    public VoidedNumberRow? FindVoid(long id) =>
+        Voids.TryGetValue(default(VoidedNumberRow) with { NumberId = id }, out var row) ? row : null;
+
+    /// <summary>Counts the voids of the IDs from <paramref name="firstId"/> to <paramref name="lastId"/>.</summary>
+    public int CountVoids(long firstId, long lastId) => CountVoidsBelow(lastId + 1) - CountVoidsBelow(firstId);
 
     /// <summary>
-    /// Returns the index of a voided number. If the number is not void, returns the bitwise complement of the index at
-    /// which it would be inserted.
+    /// Returns the highest ID that is not void. It is below the first stored ID if all entries are void.
     /// </summary>
-    public int FindVoidedNumberIndex(long id)
+    public long FindLastValidId()
     {
-        var index = CountBelow(VoidedNumbers, id, static row => row.NumberId);
-        return index < VoidedNumbers.Count && VoidedNumbers[index].NumberId == id ? index : ~index;
+        // Search for the longest run of voids that ends at the last ID.
+        var (low, high) = (0, Voids.Count);
+        while (low < high)
+        {
+            var length = (low + high + 1) / 2;
+            var isRun = Voids[^length].NumberId == Row.LastIssuedId + 1 - length;
+            (low, high) = isRun ? (length, high) : (low, length - 1);
+        }
+
+        return Row.LastIssuedId - low;
+    }
+
+    /// <summary>Appends an encoded <see cref="IssuedNumberRow"/>.</summary>
+    public void AddEntry(ReadOnlySpan<byte> record, int rangeLength)
+    {
+        if (rangeLength > 0)
+        {
+            _ranges = _ranges.Add((Entries.NextOffset, NextStoredId, NextStoredId + rangeLength - 1));
+        }
+
+        Entries.Add(record);
+    }
+
+    /// <summary>Removes the oldest entries. The caller must then raise <see cref="PeriodRow.FirstStoredId"/>.</summary>
+    public void RemoveFirstEntries(int count)
+    {
+        Entries.RemoveFirst(count);
+        _ranges = _ranges.RemoveRange(0, CountRangesBelow(Entries.FirstOffset, static range => range.Offset));
+    }
+
+    public void AddVoid(in VoidedNumberRow row)
+    {
+        Voids = Voids.Add(row);
+        LastVoidLogPosition = Math.Max(LastVoidLogPosition, row.VoidedAtLogPosition);
+    }
+
+    public void RemoveVoid(in VoidedNumberRow row) => Voids = Voids.Remove(row);
+
+    private int CountVoidsBelow(long id)
+    {
+        var index = Voids.IndexOf(default(VoidedNumberRow) with { NumberId = id });
+        return index >= 0 ? index : ~index;
     }
 
     private long GetOffsetOf(long id)
     {
-        var begun = CountBelow(Ranges, id + 1, static range => range.FirstId);
+        var begun = CountRangesBelow(id + 1, static range => range.FirstId);
         return begun == 0
-            ? IssuedNumbers.FirstOffset + (id - Row.FirstRetainedId)
-            : Ranges[begun - 1].Offset + Math.Max(0, id - Ranges[begun - 1].LastId);
+            ? Entries.FirstOffset + (id - Row.FirstStoredId)
+            : _ranges[begun - 1].Offset + Math.Max(0, id - _ranges[begun - 1].LastId);
     }
 
-    /// <summary>Counts the items of a sorted list whose key is below a limit.</summary>
-    private static int CountBelow<T>(List<T> items, long limit, Func<T, long> getKey)
+    private int CountRangesBelow(long limit, Func<(long Offset, long FirstId, long LastId), long> getKey)
     {
-        var (low, high) = (0, items.Count);
+        var (low, high) = (0, _ranges.Count);
         while (low < high)
         {
             var middle = (low + high) / 2;
-            (low, high) = getKey(items[middle]) < limit ? (middle + 1, high) : (low, middle);
+            (low, high) = getKey(_ranges[middle]) < limit ? (middle + 1, high) : (low, middle);
         }
 
         return low;

@@ -221,8 +221,7 @@ public readonly record struct PeriodRule(PeriodKind Kind, int YearStartMonthDay 
 
     /// <summary>Returns whether a period can begin on a date. The date may come from a damaged snapshot.</summary>
     internal bool IsPeriodStartDate(DateOnly date) =>
-        (Kind == PeriodKind.None || date.Year > DateOnly.MinValue.Year)
-        && date.Year < DateOnly.MaxValue.Year
+        (Kind == PeriodKind.None || (date.Year >= MinDocumentDate.Year - 1 && date.Year <= MaxDocumentDate.Year + 1))
         && GetPeriodStartDate(date) == date;
 
     /// <summary>Returns whether a number of a period can have a date, which may come from a damaged snapshot.</summary>

@@ -1,71 +1,100 @@
 using System;
 using System.Collections.Generic;
+using System.Collections.Immutable;
 using System.Linq;
-using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>The register of one sequence, with its periods, formats and issued numbers.</summary>
-/// <param name="owner">
-/// The owner of the sequence. The register's fixed memory overhead counts against that user's quota.
-/// </param>
-internal sealed class Register(
-    IncrementalStateHash contentHash,
-    QuotaTable quotas,
-    RegisterRow row,
-    long start,
-    ulong owner
-)
+/// <summary>The register of one sequence, with its formats, series, periods and entries.</summary>
+internal sealed partial class Register
 {
-    private readonly ByteWriter _scratch = new();
-    private readonly SortedList<PeriodKey, Period> _periods = [];
-    private readonly List<NumberFormatRow> _formatRows = [];
-    private readonly FormatSchedule _formats = new(row.PeriodRule, []);
+    private readonly RegisterLedger _ledger;
+    private readonly FormatSchedule _formats;
+    private readonly long _defaultStartId;
+    private RegisterRow _row;
+    private PeriodKey? _latestUsedPeriod;
 
-    private Period? _latestUsedPeriod;
+    public Register(IncrementalStateHash contentHash, QuotaTable quotas, RegisterRow row, in SequenceState sequence)
+    {
+        _row = row;
+        _defaultStartId = sequence.StartId;
+        _formats = new FormatSchedule(row.PeriodRule, []);
+        _ledger = new RegisterLedger(row.RegisterName, contentHash, quotas);
+        _ledger.Add(_ledger.Summarize(row, sequence.OwnerUserId, RegisterFootprint.PerRegister));
+        Series = new SeriesTable(_ledger);
+        Periods = new PeriodTable(_ledger);
+    }
 
-    public RegisterRow Row { get; } = row;
+    public RegisterRow Row => _row;
 
-    public SeriesTable Series { get; } = new();
+    public SeriesTable Series { get; }
+
+    public PeriodTable Periods { get; }
+
+    /// <summary>The formats, ordered by the period in which they take effect.</summary>
+    public ImmutableList<NumberFormatRow> FormatRows { get; private set; } = [];
 
     /// <inheritdoc cref="FormatSchedule.HasSeries"/>
     public bool HasSeries => _formats.HasSeries;
 
     public bool HasIssuedNumbers => _latestUsedPeriod is not null;
 
-    /// <summary>The periods, ordered by date and then by series.</summary>
-    public IList<Period> Periods => _periods.Values;
-
     /// <summary>
     /// The latest period that has issued a number. If no period has issued one, this is the latest period. Null if no
     /// period exists.
     /// </summary>
-    public Period? LatestUsedOrNewestPeriod => _latestUsedPeriod ?? _periods.Values.LastOrDefault();
-
-    /// <summary>The formats, ordered by the period in which they take effect.</summary>
-    public IReadOnlyList<NumberFormatRow> FormatRows => _formatRows;
-
-    /// <summary>Whether the register has numbers that are not archived.</summary>
-    public bool HasRetainedNumbers => _periods.Values.Any(static period => period.IssuedNumbers.Count > 0);
-
-    /// <summary>
-    /// How many numbers were ever archived, modulo 2^64. A paged read uses this count to detect that numbers were
-    /// archived between two pages.
-    /// </summary>
-    public long ArchivedNumberCount =>
-        _periods.Values.Aggregate(0L, static (sum, period) =>
-            unchecked(sum + (period.Row.FirstRetainedId - period.Row.StartId))
-        );
-
-    public Period? FindPeriod(PeriodKey key) => _periods.GetValueOrDefault(key);
-
-    /// <summary>Finds the period without a series, which stores the settings that all series share.</summary>
-    public Period? FindSharedPeriod(DateOnly periodStart) => FindPeriod(new PeriodKey(periodStart, Series: ""));
+    public PeriodRow? LatestUsedOrNewestPeriod =>
+        _latestUsedPeriod is { } key ? Periods.Find(key) : FindFirst(Periods.CompactRowsDescending);
 
     public PeriodKey GetPeriodKey(DateOnly date, string series) => new(Row.PeriodRule.GetPeriodStartDate(date), series);
 
+    /// <summary>Finds the row without a series, which stores the settings that all series of a period share.</summary>
+    public PeriodRow? FindSharedPeriod(DateOnly periodStart) => Periods.Find(new PeriodKey(periodStart, Series: ""));
+
     /// <summary>Returns when a period was closed, in Unix milliseconds, or 0 if it is open.</summary>
-    public long GetClosedAtMs(DateOnly periodStart) => FindSharedPeriod(periodStart)?.Row.ClosedAtMs ?? 0;
+    public long GetClosedAtMs(DateOnly periodStart) => FindSharedPeriod(periodStart)?.ClosedAtMs ?? 0;
+
+    /// <summary>
+    /// Returns the row of a period. If the period does not exist, returns the row with which it would begin.
+    /// </summary>
+    public PeriodRow GetOrDraftPeriod(PeriodKey key, ulong owner) =>
+        Periods.Find(key) ?? new PeriodRow(key, FindSharedPeriod(key.StartDate)?.StartId ?? _defaultStartId, owner);
+
+    /// <summary>
+    /// Returns the last issued ID of a period. If the period has issued nothing, returns its start ID minus 1.
+    /// </summary>
+    public long GetLastIssuedId(PeriodKey key) => GetOrDraftPeriod(key, owner: 0).LastIssuedId;
+
+    /// <summary>Adds or changes a period. The caller must have checked the series and the quota.</summary>
+    public void SetPeriod(in PeriodRow row)
+    {
+        Series.Add(row.Series, row.OwnerUserId);
+        Periods.Set(row);
+        UpdateLatestUsedPeriod(row);
+    }
+
+    /// <summary>Adds a period from a snapshot. Returns it if its entries must follow, and otherwise null.</summary>
+    public Period? LoadPeriod(PeriodRow row)
+    {
+        if (!row.HasStoredEntries)
+        {
+            SetPeriod(row);
+            return null;
+        }
+
+        UpdateLatestUsedPeriod(row);
+        return Periods.Activate(
+            row with
+            {
+                Key = row.Key with { Series = Series.GetName(Series.FindIndex(row.Series)) },
+            }
+        );
+    }
+
+    /// <inheritdoc cref="KeyIndex{TLocation}.BeginBulkLoad"/>
+    public void BeginLoading() => _keyIndex.BeginBulkLoad();
+
+    public void FinishLoading() => _keyIndex.EndBulkLoad();
 
     public NumberFormat GetFormat(DateOnly periodStart) => _formats.GetFormat(periodStart);
 
@@ -73,59 +102,46 @@ internal sealed class Register(
     {
         var key = GetPeriodKey(date, series);
         var format = GetFormat(key.StartDate);
-        return FindPeriod(key)?.GetNumberTemplate(date, format) ?? format.CreateTemplateForDate(date, series);
+        return Periods.FindActive(key)?.GetNumberTemplate(date, format) ?? format.CreateTemplateForDate(date, series);
     }
 
-    /// <summary>Returns the template of the numbers that were issued for an idempotency key.</summary>
-    public NumberTemplate GetNumberTemplate(RequestFingerprint request) =>
-        GetNumberTemplate(request.DocumentDate, Series.GetName(request.SeriesIndex));
-
-    /// <summary>Creates a period. The caller must have checked the series and the quota.</summary>
-    public Period CreatePeriod(PeriodKey key, CommandContext context, long? startId = null)
+    /// <summary>
+    /// Returns the day on which a new format begins by default. This is the day after the end of the last period in
+    /// use, or the default date if no period is in use. A period is in use if it has passed a number that is not void.
+    /// </summary>
+    public DateOnly FindNextUnusedPeriodStart()
     {
-        var firstId = startId ?? GetStartId(key.StartDate);
-        return AddPeriod(
-            new PeriodRow(Row.RegisterName, key.StartDate, firstId, firstId, firstId - 1, default, ClosedAtMs: 0)
+        var active = Periods
+            .EnumerateActiveDescending()
+            .Where(period => period.Row.LastIssuedId >= period.Row.DeclaredStartId + CountRetainedVoids(period))
+            .Select(static period => period.Row);
+        var compact = Periods.CompactRowsDescending.Where(HasPassedNumbers);
+        var last = active.Take(1).Concat(compact.Take(1)).Max(static row => (DateOnly?)row.PeriodStartDate);
+        return last is { } start ? Row.PeriodRule.GetNextPeriodStartDate(start) : default;
+    }
+
+    /// <summary>Returns the first days of the periods from a date on that have passed a number, in order.</summary>
+    public IEnumerable<DateOnly> FindPeriodsWithNumbers(DateOnly from)
+    {
+        while (true)
+        {
+            _ledger.Work.CountRecords(1);
+            var active = Periods
+                .EnumerateActiveFrom(new PeriodKey(from, Series: ""))
+                .Select(static period => period.Row);
+            var compact = Periods.EnumerateCompactFrom(from).Where(HasPassedNumbers);
+            if (
+                active.Take(1).Concat(compact.Take(1)).Min(static row => (DateOnly?)row.PeriodStartDate)
+                is not { } start
+            )
             {
-                OwnerUserId = context.OwnerUserId,
-                Series = key.Series,
-                SeriesIndex = Series.GetIndex(key.Series),
+                yield break;
             }
-        );
+
+            yield return start;
+            from = start.AddDays(1);
+        }
     }
-
-    public Period AddPeriod(PeriodRow period)
-    {
-        var added = new Period(period);
-        _periods.Add(period.Key, added);
-        contentHash.Work.CountScan(_periods.Count - _periods.IndexOfKey(period.Key));
-        Series.Add(period);
-        UpdateLatestUsedPeriod(added);
-        contentHash.Add(period);
-        quotas.AddUsage(
-            QuotaResource.Registers,
-            period.OwnerUserId,
-            RegisterFootprint.ForRegisterPeriod(Row.RegisterName.Length, period.Series.Length)
-        );
-        return added;
-    }
-
-    /// <summary>
-    /// Returns the last issued ID of a period. If the period has issued nothing, returns its start ID minus 1.
-    /// </summary>
-    public long GetLastIssuedId(PeriodKey key) => FindPeriod(key)?.Row.LastIssuedId ?? GetStartId(key.StartDate) - 1;
-
-    /// <summary>
-    /// The day on which a new format begins by default. This is the day after the end of the last period in use, or the
-    /// default date if no period is in use. A period is in use if it has passed a number that is not void.
-    /// </summary>
-    public DateOnly NextUnusedPeriodStart =>
-        _periods.Values.LastOrDefault(static period =>
-            period.Row.LastIssuedId >= period.Row.DeclaredStartId + period.VoidedNumbers.Count
-        )
-            is { } last
-            ? Row.PeriodRule.GetNextPeriodStartDate(last.Row.PeriodStartDate)
-            : default;
 
     /// <summary>
     /// Sets the format for one period and all later periods. It replaces any formats that were scheduled for those
@@ -133,233 +149,131 @@ internal sealed class Register(
     /// </summary>
     public void SetFormatFromPeriod(NumberFormatRow next)
     {
-        while (_formatRows.Count > 0 && _formatRows[^1].EffectiveFromDate >= next.EffectiveFromDate)
+        while (FormatRows is [.., var last] && last.EffectiveFromDate >= next.EffectiveFromDate)
         {
-            contentHash.Remove(_formatRows[^1]);
-            quotas.SubtractUsage(
-                QuotaResource.Registers,
-                _formatRows[^1].OwnerUserId,
-                GetMemoryFootprint(_formatRows[^1])
-            );
-            _formatRows.RemoveAt(_formatRows.Count - 1);
+            _ledger.Remove(SummarizeFormat(last));
+            FormatRows = FormatRows.RemoveAt(FormatRows.Count - 1);
         }
 
-        _formatRows.Add(next);
+        FormatRows = FormatRows.Add(next);
         _formats.SetFormatFrom(next.EffectiveFromDate, next.FormatPattern);
-        contentHash.Add(next);
-        quotas.AddUsage(QuotaResource.Registers, next.OwnerUserId, GetMemoryFootprint(next));
+        _ledger.Add(SummarizeFormat(next));
     }
 
-    /// <summary>Issues the next numbers of a period. The caller must have checked for overflow and quota.</summary>
-    public void IssueNumbers(Period period, long count, DateOnly date, CommandContext context, ReadOnlySpan<byte> key)
-    {
-        IssuedNumberRow.Write(_scratch, context.LogPosition, date, context.WallClockMs, context.OwnerUserId, key);
-        AddIssuedNumberRecord(period, _scratch.WrittenSpan, count);
-        SetLastNumber(period, period.Row.LastIssuedId + count, date);
-    }
-
-    /// <summary>Raises a period to a higher number, and stores one record for all numbers up to that one.</summary>
-    public void AddRange(Period period, ParsedNumber last, CommandContext context)
-    {
-        // The parsed date is the earliest one that fits the text. A void can make the date of the range the period's
-        // last date, so keep the current last date if it fits too. Otherwise, chronological dates could go backward.
-        var lastDate = period.Row.LastDocumentDate;
-        if (lastDate > last.Date && Format(last with { Date = lastDate }) == Format(last))
-        {
-            last = last with { Date = lastDate };
-        }
-
-        var count = last.Id - period.Row.LastIssuedId;
-        IssuedNumberRow.WriteRange(_scratch, context.LogPosition, last.Date, count, context.OwnerUserId);
-        AddRangeRecord(period, _scratch.WrittenSpan, count);
-        SetLastNumber(period, last.Id, last.Date);
-    }
-
-    /// <summary>Moves the start of a period that has not issued a number.</summary>
-    public void SetStartId(Period period, long startId) =>
-        contentHash.ReplaceRecordAndUpdateHash(
-            ref period.Row,
-            period.Row with
-            {
-                StartId = startId,
-                FirstRetainedId = startId,
-                LastIssuedId = startId - 1,
-            }
-        );
-
-    public void AddRangeRecord(Period period, ReadOnlySpan<byte> record, long numberCount)
-    {
-        var firstId = period.NextStoredId;
-        period.Ranges.Add((period.IssuedNumbers.NextOffset, firstId, firstId + numberCount - 1));
-        AddIssuedNumberRecord(period, record);
-    }
-
-    /// <summary>Appends the record of an issued number to its period, once for each number of a request.</summary>
-    public void AddIssuedNumberRecord(Period period, ReadOnlySpan<byte> record, long count = 1)
-    {
-        var summary = SummarizeIssuedNumber(record, period.HashSeed);
-        RecordSummary total = default;
-        for (var remaining = count; remaining > 0; remaining--)
-        {
-            period.IssuedNumbers.Add(record, summary);
-            total = summary.Plus(total);
-        }
-
-        contentHash.Work.CountBytes(total.Usage.MemoryBytes);
-        contentHash.Add(total.HashSum);
-        quotas.AddUsage(QuotaResource.Registers, total.OwnerUserId, total.Usage);
-    }
-
-    public void AddVoidedNumber(Period period, VoidedNumberRow voidRow)
-    {
-        var index = ~period.FindVoidedNumberIndex(voidRow.NumberId);
-        contentHash.Work.CountScan(period.VoidedNumbers.Count - index);
-        period.VoidedNumbers.Insert(index, voidRow);
-        contentHash.Add(voidRow);
-        quotas.AddUsage(QuotaResource.Registers, voidRow.OwnerUserId, GetMemoryFootprint(voidRow));
-    }
-
-    /// <summary>
-    /// Resets the period's last document date to the date of its last non-void number. This lets a user undo a mistyped
-    /// date. Suppose that the register enforces date order, and a user types December for a March invoice. Later
-    /// invoices then get the December date too. Voiding the misdated numbers makes March dates possible again.
-    /// </summary>
-    public void RecomputeLastDocumentDate(Period period)
-    {
-        var last = period.Row.LastIssuedId;
-        for (var i = period.VoidedNumbers.Count - 1; i >= 0 && period.VoidedNumbers[i].NumberId == last; i--)
-        {
-            contentHash.Work.CountScan(1);
-            last--;
-        }
-
-        if (period.TryFindRetainedNumber(last, out var number))
-        {
-            contentHash.ReplaceRecordAndUpdateHash(
-                ref period.Row,
-                period.Row with
-                {
-                    LastDocumentDate = number.DocumentDate,
-                }
-            );
-        }
-        else if (last < period.Row.StartId)
-        {
-            contentHash.ReplaceRecordAndUpdateHash(ref period.Row, period.Row with { LastDocumentDate = default });
-        }
-    }
-
-    public void SetPeriodClosedAt(Period period, long closedAtMs) =>
-        contentHash.ReplaceRecordAndUpdateHash(ref period.Row, period.Row with { ClosedAtMs = closedAtMs });
-
-    /// <summary>
-    /// Subtracts the register from the content hash and the quota usage. All of its numbers must already be archived.
-    /// </summary>
-    public void RemoveFromContentHashAndQuotas()
-    {
-        foreach (var period in _periods.Values)
-        {
-            contentHash.Remove(period.Row);
-            quotas.SubtractUsage(
-                QuotaResource.Registers,
-                period.Row.OwnerUserId,
-                RegisterFootprint.ForRegisterPeriod(Row.RegisterName.Length, period.Row.Series.Length)
-            );
-        }
-
-        foreach (var format in _formatRows)
-        {
-            contentHash.Remove(format);
-            quotas.SubtractUsage(QuotaResource.Registers, format.OwnerUserId, GetMemoryFootprint(format));
-        }
-
-        contentHash.Remove(Row);
-        quotas.SubtractUsage(QuotaResource.Registers, owner, RegisterFootprint.ForRegister(Row.RegisterName.Length));
-    }
-
-    /// <summary>Counts the work of a command that may search all periods and formats.</summary>
-    public void CountSearch() => contentHash.Work.CountRecords(_periods.Count + _formatRows.Count);
-
-    public static RecordSummary SummarizeIssuedNumber(ReadOnlySpan<byte> record, ulong hashSeed)
-    {
-        var number = IssuedNumberRow.Read(record);
-        return new RecordSummary(
-            number.OwnerUserId,
-            IncrementalStateHash.ComputeRecordHash(record, hashSeed),
-            number.IsRange
-                ? RegisterFootprint.ForRanges(1)
-                : RegisterFootprint.ForIssuedNumbers(1, number.IdempotencyKey.Length)
-        );
-    }
-
-    private string Format(ParsedNumber number) => GetNumberTemplate(number.Date, number.Series).Format(number.Id);
-
-    private void SetLastNumber(Period period, long id, DateOnly date)
-    {
-        var lastDate = date > period.Row.LastDocumentDate ? date : period.Row.LastDocumentDate;
-        var raised = period.Row with { LastIssuedId = id, LastDocumentDate = lastDate };
-        contentHash.ReplaceRecordAndUpdateHash(ref period.Row, raised);
-        UpdateLatestUsedPeriod(period);
-    }
-
-    private void UpdateLatestUsedPeriod(Period period)
-    {
-        var isLater = _latestUsedPeriod is null || period.Row.Key.CompareTo(_latestUsedPeriod.Row.Key) > 0;
-        if (isLater && period.Row.HasIssuedNumbers)
-        {
-            _latestUsedPeriod = period;
-        }
-    }
-
-    private long GetStartId(DateOnly periodStart) => FindSharedPeriod(periodStart)?.Row.StartId ?? start;
-
-    private static QuotaUsage GetMemoryFootprint(NumberFormatRow format) =>
-        RegisterFootprint.ForNumberFormat(format.RegisterName.Length, format.FormatPattern.Length);
-
-    public static QuotaUsage GetMemoryFootprint(VoidedNumberRow voidRow) =>
-        RegisterFootprint.ForVoidedNumber(voidRow.RegisterName.Length + voidRow.Series.Length, voidRow.Reason.Length);
+    /// <summary>Subtracts the register from the content hash and the quota usage.</summary>
+    public void RemoveFromContentHashAndQuotas() => _ledger.RemoveAll();
 
     /// <inheritdoc cref="FormatSchedule.ParseNumber"/>
     public ParsedNumber? ParseNumber(string text) => _formats.ParseNumber(text);
 
-    /// <summary>Finds an issued number by its formatted text, such as R-2026-00042.</summary>
+    /// <summary>Finds a retained number by its formatted text, such as R-2026-00042.</summary>
     /// <remarks>The dates in a range are unknown, so its numbers match any month or day of their period.</remarks>
     public CommandStatus FindIssuedNumber(string number, out Period? period, out long id)
     {
         (period, id) = (null, 0);
-        if (
-            ParseNumber(number) is { } parsed
-            && FindPeriod(GetPeriodKey(parsed.Date, parsed.Series)) is { } parsedPeriod
-            && (
-                !parsedPeriod.TryFindRetainedNumber(parsed.Id, out var row)
-                || row.IsRange
-                || Format(parsed with { Date = row.DocumentDate }) == number
-            )
-        )
+        if (ParseNumber(number) is not { } parsed)
         {
-            (period, id) = (parsedPeriod, parsed.Id);
+            return CommandStatus.NumberNotFound;
         }
 
-        return CheckRetained(period, id);
+        id = parsed.Id;
+        var status = FindRetained(Periods.Find(GetPeriodKey(parsed.Date, parsed.Series)), id, out period);
+        if (status != CommandStatus.Ok)
+        {
+            return status;
+        }
+
+        var entry = period!.GetEntry(id);
+        var hasSameText = entry.IsRange || Format(parsed with { Date = entry.DocumentDate }) == number;
+        return hasSameText ? CommandStatus.Ok : CommandStatus.NumberNotFound;
     }
 
     /// <summary>Finds the only period that has issued an ID. With series, an ID never identifies a number.</summary>
     public CommandStatus FindIssuedId(long id, out Period? period)
     {
-        var candidates = _periods.Values.Where(candidate => HasIssued(candidate, id)).Take(2).ToList();
-        period = candidates.FirstOrDefault();
-        return HasSeries || candidates.Count > 1 ? CommandStatus.NumberAmbiguous : CheckRetained(period, id);
+        period = null;
+        if (HasSeries)
+        {
+            return CommandStatus.NumberAmbiguous;
+        }
+
+        _ledger.Work.CountRecords(Periods.Count);
+        var rows = Periods.Active.Select(static active => active.Row).Concat(Periods.CompactRowsDescending);
+        var candidates = rows.Where(row => HasIssued(row, id)).Take(2).ToList();
+        return candidates.Count > 1
+            ? CommandStatus.NumberAmbiguous
+            : FindRetained(FindFirst(candidates), id, out period);
     }
 
-    private static bool HasIssued(Period period, long id) => id >= period.Row.StartId && id <= period.Row.LastIssuedId;
+    /// <summary>Captures the register in constant time.</summary>
+    public ISnapshotPart CaptureSnapshot() =>
+        new SnapshotPart(
+            Row,
+            FormatRows,
+            Series.CaptureSnapshot(),
+            _pendingPurges,
+            Periods.CaptureSnapshot(),
+            _ledger.HashSeed
+        );
 
-    private static CommandStatus CheckRetained(Period? period, long id)
+    private CommandStatus FindRetained(PeriodRow? candidate, long id, out Period? period)
     {
-        if (period is null || !HasIssued(period, id))
+        period = null;
+        if (candidate is not { } row || !HasIssued(row, id))
         {
             return CommandStatus.NumberNotFound;
         }
 
-        return id < period.Row.FirstRetainedId ? CommandStatus.NumberArchived : CommandStatus.Ok;
+        period = Periods.FindActive(row.Key);
+        return period is not null && id >= GetFirstRetainedId(period) ? CommandStatus.Ok : CommandStatus.NumberArchived;
+    }
+
+    private string Format(ParsedNumber number) => GetNumberTemplate(number.Date, number.Series).Format(number.Id);
+
+    private void UpdateLatestUsedPeriod(in PeriodRow row)
+    {
+        if (row.HasIssuedNumbers && (_latestUsedPeriod is not { } latest || row.Key.CompareTo(latest) > 0))
+        {
+            _latestUsedPeriod = row.Key;
+        }
+    }
+
+    private RecordSummary SummarizeFormat(in NumberFormatRow row) =>
+        _ledger.Summarize(row, row.OwnerUserId, RegisterFootprint.ForNumberFormat(row.FormatPattern.Length));
+
+    private static bool HasIssued(PeriodRow row, long id) => id >= row.StartId && id <= row.LastIssuedId;
+
+    /// <summary>
+    /// Returns whether a period has issued a number, or continues numbers that were issued elsewhere.
+    /// </summary>
+    private static bool HasPassedNumbers(PeriodRow row) => row.LastIssuedId >= row.DeclaredStartId;
+
+    private static PeriodRow? FindFirst(IEnumerable<PeriodRow> rows) => rows.Cast<PeriodRow?>().FirstOrDefault();
+
+    private sealed class SnapshotPart(
+        RegisterRow row,
+        ImmutableList<NumberFormatRow> formats,
+        IEnumerable<SeriesRow> series,
+        ImmutableSortedDictionary<DateOnly, ulong> pendingPurges,
+        ISnapshotPart periods,
+        ulong seed
+    ) : ISnapshotPart
+    {
+        public void WriteTo(StateSnapshotWriter writer)
+        {
+            writer.WriteRecord(row, seed);
+            formats.ForEach(format => writer.WriteRecord(format, seed));
+            foreach (var seriesRow in series)
+            {
+                writer.WriteRecord(seriesRow, seed);
+            }
+
+            foreach (var (periodStart, position) in pendingPurges)
+            {
+                writer.WriteRecord(new PendingPurgeRow(periodStart, position), seed);
+            }
+
+            periods.WriteTo(writer);
+        }
     }
 }

@@ -332,6 +332,20 @@ public sealed record ArchiveNumbersCommand(string RegisterName, string PeriodNam
 }
 
 /// <summary>
+/// Frees the memory of a batch of archived register entries. An <see cref="ArchiveNumbersCommand"/> frees only the
+/// first batch. Members propose this command while <see cref="IRegistersView.HasEntriesToPurge"/> is true.
+/// </summary>
+public sealed record PurgeArchivedEntriesCommand : Command
+{
+    internal static CommandDefinition<PurgeArchivedEntriesCommand> Definition { get; } =
+        new(kind: 86, Permission.Admin, static (_, ref _) => new());
+
+    public override string? Validate() => null;
+
+    internal override CommandDefinition GetDefinition() => Definition;
+}
+
+/// <summary>
 /// The fields of an <see cref="IssueNumbersCommand"/>, read directly from the encoded bytes without allocating.
 /// </summary>
 internal readonly ref struct IssueNumbersFields

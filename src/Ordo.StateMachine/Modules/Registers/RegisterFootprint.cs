@@ -1,25 +1,45 @@
+using System;
+
 namespace Ordo.StateMachine;
 
 /// <summary>Estimates how much memory the records of registers use. See <see cref="MemoryFootprint"/>.</summary>
 internal static class RegisterFootprint
 {
-    public static QuotaUsage ForRegister(int nameLength) => new(0, 1024 + (2 * nameLength));
+    /// <summary>The entry's slot in its block's table of offsets, and its share of the unused space.</summary>
+    private const int EntryOverheadBytes = 6;
 
-    public static QuotaUsage ForNumberFormat(int nameLength, int formatLength) =>
-        new(0, 512 + (2 * nameLength) + (8 * formatLength));
+    /// <summary>A key's share of the register's <see cref="KeyIndex{TLocation}"/>.</summary>
+    private const int IndexBytesPerKey = 20;
 
-    /// <remarks>Each period of a series also pays for the series' entries in the register's lookup tables.</remarks>
-    public static QuotaUsage ForRegisterPeriod(int nameLength, int seriesLength = 0)
-    {
-        var seriesBytes = seriesLength == 0 ? 0 : 192 + (4 * seriesLength);
-        return new(0, 640 + (2 * nameLength) + seriesBytes);
-    }
+    /// <summary>A register without periods. This includes the queue for the keys of its archived entries.</summary>
+    public static QuotaUsage PerRegister => new QuotaUsage(0, 1024).Plus(MemoryFootprint.ForKeyQueues(1));
 
-    public static QuotaUsage ForIssuedNumbers(long count, int keyLength) => new(count, count * (32 + keyLength));
+    /// <summary>A period that has entries, without those entries.</summary>
+    public static QuotaUsage PerActivePeriod => new(0, 720);
+
+    /// <summary>An upper bound for a period without entries and without a series.</summary>
+    public static QuotaUsage PerNewCompactPeriod => ForCompactPeriod(PeriodRow.MaxFixedLength);
 
     /// <remarks>The numbers in a range do not count toward the limit of retained numbers.</remarks>
-    public static QuotaUsage ForRanges(long count) => new(0, count * 160);
+    public static QuotaUsage PerRange => new(0, 160);
 
-    public static QuotaUsage ForVoidedNumber(int nameLength, int reasonLength) =>
-        new(0, 160 + (2 * (nameLength + reasonLength)));
+    public static QuotaUsage ForNumberFormat(int formatLength) => new(0, 512 + (8 * formatLength));
+
+    public static QuotaUsage ForSeries(int seriesLength) => new(0, 52 + (2 * seriesLength));
+
+    /// <summary>A period without entries. It is one byte array in a <see cref="SortedRecords"/>.</summary>
+    public static QuotaUsage ForCompactPeriod(int recordLength) => new(0, 36 + ((recordLength + 7) / 8 * 8));
+
+    /// <summary>
+    /// One register entry. An indexed entry costs at least as much as the key record that may replace it, so archiving
+    /// never needs additional memory.
+    /// </summary>
+    public static QuotaUsage ForEntry(int recordLength, bool isIndexed)
+    {
+        var bytes = recordLength + EntryOverheadBytes;
+        var keyRecordBytes = MemoryFootprint.ForIdempotencyKeys(1).MemoryBytes;
+        return new(1, isIndexed ? Math.Max(bytes + IndexBytesPerKey, keyRecordBytes) : bytes);
+    }
+
+    public static QuotaUsage ForVoidedNumber(int reasonLength) => new(0, 120 + (2 * reasonLength));
 }

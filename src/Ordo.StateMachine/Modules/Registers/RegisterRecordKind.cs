@@ -1,16 +1,19 @@
 namespace Ordo.StateMachine;
 
 /// <summary>
-/// The kinds of records in the snapshot section for registers, in the order in which they are written.
+/// The kinds of records in the snapshot section for registers. Each register is followed by its other records in this
+/// order, and each period by its entries and voids.
 /// </summary>
 internal enum RegisterRecordKind : byte
 {
     Register = 1,
     NumberFormat = 2,
-    RegisterPeriod = 3,
-    IssuedNumber = 4,
-    VoidedNumber = 5,
+    Series = 3,
+    PendingPurge = 4,
+    RegisterPeriod = 5,
+    IssuedNumber = 6,
 
     /// <summary>These records are written among the issued numbers of their period.</summary>
-    NumberRange = 6,
+    NumberRange = 7,
+    VoidedNumber = 8,
 }

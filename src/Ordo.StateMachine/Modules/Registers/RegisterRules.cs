@@ -1,13 +1,10 @@
 namespace Ordo.StateMachine;
 
 /// <summary>
-/// The limits of one register. They bound the work of a command or a read, however large the quota for registers is.
+/// The limits of one register. They bound the work of a command or a read, however large the memory budget is.
 /// </summary>
 public static class RegisterRules
 {
-    /// <summary>The maximum count of void numbers that are not archived, for each series in a period.</summary>
-    public const int MaxVoidedNumbersPerPeriod = 100_000;
-
     /// <summary>The maximum number of entries in <see cref="RegisterDescription.Formats"/>.</summary>
     public const int MaxFormatHistory = 100;
 

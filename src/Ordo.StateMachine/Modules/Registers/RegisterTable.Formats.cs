@@ -14,13 +14,16 @@ internal sealed partial class RegisterTable
         DateOnly from;
         if (command.FromPeriod.Length == 0)
         {
-            from = register.NextUnusedPeriodStart;
+            from = register.FindNextUnusedPeriodStart();
         }
         else if (!rule.TryParsePeriodName(command.FromPeriod, out from))
         {
             return CommandResult.FromStatus(CommandStatus.PeriodNotFound);
         }
-        else if (register.GetFormat(from).Pattern != pattern && FindPeriodsWithNumbers(register, from).Contains(from))
+        else if (
+            register.GetFormat(from).Pattern != pattern
+            && register.FindPeriodsWithNumbers(from).Take(1).Contains(from)
+        )
         {
             return CommandResult.FromStatus(CommandStatus.FormatImmutable);
         }
@@ -43,8 +46,8 @@ internal sealed partial class RegisterTable
     private CommandResult? ScheduleFormat(Register register, string pattern, DateOnly from, CommandContext context)
     {
         var (name, rule) = (register.Row.RegisterName, register.Row.PeriodRule);
-        var keptPeriods = FindPeriodsWithNumbers(register, from);
-        var rows = PlanFormats(register, new NumberFormatRow(name, from, pattern, context.OwnerUserId), keptPeriods);
+        var keptPeriods = register.FindPeriodsWithNumbers(from);
+        var rows = PlanFormats(register, new NumberFormatRow(from, pattern, context.OwnerUserId), keptPeriods);
         if (rows.Select(WithoutOwner).SequenceEqual(register.FormatRows.Select(WithoutOwner)))
         {
             return null;
@@ -58,7 +61,7 @@ internal sealed partial class RegisterTable
         var format = NumberFormat.Parse(pattern, rule);
         var example = format.FormatExample(_sequences.Find(name)!.Row.StartId, register.Series.LongestName);
         var bytes = rows.Where(row => row.EffectiveFromDate >= from)
-            .Sum(row => RegisterFootprint.ForNumberFormat(name.Length, row.FormatPattern.Length).MemoryBytes);
+            .Sum(row => RegisterFootprint.ForNumberFormat(row.FormatPattern.Length).MemoryBytes);
         var rejection = CheckSeriesPresence(register, format.HasSeries)
             ?? CheckLength(register, example)
             ?? CheckPlannedFormats(register, rows, format)
@@ -79,7 +82,7 @@ internal sealed partial class RegisterTable
     private static List<NumberFormatRow> PlanFormats(
         Register register,
         NumberFormatRow change,
-        List<DateOnly> keptPeriods
+        IEnumerable<DateOnly> keptPeriods
     )
     {
         var rows = register.FormatRows.Where(row => row.EffectiveFromDate < change.EffectiveFromDate).ToList();
@@ -133,17 +136,6 @@ internal sealed partial class RegisterTable
             ? CommandResult.FromStatus(CommandStatus.FormatConflict)
             : null;
     }
-
-    /// <summary>Returns the first days of the periods from a date on that have passed a number, in order.</summary>
-    private static List<DateOnly> FindPeriodsWithNumbers(Register register, DateOnly from) =>
-        [
-            .. register
-                .Periods.Where(period =>
-                    period.Row.PeriodStartDate >= from && period.Row.LastIssuedId >= period.Row.DeclaredStartId
-                )
-                .Select(static period => period.Row.PeriodStartDate)
-                .Distinct(),
-        ];
 
     private static CommandResult? CheckSeriesPresence(Register register, bool hasSeries) =>
         (register.HasSeries, hasSeries) switch

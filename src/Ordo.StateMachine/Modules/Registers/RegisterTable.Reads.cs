@@ -1,6 +1,5 @@
 using System;
 using System.Collections.Generic;
-using System.Diagnostics;
 using System.Linq;
 using System.Text;
 
@@ -29,17 +28,28 @@ internal sealed partial class RegisterTable
                 format.FormatPattern
             )
         );
-        var omittedCount = Math.Max(0, register.Periods.Count - MaxDescribedPeriods);
-        var periods = register.Periods.Skip(omittedCount).Select(period => DescribePeriod(register, period));
+        var active = register.Periods.EnumerateActiveDescending().Select(static period => period.Row);
+        var periods = active
+            .Take(MaxDescribedPeriods)
+            .Concat(register.Periods.CompactRowsDescending.Take(MaxDescribedPeriods))
+            .OrderBy(static row => row.Key)
+            .TakeLast(MaxDescribedPeriods)
+            .Select(row => DescribePeriod(register, row));
         return new RegisterDescription(
             rule,
             register.Row.EnforcesDateOrder,
             [.. formats],
             [.. periods],
             register.Row.MaxLength,
-            omittedCount
+            Math.Max(0, register.Periods.Count - MaxDescribedPeriods),
+            [.. ListUnarchivedPeriods(register)]
         );
     }
+
+    public (string Name, int SeriesCount)? FindRegisterWithMostSeries() =>
+        AllRegisters.MaxBy(static register => register.Series.Count) is { Series.Count: > 0 } fullest
+            ? (fullest.Row.RegisterName, fullest.Series.Count)
+            : null;
 
     public CommandResult Preview(string name, DateOnly date, string series)
     {
@@ -56,9 +66,9 @@ internal sealed partial class RegisterTable
             return rejection;
         }
 
-        var key = register.GetPeriodKey(date, series);
-        var template = register.GetNumberTemplate(ChooseDocumentDate(register, register.FindPeriod(key), date), series);
-        return CreateSuccessResult(register.GetLastIssuedId(key) + 1, count: 1, expiresAtMs: 0, template);
+        var period = register.GetOrDraftPeriod(register.GetPeriodKey(date, series), owner: 0);
+        var template = register.GetNumberTemplate(ChooseDocumentDate(register, period, date), series);
+        return CreateSuccessResult(period.LastIssuedId + 1, count: 1, expiresAtMs: 0, template);
     }
 
     public (string Format, string? LastNumber)? Summarize(string name)
@@ -95,15 +105,23 @@ internal sealed partial class RegisterTable
             return (CommandStatus.PeriodNotFound, null);
         }
 
-        var archivedCount = register.ArchivedNumberCount;
+        var archivedCount = register.Row.ArchivedNumberCount;
         if (query.FormattedNumber.Length > 0)
         {
             var status = register.FindIssuedNumber(query.FormattedNumber, out var numberPeriod, out var numberId);
-            return status == CommandStatus.Ok && numberPeriod!.TryFindRetainedNumber(numberId, out var found)
+            return status == CommandStatus.Ok
                 ? (
                     status,
                     new RegisterPage(
-                        [DescribeNumber(register, numberPeriod, numberId, found, ulong.MaxValue)],
+                        [
+                            DescribeNumber(
+                                register,
+                                numberPeriod!,
+                                numberId,
+                                numberPeriod!.GetEntry(numberId),
+                                ulong.MaxValue
+                            ),
+                        ],
                         new RegisterCursor(DateOnly.MaxValue, long.MaxValue, position, archivedCount)
                     )
                 )
@@ -154,11 +172,21 @@ internal sealed partial class RegisterTable
     {
         var numbers = new List<IssuedNumberDescription>();
         var asOf = cursor.AsOfLogPosition;
+        if (query.IdempotencyKey.Length > 0)
+        {
+            if (NarrowToKey(register, query) is not { } narrowed)
+            {
+                return new RegisterPage(numbers, cursor with { PeriodStartDate = DateOnly.MaxValue });
+            }
+
+            query = narrowed;
+        }
+
         foreach (var period in GetRemainingPeriods(register, query, cursor))
         {
-            foreach (var id in GetRemainingIds(period.Row, query, cursor))
+            foreach (var id in GetRemainingIds(period.Row, register.GetFirstRetainedId(period), query, cursor))
             {
-                var number = period.TryFindRetainedNumber(id, out var found) ? found : throw new UnreachableException();
+                var number = period.GetEntry(id);
                 var isNewerThanRead = number.IssuedAtLogPosition > asOf;
                 if (isNewerThanRead && !query.IsDescending)
                 {
@@ -186,27 +214,82 @@ internal sealed partial class RegisterTable
         return new RegisterPage(numbers, cursor with { PeriodStartDate = DateOnly.MaxValue });
     }
 
+    /// <summary>
+    /// Restricts a query to the period, series and IDs that its key received. Returns null if no number can match.
+    /// </summary>
+    private static RegisterQuery? NarrowToKey(Register register, RegisterQuery query)
+    {
+        // With the latest possible time, the lookup finds no archived entries.
+        if (
+            IdempotencyKeyRules.Validate(query.IdempotencyKey) is not null
+            || register.FindRequest(Encoding.ASCII.GetBytes(query.IdempotencyKey), timeMs: long.MaxValue)
+                is not { } request
+        )
+        {
+            return null;
+        }
+
+        var rule = register.Row.PeriodRule;
+        var periodName = rule.GetPeriodName(rule.GetPeriodStartDate(request.DocumentDate));
+        var matches =
+            (query.PeriodName.Length == 0 || query.PeriodName == periodName)
+            && (query.Series.Length == 0 || query.Series == request.Series);
+        var narrowed = query with
+        {
+            PeriodName = periodName,
+            Series = request.Series,
+            FromId = Math.Max(query.FromId, request.FirstId),
+            ToId = Math.Min(query.ToId, request.LastId),
+        };
+        return matches ? narrowed : null;
+    }
+
     private static IEnumerable<Period> GetRemainingPeriods(
         Register register,
         RegisterQuery query,
         RegisterCursor cursor
     )
     {
-        var periods = query.IsDescending
-            ? register.Periods.Reverse().Where(period => period.Row.Key.CompareTo(cursor.PeriodKey) <= 0)
-            : register.Periods.Where(period => period.Row.Key.CompareTo(cursor.PeriodKey) >= 0);
-        if (register.Row.PeriodRule.TryParsePeriodName(query.PeriodName, out var periodStart))
+        var (from, direction) = (cursor.PeriodKey, query.IsDescending ? -1 : 1);
+        var hasPeriod = register.Row.PeriodRule.TryParsePeriodName(query.PeriodName, out var periodStart);
+        if (hasPeriod)
         {
-            periods = periods.Where(period => period.Row.PeriodStartDate == periodStart);
+            // Skip to the first key that the query selects. No series sorts after the text "~".
+            var first = new PeriodKey(periodStart, query is { Series: "", IsDescending: true } ? "~" : query.Series);
+            from = direction * first.CompareTo(from) > 0 ? first : from;
         }
 
-        return periods.Where(period => query.Series.Length == 0 || period.Row.Series == query.Series);
+        var periods = register.Periods.EnumerateActiveFrom(from, query.IsDescending);
+        return hasPeriod
+            ? periods.TakeWhile(period => period.Row.PeriodStartDate == periodStart && HasSelectedSeries(period))
+            : periods.Where(HasSelectedSeries);
+
+        bool HasSelectedSeries(Period period) => query.Series.Length == 0 || period.Row.Series == query.Series;
     }
 
-    private static IEnumerable<long> GetRemainingIds(PeriodRow period, RegisterQuery query, RegisterCursor cursor)
+    private static IEnumerable<UnarchivedPeriod> ListUnarchivedPeriods(Register register)
+    {
+        var from = new PeriodKey(DateOnly.MinValue, Series: "");
+        while (register.Periods.EnumerateActiveFrom(from).FirstOrDefault(register.HasRetainedNumbersIn) is { } period)
+        {
+            var start = period.Row.PeriodStartDate;
+            yield return new UnarchivedPeriod(
+                register.Row.PeriodRule.GetPeriodName(start),
+                register.GetClosedAtMs(start) > 0
+            );
+            from = new PeriodKey(start.AddDays(1), Series: "");
+        }
+    }
+
+    private static IEnumerable<long> GetRemainingIds(
+        PeriodRow period,
+        long firstRetainedId,
+        RegisterQuery query,
+        RegisterCursor cursor
+    )
     {
         // The lower bound is exclusive, so that no calculation exceeds the largest ID.
-        var above = Math.Max(period.FirstRetainedId, query.FromId) - 1;
+        var above = Math.Max(firstRetainedId, query.FromId) - 1;
         var last = Math.Min(period.LastIssuedId, query.ToId);
         if (period.Key == cursor.PeriodKey && query.IsDescending)
         {
@@ -224,30 +307,25 @@ internal sealed partial class RegisterTable
     }
 
     private static VoidedNumberRow? FindVoidRow(Period period, long id, ulong asOf) =>
-        period.FindVoidedNumberIndex(id) is >= 0 and var index
-        && period.VoidedNumbers[index].VoidedAtLogPosition <= asOf
-            ? period.VoidedNumbers[index]
-            : null;
+        period.FindVoid(id) is { } row && row.VoidedAtLogPosition <= asOf ? row : null;
 
-    private static PeriodDescription DescribePeriod(Register register, Period period)
+    private static PeriodDescription DescribePeriod(Register register, PeriodRow row)
     {
-        var row = period.Row;
+        var period = register.Periods.FindActive(row.Key);
+        var firstRetainedId = period is null ? row.FirstStoredId : register.GetFirstRetainedId(period);
+        var lastDate = row.LastDocumentDate == default ? row.PeriodStartDate : row.LastDocumentDate;
+        if (firstRetainedId <= row.LastIssuedId)
+        {
+            lastDate = period!.GetEntry(row.LastIssuedId).DocumentDate;
+        }
+
         return new PeriodDescription(
             register.Row.PeriodRule.GetPeriodName(row.PeriodStartDate),
             row.StartId,
             row.LastIssuedId,
-            row.LastIssuedId < row.StartId
-                ? null
-                : (
-                    period.TryFindRetainedNumber(row.LastIssuedId, out var last)
-                        ? register.GetNumberTemplate(last.DocumentDate, row.Series)
-                        : register.GetNumberTemplate(
-                            row.LastDocumentDate == default ? row.PeriodStartDate : row.LastDocumentDate,
-                            row.Series
-                        )
-                ).Format(row.LastIssuedId),
-            row.FirstRetainedId,
-            period.VoidedNumbers.Count,
+            row.HasIssuedNumbers ? register.GetNumberTemplate(lastDate, row.Series).Format(row.LastIssuedId) : null,
+            firstRetainedId,
+            period?.CountVoids(firstRetainedId, row.LastIssuedId) ?? 0,
             register.GetClosedAtMs(row.PeriodStartDate),
             row.Series
         );
@@ -283,14 +361,19 @@ internal sealed partial class RegisterTable
 /// <param name="Periods">The periods, ordered by date and then by series.</param>
 /// <param name="MaxLength">The maximum length of a formatted number, or 0 for no limit.</param>
 /// <param name="OmittedPeriodCount">How many of the oldest periods are not listed.</param>
+/// <param name="UnarchivedPeriods">All periods that have unarchived numbers, the oldest first.</param>
 public sealed record RegisterDescription(
     PeriodRule PeriodRule,
     bool IsChronological,
     IReadOnlyList<(string From, string Format)> Formats,
     IReadOnlyList<PeriodDescription> Periods,
     int MaxLength,
-    int OmittedPeriodCount
+    int OmittedPeriodCount,
+    IReadOnlyList<UnarchivedPeriod> UnarchivedPeriods
 );
+
+/// <summary>A period that has unarchived numbers in at least one series.</summary>
+public sealed record UnarchivedPeriod(string Name, bool IsClosed);
 
 /// <summary>The state of one period of a register.</summary>
 /// <param name="LastFormattedNumber">The last issued number, or null if the period is unused.</param>
@@ -357,9 +440,7 @@ public sealed record RegisterQuery(
     public string AfterNumber { get; init; } = "";
 
     internal bool Matches(in IssuedNumberRow number, bool isVoid) =>
-        (IsVoid is null || IsVoid == isVoid)
-        && (IdempotencyKey.Length == 0 || Ascii.Equals(number.IdempotencyKey, IdempotencyKey))
-        && MatchesDate(number.IsRange ? default : number.DocumentDate);
+        (IsVoid is null || IsVoid == isVoid) && MatchesDate(number.IsRange ? default : number.DocumentDate);
 
     private bool MatchesDate(DateOnly date) =>
         (FromDate is not { } from || date >= from) && (ToDate is not { } to || (date <= to && date != default));

@@ -8,28 +8,27 @@ namespace Ordo.StateMachine;
 // This file writes registers to snapshots and loads them again.
 internal sealed partial class RegisterTable
 {
-    public override void CaptureSnapshot(ICollection<ISnapshotPart> parts)
-    {
-        var registers = _sequences.All.Select(static sequence => sequence.NumberRegister).OfType<Register>().ToList();
-        if (registers.Count > 0)
-        {
-            parts.Add(new RegistersSnapshotPart(registers));
-        }
-    }
+    private Register? _lastLoadedRegister;
+    private Period? _lastLoadedPeriod;
+
+    public override void CaptureSnapshot(ICollection<ISnapshotPart> parts) =>
+        parts.Add(
+            new SnapshotPart([
+                .. AllRegisters.Select(static register => (register.Row.RegisterName, register.CaptureSnapshot())),
+            ])
+        );
 
     /// <summary>
-    /// Checks the order of snapshot records. Record kinds must ascend, except that the next period may follow the
-    /// issued numbers of the previous period. A range counts as an issued number.
+    /// Checks the order of snapshot records. Record kinds must ascend, except where the next register or period
+    /// begins. A range counts as an issued number.
     /// </summary>
-    public override bool CanRecordFollow(byte previousKind, byte kind)
-    {
-        var (previous, next) = (GetRank((RegisterRecordKind)previousKind), GetRank((RegisterRecordKind)kind));
-        return next >= previous
-            || (previous, next) is (RegisterRecordKind.IssuedNumber, RegisterRecordKind.RegisterPeriod);
-
-        static RegisterRecordKind GetRank(RegisterRecordKind kind) =>
-            kind == RegisterRecordKind.NumberRange ? RegisterRecordKind.IssuedNumber : kind;
-    }
+    public override bool CanRecordFollow(byte previousKind, byte kind) =>
+        kind >= previousKind
+        || ((RegisterRecordKind)previousKind, (RegisterRecordKind)kind)
+            is
+                (_, RegisterRecordKind.Register or RegisterRecordKind.RegisterPeriod)
+                or
+                (RegisterRecordKind.NumberRange, RegisterRecordKind.IssuedNumber);
 
     public override bool TryLoadRecord(
         byte kind,
@@ -38,213 +37,159 @@ internal sealed partial class RegisterTable
         CommandContext context
     )
     {
-        switch ((RegisterRecordKind)kind)
+        if (kind == (byte)RegisterRecordKind.Register)
         {
-            case RegisterRecordKind.Register:
-                return RegisterRow.Read(ref fields) is var register
-                    && !fields.HasFailed
-                    && TryLoadSnapshotRow(register);
-            case RegisterRecordKind.NumberFormat:
-                return NumberFormatRow.Read(ref fields) is var format
-                    && !fields.HasFailed
-                    && TryLoadSnapshotRow(format);
-            case RegisterRecordKind.RegisterPeriod:
-                return PeriodRow.Read(ref fields) is var period && !fields.HasFailed && TryLoadSnapshotRow(period);
-            case RegisterRecordKind.IssuedNumber or RegisterRecordKind.NumberRange:
-                fields.ReadBytes(fields.RemainingBytes);
-                return IssuedNumberRow.TryRead(record, out var number) && TryLoadIssuedNumber(record, number);
-            case RegisterRecordKind.VoidedNumber:
-                return VoidedNumberRow.Read(ref fields) is var voidRow
-                    && !fields.HasFailed
-                    && TryLoadSnapshotRow(voidRow);
-            default:
-                return false;
+            return RegisterRow.Read(ref fields) is var row && !fields.HasFailed && TryLoadRegister(row);
         }
+
+        return _lastLoadedRegister is { } register
+            && (RegisterRecordKind)kind switch
+            {
+                RegisterRecordKind.NumberFormat => TryLoadFormat(register, ref fields),
+                RegisterRecordKind.Series => TryLoadSeries(register, ref fields),
+                RegisterRecordKind.PendingPurge => TryLoadPendingPurge(register, ref fields, context),
+                RegisterRecordKind.RegisterPeriod => TryLoadPeriod(register, ref fields),
+                RegisterRecordKind.IssuedNumber or RegisterRecordKind.NumberRange => TryLoadEntry(
+                    register,
+                    record,
+                    ref fields
+                ),
+                RegisterRecordKind.VoidedNumber => TryLoadVoid(register, ref fields),
+                _ => false,
+            };
     }
 
-    public override bool AreLoadedRecordsConsistent() =>
-        _sequences.All.Select(static sequence => sequence.NumberRegister).OfType<Register>().All(IsConsistent);
+    public override bool AreLoadedRecordsConsistent() => AllRegisters.All(IsConsistent);
 
-    public override CommandResult? FindResultByIdempotencyKey(Command command, long clusterTimeMs)
+    public override void FinishLoading()
     {
-        if (
-            command is not IssueNumbersCommand { IdempotencyKey: { } key } issue
-            || !_sequences.TryFindIdempotencyRecord(
-                issue.RegisterName,
-                key,
-                clusterTimeMs,
-                out var sequence,
-                out var record
-            )
-            || sequence.NumberRegister is not { } register
-            || !IsSameRequest(register, record, issue.Count, issue.Series)
-        )
+        (_lastLoadedRegister, _lastLoadedPeriod) = (null, null);
+        foreach (var register in AllRegisters)
         {
-            return null;
+            register.FinishLoading();
         }
-
-        return CreateReplayedResult(register, record) with
-        {
-            Replay = ReplaySource.None,
-        };
     }
 
     private static bool IsConsistent(Register register) =>
         register.FormatRows.Count > 0
         && register.FormatRows.All(row => register.GetFormat(row.EffectiveFromDate).HasSeries == register.HasSeries)
-        && register.Periods.All(period => HasAllRetainedNumbers(period) && AgreesAboutSeries(register, period.Row));
+        && register.Periods.Active.All(HasAllEntries);
 
-    private static bool HasAllRetainedNumbers(Period period) => period.NextStoredId == period.Row.LastIssuedId + 1;
+    private static bool HasAllEntries(Period period) => period.NextStoredId == period.Row.LastIssuedId + 1;
 
-    /// <summary>In a register with series, a period without a series holds settings and issues no numbers.</summary>
-    private static bool AgreesAboutSeries(Register register, PeriodRow period) =>
-        register.HasSeries
-            ? period.Series.Length > 0 || period.LastIssuedId < period.StartId
-            : period.Series.Length == 0;
-
-    private Register AddRegister(Sequence sequence, RegisterRow row)
-    {
-        sequence.NumberRegister = new Register(
-            _contentHash,
-            _quotas,
-            row,
-            sequence.Row.StartId,
-            sequence.Row.OwnerUserId
-        );
-        _contentHash.Add(row);
-        _quotas.AddUsage(
-            QuotaResource.Registers,
-            sequence.Row.OwnerUserId,
-            RegisterFootprint.ForRegister(row.RegisterName.Length)
-        );
-        return sequence.NumberRegister;
-    }
-
-    private bool TryLoadSnapshotRow(in RegisterRow row)
-    {
-        var isValid =
-            _sequences.Find(row.RegisterName) is { NumberRegister: null } sequence
-            && (
-                _lastLoadedRegister is null
-                || string.CompareOrdinal(_lastLoadedRegister.Row.RegisterName, row.RegisterName) < 0
-            );
-        _lastLoadedRegister = isValid ? AddRegister(_sequences.Find(row.RegisterName)!, row) : null;
-        return isValid;
-    }
-
-    private bool TryLoadSnapshotRow(in NumberFormatRow row)
-    {
-        var isValid =
-            _sequences.Find(row.RegisterName)?.NumberRegister is { } register
-            && NumberFormat.Validate(row.FormatPattern, register.Row.PeriodRule) is null
-            && (register.FormatRows.Count == 0 || register.FormatRows[^1].EffectiveFromDate < row.EffectiveFromDate);
-        if (isValid)
-        {
-            _sequences.Find(row.RegisterName)!.NumberRegister!.SetFormatFromPeriod(row);
-        }
-
-        return isValid;
-    }
-
-    private bool TryLoadSnapshotRow(in PeriodRow row)
-    {
-        var register = _sequences.Find(row.RegisterName)?.NumberRegister;
-        var isValid =
-            register is { FormatRows.Count: > 0 }
-            && register.Row.PeriodRule.IsPeriodStartDate(row.PeriodStartDate)
-            && (
-                row.LastDocumentDate == default
-                || register.Row.PeriodRule.IsInPeriod(row.LastDocumentDate, row.PeriodStartDate)
-            )
-            && register.FindPeriod(row.Key) is null
-            && register.Series.IsConsistentWith(row);
-        (_lastLoadedRegister, _lastLoadedPeriod) = isValid ? (register, register!.AddPeriod(row)) : default;
-        return isValid;
-    }
-
-    /// <summary>Loads an issued number or a range, and adds it to the most recently loaded period.</summary>
-    private bool TryLoadIssuedNumber(ReadOnlySpan<byte> record, in IssuedNumberRow number)
+    private bool TryLoadRegister(in RegisterRow row)
     {
         if (
-            _lastLoadedPeriod is not { } period
-            || number.Count > period.Row.LastIssuedId + 1 - period.NextStoredId
-            || !_lastLoadedRegister!.Row.PeriodRule.IsInPeriod(number.DocumentDate, period.Row.PeriodStartDate)
+            _sequences.Find(row.RegisterName) is not { } sequence
+            || string.CompareOrdinal(_lastLoadedRegister?.Row.RegisterName, row.RegisterName) >= 0
         )
         {
             return false;
         }
 
-        if (number.IsRange)
-        {
-            _lastLoadedRegister.AddRangeRecord(period, record, number.Count);
-        }
-        else
-        {
-            _lastLoadedRegister.AddIssuedNumberRecord(period, record);
-        }
-
-        return RetainedNumberCount <= _limits.MaxRetainedRegisterNumbers;
+        (_lastLoadedRegister, _lastLoadedPeriod) = (AddRegister(sequence, row), null);
+        _lastLoadedRegister.BeginLoading();
+        return true;
     }
 
-    private bool TryLoadSnapshotRow(in VoidedNumberRow row)
+    private static bool TryLoadFormat(Register register, ref ByteReader fields)
     {
-        var key = new PeriodKey(row.PeriodStartDate, row.Series);
-        var register = _sequences.Find(row.RegisterName)?.NumberRegister;
+        var row = NumberFormatRow.Read(ref fields);
         var isValid =
-            register?.FindPeriod(key) is { } period
-            && row.VoidedAtMs is >= 0 and <= CommandCodec.MaxUnixTimeMs
-            && HasAllRetainedNumbers(period)
-            && period.TryFindRetainedNumber(row.NumberId, out _)
-            && period.FindVoidedNumberIndex(row.NumberId) < 0;
+            !fields.HasFailed
+            && NumberFormat.Validate(row.FormatPattern, register.Row.PeriodRule) is null
+            && (register.FormatRows.Count == 0 || register.FormatRows[^1].EffectiveFromDate < row.EffectiveFromDate);
         if (isValid)
         {
-            register!.AddVoidedNumber(register.FindPeriod(key)!, row);
+            register.SetFormatFromPeriod(row);
         }
 
         return isValid;
     }
 
-    /// <summary>
-    /// The registers that were captured for a snapshot. Issued numbers are immutable, so the snapshot shares them with
-    /// the live state. The other records are copies.
-    /// </summary>
-    private sealed class RegistersSnapshotPart : ISnapshotPart
+    private static bool TryLoadSeries(Register register, ref ByteReader fields)
     {
-        private readonly RegisterRow[] _registers;
-        private readonly NumberFormatRow[] _formats;
-        private readonly (PeriodRow Row, ulong HashSeed, RecordLog.RecordLogSnapshot Numbers)[] _periods;
-        private readonly VoidedNumberRow[] _voidedNumbers;
-
-        public RegistersSnapshotPart(List<Register> registers)
+        var (index, name, owner) = (fields.ReadVarUInt64(), SeriesRules.Read(ref fields), fields.ReadVarUInt64());
+        var isValid =
+            !fields.HasFailed
+            && register is { FormatRows.Count: > 0, HasSeries: true }
+            && index == (ulong)register.Series.Count + 1
+            && !register.Series.Contains(name)
+            && register.Series.Check(name) is null;
+        if (isValid)
         {
-            registers.Sort(static (x, y) => string.CompareOrdinal(x.Row.RegisterName, y.Row.RegisterName));
-            _registers = [.. registers.Select(static register => register.Row)];
-            _formats = [.. registers.SelectMany(static register => register.FormatRows)];
-            _periods =
-            [
-                .. registers
-                    .SelectMany(static register => register.Periods)
-                    .Select(static period => (period.Row, period.HashSeed, period.IssuedNumbers.CaptureSnapshot())),
-            ];
-            _voidedNumbers =
-            [
-                .. registers
-                    .SelectMany(static register => register.Periods)
-                    .SelectMany(static period => period.VoidedNumbers),
-            ];
+            register.Series.Add(name, owner);
         }
 
+        return isValid;
+    }
+
+    private bool TryLoadPendingPurge(Register register, ref ByteReader fields, CommandContext context)
+    {
+        var row = new PendingPurgeRow(NumberFormatRow.ReadDate(ref fields), fields.ReadVarUInt64());
+        register.SetPendingPurge(row.PeriodStartDate, row.LogPosition);
+        _registersToPurge.Add(register.Row.RegisterName);
+        return !fields.HasFailed && row.LogPosition <= context.LogPosition;
+    }
+
+    private bool TryLoadPeriod(Register register, ref ByteReader fields)
+    {
+        var row = PeriodRow.Read(ref fields);
+        var rule = register.Row.PeriodRule;
+        var isValid =
+            !fields.HasFailed
+            && register.FormatRows.Count > 0
+            && rule.IsPeriodStartDate(row.PeriodStartDate)
+            && (row.LastDocumentDate == default || rule.IsInPeriod(row.LastDocumentDate, row.PeriodStartDate))
+            && register.Series.Contains(row.Series)
+            && !(register.HasSeries && row is { Series: "", HasIssuedNumbers: true })
+            && register.Periods.Find(row.Key) is null;
+        _lastLoadedPeriod = isValid ? register.LoadPeriod(row) : null;
+        return isValid;
+    }
+
+    private bool TryLoadEntry(Register register, ReadOnlySpan<byte> record, ref ByteReader fields)
+    {
+        fields.ReadBytes(fields.RemainingBytes);
+        if (
+            _lastLoadedPeriod is not { } period
+            || !IssuedNumberRow.TryRead(record, out var entry)
+            || Math.Max(entry.Count, entry.RequestedCount) > period.Row.LastIssuedId + 1 - period.NextStoredId
+            || !register.Row.PeriodRule.IsInPeriod(entry.DocumentDate, period.Row.PeriodStartDate)
+        )
+        {
+            return false;
+        }
+
+        register.AddEntry(period, record, entry);
+        return RetainedNumberCount <= _limits.MaxRetainedRegisterNumbers;
+    }
+
+    private bool TryLoadVoid(Register register, ref ByteReader fields)
+    {
+        var row = VoidedNumberRow.Read(ref fields);
+        if (
+            fields.HasFailed
+            || _lastLoadedPeriod is not { } period
+            || row.VoidedAtMs is < 0 or > CommandCodec.MaxUnixTimeMs
+            || row.NumberId < period.Row.FirstStoredId
+            || row.NumberId > period.Row.LastIssuedId
+            || period.FindVoid(row.NumberId) is not null
+        )
+        {
+            return false;
+        }
+
+        register.AddVoid(period, row);
+        return true;
+    }
+
+    private sealed class SnapshotPart((string Name, ISnapshotPart Part)[] registers) : ISnapshotPart
+    {
         public void WriteTo(StateSnapshotWriter writer)
         {
-            Array.ForEach(_registers, register => writer.WriteRecord(register));
-            Array.ForEach(_formats, format => writer.WriteRecord(format));
-            foreach (var (row, seed, numbers) in _periods)
-            {
-                writer.WriteRecord(row);
-                numbers.WriteTo(writer, seed);
-            }
-
-            Array.ForEach(_voidedNumbers, voidRow => writer.WriteRecord(voidRow));
+            Array.Sort(registers, static (x, y) => string.CompareOrdinal(x.Name, y.Name));
+            Array.ForEach(registers, register => register.Part.WriteTo(writer));
         }
     }
 }

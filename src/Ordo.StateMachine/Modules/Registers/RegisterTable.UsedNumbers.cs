@@ -17,7 +17,7 @@ internal sealed partial class RegisterTable
 
         var key = register.GetPeriodKey(number.Date, number.Series);
         var previousId = register.GetLastIssuedId(key);
-        var result = register.FindPeriod(key) is { Row.HasIssuedNumbers: true }
+        var result = register.Periods.Find(key) is { HasIssuedNumbers: true }
             ? RecordUsedNumbers(register, [text], context)
             : MoveStart(register, key, number.Id, context);
         if (result.Status != CommandStatus.Ok)
@@ -56,14 +56,14 @@ internal sealed partial class RegisterTable
             }
         }
 
-        if (CheckSpace(register, raises.Keys, RegisterFootprint.ForRanges(raises.Count), context) is { } rejection)
+        if (CheckSpace(register, raises.Keys, RegisterFootprint.PerRange.Times(raises.Count), context) is { } rejection)
         {
             return rejection;
         }
 
         foreach (var (key, number) in raises)
         {
-            register.AddRange(register.FindPeriod(key) ?? register.CreatePeriod(key, context), number, context);
+            register.AddRange(key, number, context, _scratch);
         }
 
         return CommandResult.Ok(new ResumeOutcome(HasChanged: raises.Count > 0));
@@ -81,7 +81,8 @@ internal sealed partial class RegisterTable
             return rejection;
         }
 
-        register.SetStartId(register.FindPeriod(key) ?? register.CreatePeriod(key, context), afterId + 1);
+        var period = register.GetOrDraftPeriod(key, context.OwnerUserId);
+        register.SetPeriod(period with { StartId = afterId + 1, FirstStoredId = afterId + 1, LastIssuedId = afterId });
         return CommandResult.Ok();
     }
 
@@ -102,7 +103,7 @@ internal sealed partial class RegisterTable
         };
     }
 
-    /// <summary>Returns a rejection unless the periods that do not exist yet and some further usage fit.</summary>
+    /// <summary>Returns a rejection unless the given periods fit as active ones, with some further usage.</summary>
     private CommandResult? CheckSpace(
         Register register,
         IEnumerable<PeriodKey> keys,
@@ -110,13 +111,10 @@ internal sealed partial class RegisterTable
         CommandContext context
     )
     {
-        string[] newSeries = [.. keys.Where(key => register.FindPeriod(key) is null).Select(static key => key.Series)];
-        foreach (var series in newSeries)
-        {
-            usage = usage.Plus(RegisterFootprint.ForRegisterPeriod(register.Row.RegisterName.Length, series.Length));
-        }
+        string[] series = [.. keys.Select(static key => key.Series)];
+        usage = keys.Aggregate(usage, (sum, key) => sum.Plus(GetActivationUsage(register, key)));
 
         // A command that adds nothing succeeds even if the quota was lowered below the current usage.
-        return usage == default ? null : register.Series.Check(newSeries) ?? CheckQuota(usage, context);
+        return usage == default ? null : register.Series.Check(series) ?? CheckQuota(usage, context);
     }
 }

@@ -17,9 +17,8 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
     private readonly QuotaTable _quotas;
     private readonly IdempotencyKeyStore _idempotencyKeys;
     private readonly SequenceTable _sequences;
-    private Register? _lastLoadedRegister;
-    private Period? _lastLoadedPeriod;
-    private (ulong LogPosition, ArchiveDraft Draft)? _preparedArchive;
+    private readonly SortedSet<string> _registersToPurge = new(StringComparer.Ordinal);
+    private readonly ByteWriter _scratch = new();
 
     public RegisterTable(ModuleServices services, SequenceTable sequences)
     {
@@ -32,6 +31,11 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
 
     public int RetainedNumberCount => (int)_quotas.GetUsage(QuotaResource.Registers).RecordCount;
 
+    public bool HasEntriesToPurge => _registersToPurge.Count > 0;
+
+    private IEnumerable<Register> AllRegisters =>
+        _sequences.All.Select(static sequence => sequence.NumberRegister).OfType<Register>();
+
     public override void Register(ModuleRegistry registry)
     {
         registry.AddInPlaceCommand(IssueNumbersCommand.Definition, IssueNumbers);
@@ -43,7 +47,7 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
             ArchiveNumbersCommand.Definition,
             OnExistingRegister<ArchiveNumbersCommand>(RemoveArchivedNumbers)
         );
-        registry.AddPreparer(ArchiveNumbersCommand.Definition, PrepareArchive);
+        registry.AddCommand(PurgeArchivedEntriesCommand.Definition, (_, context) => PurgeNextRegister(context));
         registry.AddResults(
             DistantNumber.Definition,
             ClosedPeriod.Definition,
@@ -56,13 +60,11 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
         registry.AddView<IRegistersView>(this);
     }
 
-    /// <summary>Frees the draft of an earlier command, which may have been rejected before its handler ran.</summary>
-    public override void RemoveExpired(CommandContext context)
+    /// <summary>Forgets the register of a sequence that is being removed. All its numbers must be archived.</summary>
+    internal void Remove(Register register)
     {
-        if (_preparedArchive?.LogPosition < context.LogPosition)
-        {
-            _preparedArchive = null;
-        }
+        register.RemoveFromContentHashAndQuotas();
+        _registersToPurge.Remove(register.Row.RegisterName);
     }
 
     /// <summary>Returns a handler that rejects the command if its register does not exist.</summary>
@@ -73,7 +75,6 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
         (command, context) =>
         {
             var sequence = _sequences.Find(command.RegisterName);
-            sequence?.NumberRegister?.CountSearch();
             return sequence switch
             {
                 null => CommandResult.FromStatus(CommandStatus.SequenceNotFound),
@@ -91,22 +92,16 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
         var reader = new ByteReader(command.Fields);
         var request = IssueNumbersFields.Read(ref reader);
         var sequence = _sequences.Find(command.TargetName);
-        var key = KeyDigest.Of(request.IdempotencyKey);
-        if (
-            sequence?.NumberRegister is { } existingRegister
-            && TryFindIdempotencyRecord(sequence, key, context.ClusterTimeMs, out var keyRecord)
-        )
-        {
-            return IsSameRequest(existingRegister, keyRecord, request.Count, request.Series)
-                ? CreateReplayedResult(existingRegister, keyRecord)
-                : new ReusedIdempotencyKey(keyRecord.ReadSequenceFields().ExpiresAtMs).ToResult();
-        }
-
         if (sequence?.NumberRegister is not { } register)
         {
             return _sequences.CanIssueIds(command.TargetName, sequence, createIfMissing: false, out var rejection)
                 ? CommandResult.FromStatus(CommandStatus.RegisterNotFound)
                 : rejection;
+        }
+
+        if (ReplayOrRejectKeyReuse(sequence, request, context.ClusterTimeMs) is { } stored)
+        {
+            return stored;
         }
 
         if (
@@ -118,39 +113,39 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
         }
 
         var periodKey = register.GetPeriodKey(request.DocumentDate, request.Series);
-        var period = register.FindPeriod(periodKey);
-        var usage = RegisterFootprint.ForIssuedNumbers(request.Count, request.IdempotencyKey.Length);
-        if (period is null)
-        {
-            usage = usage.Plus(RegisterFootprint.ForRegisterPeriod(command.TargetName.Length, request.Series.Length));
-        }
-
-        var quotaResult = CheckQuota(usage, context) ?? _idempotencyKeys.CheckQuota(request.IdempotencyKey, context);
-        if (quotaResult is { } quotaRejection)
-        {
-            return quotaRejection;
-        }
-
-        period ??= register.CreatePeriod(periodKey, context);
-        var date = ChooseDocumentDate(register, period, request.DocumentDate);
-        var first = period.Row.LastIssuedId + 1;
-        register.IssueNumbers(period, request.Count, date, context, request.IdempotencyKey);
-        var expiresAtMs = key is null
-            ? 0
-            : _sequences.StoreIdempotencyKey(
-                sequence,
-                key.Value,
-                new RequestFingerprint(request.Count, date, period.Row.SeriesIndex),
-                first,
-                context
-            );
-        context.Emit(new IdsIssued(sequence.Row.Name, request.Count));
-        return CreateSuccessResult(
-            first,
-            request.Count,
-            expiresAtMs,
-            period.GetNumberTemplate(date, register.GetFormat(periodKey.StartDate))
+        var hasKey = !request.IdempotencyKey.IsEmpty;
+        var entryUsage = RegisterFootprint.ForEntry(
+            IssuedNumberRow.MaxFixedLength + request.IdempotencyKey.Length,
+            hasKey
         );
+        if (
+            CheckQuota(entryUsage.Times(request.Count).Plus(GetActivationUsage(register, periodKey)), context) is
+            { } full
+        )
+        {
+            return full;
+        }
+
+        var period = register.GetOrDraftPeriod(periodKey, context.OwnerUserId);
+        var date = ChooseDocumentDate(register, period, request.DocumentDate);
+        var retentionMs = IdempotencyKeyRules.GetRetentionMs(
+            request.IdempotencyKey,
+            sequence.Row.IdempotencyKeyRetentionMs
+        );
+        var entry = new IssuedNumberRow
+        {
+            IssuedAtLogPosition = context.LogPosition,
+            DocumentDate = date,
+            OwnerUserId = context.OwnerUserId,
+            IssuedAtMs = context.WallClockMs,
+            IdempotencyKey = request.IdempotencyKey,
+            RequestedCount = hasKey ? request.Count : 0,
+            KeyExpiresAtMs = hasKey ? context.ClusterTimeMs + retentionMs : 0,
+        };
+        register.IssueNumbers(periodKey, request.Count, entry, _scratch);
+        context.Emit(new IdsIssued(sequence.Row.Name, request.Count));
+        var template = register.GetNumberTemplate(date, request.Series);
+        return CreateSuccessResult(period.LastIssuedId + 1, request.Count, entry.KeyExpiresAtMs, template);
     }
 
     /// <summary>
@@ -194,21 +189,20 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
             : CheckLength(register, register.GetNumberTemplate(date, series).Format(lastId + count));
     }
 
-    private static DateOnly ChooseDocumentDate(Register register, Period? period, DateOnly requested) =>
-        register.Row.EnforcesDateOrder && period?.Row.LastDocumentDate > requested
-            ? period.Row.LastDocumentDate
-            : requested;
+    private static DateOnly ChooseDocumentDate(Register register, in PeriodRow period, DateOnly requested) =>
+        register.Row.EnforcesDateOrder && period.LastDocumentDate > requested ? period.LastDocumentDate : requested;
+
+    /// <summary>Returns an upper bound for the memory that a period needs before it can store an entry.</summary>
+    private static QuotaUsage GetActivationUsage(Register register, PeriodKey key) =>
+        register.Periods.FindActive(key) is null
+            ? RegisterFootprint.PerActivePeriod.Plus(RegisterFootprint.ForSeries(key.Series.Length))
+            : default;
 
     private CommandResult? CheckQuota(QuotaUsage additional, CommandContext context) =>
         _quotas.CheckQuota(QuotaResource.Registers, context.User, additional);
 
-    private CommandResult? CheckSpaceForVoid(Period period, VoidNumberCommand command, CommandContext context)
-    {
-        var nameLength = command.RegisterName.Length + period.Row.Series.Length;
-        return period.VoidedNumbers.Count >= RegisterRules.MaxVoidedNumbersPerPeriod
-            ? CommandResult.Transient(CommandStatus.TooManyVoidedNumbers)
-            : CheckQuota(RegisterFootprint.ForVoidedNumber(nameLength, command.Reason.Length), context);
-    }
+    private Register AddRegister(Sequence sequence, RegisterRow row) =>
+        sequence.NumberRegister = new Register(_contentHash, _quotas, row, sequence.Row);
 
     private static SettingMismatch? FindMismatch(Sequence sequence, CreateRegisterCommand create)
     {
@@ -242,7 +236,7 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
         foreach (var (name, requested) in startIds.OrderBy(start => start.Key, StringComparer.Ordinal))
         {
             var existing = create.PeriodRule.TryParsePeriodName(name, out var periodStart)
-                ? register.FindSharedPeriod(periodStart)?.Row.DeclaredStartId
+                ? register.FindSharedPeriod(periodStart)?.DeclaredStartId
                 : null;
             if (existing != requested)
             {
@@ -259,21 +253,15 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
         var rule = create.PeriodRule;
         if (_sequences.Find(create.RegisterName) is { } sequence)
         {
-            sequence.NumberRegister?.CountSearch();
             return FindMismatch(sequence, create)?.ToResult()
                 ?? CommandResult.Ok(sequence.GetSettings(alreadyExisted: true));
         }
 
-        var nameLength = create.RegisterName.Length;
-        var periods = new QuotaUsage(
-            0,
-            (create.StartIdsByPeriodName?.Count ?? 0) * RegisterFootprint.ForRegisterPeriod(nameLength).MemoryBytes
-        );
         var usage = RegisterFootprint
-            .ForRegister(nameLength)
-            .Plus(RegisterFootprint.ForNumberFormat(nameLength, create.FormatPattern.Length));
+            .PerRegister.Plus(RegisterFootprint.ForNumberFormat(create.FormatPattern.Length))
+            .Plus(RegisterFootprint.PerNewCompactPeriod.Times(create.StartIdsByPeriodName?.Count ?? 0));
         if (
-            (_sequences.CheckQuota(nameLength, context) ?? CheckQuota(usage.Plus(periods), context)) is
+            (_sequences.CheckQuota(create.RegisterName.Length, context) ?? CheckQuota(usage, context)) is
             { } quotaRejection
         )
         {
@@ -294,17 +282,12 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
             new RegisterRow(create.RegisterName, rule, create.IsChronological, create.MaxLength)
         );
         newRegister.SetFormatFromPeriod(
-            new NumberFormatRow(
-                create.RegisterName,
-                EffectiveFromDate: default,
-                create.FormatPattern,
-                context.OwnerUserId
-            )
+            new NumberFormatRow(EffectiveFromDate: default, create.FormatPattern, context.OwnerUserId)
         );
         foreach (var (name, start) in create.StartIdsByPeriodName ?? NoPeriodStartIds)
         {
             _ = rule.TryParsePeriodName(name, out var periodStart);
-            newRegister.CreatePeriod(new PeriodKey(periodStart, Series: ""), context, start);
+            newRegister.SetPeriod(new PeriodRow(new PeriodKey(periodStart, Series: ""), start, context.OwnerUserId));
         }
 
         return CommandResult.Ok(added.GetSettings(alreadyExisted: false) with { NextIdBeforeRemoval = removedNextId });
@@ -334,76 +317,35 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
             return CommandResult.FromStatus(status);
         }
 
-        period!.TryFindRetainedNumber(id, out var number);
-        var template = register.GetNumberTemplate(number.DocumentDate, period.Row.Series);
-        if (period.FindVoidedNumberIndex(id) is >= 0 and var index)
+        var template = register.GetNumberTemplate(period!.GetEntry(id).DocumentDate, period.Row.Series);
+        if (period.FindVoid(id) is { } existing)
         {
             return CommandResult.FromStatus(
                 CommandStatus.NumberAlreadyVoided,
-                new VoidedNumber(id, period.VoidedNumbers[index].VoidedAtMs, template)
+                new VoidedNumber(id, existing.VoidedAtMs, template)
             );
         }
 
-        if (CheckSpaceForVoid(period, voidCommand, context) is { } quotaRejection)
+        // A number without a document must be explained to auditors, so a user who has no space left may still void.
+        var usage = RegisterFootprint.ForVoidedNumber(voidCommand.Reason.Length);
+        var needsReserve = CheckQuota(usage, context) is not null;
+        if (needsReserve && _quotas.CheckQuota(QuotaResource.VoidReserve, context.User, usage) is { } rejection)
         {
-            return quotaRejection;
+            return rejection;
         }
 
-        var sequence = _sequences.Find(voidCommand.RegisterName)!;
-        if (
-            TryFindIdempotencyRecord(
-                sequence,
-                KeyDigest.Of(number.IdempotencyKey),
-                context.ClusterTimeMs,
-                out var record
-            ) && IsNumberIssuedUnderIdempotencyKey(record, register, period, id)
-        )
-        {
-            if (_idempotencyKeys.CheckQuota(number.IdempotencyKey, context) is { } keyRejection)
-            {
-                return keyRejection;
-            }
-
-            // Mark the key as voided, so that a retry is rejected and the client does not use the number.
-            var (fingerprint, first, _) = record.ReadSequenceFields();
-            _sequences.StoreIdempotencyKey(sequence, record.Key, fingerprint.WithVoidedFlag, first, context);
-        }
-
-        register.AddVoidedNumber(
-            period,
+        register.VoidNumber(
+            period.Row.Key,
             new VoidedNumberRow(
-                sequence.Row.Name,
-                period.Row.PeriodStartDate,
                 id,
                 context.LogPosition,
                 context.WallClockMs,
                 voidCommand.Reason,
                 context.OwnerUserId,
-                period.Row.Series
+                needsReserve
             )
         );
-        register.RecomputeLastDocumentDate(period);
         return CommandResult.Ok(new VoidedNumber(id, context.WallClockMs, template));
-    }
-
-    /// <summary>
-    /// Returns whether voiding a number must also mark this idempotency key as voided. Returns false if the key is
-    /// already marked, or now belongs to other numbers. A client can reuse a key for other numbers after the key
-    /// expires.
-    /// </summary>
-    private static bool IsNumberIssuedUnderIdempotencyKey(
-        IdempotencyRecord key,
-        Register register,
-        Period period,
-        long id
-    )
-    {
-        var (request, first, _) = key.ReadSequenceFields();
-        return !request.IsVoided
-            && request.SeriesIndex == period.Row.SeriesIndex
-            && id >= first
-            && id < first + request.IdCount
-            && register.Row.PeriodRule.GetPeriodStartDate(request.DocumentDate) == period.Row.PeriodStartDate;
     }
 
     private CommandResult CloseOrReopenPeriod(Register register, ClosePeriodCommand close, CommandContext context)
@@ -413,24 +355,21 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
             return CommandResult.FromStatus(CommandStatus.PeriodNotFound);
         }
 
-        var period = register.FindSharedPeriod(periodStart);
-        if (period?.Row.ClosedAtMs > 0 != close.IsClosed)
+        var isClosed = register.GetClosedAtMs(periodStart) > 0;
+        if (isClosed == close.IsClosed)
         {
-            if (
-                period is null
-                && CheckQuota(RegisterFootprint.ForRegisterPeriod(close.RegisterName.Length), context)
-                    is { } quotaRejection
-            )
-            {
-                return quotaRejection;
-            }
-
-            register.SetPeriodClosedAt(
-                period ?? register.CreatePeriod(new PeriodKey(periodStart, Series: ""), context),
-                close.IsClosed ? Math.Max(context.WallClockMs, 1) : 0
-            );
+            return CommandResult.Ok();
         }
 
+        // Closing a period that has entries comes before archiving it, so it must work in a full cluster.
+        var isUnused = register.FindSharedPeriod(periodStart) is null && !register.Periods.GetActive(periodStart).Any();
+        if (isUnused && CheckQuota(RegisterFootprint.PerNewCompactPeriod, context) is { } rejection)
+        {
+            return rejection;
+        }
+
+        var period = register.GetOrDraftPeriod(new PeriodKey(periodStart, Series: ""), context.OwnerUserId);
+        register.SetPeriod(period with { ClosedAtMs = close.IsClosed ? Math.Max(context.WallClockMs, 1) : 0 });
         return CommandResult.Ok();
     }
 
@@ -438,99 +377,42 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
     /// Removes the numbers that a client has exported to an archive, and returns their count. Rejects the command if
     /// one of the numbers was voided after the export, because the archive is then outdated.
     /// </summary>
-    /// <remarks>A single command removes all archived numbers, so that the removal is atomic.</remarks>
     private CommandResult RemoveArchivedNumbers(
         Register register,
         ArchiveNumbersCommand archive,
         CommandContext context
     )
     {
-        if (GetArchiveDraft(register, archive, context) is not { } draft)
-        {
-            return CommandResult.FromStatus(CommandStatus.PeriodNotFound);
-        }
-
-        draft.TryComplete(workLimit: long.MaxValue);
-        if (draft.IsExportOutdated)
-        {
-            return CommandResult.FromStatus(CommandStatus.RegisterChanged);
-        }
-
-        draft.Commit(_quotas);
-        return CommandResult.Ok(new ArchivedNumbers(draft.ArchivedCount));
-    }
-
-    private bool PrepareArchive(ArchiveNumbersCommand archive, CommandContext context, long workLimit) =>
-        _sequences.Find(archive.RegisterName)?.NumberRegister is not { } register
-        || GetArchiveDraft(register, archive, context) is not { } draft
-        || draft.TryComplete(workLimit);
-
-    /// <summary>Finds or starts the draft of a command. Returns null if the name of its period is invalid.</summary>
-    private ArchiveDraft? GetArchiveDraft(Register register, ArchiveNumbersCommand archive, CommandContext context)
-    {
-        if (_preparedArchive is { } prepared && prepared.LogPosition == context.LogPosition)
-        {
-            return prepared.Draft;
-        }
-
         DateOnly? periodStart = null;
         if (archive.PeriodName.Length > 0)
         {
             if (!register.Row.PeriodRule.TryParsePeriodName(archive.PeriodName, out var date))
             {
-                return null;
+                return CommandResult.FromStatus(CommandStatus.PeriodNotFound);
             }
 
             periodStart = date;
         }
 
-        register.CountSearch();
-        var draft = new ArchiveDraft(register, periodStart, archive.ArchivedUpToLogPosition, _contentHash);
-        _preparedArchive = (context.LogPosition, draft);
-        return draft;
-    }
-
-    /// <summary>
-    /// Replaces the stored result of a retried request with a rejection if one of its numbers has been voided. This
-    /// keeps the client from putting a voided number on a document.
-    /// </summary>
-    public override CommandResult ReviseStoredResult(string targetName, in CommandResult result)
-    {
-        if (
-            result is not { Status: CommandStatus.Ok, Payload: IssuedIds { Template: { } template } ids }
-            || _sequences.Find(targetName)?.NumberRegister is not { } register
-        )
+        // The position outlives this command until the purge is complete, so it must not cover future numbers.
+        var exportPosition = Math.Min(archive.ArchivedUpToLogPosition, context.LogPosition);
+        if (register.Archive(periodStart, exportPosition) is not { } count)
         {
-            return result;
+            return CommandResult.FromStatus(CommandStatus.RegisterChanged);
         }
 
-        var period = register.FindPeriod(register.GetPeriodKey(template.DocumentDate, template.Series));
-        var hasVoidedNumber = period is not null && period.HasVoidedNumberBetween(ids.FirstId, ids.LastId);
-        return hasVoidedNumber ? result with { Status = CommandStatus.NumberVoided } : result;
+        Purge(_sequences.Find(archive.RegisterName)!, context);
+        return CommandResult.Ok(new ArchivedNumbers(count));
     }
 
-    /// <summary>
-    /// Returns whether a request repeats the one that first used its key. The date may differ, as in a retry after
-    /// midnight. Another series suggests another document, such as order 1 of another branch.
-    /// </summary>
-    private static bool IsSameRequest(Register register, IdempotencyRecord keyRecord, int count, string series)
+    private CommandResult PurgeNextRegister(CommandContext context)
     {
-        var stored = keyRecord.ReadSequenceFields().Request;
-        return stored.IdCount == count && register.Series.GetName(stored.SeriesIndex) == series;
-    }
-
-    /// <summary>
-    /// Returns the result that is stored for an idempotency key, or a rejection if one of the key's numbers has been
-    /// voided.
-    /// </summary>
-    private static CommandResult CreateReplayedResult(Register register, IdempotencyRecord keyRecord)
-    {
-        var (request, first, expiresAtMs) = keyRecord.ReadSequenceFields();
-        return CreateSuccessResult(first, request.IdCount, expiresAtMs, register.GetNumberTemplate(request)) with
+        if (_registersToPurge.Min is { } name)
         {
-            Replay = ReplaySource.IdempotencyKey,
-            Status = request.IsVoided ? CommandStatus.NumberVoided : CommandStatus.Ok,
-        };
+            Purge(_sequences.Find(name)!, context);
+        }
+
+        return CommandResult.Ok();
     }
 
     private static CommandResult CreateSuccessResult(
@@ -539,15 +421,4 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
         long expiresAtMs,
         NumberTemplate template
     ) => CommandResult.Ok(new IssuedIds(first, first + count - 1, Step: 1, expiresAtMs, template));
-
-    private static bool TryFindIdempotencyRecord(
-        Sequence sequence,
-        KeyDigest? key,
-        long timeMs,
-        out IdempotencyRecord record
-    )
-    {
-        record = default;
-        return sequence.IdempotencyKeys is { } keys && keys.TryFind(key, timeMs, out record);
-    }
 }

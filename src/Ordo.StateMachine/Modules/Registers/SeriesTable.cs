@@ -1,46 +1,35 @@
 using System;
 using System.Collections.Generic;
 using System.Linq;
+using System.Runtime.InteropServices;
 
 namespace Ordo.StateMachine;
 
-/// <summary>The series that one register has used. The table is derived from the register's periods.</summary>
+/// <summary>The series that one register has used.</summary>
 /// <remarks>
 /// No two series differ only by case. Their numbers would be duplicates in a database that ignores case.
 /// </remarks>
-internal sealed class SeriesTable
+internal sealed class SeriesTable(RegisterLedger ledger)
 {
-    private readonly Dictionary<string, int> _indexesByName = new(StringComparer.OrdinalIgnoreCase);
-    private readonly Dictionary<int, string> _namesByIndex = [];
+    /// <summary>The indexes of all series, sorted by name without regard to case.</summary>
+    private readonly List<ushort> _sortedIndexes = [];
 
-    /// <summary>The longest series, or null if there is none. All members choose the same one in a tie.</summary>
-    public string? LongestName => _namesByIndex.Values.Order(StringComparer.Ordinal).MaxBy(static name => name.Length);
+    /// <summary>The series in the order of their indexes. Items never change, so snapshots share the array.</summary>
+    private (string Name, ulong OwnerUserId)[] _series = [];
 
-    /// <summary>Returns the series with a <see cref="PeriodRow.SeriesIndex"/>, or an empty string for 0.</summary>
-    public string GetName(int index) => _namesByIndex.GetValueOrDefault(index, "");
+    public int Count => _sortedIndexes.Count;
 
-    /// <summary>Returns the index that a series has, or that it gets if it is added next.</summary>
-    public int GetIndex(string series)
-    {
-        if (series.Length == 0)
-        {
-            return 0;
-        }
+    /// <summary>The longest series, or null if there is none.</summary>
+    public string? LongestName => CaptureSnapshot().Select(static row => row.Name).MaxBy(static name => name.Length);
 
-        if (_indexesByName.TryGetValue(series, out var index))
-        {
-            return index;
-        }
+    /// <summary>Returns the series with a <see cref="SeriesRow.Index"/>, or an empty string if there is none.</summary>
+    public string GetName(int index) => index >= 1 && index <= Count ? _series[index - 1].Name : "";
 
-        // The indexes are consecutive unless they come from a snapshot that was edited.
-        index = _namesByIndex.Count + 1;
-        while (_namesByIndex.ContainsKey(index))
-        {
-            index--;
-        }
+    /// <summary>Returns the index of a series without regard to case, or 0 if the series is empty or unknown.</summary>
+    public int FindIndex(string series) => Search(series) is >= 0 and var found ? _sortedIndexes[found] : 0;
 
-        return index;
-    }
+    /// <summary>Returns whether a series is empty or known.</summary>
+    public bool Contains(string series) => GetName(FindIndex(series)) == series;
 
     /// <summary>Returns a rejection unless all the given series can be used together with the existing ones.</summary>
     public CommandResult? Check(params ReadOnlySpan<string> requested)
@@ -53,7 +42,7 @@ internal sealed class SeriesTable
                 continue;
             }
 
-            var existing = _indexesByName.TryGetValue(series, out var index) ? _namesByIndex[index] : null;
+            var existing = FindIndex(series) is > 0 and var index ? GetName(index) : null;
             if (existing is null)
             {
                 added ??= new HashSet<string>(StringComparer.OrdinalIgnoreCase);
@@ -67,25 +56,40 @@ internal sealed class SeriesTable
             }
         }
 
-        return _indexesByName.Count + added?.Count > SeriesRules.MaxSeriesPerRegister
+        return Count + added?.Count > SeriesRules.MaxSeriesPerRegister
             ? CommandResult.FromStatus(CommandStatus.SeriesLimitExceeded)
             : null;
     }
 
-    /// <summary>Returns whether a period from a snapshot agrees with the periods that were loaded before it.</summary>
-    public bool IsConsistentWith(in PeriodRow period)
+    /// <summary>Adds a series unless it is empty or known. It must have passed <see cref="Check"/>.</summary>
+    public void Add(string series, ulong owner)
     {
-        var isNew = period.SeriesIndex > 0 && !_namesByIndex.ContainsKey(period.SeriesIndex);
-        return isNew
-            ? period.Series.Length > 0 && !_indexesByName.ContainsKey(period.Series)
-            : GetName(period.SeriesIndex) == period.Series;
+        if (Contains(series))
+        {
+            return;
+        }
+
+        if (Count == _series.Length)
+        {
+            Array.Resize(ref _series, Count + 1 + (Count / 4));
+        }
+
+        var row = new SeriesRow(Count + 1, series, owner);
+        _series[Count] = (series, owner);
+        _sortedIndexes.Insert(~Search(series), (ushort)row.Index);
+        ledger.Add(ledger.Summarize(row, owner, RegisterFootprint.ForSeries(series.Length)));
     }
 
-    public void Add(in PeriodRow period)
+    /// <summary>Returns the current series. The result may be enumerated later, on another thread.</summary>
+    public IEnumerable<SeriesRow> CaptureSnapshot() =>
+        _series.Take(Count).Select(static (series, i) => new SeriesRow(i + 1, series.Name, series.OwnerUserId));
+
+    private int Search(string series) =>
+        CollectionsMarshal.AsSpan(_sortedIndexes).BinarySearch(new SearchKey(this, series));
+
+    private readonly struct SearchKey(SeriesTable table, string series) : IComparable<ushort>
     {
-        if (period.Series.Length > 0 && _indexesByName.TryAdd(period.Series, period.SeriesIndex))
-        {
-            _namesByIndex.Add(period.SeriesIndex, period.Series);
-        }
+        public int CompareTo(ushort index) =>
+            string.Compare(series, table.GetName(index), StringComparison.OrdinalIgnoreCase);
     }
 }

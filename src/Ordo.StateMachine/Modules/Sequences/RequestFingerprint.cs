@@ -17,12 +17,14 @@ internal readonly record struct RequestFingerprint(ulong PackedValue)
     private const int SeriesShift = VoidedShift + 1;
     private const ulong IdCountOrDateMask = (1 << IdCountBits) - 1;
 
-    /// <summary>
-    /// Creates the fingerprint of a request for document numbers. It stores the date and the series that the numbers
-    /// received. A retry may specify a different date, and still counts as the same request.
-    /// </summary>
-    public RequestFingerprint(int count, DateOnly date, int seriesIndex)
-        : this(((ulong)count << 1) | ((ulong)date.DayNumber << DateShift) | ((ulong)seriesIndex << SeriesShift)) { }
+    /// <summary>Creates the fingerprint that keeps the details of archived document numbers.</summary>
+    public RequestFingerprint(int count, DateOnly date, int seriesIndex, bool isVoided)
+        : this(
+            ((ulong)count << 1)
+                | ((ulong)date.DayNumber << DateShift)
+                | (isVoided ? 1UL << VoidedShift : 0)
+                | ((ulong)seriesIndex << SeriesShift)
+        ) { }
 
     public int IdCount => (int)((PackedValue >> 1) & IdCountOrDateMask);
 
@@ -31,10 +33,8 @@ internal readonly record struct RequestFingerprint(ulong PackedValue)
     /// <summary>Whether one of the numbers has been voided, so that a retry must not receive them.</summary>
     public bool IsVoided => ((PackedValue >> VoidedShift) & 1) == 1;
 
-    /// <inheritdoc cref="PeriodRow.SeriesIndex"/>
+    /// <summary>The index of the series in the register's <see cref="SeriesTable"/>.</summary>
     public int SeriesIndex => (int)(PackedValue >> SeriesShift);
-
-    public RequestFingerprint WithVoidedFlag => new(PackedValue | (1UL << VoidedShift));
 
     public bool IsValid =>
         IdCount is >= 1 and <= SequenceRules.MaxIdsPerCommand

@@ -115,8 +115,8 @@ public sealed record CreateSequenceCommand(
 }
 
 /// <summary>
-/// Changes how long new idempotency keys are kept. Even if the retention is shortened, a new key never expires before
-/// an older key. On success, the payload is <see cref="SequenceSettings"/>.
+/// Changes how long new idempotency keys are kept. Existing keys keep their expiry time. On success, the payload
+/// is <see cref="SequenceSettings"/>.
 /// </summary>
 public sealed record SetKeyRetentionCommand(string Name, long IdempotencyKeyRetentionMs) : Command
 {

@@ -102,15 +102,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
 
         var first = sequence.Row.LastId + advanced.Step;
         _contentHash.ReplaceRecordAndUpdateHash(ref sequence.Row, advanced);
-        var expiresAtMs = key is not null
-            ? StoreIdempotencyKey(
-                sequence,
-                key.Value,
-                new RequestFingerprint(request.IdCount, request.CreateIfMissing),
-                first,
-                context
-            )
-            : 0;
+        var expiresAtMs = key is null ? 0 : StoreIdempotencyKey(sequence, key.Value, request, first, context);
         context.Emit(new IdsIssued(advanced.Name, request.IdCount));
         return CreateSuccessResult(advanced.Step, first, request.IdCount, expiresAtMs);
     }
@@ -256,7 +248,6 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
             return CommandResult.FromStatus(CommandStatus.SequenceNotFound);
         }
 
-        sequence.NumberRegister?.CountSearch();
         if (sequence.NumberRegister is { HasRetainedNumbers: true })
         {
             return CommandResult.FromStatus(CommandStatus.RegisterNotEmpty);
@@ -268,7 +259,11 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         }
 
         var nextId = sequence.RowWithEffectiveLastId.NextId;
-        sequence.NumberRegister?.RemoveFromContentHashAndQuotas();
+        if (sequence.NumberRegister is { } register)
+        {
+            Registers.Remove(register);
+        }
+
         SuspendedCount -= sequence.Row.IsSuspended ? 1 : 0;
         _contentHash.Remove(sequence.Row);
         _byName.Remove(sequence.Row.Name);
@@ -291,6 +286,11 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
     public bool TryGetIdempotencyKeyInfo(string name, string key, long timeMs, out IdempotencyKeyInfo info)
     {
         info = default;
+        if (Find(name) is { NumberRegister: not null } withRegister)
+        {
+            return RegisterTable.TryGetIdempotencyKeyInfo(withRegister, key, timeMs, out info);
+        }
+
         if (!TryFindIdempotencyRecord(name, key, timeMs, out var sequence, out var record))
         {
             return false;
@@ -298,14 +298,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
 
         var (request, first, expiresAtMs) = record.ReadSequenceFields();
         var step = sequence.Row.Step;
-        info = new IdempotencyKeyInfo(
-            first,
-            ComputeLastId(step, first, request.IdCount),
-            step,
-            expiresAtMs,
-            sequence.NumberRegister?.GetNumberTemplate(request),
-            request.IsVoided
-        );
+        info = new IdempotencyKeyInfo(first, ComputeLastId(step, first, request.IdCount), step, expiresAtMs);
         return true;
     }
 
@@ -415,7 +408,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
 
     /// <summary>
     /// Loads an idempotency key from a snapshot, and adds it to the most recently loaded sequence. Returns false if the
-    /// keys are not sorted by expiry.
+    /// record is invalid or out of order.
     /// </summary>
     private bool TryLoadIdempotencyKey(ReadOnlySpan<byte> bytes) =>
         _lastLoadedSequence is not null
@@ -452,22 +445,26 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
     private static long ComputeLastId(long step, long first, int count) => first + ((count - 1) * step);
 
     /// <summary>Stores an idempotency key and returns its expiry time.</summary>
-    internal long StoreIdempotencyKey(
+    private long StoreIdempotencyKey(
         Sequence sequence,
         KeyDigest key,
-        RequestFingerprint fingerprint,
+        in NextIdsFields request,
         long first,
         CommandContext context
     )
     {
-        var keys = sequence.GetOrCreateIdempotencyKeys();
-        var expiresAtMs = keys.ComputeExpiry(key, context.ClusterTimeMs, sequence.Row.IdempotencyKeyRetentionMs);
+        var retentionMs = IdempotencyKeyRules.GetRetentionMs(
+            request.IdempotencyKey,
+            sequence.Row.IdempotencyKeyRetentionMs
+        );
+        var expiresAtMs = context.ClusterTimeMs + retentionMs;
         _idempotencyKeys.Add(
-            keys,
+            sequence.GetOrCreateIdempotencyKeys(),
             new IdempotencyRecord(
                 (byte)SequenceRecordKind.SequenceIdempotencyKey,
                 key,
-                fingerprint.PackedValue,
+                IdempotencyRecord.GetQueueId(retentionMs),
+                new RequestFingerprint(request.IdCount, request.CreateIfMissing).PackedValue,
                 first,
                 expiresAtMs,
                 context.OwnerUserId
@@ -516,7 +513,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
 
     internal Sequence? Find(string name) => _byName.TryGet(name, out var sequence) ? sequence : null;
 
-    internal bool TryFindIdempotencyRecord(
+    private bool TryFindIdempotencyRecord(
         string name,
         string key,
         long timeMs,
@@ -539,6 +536,7 @@ internal sealed class Sequence(SequenceState row)
     /// </summary>
     public SequenceState Row = row;
 
+    /// <summary>The keys of a plain sequence, or the unexpired keys of a register's archived entries.</summary>
     public IdempotencyKeyTable? IdempotencyKeys { get; private set; }
 
     /// <summary>The register of a sequence with a format. Null for a sequence of plain IDs.</summary>
@@ -549,12 +547,13 @@ internal sealed class Sequence(SequenceState row)
     /// latest period that has issued a number.
     /// </summary>
     public SequenceState RowWithEffectiveLastId =>
-        NumberRegister?.LatestUsedOrNewestPeriod is { } newest ? Row with { LastId = newest.Row.LastIssuedId } : Row;
+        NumberRegister?.LatestUsedOrNewestPeriod is { } newest ? Row with { LastId = newest.LastIssuedId } : Row;
 
     public bool HasIssuedNumbers => NumberRegister?.HasIssuedNumbers ?? Row.LastId >= Row.StartId;
 
     public SequenceSettings GetSettings(bool alreadyExisted) =>
         new(Row.StartId, Row.Step, RowWithEffectiveLastId.LastId, Row.IdempotencyKeyRetentionMs, alreadyExisted);
 
-    public IdempotencyKeyTable GetOrCreateIdempotencyKeys() => IdempotencyKeys ??= new IdempotencyKeyTable(Row.Name);
+    public IdempotencyKeyTable GetOrCreateIdempotencyKeys() =>
+        IdempotencyKeys ??= new IdempotencyKeyTable(Row.Name, Row.OwnerUserId);
 }

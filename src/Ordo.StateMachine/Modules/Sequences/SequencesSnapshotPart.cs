@@ -8,7 +8,7 @@ namespace Ordo.StateMachine;
 /// </summary>
 internal sealed class SequencesSnapshotPart(SequencesSnapshotPart.SequenceSnapshotEntry[] rows) : ISnapshotPart
 {
-    /// <summary>Writes the sequences in name order. Each one is followed by its keys in expiry order.</summary>
+    /// <summary>Writes the sequences in name order. Each one is followed by its keys.</summary>
     public void WriteTo(StateSnapshotWriter writer)
     {
         Array.Sort(rows, static (x, y) => string.CompareOrdinal(x.Sequence.Name, y.Sequence.Name));

@@ -73,7 +73,7 @@ internal sealed class Topic(TopicRow row)
         : long.MaxValue;
 
     public IdempotencyKeyTable GetOrCreateIdempotencyKeys() =>
-        IdempotencyKeys ??= new IdempotencyKeyTable(GetIdempotencyScopeName(Row.Name));
+        IdempotencyKeys ??= new IdempotencyKeyTable(GetIdempotencyScopeName(Row.Name), Row.OwnerUserId);
 
     /// <summary>
     /// Returns the name under which a topic's idempotency keys are stored. A topic and a sequence may have the same

@@ -150,7 +150,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
             TrimMessages(topic, excess);
         }
 
-        var keyExpiresAtMs = StoreIdempotencyKey(topic, key, fingerprint, first, context);
+        var keyExpiresAtMs = key is null ? 0 : StoreIdempotencyKey(topic, key.Value, request, fingerprint, context);
         context.Emit(new MessagesPublished(topic.Row.Name, first, request.MessageCount));
         return CommandResult.Ok(new PublishedOffsets(first, topic.LastOffset, keyExpiresAtMs));
     }
@@ -453,7 +453,8 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         long bytes = Checkpoint.PartHeaderBytes + request.Data.Length;
         if (
             request.PartIndex >= TopicRules.MaxCheckpointParts
-            || (pendingUpload?.SizeBytes ?? 0) + bytes > TopicRules.MaxCheckpointBytes + TopicRules.MaxCheckpointPartBytes
+            || (pendingUpload?.SizeBytes ?? 0) + bytes
+                > TopicRules.MaxCheckpointBytes + TopicRules.MaxCheckpointPartBytes
         )
         {
             return CommandResult.FromStatus(CommandStatus.CheckpointTooLarge);
@@ -669,7 +670,8 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         while (_quotas.CheckGrowth(QuotaResource.Messages, context.User, ownGrowth, clusterGrowth) is { } rejection)
         {
             var isUserQuota = rejection.GetPayload<ExceededQuota>().Scope == QuotaScope.User;
-            var freeBytes = _quotas.GetMaxBytes(QuotaResource.Messages, context.User) - _quotas.GetUsedBytes(context.User);
+            var freeBytes =
+                _quotas.GetMaxBytes(QuotaResource.Messages, context.User) - _quotas.GetUsedBytes(context.User);
             var missingBytes = (isUserQuota ? ownBytes : bytes) - freeBytes;
             var isTrimmable = topic is not null && _trimmableTopicNames.Contains(topic.Row.Name);
             if (
@@ -701,8 +703,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
     {
         var log = topic.Messages;
         var count = log.CountFirstWhile(index =>
-            log.FirstOffset + index <= topic.MaxTrimmableOffset
-            && log.GetSizeOfFirst(index) < bytes
+            log.FirstOffset + index <= topic.MaxTrimmableOffset && log.GetSizeOfFirst(index) < bytes
         );
         return MayTrim(count) ? count : log.CountFirstWhile(index => MayTrim(index + 1));
 
@@ -828,26 +829,28 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         topic.RecordHashSum -= hashSum;
     }
 
-    /// <summary>
-    /// Stores an idempotency key for the default retention time, and returns its expiry time in milliseconds. If the
-    /// key is empty, stores nothing and returns 0.
-    /// </summary>
-    private long StoreIdempotencyKey(Topic topic, KeyDigest? key, ulong fingerprint, long first, CommandContext context)
+    /// <summary>Stores the key of the messages that were just appended, and returns its expiry time.</summary>
+    private long StoreIdempotencyKey(
+        Topic topic,
+        KeyDigest key,
+        in PublishFields request,
+        ulong fingerprint,
+        CommandContext context
+    )
     {
-        if (key is null)
-        {
-            return 0;
-        }
-
-        var keys = topic.GetOrCreateIdempotencyKeys();
-        var expiresAtMs = keys.ComputeExpiry(key.Value, context.ClusterTimeMs, IdempotencyKeyRules.DefaultRetentionMs);
+        var retentionMs = IdempotencyKeyRules.GetRetentionMs(
+            request.IdempotencyKey,
+            IdempotencyKeyRules.DefaultRetentionMs
+        );
+        var expiresAtMs = context.ClusterTimeMs + retentionMs;
         _idempotencyKeys.Add(
-            keys,
+            topic.GetOrCreateIdempotencyKeys(),
             new IdempotencyRecord(
                 (byte)TopicRecordKind.TopicIdempotencyKey,
-                key.Value,
+                key,
+                IdempotencyRecord.GetQueueId(retentionMs),
                 fingerprint,
-                first,
+                First: topic.Messages.NextOffset - request.MessageCount,
                 expiresAtMs,
                 context.OwnerUserId
             )

@@ -127,7 +127,7 @@ internal sealed class TreeDraft(WorkMeter work)
             CountNode(previous, replaced!, sign: -1);
             if (previous.OwnerUserId != node.OwnerUserId)
             {
-                var childRecord = Tree.ChildRecords.Find(TreeKey.OfRecord(record));
+                var childRecord = Tree.ChildRecords.Find(SortedRecords.GetKey(record));
                 CountChildRecord(previous, childRecord, sign: -1);
                 CountChildRecord(node, childRecord, sign: 1);
             }
@@ -259,7 +259,7 @@ internal sealed class TreeDraft(WorkMeter work)
     {
         if (record is not null && !node.IsBuiltIn)
         {
-            var bytes = RecordOverheadBytes + TreeKey.OfRecord(record).Length + ChildStatisticsBytes;
+            var bytes = RecordOverheadBytes + SortedRecords.GetKey(record).Length + ChildStatisticsBytes;
             UsageChanges.Add((node.OwnerUserId, new QuotaUsage(0, sign * bytes)));
         }
     }

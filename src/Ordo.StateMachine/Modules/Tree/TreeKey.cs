@@ -33,30 +33,20 @@ internal static class TreeKey
     }
 
     /// <summary>Writes how every record of the tree begins: the kind, the length of the key, and the key.</summary>
-    public static void WriteRecordHeader(ByteWriter writer, byte kind, string path)
-    {
-        var length = GetLength(path);
-        writer.WriteByte(kind);
-        BinaryPrimitives.WriteUInt16LittleEndian(writer.AppendSpan(sizeof(ushort)), (ushort)length);
-        Write(path, writer.AppendSpan(length));
-    }
-
-    /// <summary>Returns the key of a valid record.</summary>
-    public static ReadOnlySpan<byte> OfRecord(byte[] record) =>
-        record.AsSpan(1 + sizeof(ushort), BinaryPrimitives.ReadUInt16LittleEndian(record.AsSpan(1)));
+    public static void WriteRecordHeader(ByteWriter writer, byte kind, string path) =>
+        Write(path, SortedRecords.WriteHeader(writer, kind, GetLength(path)));
 
     /// <summary>Returns the part of a valid record that follows its header.</summary>
     public static ReadOnlyMemory<byte> SkipRecordHeader(byte[] record) =>
-        record.AsMemory(1 + sizeof(ushort) + OfRecord(record).Length);
+        record.AsMemory(1 + sizeof(ushort) + SortedRecords.GetKey(record).Length);
 
     /// <summary>
     /// Reads the rest of a record's header after the kind, and returns the path. The bytes may be invalid.
     /// </summary>
     public static string ReadPath(ref ByteReader reader)
     {
-        BinaryPrimitives.TryReadUInt16LittleEndian(reader.ReadBytes(sizeof(ushort)), out var length);
-        reader.ReadBytes(DepthBytes);
-        return Encoding.UTF8.GetString(reader.ReadBytes(length - DepthBytes));
+        var key = SortedRecords.ReadKey(ref reader);
+        return key.Length < DepthBytes ? "" : Encoding.UTF8.GetString(key[DepthBytes..]);
     }
 
     private static int GetDepth(ReadOnlySpan<char> path) => path is TreePath.Root ? 0 : path.Count('/');

@@ -73,7 +73,7 @@ public sealed record TreeVersion
     {
         var prefix = TreeKey.GetDescendantPrefix(path, levelsBelow: 1);
         return EnumerateRecords(prefix, from: [.. prefix, .. Encoding.UTF8.GetBytes(after), 0])
-            .Select(record => Encoding.UTF8.GetString(TreeKey.OfRecord(record)[prefix.Length..]));
+            .Select(record => Encoding.UTF8.GetString(SortedRecords.GetKey(record)[prefix.Length..]));
     }
 
     /// <summary>Counts all nodes below a node. It visits only those that have ever had a child.</summary>
@@ -94,11 +94,11 @@ public sealed record TreeVersion
     private int SumChildCounts(byte[] prefix) =>
         ChildRecords
             .EnumerateFrom(prefix)
-            .TakeWhile(record => TreeKey.OfRecord(record).StartsWith(prefix))
+            .TakeWhile(record => SortedRecords.GetKey(record).StartsWith(prefix))
             .Sum(record => ChildStatistics.Read(TreeKey.SkipRecordHeader(record).Span).Count);
 
     private IEnumerable<byte[]> EnumerateRecords(byte[] prefix, byte[] from) =>
-        NodeRecords.EnumerateFrom(from).TakeWhile(record => TreeKey.OfRecord(record).StartsWith(prefix));
+        NodeRecords.EnumerateFrom(from).TakeWhile(record => SortedRecords.GetKey(record).StartsWith(prefix));
 }
 
 /// <summary>A container or TTL node, and the cluster time from which it can be deleted.</summary>

@@ -1,10 +1,12 @@
 using System;
+using System.Buffers.Binary;
 using System.Collections.Generic;
 using System.Linq;
+using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>An immutable set of encoded records, sorted by their <see cref="TreeKey"/>.</summary>
+/// <summary>An immutable set of encoded records, sorted by the keys in their headers.</summary>
 /// <remarks>
 /// <para>
 /// This is a B+ tree, and each instance is one page of it. A change copies the pages from the root to one leaf, and
@@ -30,11 +32,34 @@ internal abstract class SortedRecords
 
     protected abstract int Width { get; }
 
+    /// <summary>
+    /// Writes how every record begins: its kind and the length of its key. Returns the space for the key.
+    /// </summary>
+    public static Span<byte> WriteHeader(ByteWriter writer, byte kind, int keyLength)
+    {
+        writer.WriteByte(kind);
+        BinaryPrimitives.WriteUInt16LittleEndian(writer.AppendSpan(sizeof(ushort)), (ushort)keyLength);
+        return writer.AppendSpan(keyLength);
+    }
+
+    /// <summary>Reads the rest of a header after the kind, and returns the key. The bytes may be invalid.</summary>
+    public static ReadOnlySpan<byte> ReadKey(scoped ref ByteReader reader)
+    {
+        BinaryPrimitives.TryReadUInt16LittleEndian(reader.ReadBytes(sizeof(ushort)), out var length);
+        return reader.ReadBytes(length);
+    }
+
+    /// <summary>Returns the key of a valid record.</summary>
+    public static ReadOnlySpan<byte> GetKey(byte[] record) =>
+        record.AsSpan(1 + sizeof(ushort), BinaryPrimitives.ReadUInt16LittleEndian(record.AsSpan(1)));
+
     /// <summary>Returns the record with this key, or null.</summary>
     public abstract byte[]? Find(ReadOnlySpan<byte> key);
 
     /// <summary>Returns the records whose keys are equal to or greater than this one, in ascending order.</summary>
     public abstract IEnumerable<byte[]> EnumerateFrom(byte[] key);
+
+    public abstract IEnumerable<byte[]> EnumerateDescending();
 
     /// <summary>Returns a set that contains the record. The record must not be modified afterward.</summary>
     /// <param name="replaced">The record that had the same key, or null.</param>
@@ -77,9 +102,11 @@ internal abstract class SortedRecords
             return new ArraySegment<byte[]>(records, index, Width - index);
         }
 
+        public override IEnumerable<byte[]> EnumerateDescending() => Enumerable.Reverse(records);
+
         protected override SortedRecords Insert(byte[] record, out byte[]? replaced)
         {
-            var exists = Search(TreeKey.OfRecord(record), out var index);
+            var exists = Search(GetKey(record), out var index);
             replaced = exists ? records[index] : null;
             return new Leaf([.. records.AsSpan(0, index), record, .. records.AsSpan(exists ? index + 1 : index)]);
         }
@@ -114,9 +141,12 @@ internal abstract class SortedRecords
         public override IEnumerable<byte[]> EnumerateFrom(byte[] key) =>
             children.Skip(FindChildIndex(key)).SelectMany(child => child.EnumerateFrom(key));
 
+        public override IEnumerable<byte[]> EnumerateDescending() =>
+            Enumerable.Reverse(children).SelectMany(static child => child.EnumerateDescending());
+
         protected override SortedRecords Insert(byte[] record, out byte[]? replaced)
         {
-            var index = FindChildIndex(TreeKey.OfRecord(record));
+            var index = FindChildIndex(GetKey(record));
             var child = children[index].Insert(record, out replaced);
             return child.Width > MaxWidth ? ReplaceChild(index, child.SplitInHalf()) : ReplaceChild(index, [child]);
         }
@@ -153,7 +183,7 @@ internal abstract class SortedRecords
     {
         private readonly ReadOnlySpan<byte> _key = key;
 
-        public int CompareTo(byte[]? other) => _key.SequenceCompareTo(TreeKey.OfRecord(other!));
+        public int CompareTo(byte[]? other) => _key.SequenceCompareTo(GetKey(other!));
 
         public int CompareTo(SortedRecords? other) => CompareTo(other!._first);
     }

@@ -2,13 +2,13 @@ using Ordo.StateMachine;
 
 namespace Ordo.Server.Runtime;
 
-/// <summary>Proposes the deletion of empty containers and expired TTL nodes.</summary>
+/// <summary>Proposes the deletion of empty containers, expired TTL nodes and archived register entries.</summary>
 /// <remarks>
 /// The state machine decides which nodes are due, by the cluster time of the command. The time in the state advances
 /// only with commands, so the sweeper also adds the time that has passed since its own last sweep. Every member runs a
 /// sweeper, and extra sweeps are harmless.
 /// </remarks>
-internal static class TreeSweeper
+internal static class StateSweeper
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
@@ -25,10 +25,26 @@ internal static class TreeSweeper
             nowMs = Math.Max(nowMs, estimatedNowMs);
 
             // One command deletes a limited number of nodes, so continue until no node is overdue.
-            while (dueAtMs <= nowMs && await TrySweepAsync(host))
+            while (dueAtMs <= nowMs && await TrySubmitAsync(host, new SweepTreeCommand()))
             {
                 (dueAtMs, nowMs) = await ReadTimesAsync(host);
                 lastSweep = dueAtMs is null ? null : (nowMs, host.Clock.GetTimestamp());
+            }
+
+            await PurgeArchivedEntriesAsync(host, maxDuration: interval);
+        }
+    }
+
+    /// <summary>Purges until nothing is left, or until the tree should be swept again.</summary>
+    private static async Task PurgeArchivedEntriesAsync(MemberHost host, TimeSpan maxDuration)
+    {
+        var start = host.Clock.GetTimestamp();
+        while (host.Clock.GetElapsedTime(start) < maxDuration)
+        {
+            var pending = await host.ReadAsync(state => state.Registers.HasEntriesToPurge, local: true, RequestTimeout);
+            if (!pending.Value || !await TrySubmitAsync(host, new PurgeArchivedEntriesCommand()))
+            {
+                return;
             }
         }
     }
@@ -44,9 +60,9 @@ internal static class TreeSweeper
         return outcome.Value;
     }
 
-    private static async Task<bool> TrySweepAsync(MemberHost host)
+    private static async Task<bool> TrySubmitAsync(MemberHost host, Command command)
     {
-        var outcome = await host.SubmitAsync(Principal.System, new SweepTreeCommand(), session: null, RequestTimeout);
+        var outcome = await host.SubmitAsync(Principal.System, command, session: null, RequestTimeout);
         return outcome.Failure is null;
     }
 }
