@@ -106,7 +106,7 @@ public sealed partial class DocumentedCommandsTests
     [Kind(TestKind.Exclusive)]
     [InlineData("compare", "--callers 8 --rates 100 --warm-up-rounds 0 --rounds 1 --seconds 0.1", "No ID was lost")]
     [InlineData("scale", "--max-members 3 --rounds 1 --seconds 0.1", "No ID was lost")]
-    [InlineData("key-capacity", "--keys 2000 --rounds 1 --requests 100", "ready s")]
+    [InlineData("full-cluster", "--container-mib 256 --rounds 1", "ready s")]
     [InlineData("topic-capacity", "--mebibytes 4 --turnovers 1", "ready s")]
     public async Task Documented_long_benchmarks_run_with_smaller_loads(
         string name,

@@ -37,7 +37,7 @@ try
         ("tree-memory", TreeMemoryBench.CreateCommand),
         ("tree-watchers", TreeWatchersBench.CreateCommand),
         ("zookeeper-failover", SessionFailoverBench.CreateCommand),
-        (KeyCapacityBench.CommandName, KeyCapacityBench.CreateCommand),
+        (FullClusterBench.CommandName, FullClusterBench.CreateCommand),
         (TopicCapacityBench.CommandName, TopicCapacityBench.CreateCommand),
         (LeaderProcess.CommandName, LeaderProcess.CreateCommand),
         (SequencerBench.CommandName, SequencerBench.CreateCommand),

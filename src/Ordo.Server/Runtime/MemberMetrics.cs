@@ -61,6 +61,7 @@ internal sealed class MemberMetrics : IDisposable
     private long _peerFramesSent;
     private long _peerBytesSent;
     private long _savedSnapshotCount;
+    private long _receivedSnapshotCount;
     private long _snapshotDiskFullCount;
     private long _corruptionRepairCount;
 
@@ -201,6 +202,8 @@ internal sealed class MemberMetrics : IDisposable
 
     internal void RecordSnapshotSaved() => Interlocked.Increment(ref _savedSnapshotCount);
 
+    internal void RecordSnapshotReceived() => Interlocked.Increment(ref _receivedSnapshotCount);
+
     internal void RecordCorruptionRepair() => Interlocked.Increment(ref _corruptionRepairCount);
 
     internal void RecordSnapshotDiskFull() => Interlocked.Increment(ref _snapshotDiskFullCount);
@@ -339,6 +342,9 @@ internal sealed class MemberMetrics : IDisposable
         AddCounter("ordo.peer.frames_sent", "Frames sent to peers.", () => Interlocked.Read(ref _peerFramesSent));
         AddCounter("ordo.peer.bytes_sent", "Bytes sent to peers.", () => Interlocked.Read(ref _peerBytesSent));
         AddCounter("ordo.snapshots", "Snapshots written.", () => SavedSnapshotCount);
+        AddCounter("ordo.snapshots.received", "Snapshots of other members that replaced the state.", () =>
+            Interlocked.Read(ref _receivedSnapshotCount)
+        );
         AddCounter("ordo.snapshots.disk_full", "Snapshots that failed because the disk was full.", () =>
             SnapshotDiskFullCount
         );

@@ -68,6 +68,7 @@ internal sealed partial class SnapshotJobRunner(
                 SetDiskFull(isFull: false);
                 break;
             case SnapshotInstalledInput:
+                metrics.RecordSnapshotReceived();
                 SetDiskFull(isFull: false);
                 break;
             case DiskCorruptionFoundInput corruption:

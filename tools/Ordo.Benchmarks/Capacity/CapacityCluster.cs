@@ -13,10 +13,12 @@ internal sealed class CapacityCluster : IAsyncDisposable
     public const long Mebibyte = 1024 * 1024;
 
     private const int MemberCount = 3;
+    private const string UserName = "application";
 
     private static readonly TimeSpan IdleDuration = TimeSpan.FromSeconds(3);
 
     private readonly TemporaryCluster _cluster;
+    private readonly string _adminToken = OrdoAdmin.GenerateToken();
 
     private CapacityCluster(TemporaryCluster cluster)
     {
@@ -24,19 +26,52 @@ internal sealed class CapacityCluster : IAsyncDisposable
         Client = CreateClient();
     }
 
+    /// <summary>A client of the cluster's admin.</summary>
     public OrdoClient Client { get; }
 
-    public IReadOnlyList<BenchMember> Members => BenchMember.FromCluster(_cluster);
+    public IReadOnlyList<BenchMember> Members =>
+        [.. BenchMember.FromCluster(_cluster).Select(member => member with { Connection = member.Connection with { Token = _adminToken } })];
 
     public static async Task<CapacityCluster> StartAsync(string directory, CancellationToken stop)
     {
-        return new(
+        var cluster = new CapacityCluster(
             await TemporaryCluster.StartAsync(directory, MemberCount, stop, executable: OrdoEnsemble.Executable)
         );
+        await cluster.Client.Admin.GrantAsync("admin", new UserPermissions { Admin = [""] }, cluster._adminToken, cancellationToken: stop);
+        return cluster;
     }
 
-    public OrdoClient CreateClient() =>
-        new(new OrdoClientOptions { Endpoints = [.. Members.Select(member => member.ApiAddress.Url)] });
+    public OrdoClient CreateClient(string? token = null) =>
+        new(new OrdoClientOptions { Endpoints = [.. Members.Select(member => member.ApiAddress.Url)], Token = token ?? _adminToken });
+
+    /// <summary>Creates an ordinary user who may write everything, and returns a client of that user.</summary>
+    public async Task<OrdoClient> CreateUserAsync(CancellationToken stop)
+    {
+        var token = OrdoAdmin.GenerateToken();
+        await Client.Admin.GrantAsync(UserName, new UserPermissions { Write = [""] }, token, cancellationToken: stop);
+        return CreateClient(token);
+    }
+
+    /// <summary>Returns how much of the memory limit the ordinary user has used, where 1 means all.</summary>
+    public async Task<double> GetUserFractionUsedAsync(CancellationToken stop)
+    {
+        var quotas = await Client.Admin.ListQuotasAsync(stop);
+        var memory = quotas.SingleOrDefault(quota => quota is { User: UserName, Resource: "memory" });
+        return memory is null ? 0 : (double)memory.Bytes / memory.MaxBytes;
+    }
+
+    /// <summary>Kills the member with an index in <see cref="Members"/>.</summary>
+    public Task KillAsync(int index) => _cluster.KillMemberAsync(_cluster.Members[index]);
+
+    /// <summary>Starts a killed member, and waits until it is ready.</summary>
+    public Task RestartAsync(int index, CancellationToken stop)
+    {
+        _cluster.StartMember(_cluster.Members[index]);
+        return _cluster.WaitUntilMemberReadyAsync(_cluster.Members[index], stop);
+    }
+
+    /// <summary>Returns the highest resident memory that any running member has had.</summary>
+    public long GetPeakResidentBytes() => Members.Max(member => ReadMemory(member).Peak);
 
     /// <summary>Returns the current resident memory of the member that has the most.</summary>
     public long GetResidentBytes() => Members.Max(member => ReadMemory(member).Resident);
@@ -76,13 +111,12 @@ internal sealed class CapacityCluster : IAsyncDisposable
         var table = new TextTable("member", "snapshot MiB", "log MiB", "ready s", "CPU s", "peak RSS MiB");
         foreach (var (index, member) in _cluster.Members.Index())
         {
-            await _cluster.KillMemberAsync(member);
+            await KillAsync(index);
             var directory = new DirectoryInfo(_cluster.GetDataDirectory(member));
             var snapshotBytes = directory.EnumerateFiles("snapshot-*.snap").Sum(file => file.Length);
             var logBytes = directory.EnumerateFiles("wal-*.log").Sum(file => file.Length);
             var clock = Stopwatch.StartNew();
-            _cluster.StartMember(member);
-            await _cluster.WaitUntilMemberReadyAsync(member, stop);
+            await RestartAsync(index, stop);
             table.AddRow(
                 $"{member.Id}",
                 $"{snapshotBytes / Mebibyte}",
