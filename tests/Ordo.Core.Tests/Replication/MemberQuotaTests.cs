@@ -4,22 +4,23 @@ using Ordo.StateMachine;
 namespace Ordo.Replication.Tests;
 
 /// <summary>
-/// Tests that the cluster's quotas are limited by the member with the least capacity, and that snapshots become less
+/// Tests that the cluster's budget is limited by the member with the least capacity, and that snapshots become less
 /// frequent as the state grows.
 /// </summary>
 public sealed class MemberQuotaTests
 {
+    private const long SmallBudget = 1_000_000;
+
     private static readonly MemberId[] MemberIds = [new(1), new(2), new(3)];
-    private static readonly Quotas SmallQuotas = new(MaxTotalTopicBytes: 10_000, MaxNonTopicStateBytes: 1_000_000);
 
     private readonly ThreeMemberCluster _cluster = new(snapshotIntervalBytes: 1000);
 
     [Fact]
-    public void Member_with_the_least_capacity_lowers_the_cluster_quotas()
+    public void Member_with_the_least_capacity_lowers_the_cluster_budget()
     {
-        RestartMemberWithQuotaCapacity(MemberIds[2], SmallQuotas);
+        RestartMemberWithMaxBudget(MemberIds[2], SmallBudget);
 
-        _cluster.RunUntil(() => MemberIds.All(id => _cluster[id].State.Quotas.CurrentQuotas == SmallQuotas));
+        _cluster.RunUntil(() => MemberIds.All(id => _cluster[id].State.Quotas.BudgetBytes == SmallBudget));
         var position = _cluster[MemberIds[0]].State.Position;
         _cluster.RunFor(3000);
 
@@ -27,20 +28,22 @@ public sealed class MemberQuotaTests
     }
 
     [Fact]
-    public void Quotas_rise_only_after_the_smallest_member_returns_with_more_capacity()
+    public void Budget_rises_only_after_the_smallest_member_returns_with_more_capacity()
     {
-        RestartMemberWithQuotaCapacity(MemberIds[2], SmallQuotas);
-        _cluster.RunUntil(() => MemberIds.All(id => _cluster[id].State.Quotas.CurrentQuotas == SmallQuotas));
+        RestartMemberWithMaxBudget(MemberIds[2], SmallBudget);
+        _cluster.RunUntil(() => MemberIds.All(id => _cluster[id].State.Quotas.BudgetBytes == SmallBudget));
         _cluster.KillMemberWithPowerLoss(MemberIds[2]);
-        RestartMemberWithQuotaCapacity(MemberIds[0], Quotas.Default);
-        RestartMemberWithQuotaCapacity(MemberIds[1], Quotas.Default);
+        RestartMemberWithMaxBudget(MemberIds[0], MemoryBudget.DefaultBytes);
+        RestartMemberWithMaxBudget(MemberIds[1], MemoryBudget.DefaultBytes);
 
         _cluster.RunFor(5000);
-        Assert.Equal(SmallQuotas, _cluster[MemberIds[0]].State.Quotas.CurrentQuotas);
+        Assert.Equal(SmallBudget, _cluster[MemberIds[0]].State.Quotas.BudgetBytes);
 
-        _cluster.QuotaCapacityByMember.Clear();
+        _cluster.MaxBudgetByMember.Clear();
         _cluster.StartMember(MemberIds[2]);
-        _cluster.RunUntil(() => MemberIds.All(id => _cluster[id].State.Quotas.CurrentQuotas == Quotas.Default));
+        _cluster.RunUntil(() =>
+            MemberIds.All(id => _cluster[id].State.Quotas.BudgetBytes == MemoryBudget.DefaultBytes)
+        );
     }
 
     [Fact]
@@ -68,10 +71,10 @@ public sealed class MemberQuotaTests
         }
     }
 
-    private void RestartMemberWithQuotaCapacity(MemberId id, Quotas capacity)
+    private void RestartMemberWithMaxBudget(MemberId id, long maxBudgetBytes)
     {
         _cluster.KillMemberWithPowerLoss(id);
-        _cluster.QuotaCapacityByMember[id] = capacity;
+        _cluster.MaxBudgetByMember[id] = maxBudgetBytes;
         _cluster.StartMember(id);
     }
 }

@@ -106,10 +106,10 @@ internal sealed class ThreeMemberCluster
     public Predicate<PeerMessage> ShouldInterceptMessage { get; set; } = _ => false;
 
     /// <summary>
-    /// Overrides the largest quotas that a member can support. An entry takes effect at the member's next start, and
+    /// Overrides the largest budget that a member can support. An entry takes effect at the member's next start, and
     /// members without an entry use the default.
     /// </summary>
-    public Dictionary<MemberId, Quotas> QuotaCapacityByMember { get; } = [];
+    public Dictionary<MemberId, long> MaxBudgetByMember { get; } = [];
 
     /// <summary>How many snapshots all members together have taken.</summary>
     public int TotalSnapshotsTaken { get; private set; }
@@ -159,7 +159,7 @@ internal sealed class ThreeMemberCluster
             },
             SnapshotIntervalBytes = _snapshotIntervalBytes,
             MaxEntriesRetainedAfterSnapshot = 10,
-            QuotaCapacity = QuotaCapacityByMember.GetValueOrDefault(id, Quotas.Default),
+            MaxBudgetBytes = MaxBudgetByMember.GetValueOrDefault(id, MemoryBudget.DefaultBytes),
         };
         _runningMembers[id] = (
             new Member(options, storage.RecoveredState, (ulong)id.Value, GetStepTime(id)),

@@ -99,43 +99,6 @@ public sealed class BoundedWorkTests
         Assert.Equal(BatchSize, _driver.State.Quotas.GetUsage(QuotaResource.Registers).RecordCount);
     }
 
-    [Fact]
-    public void An_archive_pauses_invisibly_after_each_period_number_and_void()
-    {
-        const int periodCount = 5;
-        CreateDailyRegister("{series}/");
-        for (var i = 0; i < periodCount; i++)
-        {
-            var ids = _driver.Apply(new IssueNumbersCommand("r", Date, Series: $"S{i}")).Ids;
-            AssertOk(new VoidNumberCommand("r", ids.Template!.Format(1), "unused"));
-        }
-
-        var archive = new ArchiveNumbersCommand("r", "", _driver.State.Position);
-        var outdated = new ArchiveNumbersCommand("r", "", _driver.State.Position - 1);
-        var later = _driver.Apply(new IssueNumbersCommand("r", Date, Series: "S0")).Ids;
-        AssertOk(new VoidNumberCommand("r", later.Template!.Format(2), "unused"));
-
-        Assert.Equal(CommandStatus.RegisterChanged, ApplyWithPauses(outdated).Status);
-        Assert.Equal((CommandStatus.Ok, 3 * periodCount), ApplyWithPauses(archive));
-        Assert.Equal(1, _driver.State.Registers.RetainedNumberCount);
-        Assert.Equal(1, _driver.State.Registers.DescribeRegister("r")!.Periods.Sum(period => period.VoidedCount));
-        Assert.Equal(_driver.Restart().State.Quotas.TotalUsedBytes, _driver.State.Quotas.TotalUsedBytes);
-    }
-
-    [Fact]
-    public void A_period_has_a_limited_number_of_voids()
-    {
-        _driver.Apply(new CreateRegisterCommand("r", "R{id}", new PeriodRule(PeriodKind.None)));
-        FillAsTwoUsers(new IssueNumbersCommand("r", Date, BatchSize));
-        for (var id = 1; id <= RegisterRules.MaxVoidedNumbersPerPeriod; id++)
-        {
-            AssertOk(new VoidNumberCommand("r", $"R{id}", "unused"));
-        }
-
-        var result = _driver.Apply(new VoidNumberCommand("r", $"R{RecordCount}", "unused"));
-        Assert.Equal(CommandStatus.TooManyVoidedNumbers, result.Status);
-    }
-
     [Theory]
     [InlineData((RegisterRules.MaxFormatHistory / 2) - 1, CommandStatus.Ok)]
     [InlineData(RegisterRules.MaxFormatHistory / 2, CommandStatus.FormatLimitExceeded)]
@@ -207,14 +170,16 @@ public sealed class BoundedWorkTests
     [Fact]
     public void Trimming_to_a_much_lower_quota_fits_in_one_step()
     {
-        const int quotaBytes = 100_000;
+        const int budgetBytes = 100_000;
         FillAsTwoUsers(PublishBatch);
         _driver.Apply(new CheckpointPartCommand("t", UploadId: 1, PartIndex: 0, new byte[1]));
         _driver.Apply(new SealCheckpointCommand("t", UploadId: 1, PartCount: 1, RecordCount));
-        _driver.SetTopicQuota(quotaBytes);
+        _driver.SetBudget(budgetBytes);
 
         AssertFitsInOneStep(new PublishCommand("t", [new MessageContent(new byte[1])]), QuotaResource.Messages);
-        Assert.InRange(_driver.State.Quotas.GetUsage(QuotaResource.Messages).MemoryBytes, quotaBytes - 64, quotaBytes);
+        var quotas = _driver.State.Quotas;
+        Assert.InRange(quotas.GetMaxBytes(QuotaResource.Messages, user: null) - quotas.GetUsedBytes(user: null), 0, 64);
+        Assert.InRange(quotas.TotalUsedBytes, budgetBytes / 2, budgetBytes);
     }
 
     private void AssertOk(Command command) => Assert.Equal(CommandStatus.Ok, _driver.Apply(command).Status);

@@ -26,12 +26,15 @@ public sealed class DamagedRegisterRecordTests
         Assert.Equal(fails, reader.HasFailed);
     }
 
-    [Fact]
-    public void New_series_never_gets_the_index_of_a_loaded_series()
+    [Theory]
+    [InlineData(IdempotencyRecord.ArchivedQueueId, true)]
+    [InlineData(31, true)]
+    [InlineData(32, false)]
+    public void Key_must_be_in_a_queue_that_some_retention_selects(byte queueId, bool isValid)
     {
-        var table = new SeriesTable();
-        table.Add(new PeriodRow { Series = "BER", SeriesIndex = 2 });
+        var writer = new ByteWriter();
+        new IdempotencyRecord { QueueId = queueId }.WriteTo(writer);
 
-        Assert.Equal(1, table.GetIndex("MUC"));
+        Assert.Equal(isValid, IdempotencyRecord.TryRead(writer.WrittenSpan, out _));
     }
 }

@@ -119,19 +119,31 @@ public sealed class IdempotencyKeyTests
     }
 
     [Fact]
-    public void Keys_expire_in_creation_order_after_retention_is_shortened()
+    public void Shorter_retention_applies_to_new_keys_at_once()
     {
         var earlierExpiryMs = _driver.NextIds(key: "before").Ids.KeyExpiresAtMs;
         _driver.Apply(new SetKeyRetentionCommand("a", 1000));
-        _driver.ClusterTimeMs += 10;
-        Assert.Equal(earlierExpiryMs, _driver.NextIds(key: "after").Ids.KeyExpiresAtMs);
-        Assert.Equal(_driver.State.Hash, SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes()).Hash);
+        Assert.Equal(_driver.ClusterTimeMs + 1000, _driver.NextIds(key: "after").Ids.KeyExpiresAtMs);
 
-        _driver.ClusterTimeMs = earlierExpiryMs - 1;
-        Assert.True(_driver.NextIds(key: "after").IsReplayed);
-        _driver.ClusterTimeMs = earlierExpiryMs;
-        Assert.Equal(earlierExpiryMs + 1000, _driver.NextIds(key: "later").Ids.KeyExpiresAtMs);
-        Assert.Equal(1, _driver.State.IdempotencyKeyCount);
+        var restarted = _driver.Restart();
+        restarted.ClusterTimeMs += 1000;
+        Assert.Equal(earlierExpiryMs, restarted.NextIds(key: "before").Ids.KeyExpiresAtMs);
+        Assert.Equal(1, restarted.State.IdempotencyKeyCount);
+        Assert.False(restarted.NextIds(key: "after").IsReplayed);
+    }
+
+    [Fact]
+    public void Key_expires_on_time_behind_a_key_with_a_slightly_longer_retention()
+    {
+        _driver.Apply(new CreateSequenceCommand("a", IdempotencyKeyRetentionMs: 2000));
+        _driver.NextIds(key: "before");
+        _driver.Apply(new SetKeyRetentionCommand("a", 1500));
+        _driver.NextIds(key: "after");
+        _driver.ClusterTimeMs += 1500;
+
+        Assert.Equal(3, _driver.NextIds(key: "after").Ids.FirstId);
+        Assert.Equal(3, _driver.Restart().NextIds(key: "after").Ids.FirstId);
+        Assert.True(_driver.NextIds(key: "before").IsReplayed);
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using System.Text;
 using Ordo.Primitives;
 
 namespace Ordo.StateMachine.Tests;
@@ -12,12 +13,15 @@ public sealed class InconsistentSnapshotTests
         EnforcesDateOrder: true,
         MaxLength: 0
     );
-    private static readonly NumberFormatRow Format = new("a", default, "{yyyy}-{id}", OwnerUserId: 0);
+    private static readonly NumberFormatRow Format = new(default, "{yyyy}-{id}", OwnerUserId: 0);
     private static readonly NumberFormatRow SeriesFormat = Format with { FormatPattern = "{series}-{yyyy}-{id}" };
-    private static readonly PeriodRow Used = new("a", Day, StartId: 1, FirstRetainedId: 1, LastIssuedId: 1, Day, 0);
-    private static readonly PeriodRow Archived = Used with { FirstRetainedId = 2, LastDocumentDate = default };
-    private static readonly PeriodRow InSeries = Archived with { Series = "X", SeriesIndex = 1 };
-    private static readonly VoidedNumberRow Voided = new("a", Day, NumberId: 1, 1, VoidedAtMs: 1, "typo", 0, "");
+    private static readonly PeriodRow Unused = new(new PeriodKey(Day, Series: ""), StartId: 1, OwnerUserId: 0);
+    private static readonly PeriodRow Used = Unused with { LastIssuedId = 1, LastDocumentDate = Day };
+    private static readonly PeriodRow Archived = Used with { FirstStoredId = 2, LastDocumentDate = default };
+    private static readonly SeriesRow Series = new(Index: 1, "X", OwnerUserId: 0);
+    private static readonly PeriodRow InSeries = Archived with { Key = new PeriodKey(Day, Series.Name) };
+    private static readonly PendingPurgeRow Purge = new(Day, LogPosition: 1);
+    private static readonly VoidedNumberRow Voided = new(NumberId: 1, 1, VoidedAtMs: 1, "typo", 0, IsInReserve: false);
     private static readonly SequenceState Active = SequenceState.Create("a", 1, 1, IdempotencyKeyRules.MinRetentionMs);
     private static readonly SequenceState Suspended = Active with { Suspension = Suspension.Suspended };
     private static readonly TopicRow Topic = new("t", Id: 1, FirstRetainedOffset: 1, default, OwnerUserId: 0);
@@ -28,8 +32,29 @@ public sealed class InconsistentSnapshotTests
     {
         ["register without a format"] = Registers(Yearly),
         ["formats disagree about series"] = Registers(Yearly, Format, SeriesFormat with { EffectiveFromDate = Day }),
-        ["series that the format lacks"] = Registers(Yearly, Format, InSeries),
-        ["index without a series"] = Registers(Yearly, Format, Archived with { SeriesIndex = 1 }),
+        ["series that the format lacks"] = Registers(Yearly, Format, Series),
+        ["series before the format"] = Registers(Yearly, Series, SeriesFormat),
+        ["period of an unknown series"] = Registers(Yearly, SeriesFormat, InSeries),
+        ["period with another case"] = Registers(Yearly, SeriesFormat, Series with { Name = "x" }, InSeries),
+        ["series index is skipped"] = Registers(Yearly, SeriesFormat, Series with { Index = 2 }),
+        ["series index is repeated"] = Registers(Yearly, SeriesFormat, Series, Series with { Name = "Y" }),
+        ["series is repeated"] = Registers(Yearly, SeriesFormat, Series, Series with { Index = 2 }),
+        ["series differ by case"] = Registers(Yearly, SeriesFormat, Series, new SeriesRow(2, "x", 0)),
+        ["empty series"] = Registers(Yearly, SeriesFormat, Series with { Name = "" }),
+        ["period is repeated"] = Registers(Yearly, Format, Archived, Used, Number(Day)),
+        ["period begins in midyear"] = Registers(Yearly, Format, Archived with { Key = new(Day.AddDays(1), "") }),
+        ["purge of future numbers"] = Registers(Yearly, Format, Purge with { LogPosition = 2 }, Used, Number(Day)),
+        ["purge is repeated"] = Registers(Yearly, Format, Purge, Purge, Used, Number(Day)),
+        ["purge of no period"] = Registers(Yearly, Format, Purge with { PeriodStartDate = Day.AddDays(1) }),
+        ["purge after its period"] = Registers(Yearly, Format, Used, Number(Day), Purge),
+        ["number in an archived period"] = Registers(Yearly, Format, Archived, Number(Day)),
+        ["void in an archived period"] = Registers(Yearly, Format, Archived, Voided),
+        ["void is repeated"] = Registers(Yearly, Format, Used, Number(Day), Voided, Voided),
+        ["request beyond the last ID"] = Registers(Yearly, Format, Used, Request("k", count: 2)),
+        ["request without a key"] = Registers(Yearly, Format, Used, Request("")),
+        ["request with an invalid key"] = Registers(Yearly, Format, Used, Request("a b")),
+        ["key expiry out of range"] = Registers(Yearly, Format, Used, Request("k", expiresAtMs: long.MaxValue)),
+        ["budget out of range"] = Budget(MemoryBudget.MaxBytes + 1),
         ["numbers without a series"] = Registers(Yearly, SeriesFormat, Archived),
         ["missing number"] = Registers(Yearly, Format, Used),
         ["missing number is void"] = Registers(Yearly, Format, Used, Voided),
@@ -48,13 +73,13 @@ public sealed class InconsistentSnapshotTests
                 VoidedAtMs = long.MaxValue,
             }
         ),
-        ["period without a successor"] = Registers(Yearly, Format, Archived with { PeriodStartDate = new(9999, 1, 1) }),
+        ["period without a successor"] = Registers(Yearly, Format, Archived with { Key = new(new(9999, 1, 1), "") }),
         ["date out of range"] = Registers(
             Yearly,
             Format,
             Archived with
             {
-                PeriodStartDate = new(2100, 1, 1),
+                Key = new(new(2100, 1, 1), ""),
                 LastDocumentDate = new(2100, 1, 1),
             }
         ),
@@ -63,7 +88,7 @@ public sealed class InconsistentSnapshotTests
             Format,
             Used with
             {
-                FirstRetainedId = long.MaxValue,
+                FirstStoredId = long.MaxValue,
                 LastIssuedId = long.MaxValue,
             },
             Number(Day)
@@ -83,7 +108,9 @@ public sealed class InconsistentSnapshotTests
     {
         Load(Registers(Yearly, Format, Used, Number(Day), Voided));
         Load(Registers(Yearly, Format, Archived));
-        Load(Registers(Yearly, SeriesFormat, Used with { LastIssuedId = 0 }, InSeries));
+        Load(Registers(Yearly, SeriesFormat, Series, new SeriesRow(2, "Y", 0), Unused, InSeries));
+        Load(Registers(Yearly, Format, Purge, Used, Request("k"), Voided with { IsInReserve = true }));
+        Load(Budget(MemoryBudget.MaxBytes));
         Load([Section("core"), new ApplyProgressRow(1, 0, 0), Section("topics"), Topic]);
         Load(Registers(Yearly, Format, Used, Range(1), Voided));
         Load([Section("sequences"), Suspended, new SuspendedNamesRow(Suspension.Suspended, BackupTimeMs: 1)]);
@@ -107,7 +134,24 @@ public sealed class InconsistentSnapshotTests
         Assert.Single(new NumberTemplate(Day, "", 1, "").FormatRange(long.MaxValue, long.MaxValue).Take(2));
 
     private static IStateRecord[] Registers(params IStateRecord[] records) =>
-        [Section("sequences"), Active, Section("registers"), .. records];
+        [
+            Section("core"),
+            new ApplyProgressRow(1, 0, 0),
+            Section("sequences"),
+            Active,
+            Section("registers"),
+            .. records,
+        ];
+
+    private static IStateRecord[] Budget(long bytes) =>
+        [
+            Section("quotas"),
+            new RawRecord(writer =>
+            {
+                writer.WriteByte(QuotaTable.BudgetRecordKind);
+                writer.WriteVarUInt64((ulong)bytes);
+            }),
+        ];
 
     private static IStateRecord[] Tree(params TreeNode[] nodes) =>
         [Section("tree"), .. nodes.Select(node => new RawRecord(node.WriteTo))];
@@ -116,10 +160,29 @@ public sealed class InconsistentSnapshotTests
         new(writer => new ChildStatistics { Count = count }.WriteTo(writer, "/"));
 
     private static RawRecord Number(DateOnly date) =>
-        new(writer => IssuedNumberRow.Write(writer, position: 1, date, timeMs: 1, owner: 0, key: []));
+        new(writer => new IssuedNumberRow { IssuedAtLogPosition = 1, DocumentDate = date }.WriteTo(writer));
+
+    private static RawRecord Request(string key, int count = 1, long expiresAtMs = 1) =>
+        new(writer =>
+            new IssuedNumberRow
+            {
+                IssuedAtLogPosition = 1,
+                DocumentDate = Day,
+                IdempotencyKey = Encoding.ASCII.GetBytes(key),
+                RequestedCount = count,
+                KeyExpiresAtMs = expiresAtMs,
+            }.WriteTo(writer)
+        );
 
     private static RawRecord Range(int count) =>
-        new(writer => IssuedNumberRow.WriteRange(writer, position: 1, Day, count, owner: 0));
+        new(writer =>
+        {
+            writer.WriteByte((byte)RegisterRecordKind.NumberRange);
+            writer.WriteVarUInt64(1); // The log position.
+            writer.WriteVarUInt64((ulong)Day.DayNumber);
+            writer.WriteVarUInt64(0); // The owner.
+            writer.WriteVarUInt64((ulong)count);
+        });
 
     private static RawRecord Section(string name) =>
         new(writer =>

@@ -12,17 +12,21 @@ public sealed class KeyQueueTests
         var seed = TestSeed.Get();
         var random = new Random(seed);
         var scratch = new ByteWriter();
-        var queue = new KeyQueue("orders", hashSeed: 0);
+        var queue = new KeyQueue(new IdempotencyKeyTable("orders", ownerUserId: 0), id: 1);
         queue.Records.SetFirstOffset(firstOffset);
         var newestByKey = new Dictionary<KeyDigest, IdempotencyRecord?>();
         var isGrowing = true;
         for (var step = 0; step < 300_000; step++)
         {
             isGrowing = queue.Count == 0 || (isGrowing && queue.Count < maxCount);
-            var key = new KeyDigest((UInt128)random.Next(2 * maxCount), IsShortLived: false);
-            if (newestByKey.GetValueOrDefault(key) != queue.Find(key))
+            var key = new KeyDigest((UInt128)random.Next(2 * maxCount));
+
+            // A key is added again only after its earlier record has expired. That record may still be in the queue.
+            var newest = newestByKey.GetValueOrDefault(key);
+            var found = queue.Find(key, timeMs: newest?.ExpiresAtMs - 1 ?? 0);
+            if (found != newest || queue.Find(key, timeMs: step) is not null)
             {
-                Assert.Fail($"Seed {seed}, step {step}: the lookup of {key} returned '{queue.Find(key)}'.");
+                Assert.Fail($"Seed {seed}, step {step}: the lookup of {key} returned '{found}'.");
             }
 
             if (queue.Count == 0 || random.NextDouble() < (isGrowing ? 0.8 : 0.2))
@@ -30,9 +34,10 @@ public sealed class KeyQueueTests
                 var record = new IdempotencyRecord(
                     Kind: 1,
                     key,
+                    queue.Id,
                     Fingerprint: 0,
                     step,
-                    ExpiresAtMs: step,
+                    ExpiresAtMs: step + 1,
                     OwnerUserId: 0
                 );
                 queue.Add(record, scratch);

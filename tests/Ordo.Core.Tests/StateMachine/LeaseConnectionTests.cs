@@ -45,7 +45,7 @@ public sealed class LeaseConnectionTests
     [Fact]
     public void A_write_that_fails_uses_up_its_number()
     {
-        _driver.Apply(new SetQuotasCommand(default));
+        _driver.SetBudget(0);
 
         Assert.Equal(CommandStatus.NodeNotFound, Create("/a/b", _lease, number: 1));
         Assert.Equal(CommandStatus.QuotaExceeded, Create("/a", _lease, number: 2));
@@ -102,8 +102,10 @@ public sealed class LeaseConnectionTests
     [Fact]
     public void A_user_at_its_quota_cannot_become_the_owner()
     {
-        _driver.Apply(new SetQuotasCommand(default));
-        SignIn("owner");
+        _driver.SetBudget(10_000);
+        _driver.CreateOrUpdateUserWithPermission("root", Permission.Admin);
+        var owner = _driver.CreateOrUpdateUserWithPermission("owner", Permission.Write, quotaPercent: 1);
+        _driver.SenderPrincipal = owner.TokenPrincipal;
 
         Assert.Equal(CommandStatus.QuotaExceeded, Resume());
         Assert.Equal(0UL, Lease.OwnerUserId);

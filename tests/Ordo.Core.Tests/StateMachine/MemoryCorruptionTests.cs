@@ -14,16 +14,19 @@ public sealed class MemoryCorruptionTests
         Assert.Equal(
             [
                 "ApplyProgressRow",
+                "BudgetRow",
                 "Checkpoint",
                 "FeatureLevelRow",
                 "IdempotencyRecord",
                 "LastAppliedCommandRow",
                 "NumberFormatRow",
+                "PendingPurgeRow",
                 "PeriodRow",
-                "Quotas",
+                "PeriodTable",
                 "RecordLog",
                 "RegisterRow",
                 "SequenceState",
+                "SeriesRow",
                 "SessionRow",
                 "SkipMessageCommand",
                 "SortedDictionary`2",
@@ -115,7 +118,7 @@ public sealed class MemoryCorruptionTests
 
     private static StateMachineDriver CreatePopulatedDriver()
     {
-        var driver = new StateMachineDriver();
+        var driver = new StateMachineDriver(new StateLimits { MaxEntriesPurgedPerCommand = 1 });
         driver.NextIds("a", count: 7, key: "k");
         driver.NextIds("b", count: 3, key: "l");
         driver.Apply(new NextIdsCommand("a"), new SessionRequestId(driver.OpenSession(), 1, 1));
@@ -136,6 +139,10 @@ public sealed class MemoryCorruptionTests
         driver.Apply(new CreateRegisterCommand("i", "{yyyy}-{id}", new PeriodRule(PeriodKind.Year)));
         driver.Apply(new IssueNumbersCommand("i", new DateOnly(2026, 12, 31), IdempotencyKey: "m"));
         driver.Apply(new VoidNumberCommand("i", "2026-1", "no paper"));
+        driver.Apply(new CreateRegisterCommand("j", "{series}-{yyyy}-{id}", new PeriodRule(PeriodKind.Year)));
+        driver.Apply(new IssueNumbersCommand("j", new DateOnly(2026, 12, 31), Count: 2, "n", Series: "BER"));
+        driver.Apply(new ClosePeriodCommand("j", "2026", IsClosed: true));
+        driver.Apply(new ArchiveNumbersCommand("j", "2026", driver.State.Position));
         driver.State.CreateSnapshot().VerifyContentHash();
         return driver;
     }

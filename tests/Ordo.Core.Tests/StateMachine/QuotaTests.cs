@@ -6,14 +6,15 @@ namespace Ordo.StateMachine.Tests;
 /// <summary>Tests the quotas of the cluster and of each user.</summary>
 public sealed class QuotaTests
 {
-    private static readonly Quotas SmallQuotas = new(MaxTotalTopicBytes: 400_000, MaxNonTopicStateBytes: 3_200_000);
+    private const long SmallBudget = 800_000;
+
     private static readonly DateOnly SampleDocumentDate = new(2026, 1, 1);
 
     private readonly StateMachineDriver _driver = new();
 
     public QuotaTests()
     {
-        _driver.Apply(new SetQuotasCommand(SmallQuotas));
+        _driver.SetBudget(SmallBudget);
         _driver.CreateOrUpdateUserWithPermission("root", Permission.Admin);
         _driver.Apply(new CreateRegisterCommand("daily", "{yyyy}{MM}{dd}-{id}", new PeriodRule(PeriodKind.Day)));
         _driver.Apply(new CreateRegisterCommand("invoices", "R{id}", new PeriodRule(PeriodKind.None)));
@@ -58,7 +59,7 @@ public sealed class QuotaTests
             )),
             ["topics"] = (QuotaResource.Topics, n => CreatePublishCommand($"t{n}", bytes: 1)),
             ["checkpoint parts"] = (QuotaResource.Topics, n => new CheckpointPartCommand("events", 1, n - 1, default)),
-            ["consumers"] = (QuotaResource.Consumers, n => new SetConsumerOffsetCommand("events", $"c{n}", 1)),
+            ["consumers"] = (QuotaResource.Consumers, n => new SetConsumerOffsetCommand("events", $"c{n:D10}", 1)),
             ["messages"] = (QuotaResource.Messages, _ => CreatePublishCommand("events", bytes: 100)),
             ["large messages"] = (QuotaResource.Messages, _ => CreatePublishCommand("events", bytes: 66_000)),
         };
@@ -73,9 +74,8 @@ public sealed class QuotaTests
 
         var (number, rejection) = FloodUntilRejected(greedy.TokenPrincipal, command);
 
-        Assert.Equal(QuotaScope.User, rejection.ExhaustedScope);
-        var quotas = _driver.State.Quotas;
-        Assert.InRange(quotas.GetUsage(resource, greedy).MemoryBytes, 1, quotas.GetLimit(resource).MemoryBytes / 3);
+        Assert.Equal(QuotaScope.Cluster, rejection.ExhaustedScope);
+        Assert.InRange(_driver.State.Quotas.GetUsage(resource, greedy).MemoryBytes, SmallBudget / 4, SmallBudget);
         Assert.Equal(CommandStatus.Ok, _driver.ApplyAs(modest.TokenPrincipal, command(number)).Status);
 
         var restarted = new StateMachineDriver(SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes()));
@@ -107,6 +107,7 @@ public sealed class QuotaTests
     public void Size_estimate_of_locks_is_close_to_actual_memory(int valueLength)
     {
         var leases = Enumerable.Range(0, 300).Select(_ => _driver.GrantLease()).ToList();
+        _driver.LimitFreeBytes(QuotaResource.Locks, 120_000);
         var heapBefore = MeasureHeapBytes(_driver.State);
 
         // A claim needs the most memory if it shares neither its lock nor its lease with another claim.
@@ -118,19 +119,6 @@ public sealed class QuotaTests
 
         var heap = MeasureHeapBytes(_driver.State) - heapBefore;
         Assert.InRange((double)heap / _driver.State.Quotas.GetUsage(QuotaResource.Locks).MemoryBytes, 0.7, 1.2);
-    }
-
-    [Theory]
-    [InlineData(3_200_000)]
-    [InlineData(10_000_000_000)]
-    public void The_shares_of_the_resources_add_up_to_the_quotas(long otherBytes)
-    {
-        _driver.Apply(new SetQuotasCommand(SmallQuotas with { MaxNonTopicStateBytes = otherBytes }));
-        var resources = Enum.GetValues<QuotaResource>();
-        var shares = resources.Sum(resource => _driver.State.Quotas.GetLimit(resource).MemoryBytes);
-
-        // Each share is rounded down.
-        Assert.InRange(SmallQuotas.MaxTotalTopicBytes + otherBytes - shares, 0, resources.Length);
     }
 
     [Theory]
@@ -191,7 +179,7 @@ public sealed class QuotaTests
     public void A_full_tree_rejects_growth_but_can_shrink()
     {
         _driver.ChangeTree(new CreateNode("/a", new byte[100]), new CreateNode("/a/b", null));
-        _driver.Apply(new SetQuotasCommand(default));
+        _driver.SetBudget(0);
         _driver.SenderPrincipal = _driver.CreateOrUpdateUserWithPermission("writer", Permission.Write).TokenPrincipal;
         var tree = _driver.State.Tree;
 
@@ -208,13 +196,15 @@ public sealed class QuotaTests
     [Fact]
     public void Locks_count_against_the_owner_of_the_lease()
     {
-        var greedy = _driver.CreateOrUpdateUserWithPermission("greedy", Permission.Write).TokenPrincipal;
+        var greedy = _driver
+            .CreateOrUpdateUserWithPermission("greedy", Permission.Write, quotaPercent: 5)
+            .TokenPrincipal;
         _driver.SenderPrincipal = _driver.CreateOrUpdateUserWithPermission("modest", Permission.Write).TokenPrincipal;
         var lease = _driver.ApplyAs(greedy, new GrantLeaseCommand(1000)).GetPayload<GrantedLease>().LeaseId;
 
         var (_, rejection) = FloodUntilRejected(greedy, n => new AcquireLockCommand($"lock{n}", lease));
 
-        Assert.Equal(new ExceededQuota(QuotaResource.Locks, QuotaScope.User).ToResult(), rejection);
+        Assert.Equal(new ExceededQuota(QuotaResource.Locks, QuotaScope.User, QuotaResource.Locks), rejection.Payload);
         Assert.Equal(CommandStatus.Ok, _driver.Apply(new AcquireLockCommand("a", _driver.GrantLease())).Status);
     }
 
@@ -240,11 +230,11 @@ public sealed class QuotaTests
         var modest = _driver.CreateOrUpdateUserWithPermission("modest", Permission.Write).TokenPrincipal;
         var session = _driver.ApplyAs(greedy, new OpenSessionCommand()).SessionId;
         var results = Enumerable
-            .Range(1, 100)
+            .Range(1, 300)
             .Select(n => _driver.ApplyAs(greedy, new NextIdsCommand("ids"), new SessionRequestId(session, (ulong)n, 1)))
             .ToList();
 
-        Assert.Equal(new ExceededQuota(QuotaResource.Responses, QuotaScope.User).ToResult(), results[^1]);
+        Assert.Equal(new ExceededQuota(QuotaResource.Responses, QuotaScope.User), results[^1].Payload);
         var other = new SessionRequestId(_driver.ApplyAs(modest, new OpenSessionCommand()).SessionId, 1, 1);
         Assert.Equal(CommandStatus.Ok, _driver.ApplyAs(modest, new NextIdsCommand("ids"), other).Status);
     }
@@ -252,7 +242,10 @@ public sealed class QuotaTests
     [Fact]
     public void A_writer_at_its_quota_can_keep_publishing_to_a_topic_with_retention()
     {
-        var writer = _driver.CreateOrUpdateUserWithPermission("writer", Permission.Write).TokenPrincipal;
+        // The limit has space for nine messages, but not for ten.
+        var writer = _driver
+            .CreateOrUpdateUserWithPermission("writer", Permission.Write, quotaPercent: 16)
+            .TokenPrincipal;
         _driver.Apply(new SetTopicCommand("ring", new TopicRetention(MaxMessages: 9)));
 
         for (var round = 0; round < 100; round++)
@@ -266,7 +259,11 @@ public sealed class QuotaTests
     {
         var admin = _driver.CreateOrUpdateUserWithPermission("tenant", Permission.Admin, "daily").TokenPrincipal;
         FloodUntilRejected(admin, n => Resume.After("daily", $"{SampleDocumentDate.AddDays(n):yyyyMMdd}-1"));
-        Assert.InRange(_driver.State.Quotas.GetFractionUsed(QuotaResource.Registers), 0.2, 0.4);
+        Assert.InRange(
+            _driver.State.Quotas.GetUsage(QuotaResource.Registers).MemoryBytes,
+            SmallBudget * 9 / 10,
+            SmallBudget
+        );
     }
 
     [Fact]
@@ -309,6 +306,7 @@ public sealed class QuotaTests
         _driver.NextIds("ids", key: "first");
         var before = MeasureHeapBytes(_driver.State);
         FloodUntilRejected(Principal.System, FloodScenarios["keys"].Command);
+        _driver.SetBudget(2 * SmallBudget);
         FloodUntilRejected(Principal.System, FloodScenarios["messages"].Command);
 
         _driver.Apply(new SetTopicCommand("events", new TopicRetention(MaxMessages: 1), IsUpdate: true));
@@ -322,14 +320,15 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void A_full_key_quota_rejects_only_numbers_with_a_key()
+    public void The_keys_of_a_plain_sequence_do_not_block_document_numbers()
     {
-        FloodUntilRejected(Principal.System, FloodScenarios["keys"].Command);
+        var (_, rejection) = FloodUntilRejected(Principal.System, FloodScenarios["keys"].Command);
 
-        var rejection = _driver.Apply(new IssueNumbersCommand("invoices", SampleDocumentDate, IdempotencyKey: "order"));
+        var issued = _driver.Apply(new IssueNumbersCommand("invoices", SampleDocumentDate, IdempotencyKey: "order"));
 
         Assert.Equal(QuotaResource.Keys, rejection.ExhaustedResource);
-        Assert.Equal(CommandStatus.Ok, _driver.Apply(new IssueNumbersCommand("invoices", SampleDocumentDate)).Status);
+        Assert.Equal(CommandStatus.Ok, issued.Status);
+        Assert.Equal(CommandStatus.Ok, _driver.NextIds("ids").Status);
     }
 
     [Fact]
@@ -353,9 +352,9 @@ public sealed class QuotaTests
     public void Lowering_a_quota_keeps_the_data_and_rejects_only_growth()
     {
         _driver.NextIds("ids", key: "first");
-        _driver.Apply(new SetQuotasCommand(new Quotas(0, long.MaxValue >> 30), OnlyIfLower: true));
-        Assert.Equal(SmallQuotas with { MaxTotalTopicBytes = 0 }, _driver.State.Quotas.CurrentQuotas);
-        _driver.Apply(new SetQuotasCommand(default));
+        _driver.Apply(new SetMemoryBudgetCommand(SmallBudget + 1, OnlyIfLower: true));
+        Assert.Equal(SmallBudget, _driver.State.Quotas.BudgetBytes);
+        _driver.Apply(new SetMemoryBudgetCommand(0, OnlyIfLower: true));
 
         var restarted = new StateMachineDriver(SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes()));
 
@@ -396,21 +395,18 @@ public sealed class QuotaTests
     }
 
     [Theory]
-    [InlineData(384, 28, 36)]
-    [InlineData(1536, 144, 180)]
-    [InlineData(5472, 256, 1024)]
-    [InlineData(16_384, 256, 3752)]
-    public void The_quotas_follow_the_documented_sizing_rule(long heapMiB, long topicMiB, long tableMiB)
-    {
-        var quotas = Quotas.FromAvailableMemory(heapMiB << 20, Quotas.Default.MaxTotalTopicBytes);
-        Assert.Equal((topicMiB, tableMiB), (quotas.MaxTotalTopicBytes >> 20, quotas.MaxNonTopicStateBytes >> 20));
-    }
+    [InlineData(64, 8)]
+    [InlineData(384, 72)]
+    [InlineData(1536, 360)]
+    [InlineData(16_384, 4072)]
+    public void The_budget_follows_the_documented_sizing_rule(long heapMiB, long budgetMiB) =>
+        Assert.Equal(budgetMiB << 20, MemoryBudget.FromHeapSize(heapMiB << 20));
 
     private static PublishCommand CreatePublishCommand(string topic, int bytes) =>
         new(topic, [new MessageContent(new byte[bytes])]);
 
     /// <summary>Sums the sizes of all objects that a root references. Other threads do not affect the result.</summary>
-    private static long MeasureHeapBytes(object root)
+    internal static long MeasureHeapBytes(object root)
     {
         var seen = new HashSet<object>(ReferenceEqualityComparer.Instance);
         var pending = new Stack<(object? Value, bool IsInline)>([(root, false)]);

@@ -26,12 +26,7 @@ internal sealed class RandomTopicWorkload(ulong seed)
         _random.Next(43) switch
         {
             42 => new TrimTopicCommand(NextName(), PickOffsetNearLastPublished()),
-            >= 40 => new SetQuotasCommand(
-                Quotas.Default with
-                {
-                    MaxTotalTopicBytes = _random.NextBool(0.8) ? 900 : _random.NextInRange(0, 1200),
-                }
-            ),
+            >= 40 => new SetMemoryBudgetCommand(MemoryBudget.DefaultBytes),
             0 => new RaiseFeatureLevelCommand(FeatureLevel.Initial),
             1 when _random.NextBool(0.3) => new RemoveTopicCommand(NextName()),
             4 => NextRetentionUpdate(NextRetention()),

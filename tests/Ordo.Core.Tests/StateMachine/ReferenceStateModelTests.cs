@@ -84,7 +84,7 @@ public sealed class ReferenceStateModelTests
 
             CompareReads(state, model, workload, context);
             // Other commands affect topics only by expiring messages, so an occasional comparison is enough.
-            if (envelope.Command is TopicCommand or SetQuotasCommand || step % 16 == 0)
+            if (envelope.Command is TopicCommand or SetMemoryBudgetCommand || step % 16 == 0)
             {
                 context.AssertEqual(model.Topics.ToString(), ReferenceTopicTableModel.FormatActualTopics(state.Topics));
             }

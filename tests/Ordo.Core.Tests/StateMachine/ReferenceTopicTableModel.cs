@@ -10,7 +10,7 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits)
 {
     private readonly SortedDictionary<string, ModelTopic> _topics = new(StringComparer.Ordinal);
 
-    private long _quotaBytes = Quotas.Default.MaxTotalTopicBytes;
+    private long _quotaBytes = MemoryBudget.DefaultBytes;
 
     public int IdempotencyKeyCount => _topics.Values.Sum(topic => topic.ResponsesByIdempotencyKey.Count);
 
@@ -103,8 +103,8 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits)
         {
             case PublishCommand publish:
                 return Publish(publish, wallClockMs, context, isKeyTableFull);
-            case SetQuotasCommand set:
-                _quotaBytes = set.Quotas.MaxTotalTopicBytes;
+            case SetMemoryBudgetCommand set:
+                _quotaBytes = set.Bytes;
                 return CommandResult.FromStatus(CommandStatus.Ok);
             case SetTopicCommand set:
                 return SetTopic(set, wallClockMs, context);

@@ -3,9 +3,11 @@ namespace Ordo.StateMachine.Tests;
 /// <summary>Tests what happens when the quota for sessions or for stored responses is full.</summary>
 public sealed class SessionEvictionTests
 {
+    private const long SmallBudget = 40_000;
+
     private StateMachineDriver _driver = new();
 
-    public SessionEvictionTests() => _driver.Apply(new SetQuotasCommand(new Quotas(0, 600_000)));
+    public SessionEvictionTests() => _driver.SetBudget(SmallBudget);
 
     [Fact]
     public void Abandoned_sessions_are_evicted_and_a_busy_one_is_kept()
@@ -22,7 +24,7 @@ public sealed class SessionEvictionTests
 
         Assert.Equal(CommandStatus.SessionNotFound, Send(abandoned, 1));
         Assert.Equal(201, _driver.GetSequence().LastId);
-        Assert.InRange(_driver.State.Quotas.GetFractionUsed(QuotaResource.Sessions), 0.9, 1);
+        Assert.InRange(_driver.State.Quotas.TotalUsedBytes, SmallBudget * 9 / 10, SmallBudget);
     }
 
     [Fact]
@@ -84,9 +86,9 @@ public sealed class SessionEvictionTests
     [Fact]
     public void One_command_evicts_a_limited_number_of_sessions_after_the_quota_was_lowered()
     {
-        _driver.Apply(new SetQuotasCommand(Quotas.Default));
+        _driver.SetBudget(MemoryBudget.DefaultBytes);
         AbandonSessions(500);
-        _driver.Apply(new SetQuotasCommand(new Quotas(0, 600_000)));
+        _driver.SetBudget(SmallBudget);
 
         _driver.OpenSession();
 

@@ -34,8 +34,24 @@ internal sealed class StateMachineDriver(OrdoState state)
     /// <summary>The sender of the commands.</summary>
     public Principal SenderPrincipal { get; set; } = Principal.System;
 
-    public void SetTopicQuota(long bytes) =>
-        Apply(new SetQuotasCommand(State.Quotas.CurrentQuotas with { MaxTotalTopicBytes = bytes }));
+    public void SetBudget(long bytes) =>
+        Assert.Equal(CommandStatus.Ok, ApplyAs(Principal.System, new SetMemoryBudgetCommand(bytes)).Status);
+
+    /// <summary>
+    /// Sets the smallest budget in which data of one kind has <paramref name="freeBytes"/> bytes left. This works only
+    /// if a single user owns all data.
+    /// </summary>
+    public void LimitFreeBytes(QuotaResource resource, long freeBytes)
+    {
+        var limit = State.Quotas.TotalUsedBytes + freeBytes;
+        var budget = limit;
+        while (MemoryBudget.GetLimit(MemoryBudget.GetPriority(resource), budget, availableBytes: budget) < limit)
+        {
+            budget++;
+        }
+
+        SetBudget(budget);
+    }
 
     /// <summary>Applies one command with <paramref name="principal"/> as its sender.</summary>
     public CommandResult ApplyAs(Principal principal, Command command, SessionRequestId? sessionRequestId = null)

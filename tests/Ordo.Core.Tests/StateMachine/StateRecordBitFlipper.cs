@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Reflection;
 using System.Runtime.InteropServices;
 
@@ -29,9 +30,13 @@ internal static class StateRecordBitFlipper
         {
             found.AddRange(FindFlippableRecordsInTopic(topic));
         }
+        else if (owner is Register register && !seen.Contains(register))
+        {
+            found.AddRange(FindFlippableRecordsInRegister(register));
+        }
         else if (owner is Period period && !seen.Contains(period))
         {
-            found.AddRange(FindFlippableRecordsInLog(period.IssuedNumbers));
+            found.AddRange(FindFlippableRecordsInLog(period.Entries));
         }
         else if (owner is KeyQueue keys && !seen.Contains(keys))
         {
@@ -73,8 +78,8 @@ internal static class StateRecordBitFlipper
         {
             case null:
             case LastAppliedCommandRow { Member.IsNone: true }
-            or VoidedNumberRow { RegisterName: null }
-            or NumberFormatRow { RegisterName: null }: // Lists and dictionaries have spare slots that hold no row.
+            or VoidedNumberRow { Reason: null }
+            or NumberFormatRow { FormatPattern: null }: // Lists and dictionaries have spare slots that hold no row.
                 break;
             case IStateRecord record:
                 found.Add((record.GetType(), bit => setValue(FlipBitInField(record, bit))));
@@ -141,6 +146,35 @@ internal static class StateRecordBitFlipper
         }
     }
 
+    /// <summary>Finds the compact periods, series and pending purges of a register, which are not stored as rows.</summary>
+    private static IEnumerable<(Type, Action<int>)> FindFlippableRecordsInRegister(Register register)
+    {
+        var compact = (SortedRecords)GetField<PeriodTable>("_compact").GetValue(register.Periods)!;
+        foreach (var record in compact.EnumerateFrom([]))
+        {
+            yield return (typeof(PeriodTable), bit => FlipBit(record, bit));
+        }
+
+        var series = ((string Name, ulong Owner)[])GetField<SeriesTable>("_series").GetValue(register.Series)!;
+        foreach (var index in Enumerable.Range(0, register.Series.Count))
+        {
+            yield return (typeof(SeriesRow), bit =>
+                series[index] = ((string, ulong))FlipBitInField(series[index], bit)
+            );
+        }
+
+        var purgesField = GetField<Register>("_pendingPurges");
+        var purges = (ImmutableSortedDictionary<DateOnly, ulong>)purgesField.GetValue(register)!;
+        foreach (var (date, position) in purges)
+        {
+            yield return (typeof(PendingPurgeRow), bit =>
+                purgesField.SetValue(register, purges.SetItem(date, position ^ (1UL << (bit % 64))))
+            );
+        }
+
+        static FieldInfo GetField<T>(string name) => typeof(T).GetField(name, InstanceFieldBindingFlags)!;
+    }
+
     private static IEnumerable<(Type Type, Action<int> FlipBit)> FindFlippableRecordsInLog(RecordLog log)
     {
         for (var offset = log.FirstOffset; offset < log.NextOffset; offset++)
@@ -166,6 +200,7 @@ internal static class StateRecordBitFlipper
         {
             byte number => (byte)(number ^ (1 << (bit % 8))),
             TopicRetention retention => FlipBitInField(retention, bit * 7),
+            PeriodKey key => FlipBitInField(key, bit * 7),
             Suspension suspension => (Suspension)FlipBitInValue((byte)suspension, bit),
             bool flag => !flag,
             int number => number ^ (1 << (bit % 32)),

@@ -136,7 +136,7 @@ public sealed class TopicCheckpointTests
     public void Full_quota_rejects_writes_without_dropping_retained_messages()
     {
         _topicDriver.Publish("a", "b");
-        _topicDriver.TopicQuotaBytes = _topicDriver.State.Topics.TotalSizeBytes + 28;
+        _topicDriver.LimitFreeBytes(28);
         Assert.Equal(
             QuotaResource.Messages,
             _topicDriver
@@ -152,7 +152,7 @@ public sealed class TopicCheckpointTests
         Assert.Equal(
             QuotaResource.Messages,
             _topicDriver
-                .GetResultExpectingNoChange(CreateCheckpointPartCommand(7, 0, "a part that is far too long"))
+                .GetResultExpectingNoChange(CreateCheckpointPartCommand(7, 0, new string('x', 500)))
                 .ExhaustedResource
         );
 
@@ -172,7 +172,7 @@ public sealed class TopicCheckpointTests
     public void Checkpoint_is_accepted_at_full_quota_and_frees_space()
     {
         _topicDriver.Publish("a", "b", "c");
-        _topicDriver.TopicQuotaBytes = _topicDriver.State.Topics.TotalSizeBytes + 20;
+        _topicDriver.LimitFreeBytes(20);
         Assert.Equal(
             QuotaResource.Messages,
             _topicDriver
@@ -188,9 +188,10 @@ public sealed class TopicCheckpointTests
     public void Quota_pressure_trims_only_as_many_checkpointed_messages_as_needed()
     {
         _topicDriver.PublishTo("s", key: null, "x");
+        _topicDriver.Apply(new SetTopicCommand("u", default));
         _topicDriver.Publish("a", "b", "c", "d");
         _topicDriver.SaveCheckpoint(3);
-        _topicDriver.TopicQuotaBytes = _topicDriver.State.Topics.TotalSizeBytes + MessageHeaderSlackBytes;
+        _topicDriver.LimitFreeBytes(MessageHeaderSlackBytes);
         _topicDriver.PublishTo("u", key: null, "y");
         Assert.Equal(
             ("2b 3c 4d", "1x", "1y"),
@@ -212,7 +213,8 @@ public sealed class TopicCheckpointTests
         _topicDriver.SetRetention(new TopicRetention(MaxMessages: 4));
         _topicDriver.Publish("a", "b", "c", "d");
         _topicDriver.SaveCheckpoint(4);
-        var quota = _topicDriver.TopicQuotaBytes = _topicDriver.State.Topics.TotalSizeBytes + MessageHeaderSlackBytes;
+        var quota = _topicDriver.State.Topics.TotalSizeBytes + MessageHeaderSlackBytes;
+        _topicDriver.LimitFreeBytes(MessageHeaderSlackBytes);
         _topicDriver.Publish(new string('e', 10));
         Assert.Equal("3c 4d 5eeeeeeeeee", _topicDriver.FormatRetainedMessages());
         Assert.InRange(_topicDriver.State.Topics.TotalSizeBytes, 1, quota);
@@ -223,11 +225,11 @@ public sealed class TopicCheckpointTests
     {
         _topicDriver.Publish("a");
         _topicDriver.Apply(CreateCheckpointPartCommand(7, 0, "one"));
-        _topicDriver.TopicQuotaBytes = _topicDriver.State.Topics.TotalSizeBytes;
+        _topicDriver.LimitFreeBytes(0);
         Assert.Equal(
             QuotaResource.Messages,
             _topicDriver
-                .GetResultExpectingNoChange(CreateCheckpointPartCommand(8, 0, new string('4', 40)))
+                .GetResultExpectingNoChange(CreateCheckpointPartCommand(8, 0, new string('4', 500)))
                 .ExhaustedResource
         );
         Assert.Equal(CommandStatus.Ok, _topicDriver.Apply(CreateCheckpointPartCommand(8, 0, "two")).Status);

@@ -100,11 +100,11 @@ public sealed class TopicTests
     public void Publish_rejected_for_quota_can_be_retried_with_the_same_number()
     {
         var driver = new StateMachineDriver();
-        driver.SetTopicQuota(0);
+        driver.SetBudget(0);
         var request = new SessionRequestId(driver.OpenSession(), 1, 1);
         var publish = new PublishCommand("t", [new MessageContent(default)]);
         Assert.Equal(QuotaResource.Messages, driver.Apply(publish, request).ExhaustedResource);
-        driver.SetTopicQuota(1000);
+        driver.SetBudget(10_000);
         Assert.Equal(
             (CommandStatus.Ok, false),
             (driver.Apply(publish, request).Status, driver.State.Topics.Count == 0)
@@ -612,10 +612,7 @@ internal sealed class TopicDriver
 
     public TopicDescription TopicDescription => State.Topics.Find("t")!;
 
-    public long TopicQuotaBytes
-    {
-        set => StateMachineDriver.SetTopicQuota(value);
-    }
+    public void LimitFreeBytes(long bytes) => StateMachineDriver.LimitFreeBytes(QuotaResource.Messages, bytes);
 
     public CommandResult Apply(Command command) => StateMachineDriver.Apply(command);
 

@@ -61,8 +61,8 @@ public sealed class ProtobufMapperTests
             message => message.Role = (StatusMessage.Types.Role)3,
             message => message.AppliedIndex = -1,
             message => message.LastFlushedRecord = null,
-            message => message.MaxTopicBytes = -1,
-            message => message.MaxOtherStateBytes = long.MaxValue,
+            message => message.MaxBudgetBytes = -1,
+            message => message.MaxBudgetBytes = long.MaxValue,
         ];
         Assert.All(changes, change =>
         {
