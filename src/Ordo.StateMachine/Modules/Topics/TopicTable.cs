@@ -672,7 +672,10 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
             var isUserQuota = rejection.GetPayload<ExceededQuota>().Scope == QuotaScope.User;
             var freeBytes =
                 _quotas.GetMaxBytes(QuotaResource.Messages, context.User) - _quotas.GetUsedBytes(context.User);
-            var missingBytes = (isUserQuota ? ownBytes : bytes) - freeBytes;
+
+            // A user's share stays 0 while the others exceed a lowered budget, so it does not show how much is missing.
+            var bytesOverBudget = _quotas.TotalUsedBytes + bytes - _quotas.BudgetBytes;
+            var missingBytes = isUserQuota ? ownBytes - freeBytes : Math.Max(bytes - freeBytes, bytesOverBudget);
             var isTrimmable = topic is not null && _trimmableTopicNames.Contains(topic.Row.Name);
             if (
                 isTrimmable
