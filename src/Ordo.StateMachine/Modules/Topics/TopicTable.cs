@@ -132,9 +132,11 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
             return CommandResult.FromStatus(CommandStatus.OffsetMismatch, new NextTopicOffset(first));
         }
 
-        var quotaResult = _idempotencyKeys.CheckQuota(request.IdempotencyKey, context)
-            ?? (topic is null ? CheckTopicQuota(command.TargetName.Length, context) : null)
-            ?? TrimAndCheckQuotaForPublish(topic, request, context);
+        var keyUsage = key is null ? default : MemoryFootprint.ForIdempotencyKeys(1);
+        var topicUsage = topic is null ? TopicFootprint.ForTopic(command.TargetName.Length) : default;
+        var quotaResult = _quotas.CheckQuota(QuotaResource.Keys, context.User, keyUsage with { MemoryBytes = 0 })
+            ?? _quotas.CheckQuota(QuotaResource.Topics, context.User, topicUsage with { MemoryBytes = 0 })
+            ?? TrimAndCheckQuotaForPublish(topic, request, keyUsage.Plus(topicUsage).MemoryBytes, context);
         if (quotaResult is { } rejection)
         {
             return rejection;
@@ -608,10 +610,16 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
     /// Checks that new messages fit the quota. Old messages that retention would trim after this publish count as free
     /// space.
     /// </summary>
+    /// <param name="otherBytes">The memory for a new key and a new topic. Trimming makes space for these too.</param>
     /// <returns>The result that rejects the command, or null if the messages fit.</returns>
-    private CommandResult? TrimAndCheckQuotaForPublish(Topic? topic, in PublishFields request, CommandContext context)
+    private CommandResult? TrimAndCheckQuotaForPublish(
+        Topic? topic,
+        in PublishFields request,
+        long otherBytes,
+        CommandContext context
+    )
     {
-        long bytes = request.Payload.Length + (request.MessageCount * StoredMessage.MaxHeaderBytes);
+        var bytes = otherBytes + request.Payload.Length + (request.MessageCount * StoredMessage.MaxHeaderBytes);
         if (topic is null)
         {
             return TrimToFitQuota(topic, bytes, bytes, context);
