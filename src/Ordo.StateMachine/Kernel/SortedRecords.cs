@@ -59,6 +59,9 @@ internal abstract class SortedRecords
     /// <summary>Returns the records whose keys are equal to or greater than this one, in ascending order.</summary>
     public abstract IEnumerable<byte[]> EnumerateFrom(byte[] key);
 
+    /// <summary>Returns all records in ascending order. It reads no keys, so it also works on corrupt records.</summary>
+    public abstract IEnumerable<byte[]> EnumerateAll();
+
     public abstract IEnumerable<byte[]> EnumerateDescending();
 
     /// <summary>Returns a set that contains the record. The record must not be modified afterward.</summary>
@@ -102,6 +105,8 @@ internal abstract class SortedRecords
             return new ArraySegment<byte[]>(records, index, Width - index);
         }
 
+        public override IEnumerable<byte[]> EnumerateAll() => records;
+
         public override IEnumerable<byte[]> EnumerateDescending() => Enumerable.Reverse(records);
 
         protected override SortedRecords Insert(byte[] record, out byte[]? replaced)
@@ -140,6 +145,8 @@ internal abstract class SortedRecords
 
         public override IEnumerable<byte[]> EnumerateFrom(byte[] key) =>
             children.Skip(FindChildIndex(key)).SelectMany(child => child.EnumerateFrom(key));
+
+        public override IEnumerable<byte[]> EnumerateAll() => children.SelectMany(static child => child.EnumerateAll());
 
         public override IEnumerable<byte[]> EnumerateDescending() =>
             Enumerable.Reverse(children).SelectMany(static child => child.EnumerateDescending());

@@ -161,7 +161,7 @@ internal sealed class PeriodTable(RegisterLedger ledger)
     {
         public void WriteTo(StateSnapshotWriter writer)
         {
-            foreach (var record in compact.EnumerateFrom([]))
+            foreach (var record in compact.EnumerateAll())
             {
                 writer.WriteRecord(record, seed);
             }

@@ -113,7 +113,7 @@ internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
     public override bool AreLoadedRecordsConsistent()
     {
         var countedNodes = 1; // The root is the only node that is not a child.
-        foreach (var record in Current.ChildRecords.EnumerateFrom([]))
+        foreach (var record in Current.ChildRecords.EnumerateAll())
         {
             var fields = new ByteReader(record.AsSpan(1));
             var childCount = Current.EnumerateChildren(TreeKey.ReadPath(ref fields)).Count();
@@ -317,7 +317,7 @@ internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
     {
         public void WriteTo(StateSnapshotWriter writer)
         {
-            foreach (var record in tree.NodeRecords.EnumerateFrom([]).Concat(tree.ChildRecords.EnumerateFrom([])))
+            foreach (var record in tree.NodeRecords.EnumerateAll().Concat(tree.ChildRecords.EnumerateAll()))
             {
                 writer.WriteRecord(record, seed: 0);
             }
