@@ -37,7 +37,11 @@ internal sealed class IdempotencyKeyStore(IncrementalStateHash contentHash, Stat
     /// <summary>Adds a record from a snapshot. Returns false if it is out of order or exceeds the limit.</summary>
     public bool TryLoad(IdempotencyKeyTable table, in IdempotencyRecord record)
     {
-        if (TotalKeyCount >= limits.MaxIdempotencyKeys || (table.Queues is [.., var last] && last.Id > record.QueueId))
+        // Archiving never fails, so the limit does not apply to the keys of archived entries.
+        var exceedsLimit =
+            record.QueueId != IdempotencyRecord.ArchivedQueueId
+            && quotas.GetUsage(QuotaResource.Keys).RecordCount >= limits.MaxIdempotencyKeys;
+        if (exceedsLimit || (table.Queues is [.., var last] && last.Id > record.QueueId))
         {
             return false;
         }
