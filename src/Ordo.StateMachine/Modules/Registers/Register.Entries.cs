@@ -47,6 +47,8 @@ internal sealed partial class Register
     /// <summary>Whether the register has numbers that are not archived.</summary>
     public bool HasRetainedNumbers => Periods.Active.Any(HasRetainedNumbersIn);
 
+    public bool HasPendingPurge(DateOnly periodStart) => _pendingPurges.ContainsKey(periodStart);
+
     public bool HasRetainedNumbersIn(Period period) => GetFirstRetainedId(period) <= period.Row.LastIssuedId;
 
     /// <summary>Returns the lowest ID of a period that has not been archived.</summary>

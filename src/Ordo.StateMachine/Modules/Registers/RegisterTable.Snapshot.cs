@@ -127,9 +127,18 @@ internal sealed partial class RegisterTable
     private bool TryLoadPendingPurge(Register register, ref ByteReader fields, CommandContext context)
     {
         var row = new PendingPurgeRow(NumberFormatRow.ReadDate(ref fields), fields.ReadVarUInt64());
-        register.SetPendingPurge(row.PeriodStartDate, row.LogPosition);
-        _registersToPurge.Add(register.Row.RegisterName);
-        return !fields.HasFailed && row.LogPosition <= context.LogPosition;
+        var isValid =
+            !fields.HasFailed
+            && row.LogPosition <= context.LogPosition
+            && register.Row.PeriodRule.IsPeriodStartDate(row.PeriodStartDate)
+            && !register.HasPendingPurge(row.PeriodStartDate);
+        if (isValid)
+        {
+            register.SetPendingPurge(row.PeriodStartDate, row.LogPosition);
+            _registersToPurge.Add(register.Row.RegisterName);
+        }
+
+        return isValid;
     }
 
     private bool TryLoadPeriod(Register register, ref ByteReader fields)
