@@ -42,10 +42,13 @@ internal sealed partial class Register
         ulong
     >.Empty;
 
+    /// <summary>How many numbers are not archived, including those in ranges.</summary>
+    private long _retainedNumberCount;
+
     public bool HasEntriesToPurge => !_pendingPurges.IsEmpty;
 
     /// <summary>Whether the register has numbers that are not archived.</summary>
-    public bool HasRetainedNumbers => Periods.Active.Any(HasRetainedNumbersIn);
+    public bool HasRetainedNumbers => _retainedNumberCount > 0;
 
     public bool HasPendingPurge(DateOnly periodStart) => _pendingPurges.ContainsKey(periodStart);
 
@@ -99,6 +102,7 @@ internal sealed partial class Register
             AddEntry(period, scratch.WrittenSpan, next, count - 1);
         }
 
+        _retainedNumberCount += (long)count * entry.Count;
         var lastDate =
             entry.DocumentDate > period.Row.LastDocumentDate ? entry.DocumentDate : period.Row.LastDocumentDate;
         _ledger.Replace(
@@ -216,6 +220,7 @@ internal sealed partial class Register
             SetPendingPurge(affected, exportPosition);
         }
 
+        _retainedNumberCount -= archivedCount;
         _ledger.Replace(
             ref _row,
             _row with
@@ -248,9 +253,11 @@ internal sealed partial class Register
     {
         foreach (var (periodStart, position) in _pendingPurges)
         {
+            var seriesCount = 0;
             foreach (var period in Periods.GetActive(periodStart))
             {
                 _ledger.Work.CountRecords(1);
+                seriesCount++;
                 if (
                     period.CountEntriesUpTo(position) is > 0 and var count
                     && !TryPurge(Periods.GetForUpdate(period.Row.Key), count, ref maxRecords, keepKey)
@@ -261,6 +268,14 @@ internal sealed partial class Register
             }
 
             SetPendingPurge(periodStart, position: null);
+
+            // Visiting a series takes time even if it has nothing to purge. The next command visits an unfinished
+            // period from its start, so these visits may end a command only between periods.
+            maxRecords -= seriesCount;
+            if (maxRecords <= 0)
+            {
+                return;
+            }
         }
     }
 

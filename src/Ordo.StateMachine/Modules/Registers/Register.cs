@@ -94,7 +94,11 @@ internal sealed partial class Register
     /// <inheritdoc cref="KeyIndex{TLocation}.BeginBulkLoad"/>
     public void BeginLoading() => _keyIndex.BeginBulkLoad();
 
-    public void FinishLoading() => _keyIndex.EndBulkLoad();
+    public void FinishLoading()
+    {
+        _keyIndex.EndBulkLoad();
+        _retainedNumberCount = Periods.Active.Sum(period => period.Row.LastIssuedId + 1 - GetFirstRetainedId(period));
+    }
 
     public NumberFormat GetFormat(DateOnly periodStart) => _formats.GetFormat(periodStart);
 
