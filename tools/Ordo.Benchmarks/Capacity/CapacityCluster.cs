@@ -30,19 +30,34 @@ internal sealed class CapacityCluster : IAsyncDisposable
     public OrdoClient Client { get; }
 
     public IReadOnlyList<BenchMember> Members =>
-        [.. BenchMember.FromCluster(_cluster).Select(member => member with { Connection = member.Connection with { Token = _adminToken } })];
+        [
+            .. BenchMember
+                .FromCluster(_cluster)
+                .Select(member => member with { Connection = member.Connection with { Token = _adminToken } }),
+        ];
 
     public static async Task<CapacityCluster> StartAsync(string directory, CancellationToken stop)
     {
         var cluster = new CapacityCluster(
             await TemporaryCluster.StartAsync(directory, MemberCount, stop, executable: OrdoEnsemble.Executable)
         );
-        await cluster.Client.Admin.GrantAsync("admin", new UserPermissions { Admin = [""] }, cluster._adminToken, cancellationToken: stop);
+        await cluster.Client.Admin.GrantAsync(
+            "admin",
+            new UserPermissions { Admin = [""] },
+            cluster._adminToken,
+            cancellationToken: stop
+        );
         return cluster;
     }
 
     public OrdoClient CreateClient(string? token = null) =>
-        new(new OrdoClientOptions { Endpoints = [.. Members.Select(member => member.ApiAddress.Url)], Token = token ?? _adminToken });
+        new(
+            new OrdoClientOptions
+            {
+                Endpoints = [.. Members.Select(member => member.ApiAddress.Url)],
+                Token = token ?? _adminToken,
+            }
+        );
 
     /// <summary>Creates an ordinary user who may write everything, and returns a client of that user.</summary>
     public async Task<OrdoClient> CreateUserAsync(CancellationToken stop)

@@ -17,7 +17,9 @@ internal sealed record FillWorkload(string Unit, int CallerCount, Func<OrdoClien
     public static IReadOnlyDictionary<string, FillWorkload> ByName { get; } =
         new Dictionary<string, FillWorkload>
         {
-            ["numbers"] = new("document numbers", 256, (client, _) => IssueInvoiceAsync(client.GetSequence(ResourceName)))
+            ["numbers"] = new("document numbers", 256, (client, _) =>
+                IssueInvoiceAsync(client.GetSequence(ResourceName))
+            )
             {
                 Format = new NumberFormat("INV-{yyyy}-{id}", NumberPeriod.Year),
             },

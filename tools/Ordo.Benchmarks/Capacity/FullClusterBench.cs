@@ -12,7 +12,9 @@ namespace Ordo.Benchmarks.Capacity;
 /// Lets an ordinary user fill a cluster with default settings until a request is rejected. Then checks that the full
 /// members survive snapshots, a backup and a snapshot transfer under load, within the memory of their container.
 /// </summary>
-/// <param name="Rounds">How many times to compare the throughput of document numbers with that of an empty cluster.</param>
+/// <param name="Rounds">
+/// How many times to compare the throughput of document numbers with that of an empty cluster.
+/// </param>
 internal sealed record FullClusterBench(FillWorkload Workload, long ContainerBytes, int Rounds)
 {
     public const string CommandName = "full-cluster";
@@ -36,7 +38,12 @@ internal sealed record FullClusterBench(FillWorkload Workload, long ContainerByt
             DefaultValueFactory = _ => "numbers",
         };
         fill.AcceptOnlyFromAmong([.. FillWorkload.ByName.Keys]);
-        var container = CliOptions.IntegerOption("--container-mib", "The memory of each member. Default 2048.", 256, 65_536);
+        var container = CliOptions.IntegerOption(
+            "--container-mib",
+            "The memory of each member. Default 2048.",
+            256,
+            65_536
+        );
         var rounds = CliOptions.IntegerOption("--rounds", "Throughput rounds with --fill numbers. Default 7.", 0, 100);
         var data = BenchCommand.CreateDataDirectoryOption();
         var command = new CliCommand(
@@ -135,7 +142,12 @@ internal sealed record FullClusterBench(FillWorkload Workload, long ContainerByt
     /// Alternates between an empty cluster and one whose user is at 85 percent of the limit. Each round adds another 10
     /// percent to the same register in a second period, and then archives that period.
     /// </summary>
-    private async Task CompareThroughputAsync(CapacityCluster full, OrdoClient user, string path, CancellationToken stop)
+    private async Task CompareThroughputAsync(
+        CapacityCluster full,
+        OrdoClient user,
+        string path,
+        CancellationToken stop
+    )
     {
         const int sampleCount = 20_000;
         await FillAsync(user, sampleCount, stop);
@@ -162,7 +174,12 @@ internal sealed record FullClusterBench(FillWorkload Workload, long ContainerByt
         );
     }
 
-    private async Task<double> MeasureRateAsync(CapacityCluster cluster, OrdoClient user, int count, CancellationToken stop)
+    private async Task<double> MeasureRateAsync(
+        CapacityCluster cluster,
+        OrdoClient user,
+        int count,
+        CancellationToken stop
+    )
     {
         const string period = "2027";
         var date = new DateOnly(2027, 1, 1);
@@ -179,7 +196,9 @@ internal sealed record FullClusterBench(FillWorkload Workload, long ContainerByt
         var rate = count / clock.Elapsed.TotalSeconds;
 
         await Task.Delay(TimeSpan.FromSeconds(2), stop);
-        var page = await admin.ReadRegisterAsync(new RegisterFilter { Period = period }, cancellationToken: stop).FirstAsync(stop);
+        var page = await admin
+            .ReadRegisterAsync(new RegisterFilter { Period = period }, cancellationToken: stop)
+            .FirstAsync(stop);
         await admin.ArchiveAsync(page.Position, period, stop);
         await admin.SetKeyRetentionAsync(retention, stop);
         while (await cluster.GetUserFractionUsedAsync(stop) > fractionBefore + 0.001)
@@ -198,7 +217,10 @@ internal sealed record FullClusterBench(FillWorkload Workload, long ContainerByt
     {
         var topic = cluster.Client.GetTopic("load");
         await topic.CreateAsync(new TopicRetention(MaxMessages: 1), stop);
-        var follower = cluster.Members.Index().First(member => GetMetric(member.Item, "ordo_leader") != member.Index + 1).Index;
+        var follower = cluster
+            .Members.Index()
+            .First(member => GetMetric(member.Item, "ordo_leader") != member.Index + 1)
+            .Index;
         await cluster.KillAsync(follower);
         Console.Out.WriteLine($"Publishing 10 MiB/s while member {follower + 1} is down.");
         var clock = Stopwatch.StartNew();
@@ -211,7 +233,9 @@ internal sealed record FullClusterBench(FillWorkload Workload, long ContainerByt
         );
         await PublishWhileAsync(topic, () => !recovery.IsCompleted, stop);
         await recovery;
-        Console.Out.WriteLine($"A backup and the snapshot transfer were complete after {clock.Elapsed.TotalSeconds:F0} s.");
+        Console.Out.WriteLine(
+            $"A backup and the snapshot transfer were complete after {clock.Elapsed.TotalSeconds:F0} s."
+        );
 
         async Task RestartFollowerAsync()
         {

@@ -1,0 +1,159 @@
+namespace Ordo.StateMachine.Tests;
+
+/// <summary>Tests that a document's key lasts as long as its register entry, and at least for the retention.</summary>
+public sealed class DocumentKeyTests
+{
+    private const long RetentionMs = IdempotencyKeyRules.DefaultRetentionMs;
+
+    private static readonly DateOnly March = new(2026, 3, 1);
+
+    private StateMachineDriver _driver = new(StateLimits.Default with { MaxEntriesPurgedPerCommand = 1 });
+
+    public DocumentKeyTests()
+    {
+        var yearly = new PeriodRule(PeriodKind.Year);
+        _driver.Apply(new CreateRegisterCommand("invoices", "INV-{yyyy}-{id}", yearly));
+        _driver.Apply(new CreateRegisterCommand("dated", "D-{yyyy}-{id}", yearly, IsChronological: true));
+        _driver.Apply(new CreateRegisterCommand("receipts", "{series}-{yyyy}-{id}", yearly));
+    }
+
+    [Fact]
+    public void A_retry_gets_its_number_years_after_the_retention()
+    {
+        var first = Issue("order-1", March);
+        _driver.ClusterTimeMs += 3 * 365 * StateMachineDriver.DayMs;
+        _driver = _driver.Restart();
+
+        var retry = Issue("order-1", March);
+
+        Assert.Equal(first with { Replay = ReplaySource.IdempotencyKey }, retry);
+        Assert.Equal(0, _driver.State.IdempotencyKeyCount);
+    }
+
+    [Fact]
+    public void Another_date_is_a_retry_only_during_the_retention()
+    {
+        var first = Issue("order-1", March);
+        _driver.ClusterTimeMs += RetentionMs - 1;
+        Assert.Equal(first.Ids, Issue("order-1", March.AddDays(1)).Ids);
+
+        _driver.ClusterTimeMs++;
+
+        var reused = new ReusedIdempotencyKey(first.Ids.KeyExpiresAtMs, "INV-2026-1");
+        Assert.Equal(reused, Issue("order-1", March.AddDays(1)).Payload);
+        Assert.Equal(reused, Issue("order-1", March.AddDays(-1)).Payload);
+        Assert.Equal(reused, Issue("order-1", March.AddYears(1)).Payload);
+    }
+
+    [Fact]
+    public void A_date_that_a_chronological_register_has_moved_forward_is_still_a_retry()
+    {
+        Issue("order-1", March, "dated");
+        var moved = Issue("order-2", March.AddDays(-9), "dated");
+        _driver.ClusterTimeMs += RetentionMs;
+
+        Assert.Equal(moved.Ids, Issue("order-2", March.AddDays(-9), "dated").Ids);
+        Assert.Equal(CommandStatus.IdempotencyKeyReused, Issue("order-2", March.AddDays(1), "dated").Status);
+        Assert.Equal(CommandStatus.IdempotencyKeyReused, Issue("order-2", March.AddYears(-1), "dated").Status);
+    }
+
+    [Fact]
+    public void Another_series_is_rejected_with_the_number_also_after_archiving()
+    {
+        _driver.Apply(new IssueNumbersCommand("receipts", March, IdempotencyKey: "order-1", Series: "north"));
+        var other = new IssueNumbersCommand("receipts", March, IdempotencyKey: "order-1", Series: "south");
+        Assert.Equal("north-2026-1", _driver.Apply(other).GetPayload<ReusedIdempotencyKey>().Number);
+
+        Archive("receipts", purges: true);
+
+        Assert.Equal("north-2026-1", _driver.Apply(other).GetPayload<ReusedIdempotencyKey>().Number);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_archived_key_lasts_exactly_until_its_retention_ends(bool purges)
+    {
+        Issue("order-1", March);
+        var valid = Issue("order-2", March);
+        Issue("order-3", March);
+        _driver.Apply(new VoidNumberCommand("invoices", "INV-2026-3", "No document"));
+        Archive("invoices", purges);
+        Assert.Equal(!purges, _driver.State.Registers.HasEntriesToPurge);
+        _driver = _driver.Restart();
+
+        _driver.ClusterTimeMs += RetentionMs - 1;
+        Assert.Equal(valid.Ids, Issue("order-2", March).Ids);
+        Assert.Equal(CommandStatus.NumberVoided, Issue("order-3", March).Status);
+
+        _driver.ClusterTimeMs++;
+        Assert.Equal(4, Issue("order-2", March).Ids.FirstId);
+        Assert.Equal(4, Issue("order-2", March).Ids.FirstId);
+    }
+
+    [Fact]
+    public void An_export_position_in_the_future_archives_no_later_number()
+    {
+        Issue("order-1", March);
+        Issue("order-2", March);
+        _driver.Apply(new ArchiveNumbersCommand("invoices", "", ArchivedUpToLogPosition: ulong.MaxValue));
+
+        Issue("order-3", March);
+
+        Assert.Equal(["INV-2026-3"], Find(new RegisterQuery(), limit: 10));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_search_for_a_key_examines_only_the_entries_of_that_key(bool isDescending)
+    {
+        foreach (var series in new[] { "a", "b", "c" })
+        {
+            _driver.Apply(new IssueNumbersCommand("receipts", March, Count: 100, Series: series));
+            _driver.Apply(new IssueNumbersCommand("receipts", March, Count: 2, $"order-{series}", series));
+            _driver.Apply(new IssueNumbersCommand("receipts", March, Count: 100, Series: series));
+        }
+
+        var query = new RegisterQuery { IdempotencyKey = "order-b", IsDescending = isDescending };
+
+        Assert.Equal(["b-2026-101", "b-2026-102"], Find(query, limit: 2, "receipts").Order());
+        Assert.Empty(Find(query with { Series = "a" }, limit: 2, "receipts"));
+        Assert.Empty(Find(query with { IdempotencyKey = "unknown" }, limit: 2, "receipts"));
+    }
+
+    [Fact]
+    public void A_shorter_retention_applies_to_new_keys_at_once_and_frees_their_memory()
+    {
+        _driver.NextIds("tickets", key: "old");
+        var usage = _driver.State.Quotas.GetUsage(QuotaResource.Keys);
+        _driver.Apply(new SetKeyRetentionCommand("tickets", 1000));
+
+        Assert.Equal(_driver.ClusterTimeMs + 1000, _driver.NextIds("tickets", key: "new").Ids.KeyExpiresAtMs);
+        _driver.ClusterTimeMs += 1000;
+
+        Assert.True(_driver.NextIds("tickets", key: "old").IsReplayed);
+        Assert.Equal(usage, _driver.State.Quotas.GetUsage(QuotaResource.Keys));
+        Assert.False(_driver.NextIds("tickets", key: "new").IsReplayed);
+    }
+
+    private CommandResult Issue(string key, DateOnly date, string name = "invoices") =>
+        _driver.Apply(new IssueNumbersCommand(name, date, IdempotencyKey: key));
+
+    private void Archive(string name, bool purges)
+    {
+        _driver.Apply(new ArchiveNumbersCommand(name, "", _driver.State.Position));
+        while (purges && _driver.State.Registers.HasEntriesToPurge)
+        {
+            _driver.Apply(new PurgeArchivedEntriesCommand());
+        }
+    }
+
+    /// <summary>Returns the numbers of a query, which must fit on one page.</summary>
+    private IEnumerable<string> Find(RegisterQuery query, int limit, string name = "invoices")
+    {
+        var (_, page) = _driver.State.Registers.ReadPage(name, query, default, _driver.State.Position, limit);
+        Assert.True(page!.IsLastPage);
+        return page.Numbers.Select(number => number.FormattedNumber);
+    }
+}

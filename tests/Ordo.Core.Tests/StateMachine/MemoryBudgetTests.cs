@@ -1,0 +1,212 @@
+namespace Ordo.StateMachine.Tests;
+
+/// <summary>Tests who may use the one memory budget, and what still works when it is full.</summary>
+public sealed class MemoryBudgetTests
+{
+    private const long BudgetBytes = 1_000_000;
+
+    private static readonly DateOnly Date = new(2026, 3, 1);
+
+    private readonly StateMachineDriver _driver = new();
+    private readonly AccessUser _admin;
+    private readonly AccessUser _shop;
+    private readonly AccessUser _other;
+    private int _requestCount;
+
+    public MemoryBudgetTests()
+    {
+        _driver.SetBudget(BudgetBytes);
+        _admin = _driver.CreateOrUpdateUserWithPermission("admin", Permission.Admin);
+        _shop = _driver.CreateOrUpdateUserWithPermission("shop", Permission.Write);
+        _other = _driver.CreateOrUpdateUserWithPermission("other", Permission.Write);
+        _driver.Apply(new CreateRegisterCommand("invoices", "{series}-{yyyy}-{id}", new PeriodRule(PeriodKind.Year)));
+    }
+
+    public static TheoryData<string> LowPriorityKinds => ["messages", "keys", "nodes"];
+
+    public static TheoryData<string> AllKinds => ["numbers", "sequences", "leases", "messages", "keys", "nodes"];
+
+    private IQuotasView Quotas => _driver.State.Quotas;
+
+    [Theory]
+    [MemberData(nameof(AllKinds))]
+    public void One_user_can_use_most_of_the_budget_for_any_kind_of_data(string kind)
+    {
+        Assert.Equal(QuotaScope.Cluster, Fill(_shop, kind).Scope);
+
+        Assert.InRange(Quotas.GetUsedBytes(_shop), 0.78 * BudgetBytes, 0.95 * BudgetBytes);
+    }
+
+    [Theory]
+    [MemberData(nameof(LowPriorityKinds))]
+    public void Low_priority_data_leaves_space_for_numbers_sessions_and_leases(string kind)
+    {
+        Add(_shop, "numbers", count: 7000);
+        Fill(_shop, kind);
+        Fill(_other, kind);
+
+        Add(_shop, "numbers", count: 500);
+        Add(_shop, "leases", count: 10);
+        Add(_shop, "sessions", count: 100);
+        Assert.Equal(100, _driver.State.Sessions.Count);
+    }
+
+    [Theory]
+    [MemberData(nameof(AllKinds))]
+    public void A_user_who_fills_everything_leaves_space_for_the_others(string kind)
+    {
+        Fill(_shop, "messages");
+        Fill(_shop, "numbers");
+        Fill(_shop, "leases");
+        Add(_shop, "sessions", count: 1000);
+
+        Add(_other, kind, count: 3);
+    }
+
+    [Fact]
+    public void A_users_own_limit_also_reserves_space_for_numbers()
+    {
+        var limited = _driver.CreateOrUpdateUserWithPermission("shop", Permission.Write, quotaPercent: 10);
+
+        Assert.Equal(
+            new ExceededQuota(QuotaResource.Messages, QuotaScope.User, QuotaResource.Messages),
+            Fill(limited, "messages")
+        );
+        Add(limited, "numbers", count: 100);
+        Assert.Equal(
+            new ExceededQuota(QuotaResource.Registers, QuotaScope.User, QuotaResource.Messages),
+            Fill(limited, "numbers")
+        );
+
+        Assert.InRange(Quotas.GetUsedBytes(limited), 0.09 * BudgetBytes, 0.1 * BudgetBytes);
+    }
+
+    [Fact]
+    public void Retries_renewals_voids_and_user_changes_work_far_above_the_budget()
+    {
+        var request = new IssueNumbersCommand("invoices", Date, IdempotencyKey: "order-1", Series: "A");
+        var issued = _driver.ApplyAs(_shop.TokenPrincipal, request);
+        _driver.SenderPrincipal = _shop.TokenPrincipal;
+        var lease = _driver.GrantLease();
+        Fill(_shop, "numbers");
+        _driver.ApplyAs(Principal.System, new SetMemoryBudgetCommand(BudgetBytes / 2));
+
+        var session = _driver.OpenSession();
+        Assert.Equal(issued.Ids, _driver.Apply(request, new SessionRequestId(session, 1, 1)).Ids);
+        Assert.Equal([LeaseDriverExtensions.TtlMs], _driver.RenewLeases(lease));
+        var voiding = new VoidNumberCommand("invoices", "A-2026-1", "No document");
+        Assert.Equal(CommandStatus.Ok, _driver.Apply(voiding, new SessionRequestId(session, 2, 2)).Status);
+        _driver.SenderPrincipal = _admin.TokenPrincipal;
+        _driver.CreateOrUpdateUserWithPermission("new", Permission.Read);
+        _driver.RevokeUser("other");
+
+        Assert.Equal(
+            Quotas.GetUsage(QuotaResource.VoidReserve),
+            _driver.Restart().State.Quotas.GetUsage(QuotaResource.VoidReserve)
+        );
+    }
+
+    [Fact]
+    public void Voids_of_one_full_user_take_neither_the_budget_nor_the_whole_reserve()
+    {
+        Add(_other, "numbers", count: 1);
+        Fill(_shop, "numbers");
+        Fill(_other, "numbers");
+        var usedBytes = Quotas.TotalUsedBytes;
+
+        var id = 1;
+        while (Void(_shop, ++id, new string('x', 500)).Status == CommandStatus.Ok) { }
+
+        Assert.Equal(QuotaResource.VoidReserve, Void(_shop, id, new string('x', 500)).ExhaustedResource);
+        Assert.Equal(usedBytes, Quotas.TotalUsedBytes);
+        Assert.Equal(CommandStatus.Ok, Void(_other, 1, new string('x', 200)).Status);
+
+        CommandResult Void(AccessUser user, long number, string reason) =>
+            _driver.ApplyAs(user.TokenPrincipal, new VoidNumberCommand("invoices", $"A-2026-{number}", reason));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(36)]
+    public void Archiving_a_full_cluster_needs_no_memory_and_keeps_the_keys(int keyLength)
+    {
+        var count = 0;
+        while (_driver.ApplyAs(_shop.TokenPrincipal, CreateRequest(count)).Status == CommandStatus.Ok)
+        {
+            count++;
+        }
+
+        var usedBytes = Quotas.TotalUsedBytes;
+        _driver.SetBudget(0);
+        Assert.Equal(CommandStatus.Ok, _driver.Apply(new ClosePeriodCommand("invoices", "2026")).Status);
+        var archived = _driver.Apply(new ArchiveNumbersCommand("invoices", "2026", _driver.State.Position));
+        while (_driver.State.Registers.HasEntriesToPurge)
+        {
+            _driver.Apply(new PurgeArchivedEntriesCommand());
+        }
+
+        Assert.Equal(new ArchivedNumbers(count), archived.Payload);
+        Assert.InRange(Quotas.TotalUsedBytes, 0, usedBytes);
+        Assert.All(Enumerable.Range(0, count), n => Assert.Equal(n + 1, _driver.Apply(CreateRequest(n)).Ids.FirstId));
+
+        IssueNumbersCommand CreateRequest(int n) => new("invoices", Date, 1, $"{n}".PadLeft(keyLength, '0'), "A");
+    }
+
+    [Theory]
+    [InlineData(384, 600_000)]
+    [InlineData(1536, 3_000_000)]
+    public void The_budget_of_a_heap_holds_the_documented_count_of_numbers(long heapMiB, int expectedCount)
+    {
+        // A restored cluster has the longest log positions and user IDs.
+        _driver.State.PrepareForRestoredCluster([], nowMs: 4_000_000_000_000);
+        var driver = new StateMachineDriver(_driver.State) { WallClockMs = 4_000_000_000_000 };
+        driver.Apply(new ResumeSequenceCommand("invoices", new ResumeEvidence.NoNumbers()));
+        driver.SetBudget(MemoryBudget.FromHeapSize(heapMiB << 20));
+        var user = driver.CreateOrUpdateUserWithPermission("restored", Permission.Write);
+        const int sampleCount = 1000;
+        for (var i = 0; i < sampleCount; i++)
+        {
+            driver.ApplyAs(user.TokenPrincipal, CreateCommand("numbers"));
+        }
+
+        var capacity = sampleCount * Quotas.GetMaxBytes(QuotaResource.Registers, user) / Quotas.GetUsedBytes(user);
+        Assert.InRange(capacity, expectedCount, 2 * expectedCount);
+    }
+
+    private void Add(AccessUser user, string kind, int count)
+    {
+        for (var i = 0; i < count; i++)
+        {
+            Assert.Equal(CommandStatus.Ok, _driver.ApplyAs(user.TokenPrincipal, CreateCommand(kind)).Status);
+        }
+    }
+
+    private ExceededQuota Fill(AccessUser user, string kind)
+    {
+        for (var i = 0; i < BudgetBytes / 20; i++)
+        {
+            if (_driver.ApplyAs(user.TokenPrincipal, CreateCommand(kind)) is { Status: not CommandStatus.Ok } rejection)
+            {
+                return rejection.GetPayload<ExceededQuota>();
+            }
+        }
+
+        throw new InvalidOperationException($"The {kind} were never rejected.");
+    }
+
+    private Command CreateCommand(string kind)
+    {
+        var unique = $"{++_requestCount:D36}";
+        return kind switch
+        {
+            "numbers" => new IssueNumbersCommand("invoices", Date, IdempotencyKey: unique, Series: "A"),
+            "sequences" => new NextIdsCommand(unique),
+            "leases" => new GrantLeaseCommand(TtlMs: 10_000),
+            "sessions" => new OpenSessionCommand(),
+            "messages" => new PublishCommand("events", [new MessageContent(new byte[100])]),
+            "keys" => new NextIdsCommand("tickets", IdempotencyKey: unique),
+            "nodes" => new UpdateTreeCommand([new CreateNode($"/{unique}", null)], AclIdentity.Anyone),
+            _ => throw new ArgumentOutOfRangeException(nameof(kind)),
+        };
+    }
+}
