@@ -503,6 +503,7 @@ internal static partial class SeqCommand
             register.IsChronological,
             [.. register.Formats.Select(format => new RegisterFormatJson(format.FromPeriod, format.Format))],
             [.. register.Periods.Select(ToJson)],
+            [.. register.UnarchivedPeriods.Select(period => new UnarchivedPeriodJson(period.Name, period.IsClosed))],
             sequence.RemovedSequenceNextId,
             register.MaxLength,
             register.OmittedPeriodCount > 0 ? register.OmittedPeriodCount : null,
@@ -549,6 +550,7 @@ internal static partial class SeqCommand
         bool Chronological,
         IReadOnlyList<RegisterFormatJson> Formats,
         IReadOnlyList<PeriodJson> Periods,
+        IReadOnlyList<UnarchivedPeriodJson> UnarchivedPeriods,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? RemovedNext,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] int? MaxLength,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] int? OmittedPeriods,
@@ -556,6 +558,8 @@ internal static partial class SeqCommand
     );
 
     private sealed record RegisterFormatJson(string? From, string Format);
+
+    private sealed record UnarchivedPeriodJson(string Period, bool IsClosed);
 
     private sealed record PeriodJson(
         string Period,

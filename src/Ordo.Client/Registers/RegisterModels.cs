@@ -22,7 +22,18 @@ public sealed record RegisterInfo(
 
     /// <summary>How many earlier entries are missing from <see cref="Periods"/>.</summary>
     public int OmittedPeriodCount { get; init; }
+
+    /// <summary>
+    /// Every period that has unarchived numbers in any series, oldest first. Unlike <see cref="Periods"/>, this list is
+    /// always complete.
+    /// </summary>
+    public IReadOnlyList<UnarchivedPeriodInfo> UnarchivedPeriods { get; init; } = [];
 }
+
+/// <summary>A period that has unarchived numbers.</summary>
+/// <param name="Name">The name of the period, such as <c>2026</c>, <c>2026-12</c> or <c>2026-12-31</c>.</param>
+/// <param name="IsClosed">Whether the period is closed to new numbers.</param>
+public sealed record UnarchivedPeriodInfo(string Name, bool IsClosed);
 
 /// <summary>One of the formats of a register.</summary>
 /// <param name="FromPeriod">The first period that uses the format, or null for the original format.</param>

@@ -252,6 +252,10 @@ internal static class ProtocolMapper
         {
             MaxLength = register.MaxLength == 0 ? null : (int)register.MaxLength,
             OmittedPeriodCount = (int)register.OmittedPeriods,
+            UnarchivedPeriods =
+            [
+                .. register.UnarchivedPeriods.Select(period => new UnarchivedPeriodInfo(period.Name, period.IsClosed)),
+            ],
         };
 
     private static RegisterPeriodInfo ToRegisterPeriodInfo(RegisterPeriod period) =>

@@ -421,9 +421,9 @@ internal sealed record AdvanceBody(
 internal sealed record AdvanceResponse(string Name, string PreviousNext, string Next, bool Changed);
 
 [Description(
-    "The settings and state of a sequence. The fields `format`, `formats`, `period`, `periods`, `yearBegins` "
-        + "and `chronological` are present only if the sequence has a format. Of these fields, a list of sequences "
-        + "has only `format`."
+    "The settings and state of a sequence. The fields `format`, `formats`, `period`, `periods`, "
+        + "`unarchivedPeriods`, `yearBegins` and `chronological` are present only if the sequence has a format. Of "
+        + "these fields, a list of sequences has only `format`."
 )]
 internal sealed record SequenceResponse(
     string Name,
@@ -442,6 +442,8 @@ internal sealed record SequenceResponse(
     bool? Chronological = null,
     IEnumerable<FormatResponse>? Formats = null,
     IEnumerable<PeriodResponse>? Periods = null,
+    [property: Description("Every period that has unarchived numbers in any series, oldest first.")]
+        IEnumerable<UnarchivedPeriodResponse>? UnarchivedPeriods = null,
     [property: Description(
         "Present only if this request recreated a removed sequence. It is the ID that the removed sequence "
             + "would have issued next."
@@ -477,6 +479,7 @@ internal sealed record SequenceResponse(
                 format.Format
             )),
             register?.Periods.Select(PeriodResponse.From),
+            register?.UnarchivedPeriods.Select(period => new UnarchivedPeriodResponse(period.Name, period.IsClosed)),
             MaxLength: register?.MaxLength > 0 ? register.MaxLength : null,
             OmittedPeriods: register?.OmittedPeriods > 0 ? register.OmittedPeriods : null,
             FormatFromPeriod: RestJson.NullIfEmpty(sequence.FormatFromPeriod)
@@ -489,6 +492,12 @@ internal sealed record SequenceResponse(
         + "It is null for the format with which the sequence was created."
 )]
 internal sealed record FormatResponse(string? From, string Format);
+
+[Description("A period that has unarchived numbers.")]
+internal sealed record UnarchivedPeriodResponse(
+    string Period,
+    [property: Description("Whether the period is closed to new numbers.")] bool IsClosed
+);
 
 [Description("A period of a sequence, such as a year. Each series in a period has its own entry and numbering.")]
 internal sealed record PeriodResponse(

@@ -207,6 +207,14 @@ internal static class RegisterOperations
                     }),
                 },
                 Periods = { register.Periods.Select(ToPeriod) },
+                UnarchivedPeriods =
+                {
+                    register.UnarchivedPeriods.Select(period => new Protocol.V1.UnarchivedPeriod
+                    {
+                        Name = period.Name,
+                        IsClosed = period.IsClosed,
+                    }),
+                },
             };
         }
 

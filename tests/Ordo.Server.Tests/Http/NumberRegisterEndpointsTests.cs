@@ -18,7 +18,7 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
         Assert.Equal(
             (
                 HttpStatusCode.Created,
-                """{"name":"invoices","last":0,"step":1,"keyRetentionMs":604800000,"start":1,"suspended":false,"format":"INV-{yyyy}-{id:00000}","period":"year","yearBegins":"07-01","chronological":false,"formats":[{"from":null,"format":"INV-{yyyy}-{id:00000}"}],"periods":[]}"""
+                """{"name":"invoices","last":0,"step":1,"keyRetentionMs":604800000,"start":1,"suspended":false,"format":"INV-{yyyy}-{id:00000}","period":"year","yearBegins":"07-01","chronological":false,"formats":[{"from":null,"format":"INV-{yyyy}-{id:00000}"}],"periods":[],"unarchivedPeriods":[]}"""
             ),
             (created.Status, created.BodyText)
         );
@@ -30,11 +30,12 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
             """{"name":"invoices","first":2,"last":3,"text":"INV-2026-00002","texts":["INV-2026-00002","INV-2026-00003"],"date":"2027-06-30"}""",
             (await PostNextNumberAsync("""{"date":"2027-06-30","count":2}""")).BodyText
         );
-        var periods = (await _api.GetAsync("/v1/sequences/invoices")).BodyJson["periods"]!;
+        var sequence = (await _api.GetAsync("/v1/sequences/invoices")).BodyJson;
         Assert.Equal(
             """[{"period":"2026","start":1,"last":3,"lastText":"INV-2026-00003","keptFrom":1,"voids":0,"closed":null}]""",
-            periods.ToJsonString()
+            sequence["periods"]!.ToJsonString()
         );
+        Assert.Equal("""[{"period":"2026","isClosed":false}]""", sequence["unarchivedPeriods"]!.ToJsonString());
     }
 
     [Theory]

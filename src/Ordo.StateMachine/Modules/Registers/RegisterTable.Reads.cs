@@ -31,13 +31,19 @@ internal sealed partial class RegisterTable
         );
         var omittedCount = Math.Max(0, register.Periods.Count - MaxDescribedPeriods);
         var periods = register.Periods.Skip(omittedCount).Select(period => DescribePeriod(register, period));
+        var unarchivedPeriods = register
+            .Periods.Where(period => period.IssuedNumbers.Count > 0)
+            .Select(period => period.Row.PeriodStartDate)
+            .Distinct()
+            .Select(start => new UnarchivedPeriod(rule.GetPeriodName(start), register.GetClosedAtMs(start) > 0));
         return new RegisterDescription(
             rule,
             register.Row.EnforcesDateOrder,
             [.. formats],
             [.. periods],
             register.Row.MaxLength,
-            omittedCount
+            omittedCount,
+            [.. unarchivedPeriods]
         );
     }
 
@@ -283,14 +289,19 @@ internal sealed partial class RegisterTable
 /// <param name="Periods">The periods, ordered by date and then by series.</param>
 /// <param name="MaxLength">The maximum length of a formatted number, or 0 for no limit.</param>
 /// <param name="OmittedPeriodCount">How many of the oldest periods are not listed.</param>
+/// <param name="UnarchivedPeriods">Every period that has unarchived numbers in any series, oldest first.</param>
 public sealed record RegisterDescription(
     PeriodRule PeriodRule,
     bool IsChronological,
     IReadOnlyList<(string From, string Format)> Formats,
     IReadOnlyList<PeriodDescription> Periods,
     int MaxLength,
-    int OmittedPeriodCount
+    int OmittedPeriodCount,
+    IReadOnlyList<UnarchivedPeriod> UnarchivedPeriods
 );
+
+/// <summary>A period that has unarchived numbers.</summary>
+public sealed record UnarchivedPeriod(string Name, bool IsClosed);
 
 /// <summary>The state of one period of a register.</summary>
 /// <param name="LastFormattedNumber">The last issued number, or null if the period is unused.</param>
