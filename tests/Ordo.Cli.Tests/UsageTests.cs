@@ -32,6 +32,7 @@ public sealed class UsageTests
             "seq register",
             "seq void",
             "seq close",
+            "seq archive",
             "seq check",
             "topic",
             "topic ls",
@@ -128,6 +129,16 @@ public sealed class UsageTests
     [InlineData("require --csv", "seq", "register", "a", "--bom")]
     [InlineData("--archive is empty", "seq", "register", "tickets", "--archive", "")]
     [InlineData("--period is empty", "seq", "register", "tickets", "--archive", "x", "--period", "")]
+    [InlineData("select the sequences", "seq", "archive", "--to", "x")]
+    [InlineData("select the sequences", "seq", "archive", "a", "--all", "--to", "x")]
+    [InlineData("select the sequences", "seq", "archive", "--prefix", "a", "--all", "--to", "x")]
+    [InlineData("--prefix is empty", "seq", "archive", "--prefix", "", "--to", "x")]
+    [InlineData("A sequence name must be", "seq", "archive", "a", "", "--to", "x")]
+    [InlineData("--to", "seq", "archive", "--all")]
+    [InlineData("--to is empty", "seq", "archive", "--all", "--to", "")]
+    [InlineData("such as 30d, not '2026'", "seq", "archive", "--all", "--to", "x", "--close-before", "2026")]
+    [InlineData("such as 30d, not ''", "seq", "archive", "--all", "--to", "x", "--close-before", "")]
+    [InlineData("is in the future", "seq", "archive", "--all", "--to", "x", "--close-before", "2999-01-01")]
     [InlineData("--used FILE", "seq", "resume", "--yes")]
     [InlineData("--used is empty", "seq", "resume", "--all", "--used", "")]
     [InlineData("--skip requires --all", "seq", "resume", "--used", "used.csv", "--skip", "5")]

@@ -20,7 +20,7 @@ public sealed class ShellCompletionTests
 
     [Theory]
     [InlineData("ordo ne", "next")]
-    [InlineData("ordo seq ", "advance check close create ls register resume rm set show void")]
+    [InlineData("ordo seq ", "advance archive check close create ls register resume rm set show void")]
     [InlineData("ordo next invoices --cou", "--count")]
     [InlineData("ordo next --w", "--watch")]
     [InlineData("ordo loc", "lock locks")]
@@ -60,7 +60,7 @@ public sealed class ShellCompletionTests
     [Theory]
     [InlineData("./ordo bench n", "next")]
     [InlineData("~/ordo ne", "next")]
-    [InlineData("~/ordo seq ", "advance check close create ls register resume rm set show void")]
+    [InlineData("~/ordo seq ", "advance archive check close create ls register resume rm set show void")]
     public async Task Bash_completes_when_the_program_is_given_by_path(string line, string expected)
     {
         using var folder = new TemporaryFolder();

@@ -104,8 +104,8 @@ internal static partial class NumberRegisterCommands
             var sequence = client.GetSequence(parsed.GetRequiredValue(name));
             if (parsed.GetValue(archive) is { } file)
             {
-                var (removed, summary) = await RegisterArchiver.ArchiveAsync(sequence, filter.Period, file);
-                parsed.PrintResult(summary, new() { ["removed"] = removed, ["file"] = file });
+                var archived = await RegisterArchiver.ArchiveAsync(sequence, filter.Period, file);
+                parsed.PrintResult(archived.Summary, new() { ["removed"] = archived.Removed, ["file"] = file });
                 return;
             }
 
@@ -244,8 +244,8 @@ internal static partial class NumberRegisterCommands
         var archives = new Option<string[]>("--archive")
         {
             Description =
-                "Also compare the numbers in this CSV file, which was written by 'ordo seq register "
-                + "--archive'. Can be repeated.",
+                "Also compare the numbers in this CSV file, which was written by 'ordo seq archive' or "
+                + "'ordo seq register --archive'. Can be repeated.",
             HelpName = "FILE",
             AllowMultipleArgumentsPerToken = false,
         };

@@ -26,6 +26,7 @@ internal static partial class SeqCommand
             NumberRegisterCommands.CreateRegisterCommand(),
             NumberRegisterCommands.CreateVoidCommand(),
             NumberRegisterCommands.CreateCloseCommand(),
+            SeqArchiveCommand.Create(),
             NumberRegisterCommands.CreateCheckCommand(),
         };
 

@@ -1,7 +1,9 @@
+using System.Security.Cryptography;
 using Ordo.Cli.Clients;
 using Ordo.Cli.Files;
 using Ordo.Client;
 using Ordo.CommandLine;
+using Ordo.Storage;
 
 namespace Ordo.Cli.Registers;
 
@@ -13,38 +15,49 @@ internal static class RegisterArchiver
     private const int MaxAttempts = 3;
     private const int BufferSizeInChars = 16 * 1024;
 
+    /// <summary>Archives all entries, or those of one period, in a file that the user has named.</summary>
+    public static async Task<ArchiveResult> ArchiveAsync(ISequence sequence, string? period, string file)
+    {
+        // Turn Ctrl-C into a cancellation instead of an immediate exit, so that the partial file is deleted.
+        using var stop = new ShutdownSignals();
+        return await ArchiveAsync(sequence, period, file, earlierFiles: [], stop.ShutdownToken);
+    }
+
     /// <summary>Archives all entries, or those of one period.</summary>
     /// <remarks>
     /// Another client may void a number that is already in the file. The file is then outdated, so the cluster refuses
     /// to remove the entries. In that case, this method writes the file again.
     /// </remarks>
-    public static async Task<(long Removed, string Summary)> ArchiveAsync(
+    /// <param name="earlierFiles">
+    /// Archives that an interrupted run may have left. If one of them has exactly the entries of the register, it is
+    /// used instead of a new file.
+    /// </param>
+    public static async Task<ArchiveResult> ArchiveAsync(
         ISequence sequence,
         string? period,
-        string file
+        string newFile,
+        IReadOnlyList<string> earlierFiles,
+        CancellationToken stop
     )
     {
-        var path = ResolveDestination(file);
-
-        // Turn Ctrl-C into a cancellation instead of an immediate exit, so that the partial file is deleted.
-        using var stop = new ShutdownSignals();
+        var newPath = ResolveDestination(newFile);
         for (var attempt = 0; attempt < MaxAttempts; attempt++)
         {
-            var (position, written) = await WriteFileAsync(sequence, period, file, stop.ShutdownToken);
+            var (file, position, written) = await WriteFileAsync(sequence, period, newFile, earlierFiles, stop);
             try
             {
                 var removed = await sequence.ArchiveAsync(position, period, CancellationToken.None);
-                var overlap =
-                    removed < written
-                        ? $"; the file also contains {written - removed} more that another client had already archived"
-                        : "";
-                return (removed, $"archived {RegisterCsvFile.FormatNumberCount(removed)} in {file}{overlap}");
+                return new ArchiveResult(file, written, removed);
             }
             catch (OrdoRejectedException rejection)
             {
-                // A rejection guarantees that no entry was removed, so the file can be deleted. After any other
+                // A rejection guarantees that no entry was removed, so a new file can be deleted. After any other
                 // failure, the file may be the only copy of the entries.
-                File.Delete(path);
+                if (file == newFile)
+                {
+                    File.Delete(newPath);
+                }
+
                 if (rejection.ErrorCode != OrdoErrorCode.RegisterChanged)
                 {
                     throw;
@@ -92,11 +105,12 @@ internal static class RegisterArchiver
             : target.FullPath;
     }
 
-    /// <summary>Writes the register durably to a file, which must not exist.</summary>
-    private static async Task<(ulong Position, long Count)> WriteFileAsync(
+    /// <summary>Writes the register durably to a file, which must not exist, unless an earlier file is equal.</summary>
+    private static async Task<(string File, ulong Position, long Count)> WriteFileAsync(
         ISequence sequence,
         string? period,
         string file,
+        IReadOnlyList<string> earlierFiles,
         CancellationToken stop
     )
     {
@@ -105,10 +119,16 @@ internal static class RegisterArchiver
             using var output = new PendingFile(file, isSecret: true);
             await using var writer = new StreamWriter(output.Stream, bufferSize: BufferSizeInChars, leaveOpen: true);
             var pages = sequence.ReadRegisterAsync(new RegisterFilter { Period = period }, cancellationToken: stop);
-            var written = await RegisterCsvFile.WriteAsync(pages, writer);
+            var (position, count) = await RegisterCsvFile.WriteAsync(pages, writer);
             await writer.FlushAsync(stop);
+            if (earlierFiles.FirstOrDefault(earlier => HasContent(earlier, output.Stream)) is { } equalFile)
+            {
+                FlushExistingFile(equalFile);
+                return (equalFile, position, count);
+            }
+
             output.Commit(overwrite: false);
-            return written;
+            return (file, position, count);
         }
         catch (Exception failure)
             when (failure
@@ -121,6 +141,45 @@ internal static class RegisterArchiver
             throw new CommandException(
                 $"'{file}' was not written, and nothing was removed from the register: {failure.Message}"
             );
+        }
+    }
+
+    private static bool HasContent(string file, Stream content)
+    {
+        if (new FileInfo(file) is not { Exists: true } info || info.Length != content.Length)
+        {
+            return false;
+        }
+
+        using var existing = info.OpenRead();
+        content.Position = 0;
+        return SHA256.HashData(existing).SequenceEqual(SHA256.HashData(content));
+    }
+
+    /// <summary>The process that wrote the file may have been killed before the file was durable.</summary>
+    private static void FlushExistingFile(string file)
+    {
+        // Only Windows needs write access for a flush. Elsewhere, the user may have made the archive read-only.
+        var access = OperatingSystem.IsWindows() ? FileAccess.ReadWrite : FileAccess.Read;
+        using var handle = File.OpenHandle(file, FileMode.Open, access);
+        FileFlush.FlushFile(handle, file);
+        new PosixDisk(Path.GetDirectoryName(Path.GetFullPath(file))!).FlushDirectory();
+    }
+}
+
+/// <param name="Written">How many entries the file has.</param>
+/// <param name="Removed">How many entries were removed. Another client may have archived the others first.</param>
+internal sealed record ArchiveResult(string File, long Written, long Removed)
+{
+    public string Summary
+    {
+        get
+        {
+            var overlap =
+                Removed < Written
+                    ? $"; the file also contains {Written - Removed} more that another client had already archived"
+                    : "";
+            return $"archived {RegisterCsvFile.FormatNumberCount(Removed)} in {File}{overlap}";
         }
     }
 }
