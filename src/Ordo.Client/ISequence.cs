@@ -159,8 +159,8 @@ public partial interface ISequence
     );
 
     /// <summary>
-    /// Changes how long new idempotency keys are kept. Keys expire in the order of their creation, so after you shorten
-    /// the retention, new keys are still kept until the older keys have expired.
+    /// Changes how long new idempotency keys are kept. Existing keys keep their retention. The key of a document number
+    /// also lasts until that number is archived.
     /// </summary>
     /// <param name="keyRetention">The retention, from 1 second to 30 days.</param>
     /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>

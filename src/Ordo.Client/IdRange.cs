@@ -36,7 +36,8 @@ public readonly record struct IdRange(long First, long Last, long Step = 1) : IR
     /// </remarks>
     public bool IsReplayed { get; init; }
 
-    /// <summary>Gets when the idempotency key expires, or null if the request had no key.</summary>
+    /// <summary>Gets when the retention of the idempotency key ends, or null if the request had no key.</summary>
+    /// <remarks>The key of a document number also lasts until that number is archived.</remarks>
     public DateTimeOffset? KeyExpiresAt { get; init; }
 
     /// <summary>Gets the formatted numbers in order. The list is empty if the sequence has no format.</summary>
