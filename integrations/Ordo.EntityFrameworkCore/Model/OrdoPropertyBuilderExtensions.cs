@@ -21,7 +21,7 @@ public static class OrdoPropertyBuilderExtensions
     /// <param name="sequence">The name of an existing sequence with a format.</param>
     /// <param name="key">
     /// The property that identifies the document, or several as in <c>i => new { i.OrderId, i.Part }</c>. The value is
-    /// the idempotency key, so every attempt to save the document gets the same number until the key expires. It must
+    /// the idempotency key, so every attempt to save the document gets the same number until that is archived. It must
     /// be the same in every attempt, so neither the database nor EF Core may generate it.
     /// </param>
     /// <param name="date">

@@ -87,7 +87,7 @@ internal sealed class NewDocument
 
         throw Property.CreateError(
             $"The new entity already has the number '{Number}', which Ordo does not have for the key '{Key}'. "
-                + "If the key has expired, clear the number to get a new one. To import documents with their old "
+                + "If the number was archived, clear it to get a new one. To import documents with their old "
                 + "numbers, insert them with SQL."
         );
     }

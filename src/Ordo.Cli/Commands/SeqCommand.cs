@@ -224,8 +224,8 @@ internal static partial class SeqCommand
     {
         var name = CreateNameArgument();
         var retention = DurationOption.ForIdempotencyKeyRetention(
-            "How long new idempotency keys are kept. Keys expire in the order in which they were created. If you "
-                + "shorten the time from 7 days to 1 day, a new key may therefore still be kept for up to 7 days."
+            "How long new idempotency keys are kept. Existing keys keep their retention. The key of a document "
+                + "number also lasts until that number is archived."
         );
         var format = CreateFormatOption("The new number format. Periods that have numbers keep their format.");
         var fromPeriod = new Option<string>("--from-period")

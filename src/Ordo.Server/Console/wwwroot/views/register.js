@@ -101,12 +101,8 @@ async function loadPage(name, { search, period, series, voided, after }, signal)
     return isSelected ? read({ period: entry.period, series: entry.series, fromId: entry.id, toId: entry.id }) : [];
   };
   const isId = /^\d{1,18}$/.test(search);
-  const byNumber = await readByNumber();
-  if (byNumber.length > 0 && !isId) {
-    return byNumber; // Skip the search for a key, which scans the whole register.
-  }
   const byId = isId ? read({ fromId: search, toId: search }) : [];
-  const matches = await Promise.all([byNumber, byId, read({ key: search })]);
+  const matches = await Promise.all([readByNumber(), byId, read({ key: search })]);
   const distinct = new Map(matches.flat().map(entry => [entry.number, entry]));
   return [...distinct.values()].sort(compareDescending);
 }
