@@ -59,7 +59,7 @@ internal abstract class SortedRecords
     /// <summary>Returns the records whose keys are equal to or greater than this one, in ascending order.</summary>
     public abstract IEnumerable<byte[]> EnumerateFrom(byte[] key);
 
-    /// <summary>Returns all records in ascending order. It reads no keys, so it also works on corrupt records.</summary>
+    /// <summary>Returns all records in ascending order. It reads no keys, so it works on corrupt ones.</summary>
     public abstract IEnumerable<byte[]> EnumerateAll();
 
     public abstract IEnumerable<byte[]> EnumerateDescending();
