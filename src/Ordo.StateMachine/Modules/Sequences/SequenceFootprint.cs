@@ -3,5 +3,5 @@ namespace Ordo.StateMachine;
 /// <summary>Estimates how much memory the records of sequences use. See <see cref="MemoryFootprint"/>.</summary>
 internal static class SequenceFootprint
 {
-    public static QuotaUsage ForSequence(int nameLength) => new(1, 640 + (2 * nameLength));
+    public static QuotaUsage ForSequence(int nameLength) => new(1, 320 + (2 * nameLength));
 }

@@ -15,7 +15,7 @@ internal static class TopicFootprint
     /// </summary>
     public static QuotaUsage PerSkippedMessage => new(1, 128);
 
-    public static QuotaUsage ForTopic(int nameLength) => new(1, 2400 + (4 * nameLength));
+    public static QuotaUsage ForTopic(int nameLength) => new(1, 1280 + (4 * nameLength));
 
     public static QuotaUsage ForConsumer(int nameLength) => new(1, 96 + (2 * nameLength));
 
