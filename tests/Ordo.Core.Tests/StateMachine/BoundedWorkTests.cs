@@ -90,13 +90,118 @@ public sealed class BoundedWorkTests
     }
 
     [Fact]
-    public void A_large_archive_fits_in_one_step()
+    public void Archiving_and_purging_many_numbers_fit_in_steps()
     {
-        _driver.Apply(new CreateRegisterCommand("r", "R{id}", new PeriodRule(PeriodKind.None)));
+        AssertOk(new CreateRegisterCommand("r", "R{id}", new PeriodRule(PeriodKind.None)));
         FillAsTwoUsers(new IssueNumbersCommand("r", Date, BatchSize));
 
         AssertFitsInOneStep(new ArchiveNumbersCommand("r", "", _driver.State.Position - 1), QuotaResource.Registers);
-        Assert.Equal(BatchSize, _driver.State.Quotas.GetUsage(QuotaResource.Registers).RecordCount);
+        PurgeInSteps();
+        Assert.Equal(BatchSize, _driver.State.Registers.RetainedNumberCount);
+    }
+
+    [Fact]
+    public void Purging_many_keys_and_removing_their_sequence_fit_in_steps()
+    {
+        const int keyCount = 50_000;
+        AssertOk(new CreateRegisterCommand("r", "R{id}", new PeriodRule(PeriodKind.None)));
+        for (var i = 0; i < keyCount; i++)
+        {
+            AssertOk(new IssueNumbersCommand("r", Date, IdempotencyKey: $"{i:D36}"));
+        }
+
+        AssertFitsInOneStep(new ArchiveNumbersCommand("r", "", _driver.State.Position), QuotaResource.Registers);
+        PurgeInSteps();
+        Assert.Equal(keyCount, _driver.State.IdempotencyKeyCount);
+        AssertFitsInOneStep(new RemoveSequenceCommand("r"), QuotaResource.Registers);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Purging_many_voids_fits_in_steps(bool areInOneRange)
+    {
+        const int voidCount = 50_000;
+        AssertOk(new CreateRegisterCommand("r", "R{id}", new PeriodRule(PeriodKind.None)));
+        for (var i = 0; i < (areInOneRange ? 1 : voidCount / BatchSize); i++)
+        {
+            AssertOk(new IssueNumbersCommand("r", Date, BatchSize));
+        }
+
+        AssertOk(new AdvanceSequenceCommand("r", $"R{voidCount}"));
+        for (var id = voidCount; id > 0; id--)
+        {
+            Assert.InRange(MeasureWork(new VoidNumberCommand("r", $"R{id}", "unused")), 1, CommandWork.Moderate);
+        }
+
+        AssertFitsInOneStep(new ArchiveNumbersCommand("r", "", _driver.State.Position), QuotaResource.Registers);
+        PurgeInSteps();
+    }
+
+    [Fact]
+    public void Archiving_and_purging_a_period_with_the_most_series_fit_in_steps()
+    {
+        CreateDailyRegister("{series}/");
+        IssueInEachSeries(dayCount: 2, SeriesRules.MaxSeriesPerRegister);
+
+        AssertFitsInOneStep(
+            new ArchiveNumbersCommand("r", "2026-01-01", _driver.State.Position),
+            QuotaResource.Registers
+        );
+        PurgeInSteps();
+        Assert.Equal(SeriesRules.MaxSeriesPerRegister, _driver.State.Registers.RetainedNumberCount);
+    }
+
+    [Fact]
+    public void A_purge_stops_after_visiting_many_series_that_keep_their_numbers()
+    {
+        const int dayCount = 10;
+        CreateDailyRegister("{series}/");
+        IssueInEachSeries(dayCount, seriesCount: 1);
+        var position = _driver.State.Position;
+        IssueInEachSeries(dayCount, seriesCount: 5000);
+
+        AssertOk(new ArchiveNumbersCommand("r", "", position));
+
+        Assert.True(_driver.State.Registers.HasEntriesToPurge);
+        PurgeInSteps();
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_year_of_daily_periods_in_50_series_is_archived_and_removed_in_steps(bool isPurged)
+    {
+        CreateDailyRegister("{series}/");
+        IssueInEachSeries(dayCount: 365, seriesCount: 50);
+
+        AssertFitsInOneStep(new ArchiveNumbersCommand("r", "", _driver.State.Position), QuotaResource.Registers);
+        if (isPurged)
+        {
+            PurgeInSteps();
+        }
+
+        Assert.InRange(MeasureWork(new RemoveSequenceCommand("r")), 1, CommandWork.Moderate);
+        Assert.Equal((0, false), (_driver.State.Quotas.TotalUsedBytes, _driver.State.Registers.HasEntriesToPurge));
+    }
+
+    /// <remarks>Copying a reference to each of the 18,250 periods would allocate 146,000 bytes.</remarks>
+    [Fact]
+    public void Capturing_a_snapshot_and_changing_the_register_afterward_copy_little()
+    {
+        CreateDailyRegister("{series}/");
+        IssueInEachSeries(dayCount: 365, seriesCount: 50);
+        var batch = new IssueNumbersCommand("r", Date.AddYears(1), BatchSize, Series: "S0");
+        FillAsTwoUsers(batch);
+        AssertOk(new ArchiveNumbersCommand("r", "", _driver.State.Position / 2));
+        _driver.State.CreateSnapshot();
+
+        var allocatedBefore = GC.GetAllocatedBytesForCurrentThread();
+        var snapshot = _driver.State.CreateSnapshot();
+        AssertOk(new VoidNumberCommand("r", "S0/20270101-1", "unused"));
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - allocatedBefore, 1, 30_000);
+        snapshot.VerifyContentHash();
     }
 
     [Theory]
@@ -189,6 +294,32 @@ public sealed class BoundedWorkTests
         AssertOk(new CreateRegisterCommand("r", prefix + "{yyyy}{MM}{dd}-{id}", new PeriodRule(PeriodKind.Day)));
     }
 
+    private void IssueInEachSeries(int dayCount, int seriesCount)
+    {
+        for (var i = 0; i < dayCount * seriesCount; i++)
+        {
+            AssertOk(new IssueNumbersCommand("r", Date.AddDays(i / seriesCount), Series: $"S{i % seriesCount}"));
+        }
+    }
+
+    private long MeasureWork(Command command)
+    {
+        var workBefore = _driver.State.WorkDone;
+        AssertOk(command);
+        return _driver.State.WorkDone - workBefore;
+    }
+
+    private void PurgeInSteps()
+    {
+        var purge = new PurgeArchivedEntriesCommand();
+        while (_driver.State.Registers.HasEntriesToPurge)
+        {
+            Assert.InRange(MeasureWork(purge), 1, MemberOptions.DefaultMaxWorkPerStep);
+        }
+
+        AssertUsageMatchesRestart(QuotaResource.Registers);
+    }
+
     private ulong CreateEphemerals()
     {
         var lease = _driver.GrantLease();
@@ -208,16 +339,19 @@ public sealed class BoundedWorkTests
         }
     }
 
-    /// <summary>Also compares the hash and the usage with those that a restart computes from the records.</summary>
     private void AssertFitsInOneStep(Command command, QuotaResource resource)
     {
-        var state = _driver.State;
-        var workBefore = state.WorkDone;
-        Assert.Equal(CommandStatus.Ok, _driver.Apply(command).Status);
-        Assert.InRange(state.WorkDone - workBefore, 1, MemberOptions.DefaultMaxWorkPerStep);
+        Assert.InRange(MeasureWork(command), 1, MemberOptions.DefaultMaxWorkPerStep);
+        AssertUsageMatchesRestart(resource);
+    }
 
+    /// <summary>Compares the hash and the usage with those that a restart computes from the records.</summary>
+    private void AssertUsageMatchesRestart(QuotaResource resource)
+    {
+        var state = _driver.State;
         var restarted = _driver.Restart().State;
         Assert.Equal(restarted.Hash, state.Hash);
+        Assert.Equal(restarted.Quotas.GetUsage(resource), state.Quotas.GetUsage(resource));
         foreach (var user in state.AccessControl.Users)
         {
             Assert.Equal(restarted.Quotas.GetUsage(resource, user), state.Quotas.GetUsage(resource, user));

@@ -42,6 +42,16 @@ public sealed class QuotaTests
                 SampleDocumentDate,
                 Count: 10
             )),
+            ["numbers with keys"] = (QuotaResource.Registers, n => new IssueNumbersCommand(
+                "invoices",
+                SampleDocumentDate,
+                IdempotencyKey: $"{n:D36}"
+            )),
+            ["registers"] = (QuotaResource.Registers, n => new CreateRegisterCommand(
+                $"r{n}",
+                "{yyyy}-{id}",
+                new PeriodRule(PeriodKind.Year)
+            )),
             ["periods"] = (QuotaResource.Registers, n => new IssueNumbersCommand(
                 "daily",
                 SampleDocumentDate.AddDays(n)
@@ -68,18 +78,23 @@ public sealed class QuotaTests
     [MemberData(nameof(FloodScenarioNames))]
     public void A_user_who_exhausts_a_quota_does_not_block_another_user(string flood)
     {
+        // What one user leaves for the others must be more than one message.
         var (resource, command) = FloodScenarios[flood];
-        var greedy = _driver.CreateOrUpdateUserWithPermission("greedy", Permission.Write);
-        var modest = _driver.CreateOrUpdateUserWithPermission("modest", Permission.Write);
+        var budget = flood == "large messages" ? 4 * SmallBudget : SmallBudget;
+        _driver.SetBudget(budget);
+        var greedy = _driver.CreateOrUpdateUserWithPermission("greedy", Permission.Admin);
+        var modest = _driver.CreateOrUpdateUserWithPermission("modest", Permission.Admin);
 
         var (number, rejection) = FloodUntilRejected(greedy.TokenPrincipal, command);
 
         Assert.Equal(QuotaScope.Cluster, rejection.ExhaustedScope);
-        Assert.InRange(_driver.State.Quotas.GetUsage(resource, greedy).MemoryBytes, SmallBudget / 4, SmallBudget);
+        Assert.InRange(_driver.State.Quotas.GetUsage(resource, greedy).MemoryBytes, budget / 4, budget);
         Assert.Equal(CommandStatus.Ok, _driver.ApplyAs(modest.TokenPrincipal, command(number)).Status);
 
         var restarted = new StateMachineDriver(SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes()));
-        Assert.Equal(rejection, restarted.ApplyAs(greedy.TokenPrincipal, command(number + 1)));
+        var result = restarted.ApplyAs(greedy.TokenPrincipal, command(number + 1));
+        Assert.Equal(CommandStatus.QuotaExceeded, result.Status);
+        Assert.Equal(_driver.ApplyAs(greedy.TokenPrincipal, command(number + 1)), result);
     }
 
     [Theory]
@@ -98,7 +113,7 @@ public sealed class QuotaTests
         var heap =
             MeasureHeapBytes(SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes())) - heapBefore;
         var estimate = _driver.State.Quotas.TotalUsedBytes - estimateBefore;
-        Assert.InRange((double)heap / estimate, 0.25, 1.4);
+        Assert.InRange((double)heap / estimate, 0.5, 1.4);
     }
 
     [Theory]

@@ -15,7 +15,7 @@ internal sealed class RandomCommandWorkload(ulong seed, bool topicsOnly = false)
     private readonly List<ulong> _sessionIds = [1];
     private readonly List<CommandEnvelope> _commandHistory = [];
     private readonly ByteWriter _encodeBuffer = new();
-    private readonly RandomTopicWorkload _topicWorkload = new(seed);
+    private readonly RandomTopicWorkload _topicWorkload = new(seed, hasTightBudget: topicsOnly);
     private long _clusterTimeMs = 1_700_000_000_000;
 
     /// <summary>Limits that are small enough for the workload to reach.</summary>

@@ -3,10 +3,11 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine.Tests;
 
 /// <summary>
-/// Generates random commands for a few topics, with small quotas, tight retention limits, and checkpoint parts that are
-/// sometimes out of order.
+/// Generates random commands for a few topics, with tight retention limits, and checkpoint parts that are sometimes out
+/// of order.
 /// </summary>
-internal sealed class RandomTopicWorkload(ulong seed)
+/// <param name="hasTightBudget">Whether the memory budget is small enough for three topics to fill it.</param>
+internal sealed class RandomTopicWorkload(ulong seed, bool hasTightBudget)
 {
     private readonly SeededRandom _random = new(~seed);
     private long _lastPublishedOffset = 1;
@@ -26,7 +27,7 @@ internal sealed class RandomTopicWorkload(ulong seed)
         _random.Next(43) switch
         {
             42 => new TrimTopicCommand(NextName(), PickOffsetNearLastPublished()),
-            >= 40 => new SetMemoryBudgetCommand(MemoryBudget.DefaultBytes),
+            >= 40 => new SetMemoryBudgetCommand(NextBudget(), OnlyIfLower: _random.NextBool(0.2)),
             0 => new RaiseFeatureLevelCommand(FeatureLevel.Initial),
             1 when _random.NextBool(0.3) => new RemoveTopicCommand(NextName()),
             4 => NextRetentionUpdate(NextRetention()),
@@ -58,6 +59,12 @@ internal sealed class RandomTopicWorkload(ulong seed)
                 _random.NextBool(0.15) ? _lastPublishedOffset + _random.Next(2) : null
             ),
         };
+
+    private long NextBudget()
+    {
+        var bytes = _random.NextBool(0.9) ? _random.NextInRange(5300, 8800) : _random.NextInRange(0, 8800);
+        return hasTightBudget ? bytes : MemoryBudget.DefaultBytes - bytes;
+    }
 
     private string NextName() => _random.NextBool(0.7) ? "a" : ((char)('a' + _random.Next(5))).ToString();
 

@@ -7,6 +7,9 @@ namespace Ordo.StateMachine.Tests;
 /// A simple reference implementation of the state machine. It uses plain dictionaries and rescans them for every
 /// command. The real state machine must return the same results.
 /// </summary>
+/// <remarks>
+/// The model does not know the size of sequences and sessions. A workload that has them needs a large memory budget.
+/// </remarks>
 internal sealed class ReferenceStateModel(StateLimits limits)
 {
     private readonly Dictionary<MemberId, (ulong Incarnation, ulong Number)> _lastAppliedCommandIdByMember = [];
@@ -20,7 +23,9 @@ internal sealed class ReferenceStateModel(StateLimits limits)
     /// <summary>The name and next unissued ID of each removed sequence, in the order of removal.</summary>
     public List<(string Name, long NextId)> RemovedSequenceTombstones { get; } = [];
 
-    public ReferenceTopicTableModel Topics { get; } = new(limits);
+    public ReferenceKeyMemoryModel Keys { get; } = new(limits);
+
+    public ReferenceTopicTableModel Topics => field ??= new(limits, Keys);
 
     public ulong Position { get; private set; }
 
@@ -108,12 +113,9 @@ internal sealed class ReferenceStateModel(StateLimits limits)
             _sessions.Remove(id);
         }
 
+        Keys.Sweep(ClusterTimeMs);
         Topics.RemoveExpiredKeysAndMessages(ClusterTimeMs);
     }
-
-    private bool IsIdempotencyKeyTableFull =>
-        Sequences.Values.Sum(sequence => sequence.ResponsesByIdempotencyKey.Count) + Topics.IdempotencyKeyCount
-        >= limits.MaxIdempotencyKeys;
 
     private CommandResult ExecuteInSession(SessionRequestId request, CommandEnvelope envelope)
     {
@@ -217,12 +219,7 @@ internal sealed class ReferenceStateModel(StateLimits limits)
             AcknowledgeResponsesCommand acknowledgment => Acknowledge(acknowledgment),
             IncrementCounterCommand => CommandResult.Ok(new CounterValue(++_counter)),
             RaiseFeatureLevelCommand raise => RaiseFeatureLevel(raise),
-            var command => Topics.Execute(
-                command,
-                envelope.WallClockMs,
-                new CommandContext(Position, ClusterTimeMs),
-                IsIdempotencyKeyTableFull
-            ),
+            var command => Topics.Execute(command, envelope.WallClockMs, new CommandContext(Position, ClusterTimeMs)),
         };
 
     private CommandResult RaiseFeatureLevel(RaiseFeatureLevelCommand raise)
@@ -261,7 +258,7 @@ internal sealed class ReferenceStateModel(StateLimits limits)
             return CommandResult.FromStatus(CommandStatus.SequenceRemoved, new RemovedSequence(removed.NextId));
         }
 
-        if (next.IdempotencyKey is not null && IsIdempotencyKeyTableFull)
+        if (next.IdempotencyKey is not null && Keys.IsFull)
         {
             return new ExceededQuota(QuotaResource.Keys, QuotaScope.Cluster).ToResult();
         }
@@ -279,7 +276,7 @@ internal sealed class ReferenceStateModel(StateLimits limits)
             IdempotencyKeyRetentionMs = 7 * StateMachineDriver.DayMs,
         };
         EvictOldestRemovedSequenceNames();
-        return sequence.AllocateIds(next, ClusterTimeMs);
+        return sequence.AllocateIds(next, ClusterTimeMs, Keys);
     }
 
     private CommandResult RemoveSequence(RemoveSequenceCommand remove)
@@ -289,6 +286,7 @@ internal sealed class ReferenceStateModel(StateLimits limits)
             return CommandResult.FromStatus(CommandStatus.SequenceNotFound);
         }
 
+        Keys.RemoveScope(remove.Name);
         RemovedSequenceTombstones.Add(
             (remove.Name, (long)Int128.Min(sequence.LastId + sequence.IdIncrement, long.MaxValue))
         );
@@ -362,9 +360,6 @@ internal sealed class ReferenceStateModel(StateLimits limits)
 
         public required long IdempotencyKeyRetentionMs { get; set; }
 
-        /// <summary>The expiry time of the most recently added idempotency key.</summary>
-        public long LastIdempotencyKeyExpiryMs { get; set; }
-
         /// <summary>The last issued ID. It has 128 bits so that the arithmetic cannot overflow.</summary>
         public required Int128 LastId { get; set; }
 
@@ -374,7 +369,7 @@ internal sealed class ReferenceStateModel(StateLimits limits)
         public SequenceSettings ToSettings(bool existed) =>
             new(StartId, IdIncrement, (long)LastId, IdempotencyKeyRetentionMs, existed);
 
-        public CommandResult AllocateIds(NextIdsCommand next, long timeMs)
+        public CommandResult AllocateIds(NextIdsCommand next, long timeMs, ReferenceKeyMemoryModel keys)
         {
             var last = LastId + ((Int128)next.Count * IdIncrement);
             if (last > long.MaxValue)
@@ -382,16 +377,14 @@ internal sealed class ReferenceStateModel(StateLimits limits)
                 return CommandResult.FromStatus(CommandStatus.SequenceExhausted);
             }
 
-            var expiresAtMs = next.IdempotencyKey is null
-                ? 0
-                : Math.Max(timeMs + IdempotencyKeyRetentionMs, LastIdempotencyKeyExpiryMs);
+            var expiresAtMs = next.IdempotencyKey is null ? 0 : timeMs + IdempotencyKeyRetentionMs;
             var response = CommandResult.Ok(
                 new IssuedIds((long)(LastId + IdIncrement), (long)last, IdIncrement, expiresAtMs)
             );
             LastId = last;
             if (next.IdempotencyKey is not null)
             {
-                LastIdempotencyKeyExpiryMs = response.Ids.KeyExpiresAtMs;
+                keys.Add(next.Name, timeMs, IdempotencyKeyRetentionMs);
                 ResponsesByIdempotencyKey[next.IdempotencyKey] = (next, response);
             }
 

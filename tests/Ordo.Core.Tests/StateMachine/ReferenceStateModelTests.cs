@@ -33,6 +33,7 @@ public sealed class ReferenceStateModelTests
             QuotaResource.Leases,
             QuotaResource.Locks,
             QuotaResource.Tree,
+            QuotaResource.VoidReserve,
         ];
         Assert.All(Enum.GetValues<QuotaResource>().Except(outsideModel), resource =>
             Assert.Contains(seen, entry => entry.Result.Payload is ExceededQuota quota && quota.Resource == resource)
@@ -82,11 +83,16 @@ public sealed class ReferenceStateModelTests
                 context.AssertEqual(applied.Result.Status, precheckStatus);
             }
 
+            context.AssertEqual(model.Keys.Count, state.IdempotencyKeyCount);
             CompareReads(state, model, workload, context);
             // Other commands affect topics only by expiring messages, so an occasional comparison is enough.
             if (envelope.Command is TopicCommand or SetMemoryBudgetCommand || step % 16 == 0)
             {
                 context.AssertEqual(model.Topics.ToString(), ReferenceTopicTableModel.FormatActualTopics(state.Topics));
+                foreach (var (resource, bytes) in model.Topics.BytesByResource)
+                {
+                    context.AssertEqual((resource, bytes), (resource, state.Quotas.GetUsage(resource).MemoryBytes));
+                }
             }
 
             seen.Add((applied.Outcome, applied.Result));

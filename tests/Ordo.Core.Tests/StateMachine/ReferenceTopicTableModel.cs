@@ -6,15 +6,44 @@ namespace Ordo.StateMachine.Tests;
 /// <summary>
 /// Implements topics for <see cref="ReferenceStateModel"/>. It uses plain lists and recomputes every size.
 /// </summary>
-internal sealed class ReferenceTopicTableModel(StateLimits limits)
+internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyMemoryModel keys)
 {
+    private const int BytesPerPart = 48;
+    private const int BytesPerSkippedMessage = 128;
+
     private readonly SortedDictionary<string, ModelTopic> _topics = new(StringComparer.Ordinal);
 
-    private long _quotaBytes = MemoryBudget.DefaultBytes;
+    private long _budgetBytes = MemoryBudget.DefaultBytes;
 
-    public int IdempotencyKeyCount => _topics.Values.Sum(topic => topic.ResponsesByIdempotencyKey.Count);
+    public (QuotaResource Resource, long Bytes)[] BytesByResource =>
+        [
+            (QuotaResource.Keys, keys.SizeBytes),
+            (
+                QuotaResource.Topics,
+                _topics.Sum(entry => GetTopicBytes(entry.Key) + (BytesPerPart * entry.Value.PartCount))
+            ),
+            (QuotaResource.Consumers, ConsumerRecordSizes.Sum()),
+            (QuotaResource.Messages, _topics.Values.Sum(topic => topic.SizeBytes)),
+        ];
 
-    private long TotalSizeBytes => _topics.Values.Sum(topic => topic.SizeBytes);
+    private long UsedBytes => BytesByResource.Sum(usage => usage.Bytes);
+
+    /// <summary>The size of each consumer and of each skipped message.</summary>
+    private IEnumerable<long> ConsumerRecordSizes =>
+        _topics.Values.SelectMany(topic =>
+            topic
+                .NextOffsetByConsumer.Keys.Select(GetConsumerBytes)
+                .Concat(topic.Messages.Where(message => message.IsSkipped).Select(_ => (long)BytesPerSkippedMessage))
+        );
+
+    /// <summary>One user may use 95 percent of the budget.</summary>
+    private long UserLimit => _budgetBytes - (_budgetBytes * 5 / 100);
+
+    /// <summary>Topics leave 15 percent of the budget to other data.</summary>
+    private long TopicLimit => UserLimit - (_budgetBytes * 15 / 100);
+
+    /// <summary>Checkpoints may use half of what topics leave.</summary>
+    private long CheckpointLimit => (TopicLimit + UserLimit) / 2;
 
     /// <summary>Formats all topic state that is visible to clients.</summary>
     public override string ToString() =>
@@ -97,20 +126,21 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits)
         }
     }
 
-    public CommandResult Execute(Command command, long wallClockMs, CommandContext context, bool isKeyTableFull)
+    public CommandResult Execute(Command command, long wallClockMs, CommandContext context)
     {
         switch (command)
         {
             case PublishCommand publish:
-                return Publish(publish, wallClockMs, context, isKeyTableFull);
+                return Publish(publish, wallClockMs, context);
             case SetMemoryBudgetCommand set:
-                _quotaBytes = set.Bytes;
+                _budgetBytes = set.OnlyIfLower && set.Bytes > _budgetBytes ? _budgetBytes : set.Bytes;
                 return CommandResult.FromStatus(CommandStatus.Ok);
             case SetTopicCommand set:
                 return SetTopic(set, wallClockMs, context);
             case UpdateRetentionCommand update:
                 return ExecuteOnTopic(update.TopicName, topic => topic.UpdateRetention(update, context.ClusterTimeMs));
             case RemoveTopicCommand remove:
+                keys.RemoveScope($"/{remove.TopicName}");
                 return CommandResult.FromStatus(
                     _topics.Remove(remove.TopicName) ? CommandStatus.Ok : CommandStatus.TopicNotFound
                 );
@@ -119,11 +149,9 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits)
             case TrimTopicCommand trim:
                 return ExecuteOnTopic(trim.TopicName, topic => topic.TrimBefore(trim.BeforeOffset));
             case SkipMessageCommand skip:
-                return ExecuteOnTopic(skip.TopicName, topic =>
-                    CommandResult.FromStatus(topic.MarkMessageSkipped(skip.Offset))
-                );
+                return ExecuteOnTopic(skip.TopicName, topic => SkipMessage(topic, skip.Offset));
             case CheckpointPartCommand part:
-                return ExecuteOnTopic(part.TopicName, topic => AddCheckpointPart(topic, part, _quotaBytes));
+                return ExecuteOnTopic(part.TopicName, topic => AddCheckpointPart(topic, part));
             default:
                 var seal = (SealCheckpointCommand)command;
                 return ExecuteOnTopic(seal.TopicName, topic =>
@@ -157,12 +185,56 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits)
 
     private static int GetVarIntLength(long value) => value < 0x80 ? 1 : 1 + GetVarIntLength(value >> 7);
 
+    private static long GetTopicBytes(string name) => 1280 + (4 * name.Length);
+
+    private static long GetConsumerBytes(string name) => 96 + (2 * name.Length);
+
+    private CommandResult RejectAsFull(QuotaResource resource) =>
+        new ExceededQuota(
+            resource,
+            QuotaScope.Cluster,
+            BytesByResource.MaxBy(usage => usage.Bytes).Resource
+        ).ToResult();
+
+    /// <summary>Returns a rejection unless one more record fits beside the existing ones.</summary>
+    private CommandResult? CheckQuota(QuotaResource resource, int existingCount, long bytes)
+    {
+        if (existingCount >= limits.MaxTopics)
+        {
+            return new ExceededQuota(resource, QuotaScope.Cluster).ToResult();
+        }
+
+        return UsedBytes + bytes > TopicLimit ? RejectAsFull(resource) : null;
+    }
+
+    private CommandResult SkipMessage(ModelTopic topic, long offset)
+    {
+        if (topic.Messages.Find(candidate => candidate.Offset == offset) is not { } message)
+        {
+            return CommandResult.FromStatus(CommandStatus.MessageNotFound);
+        }
+
+        if (message.IsSkipped)
+        {
+            return CommandResult.Ok();
+        }
+
+        if (topic.Checkpoints.Count > 0 && offset <= topic.Checkpoints[^1].Offset)
+        {
+            return CommandResult.FromStatus(CommandStatus.MessageAlreadyApplied);
+        }
+
+        var rejection = CheckQuota(QuotaResource.Consumers, ConsumerRecordSizes.Count(), BytesPerSkippedMessage);
+        message.IsSkipped = rejection is null;
+        return rejection ?? CommandResult.Ok();
+    }
+
     private CommandResult ExecuteOnTopic(string name, Func<ModelTopic, CommandResult> execute) =>
         _topics.TryGetValue(name, out var topic)
             ? execute(topic)
             : CommandResult.FromStatus(CommandStatus.TopicNotFound);
 
-    private CommandResult Publish(PublishCommand publish, long wallClockMs, CommandContext context, bool isKeyTableFull)
+    private CommandResult Publish(PublishCommand publish, long wallClockMs, CommandContext context)
     {
         _topics.TryGetValue(publish.TopicName, out var topic);
         if (
@@ -190,7 +262,7 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits)
             return CommandResult.FromStatus(CommandStatus.OffsetMismatch, new NextTopicOffset(nextOffset));
         }
 
-        if (publish.IdempotencyKey is not null && isKeyTableFull)
+        if (publish.IdempotencyKey is not null && keys.IsFull)
         {
             return new ExceededQuota(QuotaResource.Keys, QuotaScope.Cluster).ToResult();
         }
@@ -200,12 +272,12 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits)
             return new ExceededQuota(QuotaResource.Topics, QuotaScope.Cluster).ToResult();
         }
 
-        var bytesBefore = TotalSizeBytes;
-        if (!TryTrimMessagesToFitQuota(topic, publish, _quotaBytes, context.ClusterTimeMs))
+        if (!TryTrimMessagesToFitQuota(topic, publish, context.ClusterTimeMs))
         {
-            return new ExceededQuota(QuotaResource.Messages, QuotaScope.Cluster).ToResult();
+            return RejectAsFull(QuotaResource.Messages);
         }
 
+        var bytesBefore = UsedBytes;
         topic ??= _topics[publish.TopicName] = new ModelTopic
         {
             Id = TopicIds.Create(context.LogPosition, wallClockMs),
@@ -224,9 +296,10 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits)
             ))
         );
         topic.TrimMessages(context.ClusterTimeMs);
-        Assert.True(TotalSizeBytes <= Math.Max(_quotaBytes, bytesBefore), "Messages grew beyond the quota.");
+        Assert.True(UsedBytes <= Math.Max(TopicLimit, bytesBefore), "Messages grew beyond the limit.");
         if (publish.IdempotencyKey is not null)
         {
+            keys.Add($"/{publish.TopicName}", context.ClusterTimeMs, 7 * StateMachineDriver.DayMs);
             topic.ResponsesByIdempotencyKey[publish.IdempotencyKey] = (publish, response);
         }
 
@@ -237,7 +310,7 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits)
     /// Trims old messages to free space, and returns whether the new messages then fit the quota. Each new message
     /// counts with its maximum encoded size. Messages that retention would trim after the publish count as free space.
     /// </summary>
-    private bool TryTrimMessagesToFitQuota(ModelTopic? topic, PublishCommand publish, long quotaBytes, long timeMs)
+    private bool TryTrimMessagesToFitQuota(ModelTopic? topic, PublishCommand publish, long timeMs)
     {
         var bytes = publish.Messages.Sum(message => message.ContentType.Length + message.Data.Length + 2);
         var trimCount = topic?.CountMessagesToTrim(publish.Messages.Count, bytes, timeMs) ?? 0;
@@ -247,42 +320,43 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits)
             trimCount = 0;
         }
 
-        return TryTrimMessagesToFitQuota(
-            topic,
+        var addedBytes =
             bytes
-                + (32 * publish.Messages.Count)
-                - (topic?.Messages.Take(trimCount).Sum(message => message.SizeBytes) ?? 0),
-            quotaBytes
-        );
+            + (32 * publish.Messages.Count)
+            + (publish.IdempotencyKey is null ? 0 : ReferenceKeyMemoryModel.BytesPerKey)
+            + (topic is null ? GetTopicBytes(publish.TopicName) : 0);
+        var freedBytes = topic?.Messages.Take(trimCount).Sum(message => message.SizeBytes) ?? 0;
+        return TryTrimMessagesToFitQuota(topic, addedBytes - freedBytes);
     }
 
-    private bool TryTrimMessagesToFitQuota(ModelTopic? topic, long bytes, long quotaBytes)
+    private bool TryTrimMessagesToFitQuota(ModelTopic? topic, long bytes)
     {
         foreach (var candidate in _topics.Values.OrderBy(candidate => candidate != topic))
         {
-            while (
-                bytes > 0
-                && TotalSizeBytes + bytes > quotaBytes
-                && candidate.CanTrimFirstMessage
-                && candidate.Checkpoints.Count > 0
-            )
+            // Trimming also removes the records of skipped messages, but that does not count as freed space in advance.
+            var missingBytes = bytes > 0 ? UsedBytes + bytes - TopicLimit : 0;
+            while (missingBytes > 0 && candidate.CanTrimFirstMessage && candidate.Checkpoints.Count > 0)
             {
+                missingBytes -= candidate.Messages[0].SizeBytes;
                 candidate.Messages.RemoveAt(0);
             }
         }
 
-        return bytes <= 0 || TotalSizeBytes + bytes <= quotaBytes;
+        return bytes <= 0 || UsedBytes + bytes <= TopicLimit;
     }
 
     private CommandResult SetTopic(SetTopicCommand set, long wallClockMs, CommandContext context)
     {
         if (!_topics.TryGetValue(set.TopicName, out var topic))
         {
-            if (set.IsUpdate || _topics.Count >= limits.MaxTopics)
+            if (set.IsUpdate)
             {
-                return set.IsUpdate
-                    ? CommandResult.FromStatus(CommandStatus.TopicNotFound)
-                    : new ExceededQuota(QuotaResource.Topics, QuotaScope.Cluster).ToResult();
+                return CommandResult.FromStatus(CommandStatus.TopicNotFound);
+            }
+
+            if (CheckQuota(QuotaResource.Topics, _topics.Count, GetTopicBytes(set.TopicName)) is { } rejection)
+            {
+                return rejection;
             }
 
             _topics[set.TopicName] = new ModelTopic
@@ -326,9 +400,10 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits)
                 : CommandResult.FromStatus(CommandStatus.ConsumerNotFound);
         }
 
-        if (currentOffset == 0 && _topics.Values.Sum(other => other.NextOffsetByConsumer.Count) >= limits.MaxTopics)
+        var bytes = GetConsumerBytes(setOffset.ConsumerName);
+        if (currentOffset == 0 && CheckQuota(QuotaResource.Consumers, ConsumerRecordSizes.Count(), bytes) is { } full)
         {
-            return new ExceededQuota(QuotaResource.Consumers, QuotaScope.Cluster).ToResult();
+            return full;
         }
 
         topic.NextOffsetByConsumer[setOffset.ConsumerName] = setOffset.AllowRewind
@@ -337,7 +412,7 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits)
         return CommandResult.FromStatus(CommandStatus.Ok);
     }
 
-    private CommandResult AddCheckpointPart(ModelTopic topic, CheckpointPartCommand part, long quotaBytes)
+    private CommandResult AddCheckpointPart(ModelTopic topic, CheckpointPartCommand part)
     {
         var isFirstPart = part.PartIndex == 0;
         if (
@@ -351,13 +426,12 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits)
             return CommandResult.FromStatus(CommandStatus.CheckpointIncomplete);
         }
 
-        var bytes = part.Data.Length + 21 - (isFirstPart ? topic.PendingCheckpoint?.SizeBytes ?? 0 : 0);
-        if (
-            !TryTrimMessagesToFitQuota(topic, bytes, quotaBytes)
-            && !TryTrimMessagesToFitQuota(topic, bytes, quotaBytes + (quotaBytes / 4))
-        )
+        var discarded = isFirstPart ? topic.PendingCheckpoint : null;
+        var freedBytes = discarded is null ? 0 : discarded.SizeBytes + (BytesPerPart * discarded.Parts.Count);
+        var bytes = part.Data.Length + 21 + BytesPerPart - freedBytes;
+        if (!TryTrimMessagesToFitQuota(topic, bytes) && UsedBytes + bytes > CheckpointLimit)
         {
-            return new ExceededQuota(QuotaResource.Messages, QuotaScope.Cluster).ToResult();
+            return RejectAsFull(QuotaResource.Messages);
         }
 
         topic.PendingCheckpoint = isFirstPart ? new ModelCheckpoint(part.UploadId, 0, []) : topic.PendingCheckpoint;
@@ -390,6 +464,8 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits)
             Messages.Sum(item => item.SizeBytes)
             + Checkpoints.Sum(item => item.SizeBytes)
             + (PendingCheckpoint?.SizeBytes ?? 0);
+
+        public int PartCount => Checkpoints.Sum(item => item.Parts.Count) + (PendingCheckpoint?.Parts.Count ?? 0);
 
         public bool CanTrimFirstMessage => Messages.Count > 0 && CanTrimMessage(Messages[0]);
 
@@ -437,22 +513,6 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits)
 
             Messages.RemoveAll(message => message.Offset < offset && CanTrimMessage(message));
             return CommandResult.FromStatus(CommandStatus.Ok);
-        }
-
-        public CommandStatus MarkMessageSkipped(long offset)
-        {
-            if (Messages.Find(candidate => candidate.Offset == offset) is not { } message)
-            {
-                return CommandStatus.MessageNotFound;
-            }
-
-            if (Checkpoints.Count > 0 && offset <= Checkpoints[^1].Offset && !message.IsSkipped)
-            {
-                return CommandStatus.MessageAlreadyApplied;
-            }
-
-            message.IsSkipped = true;
-            return CommandStatus.Ok;
         }
 
         public CommandStatus SealCheckpoint(SealCheckpointCommand seal, long timeMs)

@@ -3,236 +3,450 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine.Tests;
 
 /// <summary>
-/// Issues, retries, voids and archives numbers, closes periods and restarts in random order. The results are compared
-/// with a model that lists every issued number.
+/// Issues, retries, voids, archives and purges numbers, closes periods and restarts in random order. The results are
+/// compared with a model that lists every issued number. The model has no purge, so no result may depend on how far a
+/// purge has come.
 /// </summary>
 public sealed class RegisterModelTests
 {
     private const string RegisterName = "invoices";
 
-    public static TheoryData<ulong> RandomSeeds =>
-        [.. TestSeed.GetSeeds(TestRun.ChooseCount(usual: 20, exhaustive: 60))];
-
-    [Theory]
-    [MemberData(nameof(RandomSeeds))]
-    public void Every_number_is_issued_once_and_accounted_for(ulong seed) =>
-        new RegisterModelScenario(new SeededRandom(seed)).Run();
-
-    private sealed class IssuedNumber(string text, int year, DateOnly date, string? key)
+    [Fact]
+    public void Every_number_is_issued_once_and_accounted_for()
     {
-        public string FormattedNumber { get; } = text;
-        public int PeriodStartYear { get; } = year;
-        public DateOnly DocumentDate { get; } = date;
-        public string? IdempotencyKey { get; } = key;
-        public string? VoidReason { get; set; }
-        public string? ArchiveMarker { get; set; }
+        var seen = new HashSet<Situation>();
+        foreach (var seed in TestSeed.GetSeeds(TestRun.ChooseCount(usual: 24, exhaustive: 200)))
+        {
+            var scenario = new Scenario(new SeededRandom(seed), seen);
+            if (Record.Exception(scenario.Run) is { } failure)
+            {
+                Assert.Fail($"seed {seed}, step {scenario.Step}: {failure}");
+            }
+        }
+
+        Assert.Empty(Enum.GetValues<Situation>().Except(seen));
     }
 
-    private sealed class RegisterModelScenario(SeededRandom random)
+    /// <summary>What the scenarios together must have covered.</summary>
+    private enum Situation
     {
-        private readonly List<IssuedNumber> _issuedNumbers = [];
+        ReplayAfterRetention,
+        OtherDateAfterRetention,
+        ReplayOfArchivedKey,
+        VoidedArchivedKey,
+        ForgottenKeyDuringPurge,
+        OutdatedExport,
+        ArchiveDuringPurge,
+        RestartDuringPurge,
+        SnapshotDuringPurge,
+    }
+
+    private sealed class Number(int year, string series, long id, DateOnly date, string? key)
+    {
+        public int Year => year;
+        public string Series => series;
+        public DateOnly Date => date;
+        public string? Key => key;
+        public string Text => $"{(series is "" ? "INV" : series)}-{year}-{id:000}";
+        public bool IsInRange { get; init; }
+        public string? VoidReason { get; set; }
+        public bool IsArchived { get; set; }
+    }
+
+    private sealed record Request(List<Number> Numbers, long KeyExpiresAtMs)
+    {
+        public Number First => Numbers[0];
+
+        public bool IsVoided => Numbers.Exists(number => number.VoidReason is not null);
+    }
+
+    private sealed class Scenario(SeededRandom random, HashSet<Situation> seen)
+    {
+        private const int StepCount = 400;
+        private const int KeyCount = 30;
+
+        private readonly List<Number> _numbers = [];
+        private readonly Dictionary<string, Request> _lastRequestByKey = [];
         private readonly HashSet<int> _closedYears = [];
 
-        // A chronological register requires the dates within a year to be in order. This maps each year to the earliest
-        // date allowed for its next number.
-        private readonly Dictionary<int, DateOnly> _lastDocumentDateByYear = [];
+        /// <summary>The earliest date that the next number of a counter can get in a chronological register.</summary>
+        private readonly Dictionary<(int Year, string Series), DateOnly> _lastDates = [];
+
+        /// <summary>Snapshots that are not written yet, and the bytes that they had when they were captured.</summary>
+        private readonly Queue<(StateSnapshot Snapshot, byte[] Bytes)> _snapshots = [];
+
         private readonly bool _isChronological = random.NextBool(0.5);
+        private readonly string[] _series = random.NextBool(0.5) ? [""] : ["B", "A"];
+
+        // The limit on keys must affect neither registers nor their snapshots.
+        private readonly StateLimits _limits = new()
+        {
+            MaxEntriesPurgedPerCommand = 1 + random.Next(12),
+            MaxIdempotencyKeys = 1,
+            MaxIdempotencyKeysExpiredPerCommand = 1,
+        };
+
         private StateMachineDriver _driver = new();
+        private long _retentionMs = 10_000;
+
+        public int Step { get; private set; }
+
+        private OrdoState State => _driver.State;
+
+        private bool IsPurging => State.Registers.HasEntriesToPurge;
 
         public void Run()
         {
-            _driver.Apply(
-                new CreateRegisterCommand(
-                    RegisterName,
-                    "INV-{yyyy}-{id:000}",
-                    new PeriodRule(PeriodKind.Year, 701),
-                    _isChronological
-                )
-            );
-            for (var step = 0; step < 300; step++)
+            _driver = new StateMachineDriver(_limits);
+            var format = _series is [""] ? "INV-{yyyy}-{id:000}" : "{series}-{yyyy}-{id:000}";
+            var rule = new PeriodRule(PeriodKind.Year, YearStartMonthDay: 701);
+            AssertOk(new CreateRegisterCommand(RegisterName, format, rule, _isChronological, 1, _retentionMs));
+            for (Step = 0; Step < StepCount; Step++)
             {
-                switch (random.Next(12))
-                {
-                    case 0:
-                        VoidRandomNumberAndVerify();
-                        break;
-                    case 1 when random.NextBool(0.3):
-                        ArchiveNumbersAndVerify();
-                        break;
-                    case 2 when random.NextBool(0.3):
-                        CloseOrReopenPeriod();
-                        break;
-                    case 3 when random.NextBool(0.5):
-                        RestartFromSnapshot();
-                        break;
-                    default:
-                        IssueRandomNumbersAndVerify();
-                        break;
-                }
+                _driver.ClusterTimeMs += random.Next(5) * 100;
+                PickOperation()();
+                VerifyLookup(PickKey());
             }
 
-            RestartFromSnapshot();
-            var unarchived = _issuedNumbers
-                .Where(number => number.ArchiveMarker is null)
-                .OrderBy(number => number.PeriodStartYear)
-                .ThenBy(number => number.FormattedNumber, StringComparer.Ordinal)
-                .ToList();
-            Assert.Equal(
-                unarchived.Select(number =>
-                    (
-                        number.FormattedNumber,
-                        (DateOnly?)number.DocumentDate,
-                        number.IdempotencyKey ?? "",
-                        number.VoidReason
-                    )
-                ),
-                RegisterTests
-                    .ReadAllNumbers(_driver.State, RegisterName)
-                    .Select(number =>
-                        (number.FormattedNumber, number.DocumentDate, number.IdempotencyKey, number.VoidReason)
-                    )
-            );
-            Assert.Equal(unarchived.Count, _driver.State.Registers.RetainedNumberCount);
+            VerifyRegister();
+            while (IsPurging)
+            {
+                Purge();
+            }
+
+            Restart();
+            WriteSnapshots();
+            var entryCount = _numbers.Count(number => number is { IsArchived: false, IsInRange: false });
+            Assert.Equal(entryCount, State.Registers.RetainedNumberCount);
+            RemoveRegister();
         }
 
-        private void IssueRandomNumbersAndVerify()
-        {
-            var date = new DateOnly(2026, 1, 1).AddDays(random.Next(900));
-            var year = date.Month >= 7 ? date.Year : date.Year - 1;
-            var (key, count) = (random.NextBool(0.7) ? $"k{random.Next(60)}" : null, 1 + random.Next(3));
-            var result = _driver.Apply(new IssueNumbersCommand(RegisterName, date, count, key));
-            if (
-                key is not null
-                && _issuedNumbers.Where(number => number.IdempotencyKey == key).ToList() is { Count: > 0 } issuedForKey
-            )
+        private Action PickOperation() =>
+            random.Next(40) switch
             {
-                var expected =
-                    issuedForKey.Count != count ? CommandStatus.IdempotencyKeyReused
-                    : issuedForKey.Exists(number => number.VoidReason is not null) ? CommandStatus.NumberVoided
-                    : CommandStatus.Ok;
-                Assert.Equal(expected, result.Status);
-                Assert.True(
-                    expected == CommandStatus.IdempotencyKeyReused
-                        || FormatIssuedNumbers(result)
-                            .SequenceEqual(issuedForKey.Select(number => number.FormattedNumber))
-                );
-                return;
+                < 5 => VoidNumber,
+                < 7 => Archive,
+                < 10 => Purge,
+                10 => CloseOrReopenPeriod,
+                < 13 => Restart,
+                < 15 => CaptureSnapshot,
+                15 => WriteSnapshots,
+                16 => ChangeRetention,
+                17 => AddRange,
+                18 => VerifyRegister,
+                _ => Issue,
+            };
+
+        private string PickKey() => $"k{random.Next(KeyCount)}";
+
+        private int PickYear() => 2025 + random.Next(4);
+
+        /// <summary>A key lasts as long as its entry, and at least for the retention.</summary>
+        private Request? FindRequest(string? key) =>
+            _lastRequestByKey.GetValueOrDefault(key ?? "") is { } request
+            && (!request.First.IsArchived || _driver.ClusterTimeMs < request.KeyExpiresAtMs)
+                ? request
+                : null;
+
+        private void Issue()
+        {
+            var command = new IssueNumbersCommand(
+                RegisterName,
+                new DateOnly(2026, 1, 1).AddDays(random.Next(900)),
+                Count: 1 + random.Next(3),
+                random.NextBool(0.8) ? PickKey() : null,
+                _series[random.Next(_series.Length)]
+            );
+            if (_lastRequestByKey.TryGetValue(command.IdempotencyKey ?? "", out var earlier) && random.NextBool(0.7))
+            {
+                var date = random.NextBool(0.5) ? earlier.First.Date : command.DocumentDate;
+                command = command with
+                {
+                    DocumentDate = date,
+                    Count = earlier.Numbers.Count,
+                    Series = earlier.First.Series,
+                };
             }
 
-            if (_closedYears.Contains(year))
+            var request = FindRequest(command.IdempotencyKey);
+            Cover(Situation.ForgottenKeyDuringPurge, earlier is not null && request is null && IsPurging);
+            var result = _driver.Apply(command);
+            if (request is not null)
+            {
+                VerifyRetry(command, request, result);
+            }
+            else if (_closedYears.Contains(GetYear(command.DocumentDate)))
             {
                 Assert.Equal(CommandStatus.PeriodClosed, result.Status);
-                return;
             }
-
-            var issuedInYear = _issuedNumbers.Where(number => number.PeriodStartYear == year).ToList();
-            var effectiveDate =
-                _isChronological && _lastDocumentDateByYear.GetValueOrDefault(year) > date
-                    ? _lastDocumentDateByYear[year]
-                    : date;
-            Assert.Equal(
-                Enumerable.Range(issuedInYear.Count + 1, count).Select(id => $"INV-{year}-{id:000}"),
-                FormatIssuedNumbers(result)
-            );
-            Assert.Equal((CommandStatus.Ok, effectiveDate), (result.Status, result.Ids.Template!.DocumentDate));
-            _lastDocumentDateByYear[year] =
-                _lastDocumentDateByYear.GetValueOrDefault(year) > effectiveDate
-                    ? _lastDocumentDateByYear[year]
-                    : effectiveDate;
-            _issuedNumbers.AddRange(
-                FormatIssuedNumbers(result).Select(text => new IssuedNumber(text, year, effectiveDate, key))
-            );
-        }
-
-        private void VoidRandomNumberAndVerify()
-        {
-            if (_issuedNumbers.Count == 0)
+            else
             {
-                return;
-            }
-
-            var number = _issuedNumbers[random.Next(_issuedNumbers.Count)];
-            var result = _driver.Apply(new VoidNumberCommand(RegisterName, number.FormattedNumber, "reason"));
-            Assert.Equal(
-                number.ArchiveMarker is not null ? CommandStatus.NumberArchived
-                    : number.VoidReason is not null ? CommandStatus.NumberAlreadyVoided
-                    : CommandStatus.Ok,
-                result.Status
-            );
-            if (result.Status == CommandStatus.Ok)
-            {
-                number.VoidReason = "reason";
-                var predecessor = _issuedNumbers.LastOrDefault(other =>
-                    other.PeriodStartYear == number.PeriodStartYear
-                    && (other.VoidReason is null || other.ArchiveMarker is not null)
-                );
-                _lastDocumentDateByYear[number.PeriodStartYear] =
-                    predecessor is null ? default
-                    : predecessor.ArchiveMarker is null ? predecessor.DocumentDate
-                    : _lastDocumentDateByYear[number.PeriodStartYear]; // Archiving erased the predecessor's date.
+                VerifyNewNumbers(command, result);
             }
         }
 
-        /// <summary>
-        /// Exports the register, applies up to two other commands, and then archives the exported numbers.
-        /// </summary>
-        private void ArchiveNumbersAndVerify()
+        private void VerifyRetry(IssueNumbersCommand command, Request request, CommandResult result)
         {
-            var (position, exported) = (
-                _driver.State.Position,
-                RegisterTests.ReadAllNumbers(_driver.State, RegisterName).ToDictionary(number => number.FormattedNumber)
-            );
-            for (var interleavedCommands = random.Next(3); interleavedCommands > 0; interleavedCommands--)
+            var (first, date) = (request.First, command.DocumentDate);
+            var isInRetention = _driver.ClusterTimeMs < request.KeyExpiresAtMs;
+            var hasSameFields = command.Count == request.Numbers.Count && command.Series == first.Series;
+            var hasFittingDate = _isChronological
+                ? date <= first.Date && GetYear(date) == first.Year
+                : date == first.Date;
+            if (!hasSameFields || !(isInRetention || hasFittingDate))
             {
-                if (random.NextBool(0.5))
-                {
-                    IssueRandomNumbersAndVerify();
-                }
-                else
-                {
-                    VoidRandomNumberAndVerify();
-                }
+                Assert.Equal(new ReusedIdempotencyKey(request.KeyExpiresAtMs, first.Text).ToResult(), result);
+                Cover(Situation.OtherDateAfterRetention, hasSameFields);
+                return;
             }
 
-            var result = _driver.Apply(new ArchiveNumbersCommand(RegisterName, "", position));
-            var changed = _issuedNumbers.Any(number =>
-                number.VoidReason is not null
-                && exported.TryGetValue(number.FormattedNumber, out var exportedNumber)
-                && exportedNumber.VoidReason is null
+            Assert.Equal(request.IsVoided ? CommandStatus.NumberVoided : CommandStatus.Ok, result.Status);
+            Assert.True(result.IsReplayedByIdempotencyKey);
+            AssertIssued(request, result.Ids);
+            Cover(Situation.ReplayAfterRetention, !isInRetention);
+            Cover(request.IsVoided ? Situation.VoidedArchivedKey : Situation.ReplayOfArchivedKey, first.IsArchived);
+        }
+
+        private void VerifyNewNumbers(IssueNumbersCommand command, CommandResult result)
+        {
+            var (year, series, key) = (GetYear(command.DocumentDate), command.Series, command.IdempotencyKey);
+            var latestDate = Max(_lastDates.GetValueOrDefault((year, series)), command.DocumentDate);
+            var date = _isChronological ? latestDate : command.DocumentDate;
+            var request = new Request(
+                [.. GetNextIds(year, series, command.Count).Select(id => new Number(year, series, id, date, key))],
+                key is null ? 0 : _driver.ClusterTimeMs + _retentionMs
             );
-            Assert.Equal(changed ? CommandStatus.RegisterChanged : CommandStatus.Ok, result.Status);
-            foreach (
-                var number in _issuedNumbers.Where(number => !changed && exported.ContainsKey(number.FormattedNumber))
-            )
+
+            Assert.Equal((CommandStatus.Ok, false), (result.Status, result.IsReplayed));
+            AssertIssued(request, result.Ids);
+            _lastDates[(year, series)] = latestDate;
+            _numbers.AddRange(request.Numbers);
+            if (key is not null)
             {
-                // Archiving deletes the number from the register, so the export must show whether the number was
-                // voided.
-                Assert.Equal(number.VoidReason, exported[number.FormattedNumber].VoidReason);
-                number.ArchiveMarker = "written";
+                _lastRequestByKey[key] = request;
             }
+        }
+
+        private void AddRange()
+        {
+            if (PickNumber() is not { Year: var year, Series: var series })
+            {
+                return;
+            }
+
+            var date = _lastDates[(year, series)] = Max(_lastDates[(year, series)], new DateOnly(year, 7, 1));
+            var ids = GetNextIds(year, series, count: 1 + random.Next(6));
+            _numbers.AddRange(ids.Select(id => new Number(year, series, id, date, key: null) { IsInRange = true }));
+            AssertOk(new AdvanceSequenceCommand(RegisterName, _numbers[^1].Text));
+        }
+
+        private void VoidNumber()
+        {
+            if (PickNumber() is not { } number)
+            {
+                return;
+            }
+
+            var expected = number switch
+            {
+                { IsArchived: true } => CommandStatus.NumberArchived,
+                { VoidReason: not null } => CommandStatus.NumberAlreadyVoided,
+                _ => CommandStatus.Ok,
+            };
+            Assert.Equal(expected, _driver.Apply(new VoidNumberCommand(RegisterName, number.Text, "reason")).Status);
+            if (expected != CommandStatus.Ok)
+            {
+                return;
+            }
+
+            // Archiving erases the date of a number, so the last date then stays.
+            number.VoidReason = "reason";
+            var last = GetNumbers(number.Year, number.Series).LastOrDefault(n => n.VoidReason is null || n.IsArchived);
+            if (last is not { IsArchived: true })
+            {
+                _lastDates[(number.Year, number.Series)] = last?.Date ?? default;
+            }
+        }
+
+        /// <summary>Exports one period or all, applies a few other commands, and then archives the export.</summary>
+        private void Archive()
+        {
+            int? year = random.NextBool(0.6) ? PickYear() : null;
+            var position = State.Position;
+            var exported = _numbers
+                .Where(number => !number.IsArchived && number.Year == (year ?? number.Year))
+                .ToDictionary(number => number, number => number.VoidReason);
+            Action[] operations = [Issue, VoidNumber, Purge];
+            for (var count = random.Next(4); count > 0; count--)
+            {
+                operations[random.Next(operations.Length)]();
+            }
+
+            Cover(Situation.ArchiveDuringPurge, IsPurging);
+            var result = _driver.Apply(new ArchiveNumbersCommand(RegisterName, $"{year}", position));
+            if (exported.Any(entry => entry.Key.VoidReason != entry.Value))
+            {
+                Assert.Equal(CommandStatus.RegisterChanged, result.Status);
+                Cover(Situation.OutdatedExport);
+                return;
+            }
+
+            Assert.Equal(CommandResult.Ok(new ArchivedNumbers(exported.Count)), result);
+            exported.Keys.ToList().ForEach(number => number.IsArchived = true);
+            VerifyRegister();
+        }
+
+        private void Purge() => AssertOk(new PurgeArchivedEntriesCommand());
+
+        private void ChangeRetention()
+        {
+            _retentionMs = 1000 * (1 + random.Next(20));
+            AssertOk(new SetKeyRetentionCommand(RegisterName, _retentionMs));
         }
 
         private void CloseOrReopenPeriod()
         {
-            var year = 2025 + random.Next(4);
-            var shouldClose = !_closedYears.Contains(year) && random.NextBool(0.5);
-            _ = shouldClose ? _closedYears.Add(year) : _closedYears.Remove(year);
+            var year = PickYear();
+            var shouldClose = !_closedYears.Remove(year) && random.NextBool(0.5);
+            if (shouldClose)
+            {
+                _closedYears.Add(year);
+            }
+
+            AssertOk(new ClosePeriodCommand(RegisterName, $"{year}", shouldClose));
+        }
+
+        private void Restart()
+        {
+            Cover(Situation.RestartDuringPurge, IsPurging);
+            var loaded = SnapshotHelpers.LoadStateFromSnapshot(State.ToSnapshotBytes(), _limits);
+            Assert.Equal(Summarize(State), Summarize(loaded));
+            _driver = new StateMachineDriver(loaded) { ClusterTimeMs = _driver.ClusterTimeMs };
+
+            static (StateHash, QuotaUsage, int, bool) Summarize(OrdoState state) =>
+                (
+                    state.Hash,
+                    state.Quotas.GetUsage(QuotaResource.Registers),
+                    state.IdempotencyKeyCount,
+                    state.Registers.HasEntriesToPurge
+                );
+        }
+
+        private void CaptureSnapshot()
+        {
+            Cover(Situation.SnapshotDuringPurge, IsPurging);
+            var bytes = State.ToSnapshotBytes();
+            _snapshots.Enqueue((State.CreateSnapshot(), bytes));
+        }
+
+        private void WriteSnapshots()
+        {
+            while (_snapshots.TryDequeue(out var captured))
+            {
+                Assert.Equal(captured.Bytes, captured.Snapshot.ToBytes());
+            }
+        }
+
+        /// <summary>Removes the register while its purge is usually still under way.</summary>
+        private void RemoveRegister()
+        {
+            if (_numbers.Exists(number => !number.IsArchived))
+            {
+                var status = _driver.Apply(new RemoveSequenceCommand(RegisterName)).Status;
+                Assert.Equal(CommandStatus.RegisterNotEmpty, status);
+            }
+
+            AssertOk(new ArchiveNumbersCommand(RegisterName, "", State.Position));
+            AssertOk(new RemoveSequenceCommand(RegisterName));
+            Assert.Equal((0, 0, false), (State.Quotas.TotalUsedBytes, State.IdempotencyKeyCount, IsPurging));
+            State.CreateSnapshot().VerifyContentHash();
+        }
+
+        private void VerifyLookup(string key)
+        {
+            var request = FindRequest(key);
+            var isFound = State.Sequences.TryGetIdempotencyKeyInfo(
+                RegisterName,
+                key,
+                _driver.ClusterTimeMs,
+                out var info
+            );
+            Assert.Equal(request is not null, isFound);
+            if (request is not null)
+            {
+                var ids = new IssuedIds(info.FirstId, info.LastId, Step: 1, info.ExpiresAtMs, info.NumberTemplate);
+                AssertIssued(request, ids);
+                Assert.Equal(request.IsVoided, info.IsVoided);
+            }
+
+            var listed = RegisterTests.ReadAllNumbers(State, RegisterName, new RegisterQuery { IdempotencyKey = key });
             Assert.Equal(
-                CommandStatus.Ok,
-                _driver.Apply(new ClosePeriodCommand(RegisterName, $"{year}", shouldClose)).Status
+                _numbers.Where(number => number.Key == key && !number.IsArchived).Select(number => number.Text),
+                listed.Select(number => number.FormattedNumber)
             );
         }
 
-        private void RestartFromSnapshot()
+        private void VerifyRegister()
         {
-            var loaded = SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes());
-            Assert.Equal(_driver.State.Hash, loaded.Hash);
-            _driver = new StateMachineDriver(loaded);
+            var retained = _numbers
+                .Where(number => !number.IsArchived)
+                .OrderBy(number => number.Year)
+                .ThenBy(number => number.Series, StringComparer.Ordinal)
+                .ToList();
+            Assert.Equal(
+                retained.Select(n => (n.Text, n.IsInRange ? null : (DateOnly?)n.Date, n.Key ?? "", n.VoidReason)),
+                RegisterTests
+                    .ReadAllNumbers(State, RegisterName)
+                    .Select(n => (n.FormattedNumber, n.DocumentDate, n.IdempotencyKey, n.VoidReason))
+            );
+
+            var description = State.Registers.DescribeRegister(RegisterName)!;
+            var years = retained.Select(number => number.Year).Distinct();
+            Assert.Equal(
+                years.Select(year => new UnarchivedPeriod($"{year}", _closedYears.Contains(year))),
+                description.UnarchivedPeriods
+            );
+            foreach (var period in description.Periods)
+            {
+                var numbers = _numbers.FindAll(n => $"{n.Year}" == period.Name && n.Series == period.Series);
+                Assert.Equal(numbers.LastOrDefault()?.Text, period.LastFormattedNumber);
+                Assert.Equal(numbers.Count(n => n.IsArchived) + 1, period.FirstRetainedId);
+                Assert.Equal(numbers.Count(n => n is { IsArchived: false, VoidReason: not null }), period.VoidedCount);
+            }
         }
 
-        private static IEnumerable<string> FormatIssuedNumbers(CommandResult result) =>
-            Enumerable
-                .Range(0, (int)(result.Ids.LastId - result.Ids.FirstId + 1))
-                .Select(index => result.Ids.Template!.Format(result.Ids.FirstId + index));
+        /// <summary>Prefers recent numbers, because most old ones are archived.</summary>
+        private Number? PickNumber()
+        {
+            var count = random.NextBool(0.7) ? Math.Min(_numbers.Count, 12) : _numbers.Count;
+            return count == 0 ? null : _numbers[^(1 + random.Next(count))];
+        }
+
+        private IEnumerable<Number> GetNumbers(int year, string series) =>
+            _numbers.Where(number => number.Year == year && number.Series == series);
+
+        private IEnumerable<int> GetNextIds(int year, string series, int count) =>
+            Enumerable.Range(GetNumbers(year, series).Count() + 1, count);
+
+        private void AssertOk(Command command) => Assert.Equal(CommandStatus.Ok, _driver.Apply(command).Status);
+
+        private void Cover(Situation situation, bool hasOccurred = true)
+        {
+            if (hasOccurred)
+            {
+                seen.Add(situation);
+            }
+        }
+
+        private static void AssertIssued(Request expected, IssuedIds ids)
+        {
+            var template = ids.Template!;
+            Assert.Equal(expected.Numbers.Select(number => number.Text), template.FormatRange(ids.FirstId, ids.LastId));
+            Assert.Equal((expected.First.Date, expected.KeyExpiresAtMs), (template.DocumentDate, ids.KeyExpiresAtMs));
+        }
+
+        private static int GetYear(DateOnly date) => date.Month >= 7 ? date.Year : date.Year - 1;
+
+        private static DateOnly Max(DateOnly first, DateOnly second) => first > second ? first : second;
     }
 }

@@ -138,12 +138,16 @@ public sealed class RegisterTests
     }
 
     [Fact]
-    public void Voiding_a_number_does_not_affect_a_later_reuse_of_its_key()
+    public void Voided_number_does_not_affect_a_reuse_of_its_key_after_archiving()
     {
         IssueNumbers(NewYearsEve, key: "monthly");
-        _driver.ClusterTimeMs += 8 * StateMachineDriver.DayMs;
-        Assert.Equal("INV-2026-00002", FormatFirstIssuedNumber(IssueNumbers(NewYearsEve, key: "monthly")));
         VoidNumber("INV-2026-00001");
+        _driver.ClusterTimeMs += 8 * StateMachineDriver.DayMs;
+        Assert.Equal(CommandStatus.NumberVoided, IssueNumbers(NewYearsEve, key: "monthly").Status);
+
+        _driver.Apply(new ArchiveNumbersCommand("invoices", "", _driver.State.Position));
+
+        Assert.Equal("INV-2026-00002", FormatFirstIssuedNumber(IssueNumbers(NewYearsEve, key: "monthly")));
         Assert.Equal(CommandStatus.Ok, IssueNumbers(NewYearsEve, key: "monthly").Status);
     }
 

@@ -94,14 +94,17 @@ public sealed class SeriesAndFormatTests
     }
 
     [Fact]
-    public void Voiding_does_not_affect_a_key_that_was_reused_in_another_series()
+    public void Key_cannot_be_reused_in_another_series_until_its_entry_is_archived()
     {
         Create(WithSeries);
         var issue = new IssueNumbersCommand(Name, Date, IdempotencyKey: "order", Series: "A");
         _driver.Apply(issue);
         _driver.ClusterTimeMs += 8 * StateMachineDriver.DayMs;
-        _driver.Apply(issue with { Series = "B" });
+        AssertStatus(CommandStatus.IdempotencyKeyReused, issue with { Series = "B" });
+
         AssertStatus(CommandStatus.Ok, new VoidNumberCommand(Name, "A-2026-1", "unused"));
+        AssertStatus(CommandStatus.Ok, new ArchiveNumbersCommand(Name, "", _driver.State.Position));
+        AssertStatus(CommandStatus.Ok, issue with { Series = "B" });
         AssertStatus(CommandStatus.Ok, issue with { Series = "B" });
     }
 
@@ -159,10 +162,15 @@ public sealed class SeriesAndFormatTests
             new IssueNumbersCommand(Name, Date.AddDays(1), IdempotencyKey: "last", Series: "09999")
         );
         _driver.Apply(new ArchiveNumbersCommand(Name, "", _driver.State.Position));
+        while (_driver.State.Registers.HasEntriesToPurge)
+        {
+            _driver.Apply(new PurgeArchivedEntriesCommand());
+        }
+
         Reload();
         var description = _driver.State.Registers.DescribeRegister(Name)!;
         Assert.Equal((1, "2027"), (description.OmittedPeriodCount, description.Periods[^1].Name));
-        Assert.InRange(_driver.State.Quotas.GetUsage(QuotaResource.Registers).MemoryBytes, 8_000_000, 10_000_000);
+        Assert.InRange(_driver.State.Quotas.GetUsage(QuotaResource.Registers).MemoryBytes, 1_000_000, 1_400_000);
         _driver.Apply(new RemoveSequenceCommand(Name));
         Assert.Equal(default, _driver.State.Quotas.GetUsage(QuotaResource.Registers));
     }

@@ -42,7 +42,13 @@ public sealed class SessionEvictionTests
         _driver.SenderPrincipal = user.TokenPrincipal;
         AbandonSessions(100);
 
-        Assert.InRange(FillResponseQuota(_driver.OpenSession()), 100UL, 200UL);
+        FillResponseQuota(_driver.OpenSession());
+        var guaranteedBytes = StateLimits.Default.GuaranteedSessionBytesPerUser;
+        Assert.InRange(
+            quotas.GetUsage(QuotaResource.Responses, user).MemoryBytes,
+            guaranteedBytes,
+            guaranteedBytes + 100
+        );
         Assert.Equal(adminUsage, quotas.GetUsage(QuotaResource.Sessions, admin));
         Assert.Equal(_driver.State.Hash, _driver.Restart().State.Hash);
     }

@@ -146,11 +146,11 @@ internal static class StateRecordBitFlipper
         }
     }
 
-    /// <summary>Finds the compact periods, series and pending purges of a register, which are not stored as rows.</summary>
+    /// <summary>Finds the compact periods, series and pending purges, which are not stored as rows.</summary>
     private static IEnumerable<(Type, Action<int>)> FindFlippableRecordsInRegister(Register register)
     {
         var compact = (SortedRecords)GetField<PeriodTable>("_compact").GetValue(register.Periods)!;
-        foreach (var record in compact.EnumerateFrom([]))
+        foreach (var record in compact.EnumerateAll())
         {
             yield return (typeof(PeriodTable), bit => FlipBit(record, bit));
         }

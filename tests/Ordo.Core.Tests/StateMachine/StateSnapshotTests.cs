@@ -8,7 +8,7 @@ public sealed class StateSnapshotTests
     private const string KeyDigestHex = "8254C329A92850F6D539DD376F4816EE";
 
     private const int CommandsPerSeed = 2000;
-    private const string DefaultQuotasRecordHex = "01 8080808001 8080808004";
+    private const string DefaultQuotasRecordHex = "01 8080808004";
 
     [Fact]
     public void Same_commands_produce_identical_snapshots()
@@ -259,7 +259,7 @@ public sealed class StateSnapshotTests
             $"02 0700000000000000 {digest} 01 00 10 14 1E 0A F02E 00",
             SectionHeaderHex("sequences"),
             "01 02 6162 0A00000000000000 0500000000000000 0F00000000000000 D007000000000000 00 00",
-            $"02 {KeyDigestHex} 00 05 0A B817 00",
+            $"02 {KeyDigestHex} 0A 05 0A B817 00",
             "03 0500000000000000 01 63 0600000000000000 00"
         );
     }
@@ -298,7 +298,7 @@ public sealed class StateSnapshotTests
             $"01 02 6162 {FormatUInt64AsHex(TopicIds.Create(1, 2000))} 0100000000000000 0500000000000000 5802000000000000 581B000000000000 00 00",
             "02 01 D00F E807 00 0174 78",
             "02 02 D00F E807 00 00",
-            $"03 {KeyDigestHex} 00 {digest} 01 E88FB2A002 00",
+            $"03 {KeyDigestHex} 1D {digest} 01 E88FB2A002 00",
             "04 0172 0300000000000000 00",
             "05 0200000000000000",
             "06 0700000000000000 00000000 0000000000000000 79",
@@ -382,7 +382,7 @@ public sealed class StateSnapshotTests
             .Append($"FF {FormatUInt64AsHex((ulong)records.Length)} {FormatUInt64AsHex(state.Hash.ContentHash)}")
             .Select(record => record.Replace(" ", ""))
             .Select(record => $"{record.Length / 2:X2}{record}");
-        Assert.Equal("0C" + string.Concat(expected), Convert.ToHexString(state.ToSnapshotBytes()));
+        Assert.Equal("0D" + string.Concat(expected), Convert.ToHexString(state.ToSnapshotBytes()));
     }
 
     private static string SectionHeaderHex(string name) =>

@@ -171,7 +171,7 @@ public sealed class TopicCheckpointTests
     [Fact]
     public void Checkpoint_is_accepted_at_full_quota_and_frees_space()
     {
-        _topicDriver.Publish("a", "b", "c");
+        _topicDriver.Publish("a", "b", new string('c', 100));
         _topicDriver.LimitFreeBytes(20);
         Assert.Equal(
             QuotaResource.Messages,
@@ -205,6 +205,32 @@ public sealed class TopicCheckpointTests
         Assert.Equal("3c 4d 5e", _topicDriver.FormatRetainedMessages());
         Assert.Equal(QuotaResource.Messages, _topicDriver.Publish(new string('f', 20)).ExhaustedResource);
         Assert.Equal("4d 5e", _topicDriver.FormatRetainedMessages());
+    }
+
+    [Fact]
+    public void Checkpointed_messages_are_trimmed_for_the_key_and_the_topic_of_a_publish()
+    {
+        _topicDriver.Publish([.. Enumerable.Repeat(new string('a', 100), 100)]);
+        _topicDriver.SaveCheckpoint(100);
+        _topicDriver.LimitFreeBytes(0);
+
+        Assert.Equal(CommandStatus.Ok, _topicDriver.PublishTo("t", key: "first", "b").Status);
+        Assert.Equal(CommandStatus.Ok, _topicDriver.PublishTo("t", key: "second", "c").Status);
+        Assert.Equal(CommandStatus.Ok, _topicDriver.PublishTo("u", key: null, "d").Status);
+    }
+
+    [Fact]
+    public void Checkpoint_has_a_limited_number_of_parts()
+    {
+        _topicDriver.Publish("a");
+        for (var index = 0; index < TopicRules.MaxCheckpointParts; index++)
+        {
+            Assert.Equal(CommandStatus.Ok, _topicDriver.Apply(CreateCheckpointPartCommand(7, index, "")).Status);
+        }
+
+        var excess = CreateCheckpointPartCommand(7, TopicRules.MaxCheckpointParts, "");
+        Assert.Equal(CommandStatus.CheckpointTooLarge, _topicDriver.GetResultExpectingNoChange(excess).Status);
+        Assert.Equal(CommandStatus.Ok, SealCheckpoint(7, TopicRules.MaxCheckpointParts, offset: 1));
     }
 
     [Fact]

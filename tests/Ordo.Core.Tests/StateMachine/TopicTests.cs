@@ -564,7 +564,7 @@ public sealed class TopicTests
     {
         foreach (var seed in TestSeed.GetSeeds(10))
         {
-            var workload = new RandomTopicWorkload(seed);
+            var workload = new RandomTopicWorkload(seed, hasTightBudget: true);
             var topics = new TopicDriver(RandomCommandWorkload.SmallStateLimits);
             for (var step = 0; step < 1000; step++)
             {
