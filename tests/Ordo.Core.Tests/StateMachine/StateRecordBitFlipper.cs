@@ -152,7 +152,7 @@ internal static class StateRecordBitFlipper
     private static IEnumerable<(Type, Action<int>)> FindFlippableRecordsInRegister(Register register)
     {
         var compact = (SortedRecords)GetField<PeriodTable>("_compact").GetValue(register.Periods)!;
-        foreach (var record in compact.EnumerateFrom([]))
+        foreach (var record in compact.EnumerateAll())
         {
             yield return (typeof(PeriodTable), bit => FlipBit(record, bit));
         }
