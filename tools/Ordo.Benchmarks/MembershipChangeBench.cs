@@ -46,8 +46,6 @@ internal sealed class MembershipChangeBench : IAsyncDisposable
     /// <param name="mebibytes">The amount of topic data that a replaced member must receive.</param>
     public static async Task RunAsync(string directory, int callers, int mebibytes, CancellationToken stop)
     {
-        // Raise the topic quota to 1 GiB so that the benchmark's data fits. The member processes inherit this variable.
-        Environment.SetEnvironmentVariable("ORDO_topics__maxBytes", $"{1024 * 1024 * 1024}");
         await using var cluster = await TemporaryCluster.StartAsync(directory, 3, stop);
         await using var bench = new MembershipChangeBench(cluster);
         await bench.FillTopicAsync(mebibytes, stop);

@@ -133,8 +133,7 @@ internal sealed class FaultRun(RunOptions options, History history, Cluster clus
             name,
             new UserPermissions { Write = [""] },
             token,
-            quotaPercent: 100,
-            deadline
+            cancellationToken: deadline
         );
         await admin
             .Client.GetTopic(HealthProbe.TopicName)

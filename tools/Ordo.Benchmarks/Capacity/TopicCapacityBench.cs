@@ -59,8 +59,6 @@ internal sealed record TopicCapacityBench(long TopicBytes, int MessageBytes, int
 
     private async Task RunAsync(string? dataDirectory, CancellationToken stop)
     {
-        // The members inherit this quota. It exceeds the topic's retention limit, so that no message is rejected.
-        Environment.SetEnvironmentVariable("ORDO_topics__maxBytes", $"{2 * TopicBytes}");
         using var directory = TemporaryDirectory.Create(dataDirectory, requireDisk: true);
         await using var cluster = await CapacityCluster.StartAsync(directory.Path, stop);
         await cluster.ReportIdleMemoryAsync(stop);

@@ -12,7 +12,7 @@ internal static class ServiceCheckers
         nameof(OrdoErrorCode.OutcomeUnknown),
         nameof(OrdoErrorCode.SequenceSuspended),
         nameof(OrdoErrorCode.StaleFencingToken),
-        // A member with a memory limit lowers the quotas.
+        // A member with a memory limit lowers the memory budget.
         nameof(OrdoErrorCode.KeyQuotaExceeded),
         nameof(OrdoErrorCode.RegisterQuotaExceeded),
         nameof(OrdoErrorCode.TopicQuotaExceeded),

@@ -216,6 +216,9 @@ internal sealed class HostileCluster(HostileOptions options) : IAsyncDisposable
                 read,
                 write,
                 admin = administer,
+
+                // The threat model isolates stored data only between users whose limits add up to at most 100%.
+                quotaPercent = 25,
             }
         );
         using var user = Scene.CreateHttpClient(Scene.Members[0], token);
