@@ -119,6 +119,13 @@ public sealed record ClusterInfo(
     /// </summary>
     /// <remarks>The member answers from its local state, which may lack the latest changes.</remarks>
     public bool AreNewNamesSuspended { get; init; }
+
+    /// <summary>Warnings about the quotas that are at least 80% used, each with a remedy.</summary>
+    /// <remarks>
+    /// The member updates them once per second. Without the read permission on all names, you get only the warnings
+    /// about the cluster and about your own user.
+    /// </remarks>
+    public IReadOnlyList<string> QuotaWarnings { get; init; } = [];
 }
 
 /// <summary>The log backend of a cluster, as one member sees it.</summary>

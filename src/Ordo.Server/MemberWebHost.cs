@@ -104,7 +104,7 @@ internal sealed class MemberWebHost(
         var app = builder.Build();
         var ports = app.Services.GetRequiredService<PortAdmission>();
         RegisterMetrics(ports, apiPort, options.Certificate, host.Metrics.Meter);
-        ConfigurePipeline(app, options);
+        ConfigurePipeline(app, host, options);
         app.Services.GetRequiredService<AdmissionControl>().RegisterMetrics(host.Metrics.Meter);
         var history = new MetricsHistory(host.Metrics.Meter, options.Clock);
         history.MapEndpoint(app);
@@ -187,7 +187,7 @@ internal sealed class MemberWebHost(
         );
     }
 
-    private static void ConfigurePipeline(WebApplication app, OrdoMemberOptions options)
+    private static void ConfigurePipeline(WebApplication app, MemberHost host, OrdoMemberOptions options)
     {
         ConnectionMiddleware.UseHeaderMetering(app);
 
@@ -217,7 +217,7 @@ internal sealed class MemberWebHost(
         UnmatchedRouteMiddleware.Use(app);
         RestRoute.Use(app);
         RestApi.MapEndpoints(app);
-        MetricsEndpoint.Map(app);
+        MetricsEndpoint.Map(app, host.Metrics.Features);
         ConsoleFiles.MapEndpoints(app);
         GrpcServiceRegistration.MapEndpoints(app);
     }

@@ -115,9 +115,9 @@ internal static partial class AccessCommand
         };
         var quota = CliOptions.IntegerOption(
             "--quota",
-            "The percentage of each quota that the user may use. Quotas limit what the cluster stores, and 'ordo "
-                + "cluster quotas' lists them. By default, an existing user keeps the current percentage, a new "
-                + "cluster admin gets 100%, and any other new user gets 25%.",
+            "Limit the user to this percentage of the memory budget and of each maximum count. A new user has 100, "
+                + "which means no limit of its own. Without a permission option, only this limit is changed, and the "
+                + "user keeps the current permissions and token.",
             1,
             100
         );
@@ -127,7 +127,8 @@ internal static partial class AccessCommand
             "ordo access grant boss --admin ''",
             "ordo access grant shop --write shop. --read ''",
             "ordo access grant billing --read orders --write orders/billing",
-            "ordo access grant app --write /app"
+            "ordo access grant app --write /app",
+            "ordo access grant shop --quota 30"
         )
         {
             name,
@@ -145,7 +146,9 @@ internal static partial class AccessCommand
                 Write = parsed.GetValue(write) ?? [],
                 Admin = parsed.GetValue(admin) ?? [],
             };
-            if (permissions is { Read: [], Write: [], Admin: [] })
+            var quotaPercent = (int?)parsed.GetValue(quota);
+            var keepsPermissions = permissions is { Read: [], Write: [], Admin: [] };
+            if (keepsPermissions && quotaPercent is null)
             {
                 throw new CommandException(
                     "No permission was given. This command replaces the user's current permissions. Use --read, "
@@ -155,12 +158,17 @@ internal static partial class AccessCommand
             }
 
             var user = parsed.GetRequiredValue(name);
-            var token = parsed.GetValue(keepToken) ? null : OrdoAdmin.GenerateToken();
+            var token = keepsPermissions || parsed.GetValue(keepToken) ? null : OrdoAdmin.GenerateToken();
             var result = new JsonObject { ["name"] = user, ["token"] = token };
             using var client = await parsed.ConnectAsync();
+            if (keepsPermissions)
+            {
+                permissions = await GetPermissionsAsync(client, user);
+            }
+
             try
             {
-                await client.Admin.GrantAsync(user, permissions, token, (int?)parsed.GetValue(quota));
+                await client.Admin.GrantAsync(user, permissions, token, quotaPercent);
             }
             catch (OrdoOutcomeUnknownException) when (token is not null)
             {
@@ -188,6 +196,15 @@ internal static partial class AccessCommand
             }
         });
         return command;
+    }
+
+    private static async Task<UserPermissions> GetPermissionsAsync(OrdoClient client, string name)
+    {
+        var users = await client.Admin.ListUsersAsync();
+        return users.FirstOrDefault(user => user.Name == name)?.Permissions
+            ?? throw new CommandException(
+                $"There is no user '{name}'. To create the user, add --read, --write or --admin."
+            );
     }
 
     private static CliCommand CreateRevokeCommand()

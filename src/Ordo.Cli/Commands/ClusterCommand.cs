@@ -206,7 +206,8 @@ internal static partial class ClusterCommand
             cluster.RespondingMemberId,
             cluster.Id,
             cluster.SuspendedSequenceCount,
-            cluster.AreNewNamesSuspended
+            cluster.AreNewNamesSuspended,
+            cluster.QuotaWarnings
         );
 
     private static BackendJson ToJson(ClusterBackend backend) =>
@@ -232,7 +233,8 @@ internal static partial class ClusterCommand
         int Responder,
         Guid? ClusterId,
         int SuspendedSequences,
-        bool NewNamesSuspended
+        bool NewNamesSuspended,
+        IReadOnlyList<string> QuotaWarnings
     );
 
     private sealed record BackendJson(string Name, IReadOnlyList<string> Endpoints, bool Healthy, string Detail);

@@ -20,6 +20,11 @@ internal static class ClusterWarnings
             yield return "New sequence names are suspended after a restore. When your file of used numbers covers "
                 + "the whole cluster, run 'ordo seq resume --used FILE --all'.";
         }
+
+        foreach (var warning in cluster.QuotaWarnings)
+        {
+            yield return warning;
+        }
     }
 
     public static string ToLine(string warning) => $"warning: {warning}";

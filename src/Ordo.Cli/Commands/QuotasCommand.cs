@@ -1,3 +1,4 @@
+using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -9,14 +10,27 @@ namespace Ordo.Cli.Commands;
 /// <summary><c>ordo cluster quotas</c>: shows how much of each quota the cluster and each user have used.</summary>
 internal static partial class QuotasCommand
 {
+    private const int DefaultUserCount = 10;
+
+    /// <summary>A user with a quota that is used this much is listed even if it is not among the largest.</summary>
+    private const int NotablePercent = 50;
+
     public static CliCommand Create()
     {
+        var all = new Option<bool>("--all")
+        {
+            Description =
+                $"List all users and unused quotas. By default, the table has the {DefaultUserCount} largest users, "
+                + $"and those who have used {NotablePercent}% of a quota.",
+        };
         var command = new CliCommand(
             "quotas",
-            "Shows the quotas, which limit what the cluster stores. Lists the total usage and the usage of each "
-                + "user.",
+            "Shows how full the cluster is, which kinds of data fill it, and which users own that data.",
             "ordo cluster quotas"
-        );
+        )
+        {
+            all,
+        };
         command.SetAction(async parsed =>
         {
             using var client = await parsed.ConnectAsync();
@@ -27,33 +41,51 @@ internal static partial class QuotasCommand
                 return;
             }
 
-            var table = new TextTable("user", "resource", "count", "max count", "MiB", "max MiB");
-            foreach (var quota in quotas)
+            PrintTable(quotas, parsed.GetValue(all));
+            foreach (var warning in (await client.DescribeClusterAsync()).QuotaWarnings)
             {
-                table.AddRow(FormatRow(quota));
+                Console.Out.WriteLine(ClusterWarnings.ToLine(warning));
             }
-
-            table.WriteToConsole();
         });
         return command;
     }
 
-    private static string[] FormatRow(QuotaInfo quota)
+    private static void PrintTable(IReadOnlyList<QuotaInfo> quotas, bool showsAll)
     {
-        var hasCount = quota.MaxCount > 0;
+        // The cluster is the first owner, and the users follow in order of size.
+        var owners = quotas.GroupBy(quota => quota.User).ToList();
+        var shownOwners = owners
+            .Where((owner, rank) => showsAll || rank <= DefaultUserCount || owner.Any(IsNotable))
+            .ToList();
+        var table = new TextTable("user", "resource", "count", "max count", "MiB", "max MiB", "used");
+        foreach (var quota in shownOwners.SelectMany(owner => owner).Where(quota => showsAll || !IsUnused(quota)))
+        {
+            table.AddRow(FormatRow(quota));
+        }
 
-        // Only memory limits keys and registers. Their maximum count is a technical bound that is never reached.
-        var isLimitedByCount = hasCount && quota.Resource is not ("keys" or "registers");
-        return
+        table.WriteToConsole();
+        if (shownOwners.Count < owners.Count)
+        {
+            Console.Out.WriteLine(
+                $"Showing {shownOwners.Count - 1} of {owners.Count - 1} users. Use --all for the rest."
+            );
+        }
+    }
+
+    private static bool IsNotable(QuotaInfo quota) => quota.UsedPercent >= NotablePercent;
+
+    private static bool IsUnused(QuotaInfo quota) => quota is { Count: 0, Bytes: 0, MaxBytes: 0 };
+
+    private static string[] FormatRow(QuotaInfo quota) =>
         [
             quota.User ?? "(cluster)",
             quota.Resource,
-            hasCount ? $"{quota.Count}" : "-",
-            isLimitedByCount ? $"{quota.MaxCount}" : "-",
-            FormatMebibytes(quota.Bytes),
-            FormatMebibytes(quota.MaxBytes),
+            quota.Count > 0 || quota.MaxCount > 0 ? $"{quota.Count}" : "-",
+            quota.MaxCount > 0 ? $"{quota.MaxCount}" : "-",
+            quota.Bytes > 0 || quota.MaxBytes > 0 ? FormatMebibytes(quota.Bytes) : "-",
+            quota.MaxBytes > 0 ? FormatMebibytes(quota.MaxBytes) : "-",
+            quota.MaxCount > 0 || quota.MaxBytes > 0 ? $"{Math.Floor(quota.UsedPercent)}%" : "-",
         ];
-    }
 
     private static string FormatMebibytes(long bytes) =>
         (bytes / 1024.0 / 1024).ToString("F1", CultureInfo.InvariantCulture);

@@ -32,17 +32,30 @@ public sealed record UserPermissions
 /// <param name="Name">The name of the user.</param>
 /// <param name="HasToken">Whether the user has a token. Without one, the user needs a client certificate.</param>
 /// <param name="Permissions">What the user may do.</param>
-/// <param name="QuotaPercent">The percentage of each cluster-wide quota that the user may use, from 1 to 100.</param>
+/// <param name="QuotaPercent">
+/// The user's limit, in percent of the memory budget and of each maximum count. 100 means no limit of its own.
+/// </param>
 public sealed record UserInfo(string Name, bool HasToken, UserPermissions Permissions, int QuotaPercent);
 
 /// <summary>The usage and the limit of one quota.</summary>
-/// <param name="User">The user to whom the usage and the limit apply, or null for the whole cluster.</param>
-/// <param name="Resource">What is limited, such as <c>sequences</c>, <c>keys</c> or <c>messages</c>.</param>
+/// <param name="User">
+/// The user to whom the usage and the limit apply, or null for the whole cluster. It is <c>(none)</c> for data that no
+/// user has created, and <c>(revoked)</c> for the data of all revoked users.
+/// </param>
+/// <param name="Resource">
+/// <c>memory</c>, <c>low-priority-memory</c>, <c>users</c>, <c>series</c>, or a kind of data such as <c>registers</c>.
+/// All kinds of data count against <c>memory</c>. Topics, the tree and the keys of plain sequences are already rejected
+/// at the limit of <c>low-priority-memory</c>.
+/// </param>
 /// <param name="Count">How many items of the resource exist, such as how many sequences.</param>
-/// <param name="MaxCount">How many items the quota allows.</param>
+/// <param name="MaxCount">How many items the quota allows, or 0 if it does not limit their number.</param>
 /// <param name="Bytes">The memory in use, in bytes.</param>
-/// <param name="MaxBytes">The maximum memory, in bytes.</param>
-public sealed record QuotaInfo(string? User, string Resource, long Count, long MaxCount, long Bytes, long MaxBytes);
+/// <param name="MaxBytes">The maximum memory in bytes, or 0 if the resource has no memory limit of its own.</param>
+public sealed record QuotaInfo(string? User, string Resource, long Count, long MaxCount, long Bytes, long MaxBytes)
+{
+    /// <summary>The usage relative to the limit, or 0 without a limit. It can exceed 100.</summary>
+    public double UsedPercent { get; init; }
+}
 
 /// <summary>The settings that are stored in a cluster.</summary>
 /// <param name="AutoCreateSequences">

@@ -205,8 +205,8 @@ public sealed class OrdoAdmin
     /// certificate.
     /// </param>
     /// <param name="quotaPercent">
-    /// The percentage of each cluster-wide quota that the user may use, from 1 to 100, or null to keep the current
-    /// value. The initial value is 100 for an admin on all names and 25 for other users.
+    /// The user's limit, from 1 to 100 percent of the memory budget and of each maximum count, or null to keep the
+    /// current value. The initial value is 100, which means that the user has no limit of its own.
     /// </param>
     /// <param name="cancellationToken">Ends the wait. The change may still take effect.</param>
     /// <returns>The user after the change.</returns>
@@ -228,7 +228,7 @@ public sealed class OrdoAdmin
         ArgumentNullException.ThrowIfNull(permissions);
         if (quotaPercent is < 1 or > 100)
         {
-            throw new ArgumentOutOfRangeException(nameof(quotaPercent), $"Invalid share {quotaPercent}. Use 1 to 100.");
+            throw new ArgumentOutOfRangeException(nameof(quotaPercent), $"Invalid limit {quotaPercent}. Use 1 to 100.");
         }
 
         var request = new GrantRequest
@@ -283,8 +283,7 @@ public sealed class OrdoAdmin
     /// <summary>Lists the usage and the limit of each quota.</summary>
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <returns>
-    /// The cluster-wide quotas, followed by the quotas of individual users. A user has one entry for each resource that
-    /// the user currently consumes.
+    /// The cluster-wide quotas, followed by those of each user who owns data. The largest user comes first.
     /// </returns>
     /// <inheritdoc cref="ListUsersAsync" path="/exception"/>
     public async Task<IReadOnlyList<QuotaInfo>> ListQuotasAsync(CancellationToken cancellationToken = default)
@@ -526,7 +525,10 @@ public sealed class OrdoAdmin
             quota.MaxCount,
             quota.Bytes,
             quota.MaxBytes
-        );
+        )
+        {
+            UsedPercent = quota.UsedPercent,
+        };
 
     private async Task<int> ChangeMembersAsync(ChangeMembersRequest request, CancellationToken cancellationToken)
     {

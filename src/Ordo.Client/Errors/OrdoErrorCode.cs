@@ -63,16 +63,16 @@ public enum OrdoErrorCode
     /// <summary>The idempotency key was never used, or has expired.</summary>
     IdempotencyKeyNotFound = 15,
 
-    /// <summary>The quota for sequences is exhausted.</summary>
+    /// <summary>A quota leaves no space for another sequence.</summary>
     SequenceQuotaExceeded = 16,
 
-    /// <summary>The quota for idempotency keys is exhausted.</summary>
+    /// <summary>A quota leaves no space for another idempotency key.</summary>
     KeyQuotaExceeded = 17,
 
-    /// <summary>The quota for registers is exhausted.</summary>
+    /// <summary>A quota leaves no space for more document numbers.</summary>
     RegisterQuotaExceeded = 18,
 
-    /// <summary>The quota for topics, consumers or messages is exhausted.</summary>
+    /// <summary>A quota leaves no space for another topic, consumer or message.</summary>
     TopicQuotaExceeded = 19,
 
     /// <summary>The quota for client sessions is exhausted.</summary>
@@ -228,10 +228,10 @@ public enum OrdoErrorCode
     /// <summary>The write was conditional on a lock, and its fencing token does not hold that lock.</summary>
     StaleFencingToken = 61,
 
-    /// <summary>The quota for leases is exhausted.</summary>
+    /// <summary>A quota leaves no space for another lease.</summary>
     LeaseQuotaExceeded = 62,
 
-    /// <summary>The quota for the holders and waiters of locks is exhausted.</summary>
+    /// <summary>A quota leaves no space for another holder or waiter of a lock.</summary>
     LockQuotaExceeded = 63,
 
     /// <summary>The node does not exist. For a creation, its parent does not exist.</summary>
@@ -252,7 +252,7 @@ public enum OrdoErrorCode
     /// <summary>The operation breaks a rule or a limit of the tree, for example with an invalid ACL.</summary>
     InvalidNodeOperation = 69,
 
-    /// <summary>The quota for the tree is exhausted.</summary>
+    /// <summary>A quota leaves no space for more data in the tree.</summary>
     TreeQuotaExceeded = 70,
 
     /// <summary>

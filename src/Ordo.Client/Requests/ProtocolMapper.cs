@@ -129,6 +129,7 @@ internal static class ProtocolMapper
         {
             SuspendedSequenceCount = reply.SuspendedSequences,
             AreNewNamesSuspended = reply.NewNamesSuspended,
+            QuotaWarnings = [.. reply.QuotaWarnings],
             Backend = reply.Backend is { } backend
                 ? new ClusterBackend(backend.Name, [.. backend.Endpoints], backend.Healthy, backend.Detail)
                 : null,

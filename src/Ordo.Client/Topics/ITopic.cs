@@ -360,7 +360,7 @@ public sealed record TopicRetention(
 /// The offset of the oldest retained message, or <paramref name="LastOffset"/> + 1 if there is none.
 /// </param>
 /// <param name="LastOffset">The offset of the last published message, or 0.</param>
-/// <param name="SizeInBytes">How much of the cluster's topic quota the topic uses.</param>
+/// <param name="SizeInBytes">How much of the cluster's memory budget the topic uses.</param>
 /// <param name="Retention">When its messages are trimmed.</param>
 /// <param name="CheckpointOffset">The offset of the newest checkpoint, or 0.</param>
 /// <param name="ConsumerOffsets">The next offset of each consumer.</param>

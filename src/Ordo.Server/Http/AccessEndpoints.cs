@@ -79,7 +79,7 @@ internal sealed record GrantBody(
     string[]? Admin = null,
     [property:
         IntegerRange(1, 100),
-        Description("The user may use at most this percentage of each of the cluster's quotas.")
+        Description("Limits the user to this percentage of the memory budget and of each maximum count.")
     ]
         long? QuotaPercent = null
 )

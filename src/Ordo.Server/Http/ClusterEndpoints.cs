@@ -113,7 +113,9 @@ internal sealed record ClusterResponse(
     [property: Description("The ID of the member that sent this response.")] uint Responder,
     [property: Description("The UUID of the cluster. Null while this member belongs to no cluster.")] string? ClusterId,
     [property: Description("How many sequences are suspended after a restore.")] int SuspendedSequences,
-    [property: Description("Whether new sequence names are suspended after a restore.")] bool NewNamesSuspended
+    [property: Description("Whether new sequence names are suspended after a restore.")] bool NewNamesSuspended,
+    [property: Description("Warnings about the quotas that are at least 80% used, each with a remedy.")]
+        IEnumerable<string> QuotaWarnings
 )
 {
     public static ClusterResponse From(DescribeReply cluster) =>
@@ -125,7 +127,8 @@ internal sealed record ClusterResponse(
             cluster.ResponderId,
             RestJson.NullIfEmpty(cluster.ClusterId),
             cluster.SuspendedSequences,
-            cluster.NewNamesSuspended
+            cluster.NewNamesSuspended,
+            cluster.QuotaWarnings
         );
 }
 
@@ -224,18 +227,28 @@ internal sealed record ChangeMembersResponse(uint Member);
 )]
 internal sealed record QuotaListResponse(IEnumerable<QuotaResponse> Quotas);
 
-[Description("The usage and limit of a quota. The user field is null if the entry describes the whole cluster.")]
+[Description("The usage and limit of a quota. A maximum of 0 means that the entry has no such limit.")]
 internal sealed record QuotaResponse(
-    string? User,
-    string Resource,
+    [property: Description("Null if the entry describes the whole cluster.")] string? User,
+    [property: Description("Either memory, low-priority-memory, users, series, or a kind of data such as registers.")]
+        string Resource,
     long Count,
     long MaxCount,
     long Bytes,
-    long MaxBytes
+    long MaxBytes,
+    [property: Description("The usage relative to the limit, or 0 without a limit.")] double UsedPercent
 )
 {
     public static QuotaResponse From(Quota quota) =>
-        new(RestJson.NullIfEmpty(quota.User), quota.Resource, quota.Count, quota.MaxCount, quota.Bytes, quota.MaxBytes);
+        new(
+            RestJson.NullIfEmpty(quota.User),
+            quota.Resource,
+            quota.Count,
+            quota.MaxCount,
+            quota.Bytes,
+            quota.MaxBytes,
+            quota.UsedPercent
+        );
 }
 
 [Description("New values for the settings that are stored in the cluster.")]

@@ -1,20 +1,23 @@
 using System.Buffers;
+using System.Text;
+using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Ordo.Server.Access;
+using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Metrics;
 
 /// <summary>
 /// Serves the metrics of the member and its process at <c>GET /metrics</c>, in the Prometheus format.
 /// </summary>
-internal sealed class MetricsEndpoint(RequestDelegate exporter)
+internal sealed partial class MetricsEndpoint(RequestDelegate exporter, FeatureMetrics features)
 {
-    public static void Map(IEndpointRouteBuilder routes)
+    public static void Map(IEndpointRouteBuilder routes, FeatureMetrics features)
     {
         var exporter = routes.CreateApplicationBuilder().UseOpenTelemetryPrometheusScrapingEndpoint(_ => true).Build();
-        var endpoint = new MetricsEndpoint(exporter);
+        var endpoint = new MetricsEndpoint(exporter, features);
         routes
             .MapGet("/metrics", (HttpRequest request) => endpoint.HandleAsync(request.HttpContext))
             .RequireAnyUser()
@@ -37,6 +40,11 @@ internal sealed class MetricsEndpoint(RequestDelegate exporter)
         await exporter(context);
         context.Response.Body = originalBody;
         var text = buffer.GetBuffer().AsSpan(0, (int)buffer.Length);
+        if (context.GetCaller() is { MaySeeOtherUsers: false } caller)
+        {
+            text = Encoding.UTF8.GetBytes(HideUserNames(Encoding.UTF8.GetString(text), caller.User?.Name));
+        }
+
         while (text.IndexOf("{} "u8) is >= 0 and var braces)
         {
             context.Response.BodyWriter.Write(text[..braces]);
@@ -45,4 +53,20 @@ internal sealed class MetricsEndpoint(RequestDelegate exporter)
 
         context.Response.BodyWriter.Write(text);
     }
+
+    /// <summary>
+    /// Replaces the names of other users with their IDs. Omitting their time series instead would silently turn off the
+    /// alerts of a scraper that has few permissions.
+    /// </summary>
+    private string HideUserNames(string metrics, string? self)
+    {
+        var quotas = features.Quotas;
+        return UserLabelRegex()
+            .Replace(metrics, name =>
+                name.Value == self ? self : $"#{quotas.FirstOrDefault(quota => quota.User == name.Value)?.UserId}"
+            );
+    }
+
+    [GeneratedRegex("(?<=[{,]user=\")[^\"]+")]
+    private static partial Regex UserLabelRegex();
 }

@@ -12,6 +12,8 @@ namespace Ordo.Server.Operations;
 /// <summary>Reports the status and quotas of the cluster, and changes its leader and members.</summary>
 internal static class ClusterOperations
 {
+    private const int MaxQuotaWarnings = 10;
+
     /// <summary>
     /// Returns the cluster status to any user. The member answers from its local state, because operators need the
     /// status most when there is no quorum.
@@ -63,7 +65,7 @@ internal static class ClusterOperations
     {
         Target = _ => "",
         Level = request => request.Level,
-        Read = (_, state) => new ListQuotasReply { Quotas = { GetQuotas(state) } },
+        Read = (_, state) => new ListQuotasReply { Quotas = { QuotaList.Create(state).Select(ToQuota) } },
     };
 
     public static readonly ReadOperation<GetSettingsRequest, SettingsReply> GetSettings = new(
@@ -97,6 +99,7 @@ internal static class ClusterOperations
             ClusterId = cluster.Id?.ToString() ?? "",
             SuspendedSequences = call.Member.Metrics.Features.SuspendedSequenceCount,
             NewNamesSuspended = call.Member.Metrics.Features.AreNewNamesSuspended,
+            QuotaWarnings = { ListQuotaWarnings(call) },
             Backend = new Backend
             {
                 Name = cluster.Backend.Name,
@@ -241,30 +244,37 @@ internal static class ClusterOperations
         return failure is null ? new ChangeMembersReply { Member = (uint)id } : OperationError.From(failure.Value);
     }
 
-    private static IEnumerable<Quota> GetQuotas(IStateView state)
+    /// <summary>Returns the warnings that the caller may see. Those about the whole cluster come first.</summary>
+    private static IEnumerable<string> ListQuotaWarnings(OperationCall call)
     {
-        var quotas = state.Quotas;
-        var resources = Enum.GetValues<QuotaResource>();
-        var ofCluster = resources.Select(resource =>
-            ToQuota("", resource, quotas.GetUsage(resource), new(quotas.GetMaxCount(resource) ?? 0, quotas.BudgetBytes))
-        );
-        var ofUsers =
-            from user in state.AccessControl.Users
-            from resource in resources
-            let used = quotas.GetUsage(resource, user)
-            where used != default
-            select ToQuota(user.Name, resource, used, new(quotas.GetMaxCount(resource, user) ?? 0, quotas.GetMaxBytes(resource, user)));
-        return ofCluster.Concat(ofUsers);
+        var quotas = call.Member.Metrics.Features.Quotas.Where(quota => quota.NeedsWarning);
+        if (!call.Caller.MaySeeOtherUsers)
+        {
+            var self = call.Caller.User?.Name;
+            quotas = quotas
+                .Where(quota => quota.User is null || quota.User == self)
+                .Select(quota => quota with { LargestOwner = null });
+        }
+
+        var ordered = quotas
+            .OrderBy(quota => quota.User is not null)
+            .ThenByDescending(quota => quota.UsedPercent)
+            .ToList();
+        var warnings = ordered.Take(MaxQuotaWarnings).Select(QuotaAdvice.FormatWarning);
+        return ordered.Count > MaxQuotaWarnings
+            ? warnings.Append($"In total, {ordered.Count:N0} quotas are almost used up. See 'ordo cluster quotas'.")
+            : warnings;
     }
 
-    private static Quota ToQuota(string user, QuotaResource resource, QuotaUsage used, QuotaUsage limit) =>
+    private static Quota ToQuota(QuotaStatus quota) =>
         new()
         {
-            User = user,
-            Resource = resource.ToString().ToLowerInvariant(),
-            Count = used.RecordCount,
-            MaxCount = limit.RecordCount,
-            Bytes = used.MemoryBytes,
-            MaxBytes = limit.MemoryBytes,
+            User = quota.User ?? "",
+            Resource = quota.Name,
+            Count = quota.Count,
+            MaxCount = quota.MaxCount,
+            Bytes = quota.Bytes,
+            MaxBytes = quota.MaxBytes,
+            UsedPercent = quota.UsedPercent,
         };
 }

@@ -459,18 +459,9 @@ internal static class CommandErrors
 
     private static OperationError Quota(ExceededQuota exceeded)
     {
-        var resource = exceeded.Resource;
-        var code = GetQuotaErrorCode(resource);
-        var advice = QuotaAdvice.GetAdviceText(resource);
-        var quota = $"quota for {resource.ToString().ToLowerInvariant()} is exhausted. {advice}";
-        return exceeded.Scope == QuotaScope.User
-            ? new(
-                code,
-                $"This user's {quota} To raise the quota, an admin can run 'ordo access grant' for this "
-                    + "user again, with the same permissions, --keep-token and a higher --quota.",
-                ErrorVariant.UserQuota
-            )
-            : new(code, $"The cluster's {quota} See 'ordo cluster quotas'.");
+        var code = GetQuotaErrorCode(exceeded.Resource);
+        var message = QuotaAdvice.FormatRejection(exceeded);
+        return exceeded.Scope == QuotaScope.User ? new(code, message, ErrorVariant.UserQuota) : new(code, message);
     }
 
     /// <param name="nextId">The ID that would have been next, or <see cref="long.MaxValue"/> if none was left.</param>

@@ -20,7 +20,7 @@ internal sealed class FeatureMetrics : IStateListener
     private int _leaseCount;
     private int _lockCount;
     private int _treeNodeCount;
-    private long _highestQuotaUsedPercent;
+    private IReadOnlyList<QuotaStatus> _quotas = [];
     private long _issuedIdCount;
     private long _publishedMessageCount;
 
@@ -44,8 +44,12 @@ internal sealed class FeatureMetrics : IStateListener
 
     public int TreeNodeCount => Volatile.Read(ref _treeNodeCount);
 
-    /// <summary>The usage of the fullest cluster quota, in percent.</summary>
-    public long HighestQuotaUsedPercent => Volatile.Read(ref _highestQuotaUsedPercent);
+    /// <summary>The result of <see cref="QuotaList.Create"/>, which is up to a second old.</summary>
+    public IReadOnlyList<QuotaStatus> Quotas
+    {
+        get => Volatile.Read(ref _quotas);
+        set => Volatile.Write(ref _quotas, value);
+    }
 
     /// <summary>
     /// How many IDs the whole cluster has issued. The count includes only the log entries that this process has applied
@@ -72,7 +76,6 @@ internal sealed class FeatureMetrics : IStateListener
         Volatile.Write(ref _leaseCount, state.Leases.Count);
         Volatile.Write(ref _lockCount, state.Locks.Count);
         Volatile.Write(ref _treeNodeCount, state.Tree.NodeCount);
-        Volatile.Write(ref _highestQuotaUsedPercent, 100 * state.Quotas.TotalUsedBytes / Math.Max(1, state.Quotas.BudgetBytes));
     }
 
     public void OnEvents(IReadOnlyList<StateEvent> events, IStateView state)

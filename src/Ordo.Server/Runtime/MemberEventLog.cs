@@ -1,19 +1,12 @@
 using Microsoft.Extensions.Logging;
 using Ordo.Raft;
 using Ordo.Replication;
-using Ordo.StateMachine;
 
 namespace Ordo.Server.Runtime;
 
-/// <summary>
-/// Logs what changes in a running member: its role, the availability of its log, and its quota usage.
-/// </summary>
+/// <summary>Logs what changes in a running member: its role, and the availability of its log.</summary>
 internal sealed partial class MemberEventLog(MemberHostOptions options, ILogger log)
 {
-    private readonly QuotaMonitor[] _quotaMonitors =
-    [
-        .. Enum.GetValues<QuotaResource>().Select(resource => new QuotaMonitor(resource)),
-    ];
     private (LogStatus Status, bool IsAvailable)? _lastLogged;
 
     /// <summary>
@@ -22,7 +15,6 @@ internal sealed partial class MemberEventLog(MemberHostOptions options, ILogger 
     /// </summary>
     public bool LogChanges(Member member)
     {
-        LogQuotaWarnings(member);
         var status = member.LogBackend.Status;
         var isAvailable = member.LogBackend.Health.IsAvailable;
         if (
@@ -57,27 +49,6 @@ internal sealed partial class MemberEventLog(MemberHostOptions options, ILogger 
         return true;
     }
 
-    /// <summary>
-    /// Warns about quotas that are almost used up. A member that is still replaying its log does not warn, because the
-    /// usage that it sees is outdated.
-    /// </summary>
-    private void LogQuotaWarnings(Member member)
-    {
-        if (!member.IsCaughtUp)
-        {
-            return;
-        }
-
-        foreach (var monitor in _quotaMonitors)
-        {
-            var quotas = member.State.Quotas;
-            if (monitor.ShouldWarn((double)quotas.GetUsage(monitor.Resource).MemoryBytes / quotas.BudgetBytes))
-            {
-                LogQuotaAlmostUsed(monitor.Resource, QuotaAdvice.GetAdviceText(monitor.Resource));
-            }
-        }
-    }
-
     [LoggerMessage(
         EventId = 11,
         Level = LogLevel.Information,
@@ -98,14 +69,6 @@ internal sealed partial class MemberEventLog(MemberHostOptions options, ILogger 
         Message = "Member {Member}: lost leader {Leader} in term {Term}."
     )]
     private partial void LogLeaderLost(int member, int leader, long term);
-
-    [LoggerMessage(
-        EventId = 16,
-        Level = LogLevel.Warning,
-        Message = "The quota for {Resource} is 80% used. At 100%, requests that need more are rejected. {Advice} "
-            + "See 'ordo cluster quotas'."
-    )]
-    private partial void LogQuotaAlmostUsed(QuotaResource resource, string advice);
 
     [LoggerMessage(
         EventId = 28,

@@ -37,6 +37,7 @@ internal sealed class MemberEventLoop(
         services.WaitingReads,
     ]);
     private readonly MemberEventLog _eventLog = new(services.Options, services.Logger);
+    private readonly QuotaMonitor _quotaMonitor = new(services.Metrics.Features, services.Logger);
     private Instant _timerDueAt = Instant.DistantFuture;
     private Instant _lastNotIsolatedAt = Instant.DistantFuture;
     private ShutdownProgress _reportedShutdownProgress;
@@ -58,6 +59,7 @@ internal sealed class MemberEventLoop(
         {
             var time = services.ReadStepTime();
             var nextStepAt = Step(time);
+            _quotaMonitor.UpdateIfDue(member, time.Now);
             ReportToSupervisor();
             var duration = services.Clock.GetInstant() - time.Now;
             services.Scheduler.OnStepEnded(duration);

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using Ordo.Primitives;
 using Ordo.Raft;
@@ -16,6 +17,11 @@ namespace Ordo.Server.Runtime;
 internal sealed class MemberMetrics : IDisposable
 {
     public const string MeterName = "Ordo";
+
+    public const string QuotaMetricName = "ordo.quota.used_percent";
+
+    /// <summary>Only the fullest quotas of users are exported, which bounds the number of time series.</summary>
+    internal const int MaxUserQuotaSeries = 50;
 
     private const double MicrosecondsPerSecond = 1_000_000;
 
@@ -93,6 +99,7 @@ internal sealed class MemberMetrics : IDisposable
         );
         RegisterRaftMetrics();
         RegisterStateMetrics();
+        RegisterQuotaMetrics();
         RegisterActivityMetrics();
     }
 
@@ -282,11 +289,6 @@ internal sealed class MemberMetrics : IDisposable
         AddGauge("ordo.leases", "The number of leases.", _ => Features.LeaseCount);
         AddGauge("ordo.locks", "The number of locks that are in use.", _ => Features.LockCount);
         AddGauge("ordo.tree.nodes", "The number of nodes in the tree.", _ => Features.TreeNodeCount);
-        AddGauge(
-            "ordo.quota.used_percent",
-            "The usage, in percent, of the cluster quota that is closest to its limit.",
-            _ => Features.HighestQuotaUsedPercent
-        );
         AddCounter(
             "ordo.ids",
             "How many IDs the whole cluster has issued. This member counts each ID when it applies the ID's log entry.",
@@ -304,6 +306,37 @@ internal sealed class MemberMetrics : IDisposable
         AddGauge("ordo.disk.has_free_space", "1 if the disk has free space, or 0 if the disk is full.", stats =>
             stats.HasFreeDiskSpace ? 1 : 0
         );
+    }
+
+    private void RegisterQuotaMetrics()
+    {
+        Meter.CreateObservableGauge(
+            QuotaMetricName,
+            () => Statistics is null ? [] : MeasureQuotas(Features.Quotas),
+            unit: null,
+            "The usage of a quota, in percent of its limit. A quota of the whole cluster has no label 'user'."
+        );
+        AddLabeledGauge("ordo.data.bytes", "How much of the memory budget each kind of data takes.", _ =>
+            Features
+                .Quotas.Where(quota => quota is { User: null, Resource: not null })
+                .Select(quota => CreateMeasurement(quota.Bytes, "kind", quota.Name))
+        );
+    }
+
+    private static IEnumerable<Measurement<double>> MeasureQuotas(IReadOnlyList<QuotaStatus> quotas)
+    {
+        var ofCluster = quotas
+            .Where(quota => quota is { User: null, HasLimit: true })
+            .Select(quota => new Measurement<double>(quota.UsedPercent, new TagList { { "quota", quota.Name } }));
+        var ofUsers = quotas
+            .Where(quota => quota is { User: not null, HasLimit: true })
+            .OrderByDescending(quota => quota.UsedPercent)
+            .Take(MaxUserQuotaSeries)
+            .Select(quota => new Measurement<double>(
+                quota.UsedPercent,
+                new TagList { { "quota", quota.Name }, { "user", quota.User } }
+            ));
+        return ofCluster.Concat(ofUsers);
     }
 
     private void RegisterActivityMetrics()

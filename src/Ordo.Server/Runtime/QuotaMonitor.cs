@@ -1,23 +1,55 @@
-using Ordo.StateMachine;
+using Microsoft.Extensions.Logging;
+using Ordo.Primitives;
+using Ordo.Replication;
 
 namespace Ordo.Server.Runtime;
 
-/// <summary>
-/// Decides when to warn that a quota is almost used up. The warning is due at 80% usage. It is not repeated until the
-/// usage has dropped to 50% and risen again.
-/// </summary>
-internal sealed class QuotaMonitor(QuotaResource resource)
+/// <summary>Publishes the quotas once per second, and logs a warning about each one that is almost used up.</summary>
+/// <remarks>Only the event loop may call this class.</remarks>
+internal sealed partial class QuotaMonitor(FeatureMetrics metrics, ILogger log)
 {
-    private bool _hasWarned;
+    /// <summary>When the cluster is almost full, all its users reach their limits at about the same time.</summary>
+    internal const int MaxWarningsPerInterval = 20;
 
-    public QuotaResource Resource => resource;
+    internal static readonly TimeSpan WarningInterval = TimeSpan.FromHours(1);
 
-    /// <summary>Returns whether to warn now.</summary>
-    /// <param name="fractionUsed">The fraction of the quota that is used.</param>
-    public bool ShouldWarn(double fractionUsed)
+    private static readonly TimeSpan UpdateInterval = TimeSpan.FromSeconds(1);
+
+    private readonly List<(string? User, string Name, Instant LoggedAt)> _recentWarnings = [];
+    private Instant? _updatedAt;
+
+    public void UpdateIfDue(Member member, Instant now)
     {
-        var shouldWarn = !_hasWarned && fractionUsed >= 0.8;
-        _hasWarned = shouldWarn || (_hasWarned && fractionUsed > 0.5);
-        return shouldWarn;
+        if (now - _updatedAt < UpdateInterval)
+        {
+            return;
+        }
+
+        _updatedAt = now;
+        metrics.Quotas = QuotaList.Create(member.State);
+
+        // The usage is outdated while the member is replaying its log.
+        if (member.IsCaughtUp)
+        {
+            LogWarnings(metrics.Quotas, now);
+        }
     }
+
+    internal void LogWarnings(IEnumerable<QuotaStatus> quotas, Instant now)
+    {
+        _recentWarnings.RemoveAll(warning => now - warning.LoggedAt >= WarningInterval);
+        foreach (var quota in quotas.Where(quota => quota.NeedsWarning))
+        {
+            var isRepeated = _recentWarnings.Exists(recent => recent.User == quota.User && recent.Name == quota.Name);
+            var isOverLimit = quota.User is not null && _recentWarnings.Count >= MaxWarningsPerInterval;
+            if (!isRepeated && !isOverLimit)
+            {
+                _recentWarnings.Add((quota.User, quota.Name, now));
+                LogQuotaAlmostUsed(QuotaAdvice.FormatWarning(quota));
+            }
+        }
+    }
+
+    [LoggerMessage(EventId = 16, Level = LogLevel.Warning, Message = "{Warning} See 'ordo cluster quotas'.")]
+    private partial void LogQuotaAlmostUsed(string warning);
 }

@@ -1,5 +1,6 @@
 using Microsoft.Playwright;
 using Ordo.Browser;
+using Ordo.Client;
 using static Microsoft.Playwright.Assertions;
 
 namespace Ordo.EndToEnd.Tests.WebConsole;
@@ -23,6 +24,27 @@ public sealed class ConsoleAccessTests(ChromiumFixture chromium) : ConsoleTest(c
         await remote.Page.GetByLabel("Sign in without encryption").CheckAsync();
         await remote.SignInAsync(token);
         await remote.ListsAsync("boss (you)");
+    }
+
+    [Fact]
+    public async Task A_user_near_its_limit_is_shown_on_the_overview_and_in_the_list_of_users()
+    {
+        await using var admin = await OpenAsync("users");
+        await admin.ShowsAsync("There are no users");
+        var token = await GrantAsync(admin, ("Name", "boss"), ("Limit", "1"));
+        await using var client = new OrdoClient(new OrdoClientOptions { Endpoints = { Address }, Token = token });
+        for (var i = 0; i < 80; i++)
+        {
+            await client.GetTopic($"topic-{i}").CreateAsync(cancellationToken: TestContext.Current.CancellationToken);
+        }
+
+        const string warning = "The quota 'topics' of user 'boss' is 80% used (80 of 100).";
+        await admin.ShowsAsync(warning);
+        await admin.GoToAsync("overview");
+        await admin.ShowsAsync("Healthy");
+        await admin.ShowsAsync(warning);
+        await admin.ShowsAsync("topics 80 of 10,000");
+        await admin.AssertAccessibleAsync();
     }
 
     [Fact]
@@ -67,7 +89,7 @@ public sealed class ConsoleAccessTests(ChromiumFixture chromium) : ConsoleTest(c
                 .ToHaveCountAsync(0);
         }
 
-        await admin.RunAsync("Edit shop", ("Write", "shop.*"), ("Share", "10"));
+        await admin.RunAsync("Edit shop", ("Write", "shop.*"), ("Limit", "10"));
         await shop.GoToAsync("topics");
         await shop.ListsAsync("a.one", "shop.one");
         await shop.RunAsync("Publish", ("Topic name", "shop.two"));

@@ -10,7 +10,7 @@ public sealed class LockAccessTests : IAsyncLifetime
 {
     private readonly TestCluster _cluster = new(1)
     {
-        // With so little memory, one percent of a quota is fewer than ten leases or locks.
+        // With so little memory, one percent of the budget holds only a few hundred leases.
         ConfigureOptions = options => options with { MemoryBytes = 128 * 1024 * 1024 },
     };
 
@@ -84,16 +84,20 @@ public sealed class LockAccessTests : IAsyncLifetime
     {
         AssertOk(await _api.PutAsync("/v1/access/alice", """{"write":[""],"quotaPercent":1}""", _admin));
         var lease = await _api.GrantLeaseAsync(_alice);
-        await Eventually.TrueAsync("the member has lowered the quotas to fit its memory", async () =>
-        {
-            var quotas = AssertOk(await _api.SendAsync("GET", "/v1/cluster/quotas", headers: _admin))["quotas"]!;
-            var leases = quotas.AsArray().Single(row => row!["user"] is null && (string?)row["resource"] == "leases");
-            return (long)leases!["maxBytes"]! < 1024 * 1024;
-        });
-
         for (var i = 0; i < 10; i++)
         {
-            await _api.RequestLeaseAsync(3600, _alice);
+            AssertOk(await _api.PostAsync($"/v1/locks/job-{i}?lease={lease}", _alice));
+        }
+
+        var leaseCount = 0;
+        while ((await _api.RequestLeaseAsync(3600, _alice)).Status != HttpStatusCode.TooManyRequests)
+        {
+            Assert.True(++leaseCount < 1000, "The user's memory quota was never reached.");
+        }
+
+        // A lock may be smaller than a lease, and fit into the remaining space.
+        for (var i = 10; i < 20; i++)
+        {
             await _api.PostAsync($"/v1/locks/job-{i}?lease={lease}", _alice);
         }
 

@@ -15,13 +15,14 @@ public sealed class MultiTenancyTests
     {
         await using var cluster = new TestCluster(1)
         {
-            ConfigureOptions = options => options with { MaxTopicBytes = 1024 * 1024 },
+            ConfigureOptions = options => options with { MemoryBytes = 128 * 1024 * 1024 }, // A budget of 8 MiB.
         };
         await cluster.StartMemberAsync(1);
         var api = cluster.CreateApiClient(1);
         var admin = await CreateUserAndGetAuthHeaderAsync(api, "root", "admin");
         var heavyUser = await CreateUserAndGetAuthHeaderAsync(api, "greedy", "write", admin);
         var lightUser = await CreateUserAndGetAuthHeaderAsync(api, "modest", "write", admin);
+        await api.PutAsync("/v1/access/greedy", """{"write":[""],"quotaPercent":4}""", admin);
         Assert.Equal(HttpStatusCode.OK, (await PublishAsync(heavyUser)).Status);
 
         var rejected = await PublishAsync(heavyUser);
@@ -29,9 +30,11 @@ public sealed class MultiTenancyTests
         Assert.Equal((HttpStatusCode.TooManyRequests, "topic-quota-exceeded"), (rejected.Status, rejected.ErrorCode));
         Assert.Equal(HttpStatusCode.OK, (await PublishAsync(lightUser)).Status);
         var quotas = (await api.SendAsync("GET", "/v1/cluster/quotas", headers: admin)).BodyJson["quotas"]!.AsArray();
-        var row = quotas.Single(row => (string?)row!["user"] == "greedy" && (string?)row["resource"] == "messages")!;
-        Assert.Equal(256 * 1024, (long)row["maxBytes"]!);
-        Assert.InRange((long)row["bytes"]!, 200_000, 200_100);
+        var rows = quotas
+            .Where(row => (string?)row!["user"] == "greedy")
+            .ToDictionary(row => (string)row!["resource"]!);
+        Assert.InRange((long)rows["low-priority-memory"]!["maxBytes"]!, 250_000, 300_000);
+        Assert.InRange((long)rows["messages"]!["bytes"]!, 200_000, 200_100);
 
         await api.PutAsync("/v1/access/greedy", """{"write":[""],"quotaPercent":50}""", admin);
         Assert.Equal(HttpStatusCode.OK, (await PublishAsync(heavyUser)).Status);

@@ -498,7 +498,7 @@ public abstract class OperationTests(SingleMemberFixture member) : IClassFixture
             },
             asAdmin
         );
-        Assert.Equal((false, 25u, "app."), (app.HasToken, app.QuotaPercent, Assert.Single(app.Grants.Write)));
+        Assert.Equal((false, 100u, "app."), (app.HasToken, app.QuotaPercent, Assert.Single(app.Grants.Write)));
         Assert.Contains(app, (await access.ListUsersAsync(new ListUsersRequest(), asAdmin)).Users);
         await AssertFailsAsync(
             StatusCode.InvalidArgument,

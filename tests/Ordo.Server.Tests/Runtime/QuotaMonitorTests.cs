@@ -1,16 +1,86 @@
+using Microsoft.Extensions.Logging;
+using Ordo.Primitives;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 
 namespace Ordo.Server.Tests.Runtime;
 
-public sealed class QuotaMonitorTests
+public sealed class QuotaMonitorTests : IDisposable
 {
-    [Fact]
-    public void Warns_at_80_percent_and_again_only_after_dropping_to_half()
-    {
-        var monitor = new QuotaMonitor(QuotaResource.Keys);
-        double[] used = [0.79, 0.8, 1, 0.6, 0.9, 0.5, 0.8];
+    private readonly RecordingLogger _log = new();
+    private readonly QuotaMonitor _monitor;
 
-        Assert.Equal([false, true, false, false, false, false, true], used.Select(monitor.ShouldWarn));
+    public QuotaMonitorTests() => _monitor = new QuotaMonitor(new FeatureMetrics(), _log);
+
+    private IReadOnlyList<string> Warnings => _log.GetMessages(LogLevel.Warning);
+
+    public void Dispose() => _log.Dispose();
+
+    [Fact]
+    public void Warns_at_80_percent_and_then_once_per_hour_even_if_the_usage_fluctuates()
+    {
+        _monitor.LogWarnings([CreateQuota("shop", 79)], default);
+        Assert.Empty(Warnings);
+
+        foreach (var percent in new[] { 80, 10, 100 })
+        {
+            _monitor.LogWarnings([CreateQuota("shop", percent)], default);
+        }
+
+        Assert.StartsWith(
+            "The quota 'memory' of user 'shop' is 80% used",
+            Assert.Single(Warnings),
+            StringComparison.Ordinal
+        );
+
+        _monitor.LogWarnings([CreateQuota("shop", 90)], default(Instant) + QuotaMonitor.WarningInterval);
+        Assert.Equal(2, Warnings.Count);
     }
+
+    [Fact]
+    public void Many_full_users_neither_flood_the_log_nor_hide_a_warning_about_the_cluster()
+    {
+        _monitor.LogWarnings(Enumerable.Range(0, 500).Select(user => CreateQuota($"user-{user}", 90)), default);
+        _monitor.LogWarnings([CreateQuota(user: null, 90)], default);
+
+        Assert.Equal(QuotaMonitor.MaxWarningsPerInterval + 1, Warnings.Count);
+        Assert.Contains("of the cluster", Warnings[^1], StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_warning_advises_archiving_only_if_the_registers_have_entries(bool hasEntries)
+    {
+        var warning = QuotaAdvice.FormatWarning(CreateQuota("shop", 90) with { HasRegisterEntries = hasEntries });
+
+        Assert.Equal(hasEntries, warning.Contains("ordo seq archive", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_rejection_offers_only_the_ways_to_raise_its_limit()
+    {
+        var kinds = Enum.GetValues<QuotaResource>().Where(kind => kind != QuotaResource.Responses);
+        var rejections =
+            from kind in kinds
+            from scope in Enum.GetValues<QuotaScope>()
+            from largest in Enum.GetValues<QuotaResource>().Cast<QuotaResource?>().Append(null)
+            select new ExceededQuota(kind, scope, largest);
+
+        Assert.All(rejections, rejection =>
+        {
+            var message = QuotaAdvice.FormatRejection(rejection);
+            Assert.Equal(rejection.Scope == QuotaScope.User, message.Contains("--quota", StringComparison.Ordinal));
+            Assert.Equal(
+                rejection is { Scope: QuotaScope.Cluster, LargestResource: not null },
+                message.Contains("give all members more memory", StringComparison.Ordinal)
+            );
+        });
+    }
+
+    private static QuotaStatus CreateQuota(string? user, int percent) =>
+        new(user, QuotaList.Memory, Count: 0, MaxCount: 0, Bytes: percent, MaxBytes: 100)
+        {
+            LargestResource = QuotaResource.Registers,
+        };
 }

@@ -11,6 +11,7 @@ export function Overview({ cluster, permissions }) {
   return html`
     <${Page} title="Overview" actions=${isAdmin && button('Download backup', downloadBackup)}>
       ${cluster.data && cluster.error && otherConsoles(cluster.data)}
+      ${quotaWarnings(cluster)}
       ${cluster.data && html`<${Card}>${summary(cluster.data, getHealth(cluster))}<//>`}
       ${cluster.data?.clusterId &&
       html`<${Members} cluster=${cluster.data} mayChange=${isAdmin && usesRaft(cluster.data)} />`}
@@ -48,15 +49,18 @@ function Quotas() {
 
 export const quotaMeters = quotas => html`<div class="meters">${quotas.map(quotaMeter)}</div>`;
 
-/** A quota can limit both a count and a size. The meter shows the limit that is closer. */
-function quotaMeter({ resource, count, maxCount, bytes, maxBytes }) {
-  const isCountCloser = maxCount > 0 && count / maxCount > bytes / maxBytes;
-  const [used, limit, format] = isCountCloser ? [count, maxCount, formatCount] : [bytes, maxBytes, formatBytes];
+export const quotaWarnings = cluster =>
+  cluster.data?.quotaWarnings.map(warning => html`<p class="alert warning">${warning}</p>`);
+
+/** A kind of data that only memory limits has no meter of its own, so it shows just its size. */
+function quotaMeter({ resource, count, maxCount, bytes, maxBytes, usedPercent }) {
+  const [used, limit, format] = maxCount > 0 ? [count, maxCount, formatCount] : [bytes, maxBytes, formatBytes];
+  const size = maxCount > 0 && bytes > 0 ? `, ${formatBytes(bytes)}` : '';
   return html`
     <label class="meter">
       <span>${resource}</span>
-      <span class="muted">${format(used)} of ${format(limit)}</span>
-      <meter value=${limit > 0 ? used / limit : 0} low="0.8" high="0.95" optimum="0" />
+      <span class="muted">${limit > 0 ? `${format(used)} of ${format(limit)}${size}` : format(used)}</span>
+      ${limit > 0 && html`<meter value=${usedPercent / 100} low="0.8" high="0.95" optimum="0" />`}
     </label>
   `;
 }

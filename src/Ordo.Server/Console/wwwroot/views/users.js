@@ -3,7 +3,7 @@ import { Card, Page, Search, button, empty, html, loaded, pageSize, pager, table
 import { openDialog } from '../dialog.js';
 import { randomHex, toHex } from '../format.js';
 import { useQuery } from '../query.js';
-import { quotaMeters } from './overview.js';
+import { quotaMeters, quotaWarnings } from './overview.js';
 
 const userPath = name => `v1/access/${segment(name)}`;
 
@@ -37,7 +37,7 @@ async function loadUsers(signal) {
   return users.map(user => ({ ...user, quotas: quotasByUser.get(user.name) ?? [] }));
 }
 
-export function Users({ query: { search = '', after = '' }, permissions: { userName: self } }) {
+export function Users({ query: { search = '', after = '' }, permissions: { userName: self }, cluster }) {
   const result = useQuery(loadUsers, [], 5000);
   const userActions = user => [
     button('Edit', () => grant(user, result.data, self), { subject: user.name }),
@@ -47,7 +47,7 @@ export function Users({ query: { search = '', after = '' }, permissions: { userN
     ['Name', user => (user.name === self ? `${user.name} (you)` : user.name)],
     ['Permissions', permissionList],
     ['Signs in with', user => (user.hasToken ? 'token' : 'certificate')],
-    ['Quota share', user => `${user.quotaPercent}%`, 'number'],
+    ['Limit', user => (user.quotaPercent < 100 ? `${user.quotaPercent}%` : 'none'), 'number'],
     ['Quota use', user => (user.quotas.length > 0 ? quotaMeters(user.quotas) : html`<span class="muted">none</span>`)],
     ['Actions', userActions, 'buttons'],
   ];
@@ -66,6 +66,7 @@ export function Users({ query: { search = '', after = '' }, permissions: { userN
   const actions = result.data && button('Grant access', () => grant(null, result.data, self), { style: 'primary' });
   return html`
     <${Page} title="Users" actions=${actions}>
+      ${quotaWarnings(cluster)}
       <${Card}>${loaded(result, users => (users.length > 0 ? renderUsers(users) : noUsers))}<//>
     <//>
   `;
@@ -98,9 +99,9 @@ function grant(user, users, self) {
       write: prefixField('Write', user?.write),
       admin: prefixField('Admin', isFirst ? [''] : user?.admin),
       quotaPercent: {
-        label: 'Share of each quota in percent',
+        label: 'Limit in percent of the memory budget',
         type: 'integer',
-        hint: `Leave it empty ${user ? 'to keep the setting' : 'for 25, or 100 for an admin of everything'}.`,
+        hint: `100 means no limit. Leave it empty ${user ? 'to keep the setting' : 'for 100'}.`,
       },
       ...(user && { hasNewToken: { label: 'Replace the token. The old one stops working.', type: 'checkbox' } }),
     },

@@ -1,0 +1,38 @@
+using Ordo.StateMachine;
+
+namespace Ordo.Server.Runtime;
+
+/// <summary>The usage and the limit of one quota. A maximum of 0 means that there is no such limit.</summary>
+/// <param name="User">The name of the user, or null for a quota of the whole cluster.</param>
+/// <param name="Name">The name in the API and in metrics, such as <c>memory</c> or <c>sequences</c>.</param>
+internal sealed record QuotaStatus(string? User, string Name, long Count, long MaxCount, long Bytes, long MaxBytes)
+{
+    private const int WarningPercent = 80;
+
+    /// <summary>The <see cref="AccessUser.Id"/> of the user, or 0 if there is none.</summary>
+    public ulong UserId { get; init; }
+
+    /// <summary>The kind of data that this quota counts, or null if it is not about one kind.</summary>
+    public QuotaResource? Resource { get; init; }
+
+    /// <summary>For a memory quota, the kind of data that takes the most of it.</summary>
+    public QuotaResource? LargestResource { get; init; }
+
+    /// <summary>For a quota of the cluster, the user or the sequence that uses the most of it.</summary>
+    public string? LargestOwner { get; init; }
+
+    /// <summary>For a memory quota, whether the registers have entries that could be archived.</summary>
+    public bool HasRegisterEntries { get; init; }
+
+    /// <summary>Whether an admin has set the limit for the user, or the limit follows from the cluster's.</summary>
+    public QuotaScope Scope { get; init; } = QuotaScope.Cluster;
+
+    public bool HasLimit => MaxCount > 0 || MaxBytes > 0;
+
+    /// <summary>The usage relative to the limit. It can exceed 100 after the limit was lowered.</summary>
+    public double UsedPercent => Math.Max(GetPercent(Count, MaxCount), GetPercent(Bytes, MaxBytes));
+
+    public bool NeedsWarning => UsedPercent >= WarningPercent;
+
+    private static double GetPercent(long used, long max) => max == 0 ? 0 : Math.Round(100.0 * used / max, 4);
+}

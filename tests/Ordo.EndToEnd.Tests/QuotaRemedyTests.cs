@@ -1,0 +1,205 @@
+using System.Net;
+using System.Net.Http.Headers;
+using System.Text;
+using System.Text.Json.Nodes;
+
+namespace Ordo.EndToEnd.Tests;
+
+/// <summary>Fills a member, runs the command that its error suggests, and checks that requests succeed again.</summary>
+public sealed class QuotaRemedyTests : IAsyncLifetime
+{
+    private const string AdminToken = "a-token-of-more-than-20";
+    private const int MaxRequests = 20_000;
+
+    /// <summary>A heap of this size has a budget of 8 MiB.</summary>
+    private const long SmallHeapBytes = 128L << 20;
+
+    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
+    private OrdoServeCluster _cluster = null!;
+
+    public async ValueTask InitializeAsync()
+    {
+        _cluster = await OrdoServeCluster.StartAsync(members: 1, prepare: cluster =>
+        {
+            cluster.SetConfigSection("access", new JsonObject { ["admin"] = AdminToken });
+            cluster.SetConfigSection("quotas", new JsonObject { ["memoryBytes"] = SmallHeapBytes });
+        });
+        _http.BaseAddress = new Uri($"http://{_cluster.GetMemberClient(1).ApiAddress}/v1/");
+        _http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", AdminToken);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _http.Dispose();
+        await _cluster.DisposeAsync();
+    }
+
+    [Theory]
+    [InlineData("ordo topic set NAME --max-bytes N", "topic set events --max-bytes 1000000")]
+    [InlineData("ordo topic rm NAME", "topic rm events --yes")]
+    public async Task Messages_can_be_freed(string advice, string command)
+    {
+        Assert.Contains($"'{advice}'", await FillAsync(PublishAsync), StringComparison.Ordinal);
+
+        await RunAsync(command);
+
+        await AssertAcceptedAsync(PublishAsync);
+    }
+
+    [Theory]
+    [InlineData(
+        "year",
+        "ordo seq archive --all --to DIR --close-before DATE",
+        "seq archive --all --to old --close-before 2021-01-01"
+    )]
+    [InlineData("never", "ordo seq register NAME --archive FILE", "seq register invoices --archive old.csv")]
+    public async Task Document_numbers_can_be_archived(string period, string advice, string command)
+    {
+        await RunAsync($"seq create invoices --format {{yyyy}}-{{id}} --period {period}");
+        await RunAsync("access grant admin --quota 1");
+        Assert.Contains($"'{advice}'", await FillAsync(_ => IssueAsync("2020-05-01")), StringComparison.Ordinal);
+
+        await RunAsync(command);
+
+        await AssertAcceptedAsync(_ => IssueAsync("2021-05-01"));
+
+        Task<MemberHttpResponse> IssueAsync(string date) => PostAsync($"sequences/invoices/next?date={date}");
+    }
+
+    [Fact]
+    public async Task Keys_are_freed_with_their_sequence_but_not_by_a_shorter_retention()
+    {
+        await RunAsync("access grant admin --quota 1");
+        Assert.Contains("does not free existing ones", await FillAsync(NextAsync), StringComparison.Ordinal);
+
+        await RunAsync("seq set tickets --key-retention 1s");
+        Assert.Equal("key-quota-exceeded", (await NextAsync(MaxRequests)).ErrorCode);
+        Assert.Null((await PostAsync("sequences/tickets/next")).ErrorCode);
+
+        await RunAsync("seq rm tickets --yes");
+        await RunAsync("seq create tickets");
+        await AssertAcceptedAsync(NextAsync);
+
+        Task<MemberHttpResponse> NextAsync(int attempt) => PostAsync($"sequences/tickets/next?key=key-{attempt}");
+    }
+
+    [Fact]
+    public async Task A_rejection_names_the_largest_kind_of_data_instead_of_the_requested_one()
+    {
+        await FillAsync(attempt => PostAsync($"tree/nodes/node-{attempt}", new string('x', 200_000)));
+        Assert.Contains("'ordo tree rm PATH'", await FillAsync(PublishAsync), StringComparison.Ordinal);
+
+        await RunAsync("tree rm /node-0");
+
+        await AssertAcceptedAsync(PublishAsync);
+    }
+
+    [Fact]
+    public async Task A_count_that_is_limited_for_a_user_can_be_freed()
+    {
+        await RunAsync("access grant admin --quota 1");
+        await PostAsync("topics/events/messages", "hello");
+        var error = await FillAsync(MoveAsync);
+        Assert.Contains("maximum count", error, StringComparison.Ordinal);
+        Assert.Contains("'ordo topic move NAME CONSUMER 0'", error, StringComparison.Ordinal);
+
+        await RunAsync("topic move events consumer-0 0");
+
+        await AssertAcceptedAsync(MoveAsync);
+
+        Task<MemberHttpResponse> MoveAsync(int attempt) =>
+            SendAsync(HttpMethod.Put, $"topics/events/readers/consumer-{attempt}", """{"next":1}""");
+    }
+
+    [Fact]
+    public async Task An_admin_is_warned_and_can_raise_a_limit_without_repeating_the_permissions()
+    {
+        await RunAsync("access grant admin --quota 10");
+        Assert.Contains(
+            "'ordo access grant USER --quota PERCENT'",
+            await FillAsync(PublishAsync),
+            StringComparison.Ordinal
+        );
+        const string warning = "warning: The quota 'low-priority-memory' of user 'admin' is";
+        await Eventually.TrueAsync("the health check warns", async () =>
+            (await RunAsync("cluster health")).Contains(warning, StringComparison.Ordinal)
+        );
+        Assert.Matches(@"admin +low-priority-memory +- +- +0\.\d +0\.6 +\d+%", await RunAsync("cluster quotas"));
+
+        Assert.Equal("", await RunAsync("access grant admin --quota 100"));
+
+        await AssertAcceptedAsync(PublishAsync);
+        (await TryRunAsync("access grant nobody --quota 5")).AssertFailedWithOneErrorLine(1, "no user 'nobody'");
+    }
+
+    [Fact]
+    public async Task More_memory_raises_the_budget()
+    {
+        Assert.Contains("give all members more memory", await FillAsync(PublishAsync), StringComparison.Ordinal);
+
+        await _cluster.KillMemberAsync(1);
+        _cluster.SetConfigSection("quotas", new JsonObject { ["memoryBytes"] = 2 * SmallHeapBytes });
+        _cluster.StartMember(1);
+        await _cluster.WaitUntilReadyAsync(1);
+
+        await Eventually.TrueAsync("a message is accepted", async () => IsAccepted(await PublishAsync(0)));
+    }
+
+    private static bool IsAccepted(MemberHttpResponse response) =>
+        response.StatusCode is HttpStatusCode.OK or HttpStatusCode.Created or HttpStatusCode.NoContent;
+
+    private static async Task AssertAcceptedAsync(Func<int, Task<MemberHttpResponse>> send)
+    {
+        var response = await send(MaxRequests);
+        Assert.True(IsAccepted(response), response.Body);
+    }
+
+    /// <summary>Repeats a request until a quota rejects it, and returns the message of the error.</summary>
+    private static async Task<string> FillAsync(Func<int, Task<MemberHttpResponse>> send)
+    {
+        for (var attempt = 0; attempt < MaxRequests; attempt++)
+        {
+            if (await send(attempt) is var response && !IsAccepted(response))
+            {
+                Assert.True(response.ErrorCode!.EndsWith("-quota-exceeded", StringComparison.Ordinal), response.Body);
+                return response.BodyJson.GetProperty("detail").GetString()!;
+            }
+        }
+
+        throw new InvalidOperationException("No quota was reached.");
+    }
+
+    private Task<MemberHttpResponse> PublishAsync(int attempt) =>
+        PostAsync("topics/events/messages", $"{attempt}".PadRight(100_000));
+
+    private Task<MemberHttpResponse> PostAsync(string path, string? body = null) =>
+        SendAsync(HttpMethod.Post, path, body, "text/plain");
+
+    private async Task<MemberHttpResponse> SendAsync(
+        HttpMethod method,
+        string path,
+        string? body,
+        string mediaType = "application/json"
+    )
+    {
+        using var request = new HttpRequestMessage(method, path);
+        request.Content = body is null ? null : new StringContent(body, Encoding.UTF8, mediaType);
+        using var response = await _http.SendAsync(request);
+        return new MemberHttpResponse(response.StatusCode, await response.Content.ReadAsStringAsync());
+    }
+
+    private async Task<string> RunAsync(string command) =>
+        string.Join('\n', (await TryRunAsync(command)).AssertSuccess());
+
+    private Task<ProcessResult> TryRunAsync(string command) =>
+        TestChildProcess.RunAsync(
+            _cluster.WorkingDirectory,
+            Repository.OrdoExecutablePath,
+            command.Split(' '),
+            new Dictionary<string, string>
+            {
+                ["ORDO_SERVER"] = _cluster.GetMemberClient(1).ApiAddress,
+                ["ORDO_TOKEN"] = AdminToken,
+            }
+        );
+}

@@ -1,0 +1,156 @@
+using Microsoft.Extensions.Logging;
+using Ordo.Server.Runtime;
+using Ordo.Server.Tests.Hosting;
+using Ordo.Server.Tests.Runtime;
+using static Ordo.Server.Tests.Access.TestUsers;
+using static Ordo.Server.Tests.Http.LockRequests;
+
+namespace Ordo.Server.Tests.Access;
+
+/// <summary>The metrics, the log and the cluster status show what is filling up, and who uses it.</summary>
+public sealed class QuotaWarningTests : IAsyncLifetime
+{
+    private readonly RecordingLogger _log = new();
+    private readonly TestCluster _cluster;
+    private TestApiClient _api = null!;
+    private (string, string) _admin;
+    private (string, string) _shop;
+
+    public QuotaWarningTests() =>
+        _cluster = new TestCluster(1)
+        {
+            ConfigureOptions = options => options with { MemoryBytes = 128 * 1024 * 1024 }, // A budget of 8 MiB.
+            LoggerFactory = _log,
+        };
+
+    public async ValueTask InitializeAsync()
+    {
+        await _cluster.StartMemberAsync(1);
+        _api = _cluster.CreateApiClient(1);
+        _admin = await CreateUserAndGetAuthHeaderAsync(_api, "root", "admin");
+        _shop = await CreateUserAndGetAuthHeaderAsync(_api, "shop", "write", _admin);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _cluster.DisposeAsync();
+        _log.Dispose();
+    }
+
+    [Fact]
+    public async Task A_user_near_its_own_limit_is_reported_although_the_cluster_is_almost_empty()
+    {
+        AssertOk(await _api.PutAsync("/v1/access/shop", """{"write":["events"],"quotaPercent":10}""", _admin));
+        await PublishAsync(_shop, count: 1);
+
+        var warning = Assert.Single(await WaitForWarningsAsync(_admin, count: 1));
+
+        Assert.Matches(
+            "^The quota 'low-priority-memory' of user 'shop' is 8.% used.* messages.*grant shop --quota",
+            warning
+        );
+        Assert.Equal([warning], await GetWarningsAsync(_shop));
+        Assert.Contains($"{warning} See 'ordo cluster quotas'.", _log.GetMessages(LogLevel.Warning));
+        var metrics = await GetMetricsAsync(_admin);
+        Assert.Matches("""ordo_quota_used_percent{quota="low-priority-memory",user="shop"} 8\d\.\d""", metrics);
+        Assert.Matches("""ordo_quota_used_percent{quota="memory"} 7\.\d""", metrics);
+        Assert.Matches("""ordo_data_bytes{kind="messages"} 600\d{3}\n""", metrics);
+    }
+
+    [Fact]
+    public async Task A_user_with_few_permissions_does_not_learn_the_names_of_other_users()
+    {
+        var guest = await CreateUserAndGetAuthHeaderAsync(_api, "guest", "write", _admin);
+        AssertOk(await _api.PutAsync("/v1/access/guest", """{"write":["guest."]}""", _admin));
+        await PublishAsync(_shop, count: 11);
+        for (var i = 0; i < 60; i++)
+        {
+            AssertOk(
+                await _api.SendAsync(
+                    "POST",
+                    "/v1/topics/guest.log/messages",
+                    new string('x', 2500),
+                    "text/plain",
+                    guest
+                )
+            );
+        }
+
+        await _cluster.Clock.RunUntilAsync(
+            Eventually.TrueAsync("the cluster is almost full", async () =>
+                (await GetWarningsAsync(_admin)).Any(text =>
+                    text.Contains("largest user is 'shop'", StringComparison.Ordinal)
+                )
+            )
+        );
+
+        var warnings = await GetWarningsAsync(guest);
+        Assert.StartsWith("The quota 'memory' of the cluster", warnings[0], StringComparison.Ordinal);
+        Assert.DoesNotContain("shop", string.Concat(warnings), StringComparison.Ordinal);
+        var metrics = await GetMetricsAsync(guest);
+        Assert.DoesNotContain("shop", metrics, StringComparison.Ordinal);
+        Assert.Contains("user=\"guest\"", metrics, StringComparison.Ordinal);
+        Assert.Matches("""quota="low-priority-memory",user="#\d+"} \d""", metrics);
+    }
+
+    [Fact]
+    public async Task The_data_of_a_revoked_user_stays_listed_but_its_time_series_end()
+    {
+        await PublishAsync(_shop, count: 10);
+        await WaitForMetricsAsync(metrics => metrics.Contains("user=\"shop\"", StringComparison.Ordinal));
+
+        await _api.DeleteAsync("/v1/access/shop", _admin);
+
+        await WaitForMetricsAsync(metrics => !metrics.Contains("user=\"shop\"", StringComparison.Ordinal));
+        var quotas = AssertOk(await _api.SendAsync("GET", "/v1/cluster/quotas", headers: _admin))["quotas"]!.AsArray();
+        var revoked = quotas.Single(quota => (string?)quota!["user"] == "(revoked)")!;
+        Assert.Equal((long)quotas[0]!["bytes"]!, (long)revoked["bytes"]!);
+    }
+
+    [Fact]
+    public async Task The_metrics_have_only_the_fullest_quotas_of_users()
+    {
+        for (var i = 0; i < MemberMetrics.MaxUserQuotaSeries; i++)
+        {
+            var user = await CreateUserAndGetAuthHeaderAsync(_api, $"tenant-{i}", "write", _admin);
+            AssertOk(await _api.PostAsync($"/v1/sequences/ids-{i}/next", user));
+        }
+
+        await PublishAsync(_shop, count: 1);
+
+        await WaitForMetricsAsync(metrics => metrics.Contains("user=\"shop\"", StringComparison.Ordinal));
+        Assert.Equal(MemberMetrics.MaxUserQuotaSeries, (await GetMetricsAsync(_admin)).AsSpan().Count(",user="));
+    }
+
+    private async Task PublishAsync((string, string) user, int count)
+    {
+        for (var i = 0; i < count; i++)
+        {
+            AssertOk(
+                await _api.SendAsync("POST", "/v1/topics/events/messages", new string('x', 600_000), "text/plain", user)
+            );
+        }
+    }
+
+    private async Task<string> GetMetricsAsync((string, string) user) =>
+        (await _api.SendAsync("GET", "/metrics", headers: user)).BodyText;
+
+    private Task WaitForMetricsAsync(Func<string, bool> condition) =>
+        _cluster.Clock.RunUntilAsync(
+            Eventually.TrueAsync("the metrics are updated", async () => condition(await GetMetricsAsync(_admin)))
+        );
+
+    private async Task<string[]> GetWarningsAsync((string, string) user)
+    {
+        var status = AssertOk(await _api.SendAsync("GET", "/v1/cluster", headers: user));
+        return [.. status["quotaWarnings"]!.AsArray().GetValues<string>()];
+    }
+
+    private async Task<string[]> WaitForWarningsAsync((string, string) user, int count)
+    {
+        await _cluster.Clock.RunUntilAsync(
+            Eventually.TrueAsync("the member warns", async () => (await GetWarningsAsync(user)).Length >= count)
+        );
+        return await GetWarningsAsync(user);
+    }
+}
