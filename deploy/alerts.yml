@@ -91,13 +91,35 @@ groups:
           summary: "{{ $labels.instance }} reports that member {{ $labels.member }} of {{ $labels.job }} lags by over 10 s."
           action: "Check the member's disk and network. Its data is stale, and writes may stall if another member fails."
 
+      # All members report the same quotas. This series keeps its history when a member is replaced.
+      - record: job:ordo_quota_used_percent:max
+        expr: max by (job, quota, user) (ordo_quota_used_percent)
+
       - alert: OrdoQuotaAlmostUsed
-        expr: ordo_quota_used_percent >= 80
+        expr: job:ordo_quota_used_percent:max >= 80
         for: 10m
         labels: { severity: ticket }
         annotations:
-          summary: "A quota of the cluster is {{ $value }}% used. At 100%, requests that need more are rejected."
-          action: "Run 'ordo cluster quotas' to see which one. The members' logs say how to free it."
+          summary: >-
+            The quota {{ $labels.quota }} of {{ with $labels.user }}user {{ . }} in {{ end }}cluster {{ $labels.job }}
+            is {{ $value | printf "%.0f" }}% used. At 100%, requests that need more are rejected.
+          action: "Run 'ordo cluster quotas' as an admin. It shows what uses the quota, and how to free it."
+
+      # The last condition requires that the past three days have set a new two-week high. It is false for a series that
+      # is younger than three days, and for usage that rises and falls regularly. Short-lived data is not predicted.
+      - alert: OrdoQuotaFilling
+        expr: |
+          job:ordo_quota_used_percent:max{quota!~"sessions|responses|leases|locks"}
+            and predict_linear(job:ordo_quota_used_percent:max[7d], 14 * 86400) >= 100
+            and max_over_time(job:ordo_quota_used_percent:max[3d])
+              > max_over_time(job:ordo_quota_used_percent:max[11d] offset 3d) + 1
+        for: 6h
+        labels: { severity: ticket }
+        annotations:
+          summary: >-
+            The quota {{ $labels.quota }} of {{ with $labels.user }}user {{ . }} in {{ end }}cluster {{ $labels.job }}
+            is {{ $value | printf "%.0f" }}% used, and is predicted to be full within 14 days.
+          action: "Run 'ordo cluster quotas' as an admin to see what is growing. Archive or remove it, or raise the limit."
 
       - alert: OrdoCertificateExpires
         expr: ordo_certificate_expiry_seconds - time() < 14 * 86400

@@ -109,8 +109,8 @@ spec:
             httpGet: { path: /health/live, port: api }
             failureThreshold: 6
           resources:
-            # The quotas follow from the memory limit. With 2Gi they are 144 MiB for topics and 180 MiB for everything
-            # else (see "Memory and quotas" in docs/guides/operations.md).
+            # The memory budget for data follows from the memory limit (see "Memory and quotas" in
+            # docs/guides/operations.md).
             requests: { cpu: 500m, memory: 2Gi }
             limits: { memory: 2Gi }
           securityContext:

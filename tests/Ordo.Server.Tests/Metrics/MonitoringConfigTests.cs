@@ -22,7 +22,7 @@ public sealed class MonitoringConfigTests : IDisposable
         var result = await TestChildProcess.RunAsync(
             _deployDirectory,
             PromtoolPath,
-            ["test", "rules", "alerts.test.yml"]
+            ["test", "rules", "alerts.test.yml", "alerts-prediction.test.yml"]
         );
         Assert.True(result.ExitCode == 0, string.Join('\n', [.. result.OutputLines, .. result.ErrorLines]));
     }
