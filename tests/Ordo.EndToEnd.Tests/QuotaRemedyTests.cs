@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 
 namespace Ordo.EndToEnd.Tests;
@@ -48,22 +49,24 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
 
     [Theory]
     [InlineData(
-        "year",
+        "{yyyy}-{id} --period year",
         "ordo seq archive --all --to DIR --close-before DATE",
         "seq archive --all --to old --close-before 2021-01-01"
     )]
-    [InlineData("never", "ordo seq register NAME --archive FILE", "seq register invoices --archive old.csv")]
-    public async Task Document_numbers_can_be_archived(string period, string advice, string command)
+    [InlineData("R-{id}", "ordo seq register NAME --archive FILE", "seq register invoices --archive old.csv")]
+    public async Task Document_numbers_can_be_archived(string format, string advice, string command)
     {
-        await RunAsync($"seq create invoices --format {{yyyy}}-{{id}} --period {period}");
+        await RunAsync($"seq create invoices --format {format}");
         await RunAsync("access grant admin --quota 1");
         Assert.Contains($"'{advice}'", await FillAsync(_ => IssueAsync("2020-05-01")), StringComparison.Ordinal);
 
         await RunAsync(command);
 
-        await AssertAcceptedAsync(_ => IssueAsync("2021-05-01"));
+        // The archived entries are purged in the background.
+        await Eventually.TrueAsync("a number is issued", async () => IsAccepted(await IssueAsync("2021-05-01")));
 
-        Task<MemberHttpResponse> IssueAsync(string date) => PostAsync($"sequences/invoices/next?date={date}");
+        Task<MemberHttpResponse> IssueAsync(string date) =>
+            PostJsonAsync("sequences/invoices/next", new { date, key = Guid.NewGuid() });
     }
 
     [Fact]
@@ -80,7 +83,8 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
         await RunAsync("seq create tickets");
         await AssertAcceptedAsync(NextAsync);
 
-        Task<MemberHttpResponse> NextAsync(int attempt) => PostAsync($"sequences/tickets/next?key=key-{attempt}");
+        Task<MemberHttpResponse> NextAsync(int attempt) =>
+            PostJsonAsync("sequences/tickets/next", new { key = $"key-{attempt}" });
     }
 
     [Fact]
@@ -174,6 +178,9 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
 
     private Task<MemberHttpResponse> PostAsync(string path, string? body = null) =>
         SendAsync(HttpMethod.Post, path, body, "text/plain");
+
+    private Task<MemberHttpResponse> PostJsonAsync(string path, object body) =>
+        SendAsync(HttpMethod.Post, path, JsonSerializer.Serialize(body));
 
     private async Task<MemberHttpResponse> SendAsync(
         HttpMethod method,

@@ -3,7 +3,7 @@ using Ordo.StateMachine;
 
 namespace Ordo.Server.Runtime;
 
-/// <summary>Describes a quota that is full or almost full, and its remedy. Warnings and errors share the text.</summary>
+/// <summary>Describes a quota that is full or almost full, and its remedy, for warnings and errors.</summary>
 internal static class QuotaAdvice
 {
     private const string ShortenKeyRetention =

@@ -34,7 +34,7 @@ internal static class QuotaList
         if (users.Count == 0)
         {
             // All data has the same owner, so the limits of that owner are the ones at which requests are rejected.
-            return [.. ListOwnerQuotas(quotas, user: null, name: null)];
+            return [.. ListOwnerQuotas(quotas, user: null, name: null), .. ListSeriesQuota(state)];
         }
 
         var ofUsers = users
@@ -46,7 +46,7 @@ internal static class QuotaList
             .Where(quota => quota.Count > 0 || quota.Bytes > 0)
             .ToList();
         var userCount = new QuotaStatus(User: null, Users, users.Count, AccessUser.MaxUsers, Bytes: 0, MaxBytes: 0);
-        return [.. ListClusterQuotas(quotas, ofUsers), userCount, .. ofUsers];
+        return [.. ListClusterQuotas(quotas, ofUsers), userCount, .. ListSeriesQuota(state), .. ofUsers];
     }
 
     /// <summary>Lists the totals of a cluster with users. They include the data of revoked users.</summary>
@@ -125,6 +125,18 @@ internal static class QuotaList
         };
     }
 
+    /// <summary>Lists the register that is closest to the maximum number of series, if any register has one.</summary>
+    private static IEnumerable<QuotaStatus> ListSeriesQuota(IStateView state)
+    {
+        if (state.Registers.FindRegisterWithMostSeries() is var (name, count))
+        {
+            yield return new QuotaStatus(User: null, Series, count, SeriesRules.MaxSeriesPerRegister, 0, 0)
+            {
+                LargestOwner = name,
+            };
+        }
+    }
+
     /// <summary>The data of a revoked user remains, so it must be visible as the cause of a full cluster.</summary>
     private static QuotaStatus CreateRevokedUsersQuota(IQuotasView quotas, IEnumerable<AccessUser> users)
     {
@@ -141,6 +153,6 @@ internal static class QuotaList
             ? QuotaScope.User
             : QuotaScope.Cluster;
 
-    /// <summary>In the list, 0 means that there is no limit. A limit that allows nothing is therefore shown as 1.</summary>
+    /// <summary>In the list, 0 means no limit. A limit that allows nothing is therefore shown as 1.</summary>
     private static long AsLimit(long? limit) => limit is { } value ? Math.Max(1, value) : 0;
 }

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Ordo.Server.Runtime;
 using Ordo.Server.Tests.Hosting;
 using Ordo.Server.Tests.Runtime;
+using Ordo.StateMachine;
 using static Ordo.Server.Tests.Access.TestUsers;
 using static Ordo.Server.Tests.Http.LockRequests;
 
@@ -120,6 +121,26 @@ public sealed class QuotaWarningTests : IAsyncLifetime
 
         await WaitForMetricsAsync(metrics => metrics.Contains("user=\"shop\"", StringComparison.Ordinal));
         Assert.Equal(MemberMetrics.MaxUserQuotaSeries, (await GetMetricsAsync(_admin)).AsSpan().Count(",user="));
+    }
+
+    [Fact]
+    public async Task The_sequence_with_the_most_series_is_reported()
+    {
+        await _api.PutAsync("/v1/sequences/receipts", """{"format":"{series}-{id}"}""", _admin);
+        foreach (var batch in Enumerable.Range(0, SeriesRules.MaxSeriesPerRegister * 4 / 5).Chunk(50))
+        {
+            await Task.WhenAll(
+                batch.Select(async series =>
+                    AssertOk(
+                        await _api.PostAsync($"/v1/sequences/receipts/next?date=2026-01-01&series=B{series}", _shop)
+                    )
+                )
+            );
+        }
+
+        var warning = Assert.Single(await WaitForWarningsAsync(_admin, count: 1));
+
+        Assert.Matches("^The quota 'series' of the cluster is 80% used.* 'receipts' has the most series", warning);
     }
 
     private async Task PublishAsync((string, string) user, int count)
