@@ -17,6 +17,9 @@ internal static class TelemetrySetup
     private const string AspNetCoreMeterName = "Microsoft.AspNetCore.Hosting";
     private const string RuntimeMeterName = "System.Runtime";
 
+    /// <summary>A scrape has few quota series, but OpenTelemetry also counts those that have ended.</summary>
+    private const int MaxQuotaSeriesPerProcess = 5000;
+
     /// <param name="otlpEndpoint">The endpoint of the collector, or an empty string for no collector.</param>
     public static void AddServices(
         WebApplicationBuilder builder,
@@ -63,12 +66,17 @@ internal static class TelemetrySetup
     }
 
     /// <summary>
-    /// OpenTelemetry reserves memory for 2,000 time series of every instrument. Only the HTTP metrics can have that
-    /// many. Ordo's own instruments have at most as many series as a cluster can have members. If a runtime instrument
-    /// exceeds that limit, OpenTelemetry combines the further values in one overflow series.
+    /// OpenTelemetry reserves memory for 2,000 time series of every instrument. Only the HTTP metrics and the quotas
+    /// can have that many. Ordo's other instruments have at most as many series as a cluster can have members. If an
+    /// instrument exceeds its limit, OpenTelemetry combines the further values in one overflow series.
     /// </summary>
     private static MetricStreamConfiguration? LimitSeries(Instrument instrument) =>
-        instrument.Meter.Name == AspNetCoreMeterName ? null : new() { CardinalityLimit = ClusterFile.MaxMembers };
+        instrument switch
+        {
+            { Meter.Name: AspNetCoreMeterName } => null,
+            { Name: MemberMetrics.QuotaMetricName } => new() { CardinalityLimit = MaxQuotaSeriesPerProcess },
+            _ => new() { CardinalityLimit = ClusterFile.MaxMembers },
+        };
 
     /// <summary>
     /// Filters out the instruments of other members in this process, whose meters have the same names.

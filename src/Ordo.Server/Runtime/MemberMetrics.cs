@@ -336,7 +336,9 @@ internal sealed class MemberMetrics : IDisposable
                 quota.UsedPercent,
                 new TagList { { "quota", quota.Name }, { "user", quota.User } }
             ));
-        return ofCluster.Concat(ofUsers);
+
+        // An overflow series keeps the last value that it receives. That must be the highest, so that alerts fire.
+        return ofCluster.Concat(ofUsers).OrderBy(measurement => measurement.Value);
     }
 
     private void RegisterActivityMetrics()

@@ -109,21 +109,32 @@ public sealed class QuotaWarningTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_metrics_have_only_the_fullest_quotas_of_users()
+    [Tier(TestTier.Integration)]
+    public async Task The_metrics_have_only_the_fullest_quotas_of_users_however_often_they_change()
     {
-        for (var i = 0; i < MemberMetrics.MaxUserQuotaSeries; i++)
+        const int usersPerRound = MemberMetrics.MaxUserQuotaSeries;
+        for (var round = 1; round <= 6; round++)
         {
-            var user = await CreateUserAndGetAuthHeaderAsync(_api, $"tenant-{i}", "write", _admin);
-            AssertOk(await _api.PostAsync($"/v1/sequences/ids-{i}/next", user));
+            var message = new string('x', 3000 * round);
+            await Task.WhenAll(
+                Enumerable
+                    .Range(0, usersPerRound)
+                    .Select(async i =>
+                    {
+                        var user = await CreateUserAndGetAuthHeaderAsync(_api, $"round-{round}-{i}", "write", _admin);
+                        AssertOk(
+                            await _api.SendAsync("POST", "/v1/topics/events/messages", message, "text/plain", user)
+                        );
+                    })
+            );
+
+            await WaitForMetricsAsync(metrics => metrics.AsSpan().Count($",user=\"round-{round}-") == usersPerRound);
+            Assert.Equal(usersPerRound, (await GetMetricsAsync(_admin)).AsSpan().Count(",user="));
         }
-
-        await PublishAsync(_shop, count: 1);
-
-        await WaitForMetricsAsync(metrics => metrics.Contains("user=\"shop\"", StringComparison.Ordinal));
-        Assert.Equal(MemberMetrics.MaxUserQuotaSeries, (await GetMetricsAsync(_admin)).AsSpan().Count(",user="));
     }
 
     [Fact]
+    [Tier(TestTier.Integration)]
     public async Task The_sequence_with_the_most_series_is_reported()
     {
         await _api.PutAsync("/v1/sequences/receipts", """{"format":"{series}-{id}"}""", _admin);
@@ -138,8 +149,9 @@ public sealed class QuotaWarningTests : IAsyncLifetime
             );
         }
 
-        var warning = Assert.Single(await WaitForWarningsAsync(_admin, count: 1));
+        await WaitForMetricsAsync(metrics => metrics.Contains("{quota=\"series\"} 80\n", StringComparison.Ordinal));
 
+        var warning = (await GetWarningsAsync(_admin))[0];
         Assert.Matches("^The quota 'series' of the cluster is 80% used.* 'receipts' has the most series", warning);
     }
 
