@@ -26,6 +26,7 @@ internal static partial class SeqCommand
             NumberRegisterCommands.CreateRegisterCommand(),
             NumberRegisterCommands.CreateVoidCommand(),
             NumberRegisterCommands.CreateCloseCommand(),
+            SeqArchiveCommand.Create(),
             NumberRegisterCommands.CreateCheckCommand(),
         };
 
@@ -223,8 +224,8 @@ internal static partial class SeqCommand
     {
         var name = CreateNameArgument();
         var retention = DurationOption.ForIdempotencyKeyRetention(
-            "How long new idempotency keys are kept. Keys expire in the order in which they were created. If you "
-                + "shorten the time from 7 days to 1 day, a new key may therefore still be kept for up to 7 days."
+            "How long new idempotency keys are kept. Existing keys keep their retention. The key of a document "
+                + "number also lasts until that number is archived."
         );
         var format = CreateFormatOption("The new number format. Periods that have numbers keep their format.");
         var fromPeriod = new Option<string>("--from-period")
@@ -503,6 +504,7 @@ internal static partial class SeqCommand
             register.IsChronological,
             [.. register.Formats.Select(format => new RegisterFormatJson(format.FromPeriod, format.Format))],
             [.. register.Periods.Select(ToJson)],
+            [.. register.UnarchivedPeriods.Select(period => new UnarchivedPeriodJson(period.Name, period.IsClosed))],
             sequence.RemovedSequenceNextId,
             register.MaxLength,
             register.OmittedPeriodCount > 0 ? register.OmittedPeriodCount : null,
@@ -549,6 +551,7 @@ internal static partial class SeqCommand
         bool Chronological,
         IReadOnlyList<RegisterFormatJson> Formats,
         IReadOnlyList<PeriodJson> Periods,
+        IReadOnlyList<UnarchivedPeriodJson> UnarchivedPeriods,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? RemovedNext,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] int? MaxLength,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] int? OmittedPeriods,
@@ -556,6 +559,8 @@ internal static partial class SeqCommand
     );
 
     private sealed record RegisterFormatJson(string? From, string Format);
+
+    private sealed record UnarchivedPeriodJson(string Period, bool IsClosed);
 
     private sealed record PeriodJson(
         string Period,
