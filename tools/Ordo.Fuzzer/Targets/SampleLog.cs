@@ -111,6 +111,7 @@ internal sealed class SampleLog
         log.Append(new ChangeFormatCommand("b", "B{yyyy}/{id}"));
         log.Append(new ClosePeriodCommand("b", "2026"));
         log.Append(new ArchiveNumbersCommand("b", "2026", log.State.Position));
+        log.Append(new PurgeArchivedEntriesCommand());
         return log;
     }
 

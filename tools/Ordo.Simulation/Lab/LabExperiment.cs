@@ -118,7 +118,7 @@ internal sealed class LabExperiment
             HasTopicClients = true,
             HasRollingUpgrade = false,
             HasIdleSessions = false,
-            TopicQuotaBytes = Quotas.Default.MaxTotalTopicBytes,
+            BudgetBytes = MemoryBudget.DefaultBytes,
             FaultTheme = FaultTheme.FromName("all"),
         };
 }

@@ -70,7 +70,7 @@ internal sealed partial class CommandGenerator
             (1, _ => new AcknowledgeResponsesCommand(PickSessionId(), (ulong)_random.NextInRange(1, 6))),
             (1, GenerateRaiseFeatureLevel),
             (3, _ => GenerateSetAccess()),
-            (1, GenerateSetQuotas),
+            (1, _ => GenerateSetMemoryBudget()),
             (1, _ => new IncrementCounterCommand()),
             (5, _ => new PublishCommand(
                 PickTopicName(),
@@ -125,6 +125,7 @@ internal sealed partial class CommandGenerator
                     new ArchiveNumbersCommand(name, period, state.Position)
                 )
             ),
+            (2, _ => new PurgeArchivedEntriesCommand()),
             (2, GenerateRaise),
             (8, GenerateResumeStep),
         ];
@@ -196,23 +197,11 @@ internal sealed partial class CommandGenerator
     }
 
     /// <summary>
-    /// Generates a command that changes the quota for all state except topics. The quota stays high enough for the
-    /// other simulated clients, which do not expect quota rejections.
+    /// Generates a command that changes the memory budget. The budget stays high enough for the other simulated
+    /// clients, which do not expect quota rejections.
     /// </summary>
-    private SetQuotasCommand GenerateSetQuotas(IStateView state)
-    {
-        var tableBytes = _random.NextInRange(
-            Quotas.Default.MaxNonTopicStateBytes / 2,
-            Quotas.Default.MaxNonTopicStateBytes
-        );
-        return new SetQuotasCommand(
-            state.Quotas.CurrentQuotas with
-            {
-                MaxNonTopicStateBytes = tableBytes,
-            },
-            _random.NextBool(0.5)
-        );
-    }
+    private SetMemoryBudgetCommand GenerateSetMemoryBudget() =>
+        new(_random.NextInRange(MemoryBudget.DefaultBytes / 2, MemoryBudget.DefaultBytes), _random.NextBool(0.5));
 
     private int PickIdCount() => PickOneOf(1, 1, 1, 1, 2, 3);
 

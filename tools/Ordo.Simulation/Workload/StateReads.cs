@@ -38,6 +38,10 @@ internal static class StateReads
         new("IRegistersView.Summarize", (state, random) =>
             $"{state.Registers.Summarize(PickSequenceName(state, random))}"
         ),
+        new("IRegistersView.FindRegisterWithMostSeries", (state, _) =>
+            $"{state.Registers.FindRegisterWithMostSeries()}"
+        ),
+        new("IRegistersView.HasEntriesToPurge", (state, _) => $"{state.Registers.HasEntriesToPurge}"),
         new("IRegistersView.Preview", PreviewAsText),
         new("IRegistersView.ReadPage", ReadRegisterPageAsText),
         new("ITopicsView.List", (state, _) =>
@@ -71,11 +75,13 @@ internal static class StateReads
                 )
             )
         ),
-        new("IQuotasView.GetUsage", (state, _) => FormatAllQuotas(state, state.Quotas.GetUsage, state.Quotas.GetUsage)),
-        new("IQuotasView.GetLimit", (state, _) => FormatAllQuotas(state, state.Quotas.GetLimit, state.Quotas.GetLimit)),
-        new("IQuotasView.GetFractionUsed", (state, _) =>
-            JoinWithCommas(Enum.GetValues<QuotaResource>().Select(state.Quotas.GetFractionUsed))
-        ),
+        new("IQuotasView.GetUsage", (state, _) => FormatForEachResource(state.Quotas.GetUsage)),
+        new("IQuotasView.GetUsage", (state, _) => FormatForEachUserAndResource(state, state.Quotas.GetUsage)),
+        new("IQuotasView.GetUsedBytes", (state, _) => FormatForEachUser(state, state.Quotas.GetUsedBytes)),
+        new("IQuotasView.GetMaxBytes", (state, _) => FormatForEachUserAndResource(state, state.Quotas.GetMaxBytes)),
+        new("IQuotasView.GetMaxCount", (state, _) => FormatForEachResource(state.Quotas.GetMaxCount)),
+        new("IQuotasView.GetMaxCount", (state, _) => FormatForEachUserAndResource(state, state.Quotas.GetMaxCount)),
+        new("Budget", (state, _) => $"{state.Quotas.BudgetBytes} {state.Quotas.TotalUsedBytes}"),
         new("ICounterView.Value", (state, _) => $"{state.GetView<ICounterView>().Value}"),
         new("Counts", (state, _) =>
             $"{state.Sequences.Count} {state.Registers.RetainedNumberCount} {state.IdempotencyKeyCount} "
@@ -120,17 +126,15 @@ internal static class StateReads
     /// <summary>Picks a read of the data that generated commands create.</summary>
     public static StateReadOperation PickRandom(SeededRandom random) => GeneralReads[random.Next(GeneralReads.Length)];
 
-    private static string FormatAllQuotas(
-        IStateView state,
-        Func<QuotaResource, QuotaUsage> getForCluster,
-        Func<QuotaResource, AccessUser, QuotaUsage> getForUser
-    ) =>
-        JoinWithCommas(
-            Enum.GetValues<QuotaResource>()
-                .SelectMany(resource =>
-                    state.AccessControl.Users.Select(user => getForUser(resource, user)).Append(getForCluster(resource))
-                )
-        );
+    private static string FormatForEachResource<T>(Func<QuotaResource, T> read) =>
+        JoinWithCommas(Enum.GetValues<QuotaResource>().Select(read));
+
+    /// <summary>Reads a value for each user, and for the clients of a cluster without users.</summary>
+    private static string FormatForEachUser<T>(IStateView state, Func<AccessUser?, T> read) =>
+        JoinWithCommas(state.AccessControl.Users.Append(null).Select(read));
+
+    private static string FormatForEachUserAndResource<T>(IStateView state, Func<QuotaResource, AccessUser?, T> read) =>
+        FormatForEachUser(state, user => FormatForEachResource(resource => read(resource, user)));
 
     private static string DescribeRegisterAsText(IStateView state, SeededRandom random) =>
         state.Registers.DescribeRegister(PickSequenceName(state, random)) is { } register

@@ -101,10 +101,10 @@ internal sealed record SimulationProfile
     public required bool HasRollingUpgrade { get; init; }
 
     /// <summary>
-    /// The total bytes that all topics may hold. Some seeds use a small value, so that the cluster deletes old messages
-    /// or rejects new ones.
+    /// The memory budget that the members support. Some seeds use a small value, so that the cluster deletes old
+    /// messages or rejects requests.
     /// </summary>
-    public required long TopicQuotaBytes { get; init; }
+    public required long BudgetBytes { get; init; }
 
     /// <summary>Whether clients sometimes abandon their sessions, or acknowledge responses while idle.</summary>
     public bool HasIdleSessions { get; init; } = true;
@@ -178,7 +178,7 @@ internal sealed record SimulationProfile
             MaxAppliedEntriesPerStep = random.NextBool(0.3) ? (int)random.NextInRange(1, 20) : 4096,
             HasTopicClients = random.NextBool(0.5),
             HasRollingUpgrade = random.NextBool(0.3),
-            TopicQuotaBytes = random.NextBool(0.5) ? random.NextInRange(1_500, 8_000) : 1_000_000,
+            BudgetBytes = MemoryBudget.DefaultBytes,
             HasRandomCommandClients = random.NextBool(0.4) || theme.StressesLocks,
             HasLockClients = random.NextBool(0.25) || theme.StressesLocks,
             MaxWorkPerStep = random.NextBool(0.5) ? random.NextInRange(1, 8_000) : MemberOptions.DefaultMaxWorkPerStep,
@@ -202,7 +202,7 @@ internal sealed record SimulationProfile
             MaxPendingCommands = MaxPendingCommands,
             MaxWorkPerStep = MaxWorkPerStep,
             MaxWorkInFlight = MaxWorkInFlight,
-            QuotaCapacity = Quotas.Default with { MaxTotalTopicBytes = TopicQuotaBytes },
+            MaxBudgetBytes = BudgetBytes,
             MaxForwardedBatchBytes = Math.Max(MaxAppendBytes, MaxCommandBytes),
             RaftOptions = new RaftOptions
             {
