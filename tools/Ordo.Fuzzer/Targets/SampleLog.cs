@@ -22,6 +22,8 @@ internal sealed class SampleLog
             CreateWithLocks(),
             CreateWithTree(),
             CreateWithRegisters(),
+            CreateWithPendingPurge(),
+            CreateWithFullBudget(),
             CreateWithTopic(),
             .. Enumerable.Range(1, GeneratedLogCount).Select(Generate),
         ];
@@ -111,7 +113,39 @@ internal sealed class SampleLog
         log.Append(new ChangeFormatCommand("b", "B{yyyy}/{id}"));
         log.Append(new ClosePeriodCommand("b", "2026"));
         log.Append(new ArchiveNumbersCommand("b", "2026", log.State.Position));
+        return log;
+    }
+
+    /// <summary>Ends with some keys in the key table, and others in archived entries that await their purge.</summary>
+    private static SampleLog CreateWithPendingPurge()
+    {
+        var log = new SampleLog();
+        var date = new DateOnly(2026, 5, 1);
+        log.Append(new CreateRegisterCommand("a", "{series}-{yyyy}-{id}", new PeriodRule(PeriodKind.Year)));
+        log.Append(new IssueNumbersCommand("a", date, Count: 2, IdempotencyKey: "key") { Series = "X" });
+        log.Append(new SetKeyRetentionCommand("a", IdempotencyKeyRules.MinRetentionMs));
+        log.Append(new IssueNumbersCommand("a", date, Count: 4, IdempotencyKey: "key-1") { Series = "X" });
+        log.Append(new IssueNumbersCommand("a", date, Count: 2, IdempotencyKey: "key-2") { Series = "Y" });
+        log.Append(new VoidNumberCommand("a", "X-2026-2", "typo"));
+        log.Append(new VoidNumberCommand("a", "Y-2026-1", "typo"));
+        log.Append(new ArchiveNumbersCommand("a", "2026", log.State.Position));
+        log.Append(new IssueNumbersCommand("a", date, IdempotencyKey: "key-3") { Series = "Y" });
         log.Append(new PurgeArchivedEntriesCommand());
+        log.Append(new IssueNumbersCommand("a", date, Count: 2, IdempotencyKey: "key") { Series = "X" });
+        return log;
+    }
+
+    /// <summary>Ends with a rejected request, and with a void in the reserve.</summary>
+    private static SampleLog CreateWithFullBudget()
+    {
+        var log = new SampleLog();
+        var date = new DateOnly(2026, 5, 1);
+        log.Append(new CreateRegisterCommand("a", "{id}", new PeriodRule(PeriodKind.None)));
+        log.Append(new IssueNumbersCommand("a", date, IdempotencyKey: "key"));
+        log.Append(new SetTopicCommand("t", default));
+        log.Append(new SetMemoryBudgetCommand(log.State.Quotas.TotalUsedBytes));
+        log.Append(new IssueNumbersCommand("a", date));
+        log.Append(new VoidNumberCommand("a", "1", "typo"));
         return log;
     }
 

@@ -22,6 +22,7 @@ internal static class StateExercises
             }
         }
 
+        yield return new PurgeArchivedEntriesCommand();
         foreach (var topic in state.Topics.List("", int.MaxValue))
         {
             _ = state.Topics.ReadPage(topic.Name, default);

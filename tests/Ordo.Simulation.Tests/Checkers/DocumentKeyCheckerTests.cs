@@ -1,0 +1,83 @@
+using Ordo.StateMachine;
+using static Ordo.Simulation.Tests.Checkers.CheckerTestHelpers;
+
+namespace Ordo.Simulation.Tests.Checkers;
+
+public sealed class DocumentKeyCheckerTests
+{
+    private const string CheckerName = nameof(DocumentKeyChecker);
+    private const long RetentionMs = 1000;
+
+    private static readonly DateOnly Date = new(2026, 12, 31);
+    private static readonly NumberTemplate Template = new(Date, "2026-", 1, "");
+    private static readonly IssueNumbersCommand Request = new("i", Date, IdempotencyKey: "k");
+    private static readonly CommandResult Replay = Issue(1, timeMs: 0) with { Replay = ReplaySource.IdempotencyKey };
+
+    private readonly DocumentKeyChecker _checker = new(new SimulationCounters());
+    private ulong _position;
+
+    public DocumentKeyCheckerTests()
+    {
+        Apply(
+            new CreateRegisterCommand("i", "{yyyy}-{id}", new PeriodRule(PeriodKind.Year)),
+            CommandResult.Ok(new SequenceSettings(1, 1, 0, RetentionMs, AlreadyExisted: false))
+        );
+        Apply(Request, Issue(1, timeMs: 0));
+    }
+
+    [Fact]
+    public void Detects_a_second_number_after_the_retention_while_the_entry_exists()
+    {
+        Apply(Request, Replay, RetentionMs);
+        AssertViolation(CheckerName, () => Apply(Request, Issue(2, RetentionMs), RetentionMs));
+    }
+
+    [Fact]
+    public void Detects_a_second_number_after_archiving_during_the_retention()
+    {
+        Archive();
+        Apply(Request, Replay, RetentionMs - 1);
+        AssertViolation(CheckerName, () => Apply(Request, Issue(2, RetentionMs - 1), RetentionMs - 1));
+    }
+
+    [Fact]
+    public void Detects_a_key_that_outlives_both_its_entry_and_the_retention()
+    {
+        Archive();
+        AssertViolation(CheckerName, () => Apply(Request, Replay, RetentionMs));
+        Apply(Request, Issue(2, RetentionMs), RetentionMs);
+    }
+
+    [Fact]
+    public void Detects_a_voided_number_that_is_replayed_as_valid()
+    {
+        Apply(new VoidNumberCommand("i", "2026-1", "typo"), CommandResult.Ok(new VoidedNumber(1, 0, Template)));
+        Archive();
+        Apply(Request, Replay with { Status = CommandStatus.NumberVoided });
+        AssertViolation(CheckerName, () => Apply(Request, Replay));
+    }
+
+    [Fact]
+    public void Detects_a_replay_for_another_date_after_the_retention()
+    {
+        var nextYear = Request with { DocumentDate = Date.AddDays(1) };
+        Apply(nextYear, Replay, RetentionMs - 1);
+        Apply(nextYear, new ReusedIdempotencyKey(RetentionMs, "2026-1").ToResult(), RetentionMs);
+        AssertViolation(CheckerName, () => Apply(nextYear, Replay, RetentionMs));
+    }
+
+    [Fact]
+    public void Detects_a_new_key_that_ignores_a_changed_retention()
+    {
+        Apply(new SetKeyRetentionCommand("i", 2 * RetentionMs), CommandResult.Ok());
+        AssertViolation(CheckerName, () => Apply(Request with { IdempotencyKey = "new" }, Issue(2, timeMs: 0)));
+    }
+
+    private static CommandResult Issue(long id, long timeMs) =>
+        CommandResult.Ok(new IssuedIds(id, id, Step: 1, timeMs + RetentionMs, Template));
+
+    private void Archive() => Apply(new ArchiveNumbersCommand("i", "2026", _position), CommandResult.Ok());
+
+    private void Apply(Command command, CommandResult result, long timeMs = 0) =>
+        _checker.OnCommandApplied(CreateCommandExecution(++_position, command, result: result), timeMs);
+}

@@ -1,0 +1,196 @@
+using Ordo.StateMachine;
+
+namespace Ordo.Simulation;
+
+/// <summary>
+/// Checks the idempotency keys of document numbers. A key is in use until its register entry is archived and its
+/// retention has passed. Until then, it never gets a second number, and a voided number is never replayed as valid.
+/// Afterward, the key is free again.
+/// </summary>
+/// <remarks>
+/// The checker knows only the commands of its own cluster. It ignores the keys that a restored backup contains.
+/// </remarks>
+internal sealed class DocumentKeyChecker(SimulationCounters counters)
+{
+    private readonly Dictionary<string, ModelRegister> _registers = [];
+
+    /// <param name="clusterTimeMs">The cluster time at which the command was executed.</param>
+    public void OnCommandApplied(CommandExecution execution, long clusterTimeMs)
+    {
+        var (command, result) = (execution.Envelope.Command, execution.Result);
+        if (result.Replay == ReplaySource.Session)
+        {
+            return; // The request did not reach the register.
+        }
+
+        if (command is CreateRegisterCommand create && result.Status == CommandStatus.Ok)
+        {
+            var retentionMs = result.GetPayload<SequenceSettings>().KeyRetentionMs;
+            _registers.TryAdd(create.RegisterName, new ModelRegister(create) { RetentionMs = retentionMs });
+        }
+
+        if (!_registers.TryGetValue(command.TargetName, out var register))
+        {
+            return;
+        }
+
+        if (command is IssueNumbersCommand { IdempotencyKey: not null } issue)
+        {
+            CheckRequest(register, issue, execution, clusterTimeMs);
+        }
+        else if (result.Status == CommandStatus.Ok)
+        {
+            UpdateModel(register, command, result);
+        }
+    }
+
+    private void UpdateModel(ModelRegister register, Command command, in CommandResult result)
+    {
+        switch (command)
+        {
+            case SetKeyRetentionCommand change:
+                register.RetentionMs = change.IdempotencyKeyRetentionMs;
+                break;
+            case RemoveSequenceCommand:
+                _registers.Remove(command.TargetName);
+                break;
+            case VoidNumberCommand:
+                register.MarkVoided(result.GetPayload<VoidedNumber>());
+                break;
+            case ArchiveNumbersCommand archive:
+                register.MarkArchived(archive);
+                break;
+        }
+    }
+
+    private void CheckRequest(ModelRegister register, IssueNumbersCommand issue, CommandExecution execution, long nowMs)
+    {
+        var result = execution.Result;
+        if (IsRejectedBeforeExecution(result))
+        {
+            return;
+        }
+
+        if (register.Keys.TryGetValue(issue.IdempotencyKey!, out var key))
+        {
+            var isInUse = !key.IsArchived || nowMs < key.Ids.KeyExpiresAtMs;
+            if (isInUse)
+            {
+                CheckRequestWithUsedKey(register, key, issue, execution, nowMs);
+                return;
+            }
+
+            if (result.IsReplayed || result.Status == CommandStatus.IdempotencyKeyReused)
+            {
+                throw CreateViolation(execution, "its key has expired and its entry is archived");
+            }
+
+            counters.DocumentKeysFreedAndUsedAgain += result.Status == CommandStatus.Ok ? 1 : 0;
+        }
+
+        if (result is { Status: CommandStatus.Ok, IsReplayed: false })
+        {
+            if (result.Ids.KeyExpiresAtMs != nowMs + register.RetentionMs)
+            {
+                throw CreateViolation(execution, $"the retention ends at {nowMs + register.RetentionMs}");
+            }
+
+            register.Keys[issue.IdempotencyKey!] = new ModelKey(result.Ids, execution.Position);
+        }
+    }
+
+    private void CheckRequestWithUsedKey(
+        ModelRegister register,
+        ModelKey key,
+        IssueNumbersCommand issue,
+        CommandExecution execution,
+        long nowMs
+    )
+    {
+        var number = key.Ids.Template!.Format(key.Ids.FirstId);
+        var replayStatus = key.IsVoided ? CommandStatus.NumberVoided : CommandStatus.Ok;
+        var expected = register.IsRetry(key, issue, nowMs)
+            ? CommandResult.FromStatus(replayStatus, key.Ids) with
+            {
+                Replay = ReplaySource.IdempotencyKey,
+            }
+            : new ReusedIdempotencyKey(key.Ids.KeyExpiresAtMs, number).ToResult();
+        if (execution.Result != expected)
+        {
+            throw CreateViolation(execution, $"its key belongs to {number}, so the result must be {expected}");
+        }
+
+        counters.DocumentRetriesAfterRetention += nowMs >= key.Ids.KeyExpiresAtMs ? 1 : 0;
+        counters.DocumentRetriesAfterArchiving += key.IsArchived ? 1 : 0;
+    }
+
+    private static bool IsRejectedBeforeExecution(in CommandResult result) =>
+        result.ExceedsResponseQuota
+        || result.Status
+            is CommandStatus.Unauthenticated
+                or CommandStatus.SessionNotFound
+                or CommandStatus.SessionWindowExceeded
+                or CommandStatus.ResponseDiscarded
+                or CommandStatus.RequestNumberReused
+        || result.Status == CommandResult.Forbidden.Status;
+
+    private static InvariantViolationException CreateViolation(CommandExecution execution, string expectation) =>
+        new(
+            nameof(DocumentKeyChecker),
+            $"{execution.Envelope.Command} returned {execution.Result} at position {execution.Position}, but "
+                + expectation
+        );
+
+    /// <summary>The numbers that a key received, and the position of the command that issued them.</summary>
+    private sealed record ModelKey(IssuedIds Ids, ulong Position)
+    {
+        public DateOnly Date => Ids.Template!.DocumentDate;
+
+        public string Series => Ids.Template!.Series;
+
+        public bool IsVoided { get; set; }
+
+        public bool IsArchived { get; set; }
+    }
+
+    private sealed class ModelRegister(CreateRegisterCommand settings)
+    {
+        public required long RetentionMs { get; set; }
+
+        public Dictionary<string, ModelKey> Keys { get; } = [];
+
+        /// <summary>After the retention, only a request that could have produced the entry counts as a retry.</summary>
+        public bool IsRetry(ModelKey key, IssueNumbersCommand issue, long nowMs)
+        {
+            var couldGetSameDate = settings.IsChronological
+                ? issue.DocumentDate <= key.Date && GetPeriodName(issue.DocumentDate) == GetPeriodName(key.Date)
+                : issue.DocumentDate == key.Date;
+            return issue.Count == key.Ids.LastId - key.Ids.FirstId + 1
+                && issue.Series == key.Series
+                && (nowMs < key.Ids.KeyExpiresAtMs || couldGetSameDate);
+        }
+
+        public void MarkVoided(VoidedNumber voided)
+        {
+            foreach (var key in Keys.Values.Where(key => key.Ids.FirstId <= voided.Id && voided.Id <= key.Ids.LastId))
+            {
+                key.IsVoided |=
+                    key.Series == voided.Template.Series
+                    && GetPeriodName(key.Date) == GetPeriodName(voided.Template.DocumentDate);
+            }
+        }
+
+        public void MarkArchived(ArchiveNumbersCommand archive)
+        {
+            foreach (var key in Keys.Values.Where(key => !key.IsArchived))
+            {
+                key.IsArchived =
+                    key.Position <= archive.ArchivedUpToLogPosition
+                    && (archive.PeriodName.Length == 0 || archive.PeriodName == GetPeriodName(key.Date));
+            }
+        }
+
+        private string GetPeriodName(DateOnly date) =>
+            settings.PeriodRule.GetPeriodName(settings.PeriodRule.GetPeriodStartDate(date));
+    }
+}
