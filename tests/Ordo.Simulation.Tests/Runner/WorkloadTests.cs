@@ -105,20 +105,14 @@ public sealed class WorkloadTests
     /// Returns the next setup command that the members of a real cluster would propose at startup, or null if the state
     /// needs no more setup.
     /// </summary>
-    private static GeneratedRequest? FindPendingSetupRequest(OrdoState state)
+    private static GeneratedRequest? FindPendingSetupRequest(OrdoState state, long budgetBytes)
     {
-        const long topicBytes = 300;
         Command? command = state switch
         {
             { ClusterFeatureLevel: < CounterModule.RequiredFeatureLevel } => new RaiseFeatureLevelCommand(
                 CounterModule.RequiredFeatureLevel
             ),
-            { Quotas.CurrentQuotas.MaxTotalTopicBytes: > topicBytes } => new SetQuotasCommand(
-                Quotas.Default with
-                {
-                    MaxTotalTopicBytes = topicBytes,
-                }
-            ),
+            _ when state.Quotas.BudgetBytes > budgetBytes => new SetMemoryBudgetCommand(budgetBytes),
             _ => null,
         };
         return command is null ? null : new GeneratedRequest(command, SessionRequestId: null, Principal.System);
@@ -128,7 +122,11 @@ public sealed class WorkloadTests
     {
         var random = new SeededRandom(seed);
         var uniquenessChecker = new NumberUniquenessChecker();
-        var generator = new CommandGenerator(random, uniquenessChecker) { IsOnlyWorkload = true };
+        var generator = new CommandGenerator(random, uniquenessChecker)
+        {
+            IsOnlyWorkload = true,
+            MaxBudgetBytes = random.NextInRange(30_000, 150_000),
+        };
         var state = new OrdoState(CounterModule.Modules);
         for (var cluster = 0; cluster < 4; cluster++)
         {
@@ -137,13 +135,14 @@ public sealed class WorkloadTests
                 random,
                 reloadChance: 0.5
             );
+            var keyChecker = new DocumentKeyChecker(new SimulationCounters());
             var backupAfter = random.NextBool(0.25)
                 ? CommandsBetweenRestores
                 : random.NextInRange(1, CommandsBetweenRestores);
             InMemoryBackup? backup = null;
             for (var number = 1; number <= CommandsBetweenRestores; number++)
             {
-                var (command, session, principal) = FindPendingSetupRequest(state)
+                var (command, session, principal) = FindPendingSetupRequest(state, generator.MaxBudgetBytes)
                     ?? generator.GenerateNextRequest(snapshots.NeverReloadedState);
                 var origin = new Origin(new MemberId(1), Incarnation: 1, (ulong)number);
                 var timeMs =
@@ -151,6 +150,7 @@ public sealed class WorkloadTests
                 var bytes = new ByteWriter();
                 CommandCodec.Encode(bytes, origin, timeMs, session, command, wallClockMs: timeMs + 1, principal);
 
+                var usedBefore = state.Quotas.TotalUsedBytes;
                 var result = state.Apply(bytes.WrittenSpan).Result;
                 var execution = new CommandExecution(
                     state.Position,
@@ -160,6 +160,13 @@ public sealed class WorkloadTests
                 generator.RecordOpenedSession(command, result);
                 snapshots.OnCommandApplied(bytes.WrittenSpan, execution, state.Hash);
                 uniquenessChecker.OnCommandApplied(execution);
+                keyChecker.OnCommandApplied(execution, state.ClusterTimeMs);
+                MemoryBudgetChecker.OnCommandApplied(
+                    execution,
+                    usedBefore,
+                    state.Quotas.TotalUsedBytes,
+                    state.Quotas.BudgetBytes
+                );
                 backup = number == backupAfter ? new InMemoryBackup(state) : backup;
             }
 

@@ -35,13 +35,13 @@ internal sealed class ExactlyOnceChecker
 
     /// <summary>
     /// Returns a command's idempotency key and the name of its sequence or topic, or null if it has no key. Topic names
-    /// get the prefix "/", so that they cannot collide with sequence names.
+    /// get the prefix "/", so that they cannot collide with sequence names. The keys of document numbers can
+    /// expire during a run, and are left to <see cref="DocumentKeyChecker"/>.
     /// </summary>
     public static (string Name, string Key)? GetScopedIdempotencyKey(Command command) =>
         command switch
         {
             NextIdsCommand { IdempotencyKey: { } key } next => (next.Name, key),
-            IssueNumbersCommand { IdempotencyKey: { } key } issue => (issue.RegisterName, key),
             PublishCommand { IdempotencyKey: { } key } publish => ("/" + publish.TopicName, key),
             _ => null,
         };
@@ -225,7 +225,7 @@ internal sealed class ExactlyOnceChecker
         }
         else if (
             execution.Result.Status is not (CommandStatus.SessionWindowExceeded or CommandStatus.ResponseDiscarded)
-            && !execution.Result.ExceedsMessageQuota
+            && !execution.Result.ExceedsBudget
             && !execution.Result.ExceedsResponseQuota
             && !_executionsBySessionRequest.TryAdd((request.SessionId, request.RequestNumber), execution)
         )

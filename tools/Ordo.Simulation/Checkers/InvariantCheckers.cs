@@ -20,6 +20,7 @@ internal sealed class InvariantCheckers
     private readonly Func<OrdoState> _createInitialState;
     private readonly OrdoState _referenceState;
     private readonly List<StateEvent> _referenceEvents = [];
+    private readonly DocumentKeyChecker _documentKeyChecker;
     private readonly bool _membersStoreLogOnDisk;
     private Action<CommandExecution>? _onCommandApplied;
 
@@ -31,6 +32,7 @@ internal sealed class InvariantCheckers
     /// </param>
     public InvariantCheckers(
         IReadOnlyList<MemberId> members,
+        SimulationCounters counters,
         bool usesLocalLog,
         RestoredClusterInitialState? restored = null
     )
@@ -40,6 +42,7 @@ internal sealed class InvariantCheckers
         StateConsistencyChecker = new StateConsistencyChecker(_referenceState.Position);
         _membersStoreLogOnDisk = usesLocalLog;
         DurabilityChecker = new DurabilityChecker();
+        _documentKeyChecker = new DocumentKeyChecker(counters);
         MembershipChangeChecker = new MembershipChangeChecker(
             restored?.Configuration.Membership ?? new Membership(members)
         );
@@ -162,6 +165,8 @@ internal sealed class InvariantCheckers
     private void ApplyCommandAndRunCheckers(in RaftEntry entry, Instant now)
     {
         var firstEventIndex = _referenceEvents.Count;
+        var quotas = _referenceState.Quotas;
+        var usedBefore = quotas.TotalUsedBytes;
         var applied = _referenceState.Apply(entry.Command.Span, _referenceEvents);
         if (applied.Outcome != ApplyOutcome.Applied)
         {
@@ -174,6 +179,8 @@ internal sealed class InvariantCheckers
         var execution = new CommandExecution(_referenceState.Position, envelope!, applied.Result);
         LockCheckers?.OnCommandApplied(execution, _referenceEvents[firstEventIndex..], _referenceState, now);
         SnapshotEquivalenceChecker?.OnCommandApplied(entry.Command.Span, execution, _referenceState.Hash);
+        _documentKeyChecker.OnCommandApplied(execution, _referenceState.ClusterTimeMs);
+        MemoryBudgetChecker.OnCommandApplied(execution, usedBefore, quotas.TotalUsedBytes, quotas.BudgetBytes);
         _onCommandApplied?.Invoke(execution);
         if (CommandGenerator.TargetsGeneratedName(execution.Envelope.Command))
         {

@@ -13,6 +13,7 @@ internal sealed class RegisterNumberChecker
     private readonly Dictionary<int, (long Last, DateOnly Date)> _lastNumberByYear = [];
     private readonly HashSet<string> _closedPeriods = [];
     private readonly Dictionary<string, bool> _isVoidByArchivedNumber = [];
+    private readonly Dictionary<string, CommandExecution> _executionsByFirstNumber = [];
 
     public void OnCommandApplied(CommandExecution execution)
     {
@@ -31,6 +32,7 @@ internal sealed class RegisterNumberChecker
                 break;
             case IssueNumbersCommand issue when result.Status == CommandStatus.Ok:
                 OnNumbersIssued(issue, result, execution.Position);
+                _executionsByFirstNumber[result.Ids.Template!.Format(result.Ids.FirstId)] = execution;
                 break;
             case VoidNumberCommand when result.Status == CommandStatus.Ok:
                 var voided = result.GetPayload<VoidedNumber>();
@@ -48,6 +50,19 @@ internal sealed class RegisterNumberChecker
                 _ = close.IsClosed ? _closedPeriods.Add(close.PeriodName) : _closedPeriods.Remove(close.PeriodName);
                 break;
         }
+    }
+
+    /// <summary>Checks that a client received the numbers of its key, and returns the command that issued them.</summary>
+    public CommandExecution CheckResponse(string key, IssuedIds ids)
+    {
+        var number = ids.Template!.Format(ids.FirstId);
+        return
+            _executionsByFirstNumber.TryGetValue(number, out var execution)
+            && execution.Envelope.Command is IssueNumbersCommand issue
+            && issue.IdempotencyKey == key
+            && execution.Result.Ids == ids
+            ? execution
+            : throw CreateViolation($"key {key} returned {ids}, but no command with that key had this result");
     }
 
     /// <summary>Records the contents of an archive before its numbers are removed from the register.</summary>

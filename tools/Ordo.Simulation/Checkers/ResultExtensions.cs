@@ -11,7 +11,8 @@ internal static class ResultExtensions
 
         public PublishedOffsets Offsets => result.GetPayload<PublishedOffsets>();
 
-        public bool ExceedsMessageQuota => result.Payload is ExceededQuota { Resource: QuotaResource.Messages };
+        /// <summary>Whether the command was executed, but its data did not fit.</summary>
+        public bool ExceedsBudget => result.Payload is ExceededQuota { Resource: not QuotaResource.Responses };
 
         public bool ExceedsResponseQuota => result.Payload is ExceededQuota { Resource: QuotaResource.Responses };
     }

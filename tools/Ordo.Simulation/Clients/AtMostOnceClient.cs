@@ -43,6 +43,11 @@ internal sealed class AtMostOnceClient(SimulationWorld world, int number) : Simu
         in CommandResult result
     )
     {
+        if (result.ExceedsBudget)
+        {
+            return; // The command had no effect.
+        }
+
         var checkers = World.Checkers;
         if (outcome == AttemptOutcome.Completed)
         {

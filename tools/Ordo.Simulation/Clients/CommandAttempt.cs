@@ -59,8 +59,15 @@ internal sealed class CommandAttempt(
         counters.CommandsCompleted += outcome == AttemptOutcome.Completed ? 1 : 0;
         counters.CommandsUnavailable += outcome == AttemptOutcome.Unavailable ? 1 : 0;
         counters.CommandsWithUnknownOutcome += outcome == AttemptOutcome.Unknown ? 1 : 0;
-        counters.TopicQuotaRejections += result.ExceedsMessageQuota ? 1 : 0;
         counters.ResultsReplayed += result.IsReplayed ? 1 : 0;
+        if (result.Payload is ExceededQuota quota)
+        {
+            counters.TopicQuotaRejections += quota.Resource == QuotaResource.Messages ? 1 : 0;
+            counters.KeyQuotaRejections += quota.Resource == QuotaResource.Keys ? 1 : 0;
+            counters.RegisterQuotaRejections += quota.Resource == QuotaResource.Registers ? 1 : 0;
+            counters.UserQuotaRejections += quota.Scope == QuotaScope.User ? 1 : 0;
+        }
+
         World.Trace.WriteLine(
             $"#{AttemptId} {command} {sessionRequestId} at M{TargetHost.MemberId}: {outcome} {result.Status} {result.Payload}"
         );

@@ -22,9 +22,9 @@ internal sealed class ConsumerClient(SimulationWorld world, int number, string t
                 PickHost(),
                 new SetTopicCommand(TopicName, PickRetention()),
                 sessionRequestId: null,
-                (_, outcome, _) =>
+                (_, outcome, result) =>
                 {
-                    _isTopicCreated = outcome == AttemptOutcome.Completed;
+                    _isTopicCreated = outcome == AttemptOutcome.Completed && !result.ExceedsBudget;
                     ScheduleNextRequest();
                 }
             );

@@ -4,7 +4,8 @@ namespace Ordo.Simulation;
 
 /// <summary>
 /// A client that requests document numbers while the year changes. It takes the document dates from a skewed clock. The
-/// client sometimes voids a number, archives the register, or temporarily closes the old year.
+/// client sometimes voids a number, archives the register, temporarily closes the old year, changes the key retention,
+/// or repeats an old request. It also proposes the purges that the server would propose.
 /// </summary>
 internal sealed class DocumentNumberingClient : SimulatedClient
 {
@@ -13,13 +14,23 @@ internal sealed class DocumentNumberingClient : SimulatedClient
     private static readonly DateOnly LastDayOfYear = new(2026, 12, 31);
     private static readonly TimeSpan TimeFromStartToNewYear = TimeSpan.FromSeconds(30);
 
+    private static readonly double[] ArchiveChances = [1, 1, 0.2, 0.05];
+
     private readonly TimeSpan _clockOffset;
+
+    /// <summary>All clients of a run share this value. If they rarely archive, entries outlive the retention.</summary>
+    private readonly double _archiveChance;
+
     private readonly List<(IssueNumbersCommand Command, string Text)> _issuedNumbers = [];
     private bool _isRegisterCreated;
     private int _documentCount;
 
     public DocumentNumberingClient(SimulationWorld world, int number)
-        : base(world, number) => _clockOffset = Random.NextInRange(TimeSpan.FromSeconds(-10), TimeSpan.FromSeconds(10));
+        : base(world, number)
+    {
+        _clockOffset = Random.NextInRange(TimeSpan.FromSeconds(-10), TimeSpan.FromSeconds(10));
+        _archiveChance = ArchiveChances[world.CreateNamedRandom("archiving").Next(ArchiveChances.Length)];
+    }
 
     protected override void SendNextRequest()
     {
@@ -32,8 +43,15 @@ internal sealed class DocumentNumberingClient : SimulatedClient
                     new PeriodRule(PeriodKind.Year),
                     IsChronological: true
                 ),
-                _ => _isRegisterCreated = true
+                result => _isRegisterCreated = result.Status == CommandStatus.Ok
             );
+            return;
+        }
+
+        var state = PickHost().ProcessWithStartedMember?.Member?.State;
+        if (state is { Registers.HasEntriesToPurge: true } && Random.NextBool(0.3))
+        {
+            SendCommandWithoutRetry(new PurgeArchivedEntriesCommand(), _ => { });
             return;
         }
 
@@ -56,7 +74,7 @@ internal sealed class DocumentNumberingClient : SimulatedClient
                     startPosition: 0
                 );
                 break;
-            case 3:
+            case 3 when Random.NextBool(_archiveChance):
                 ReadAndArchiveNumbers();
                 break;
             case 4 when Random.NextBool(0.2):
@@ -66,6 +84,13 @@ internal sealed class DocumentNumberingClient : SimulatedClient
                     continuation: () =>
                         SendCommandWithoutRetry(new ClosePeriodCommand(RegisterName, "2026", IsClosed: false), _ => { })
                 );
+                break;
+            case 5 when Random.NextBool(0.2):
+                var retentionMs = Random.NextInRange(1000, Random.NextBool(0.8) ? 5000 : 100_000);
+                SendCommandWithoutRetry(new SetKeyRetentionCommand(RegisterName, retentionMs), _ => { });
+                break;
+            case 6 or 7 when _issuedNumbers.Count > 0:
+                IssueNumbersWithRetries(_issuedNumbers[Random.Next(_issuedNumbers.Count)].Command, startPosition: 0);
                 break;
             default:
                 IssueNumbersWithRetries(
@@ -87,8 +112,8 @@ internal sealed class DocumentNumberingClient : SimulatedClient
             : LastDayOfYear.AddDays(1);
 
     /// <summary>
-    /// Requests document numbers, and retries until a result arrives. The same idempotency key must return the same
-    /// numbers even if the date changes.
+    /// Requests document numbers, and retries until a result arrives. A retry may have a later date than the first
+    /// attempt.
     /// </summary>
     /// <param name="startPosition">
     /// The value of <c>LinearizabilityChecker.HighestAcknowledgedPosition</c> before the first attempt. Pass 0 when
@@ -111,11 +136,7 @@ internal sealed class DocumentNumberingClient : SimulatedClient
 
             if (result.Status == CommandStatus.Ok)
             {
-                var execution = World.Checkers.ExactlyOnceChecker.CheckResponse(
-                    RegisterName,
-                    command.IdempotencyKey!,
-                    result
-                );
+                var execution = World.Checkers.RegisterNumberChecker.CheckResponse(command.IdempotencyKey!, result.Ids);
                 World.Checkers.LinearizabilityChecker.OnCommandCompleted(
                     startPosition,
                     execution.Position,
@@ -155,7 +176,8 @@ internal sealed class DocumentNumberingClient : SimulatedClient
                 return () =>
                 {
                     World.Checkers.RegisterNumberChecker.OnArchiveWritten(numbers);
-                    SendArchiveCommand(new ArchiveNumbersCommand(RegisterName, "", cursor.AsOfLogPosition));
+                    var periodName = Random.NextBool(0.8) ? "" : $"{GetLocalDate().Year}";
+                    SendArchiveCommand(new ArchiveNumbersCommand(RegisterName, periodName, cursor.AsOfLogPosition));
                 };
             },
             ScheduleNextRequest,

@@ -70,7 +70,7 @@ internal sealed class IdempotencyKeyClient(SimulationWorld world, int number) : 
     private void OnAttemptCompleted(Request request, AttemptOutcome outcome, in CommandResult result)
     {
         request.AttemptsInFlight--;
-        var isQuotaExceeded = result.ExceedsMessageQuota;
+        var isQuotaExceeded = result.ExceedsBudget;
         request.MayHaveBeenApplied |= outcome != AttemptOutcome.Unavailable && !isQuotaExceeded;
         if (outcome == AttemptOutcome.Completed && !isQuotaExceeded)
         {

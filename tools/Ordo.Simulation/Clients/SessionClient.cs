@@ -167,7 +167,7 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
             return;
         }
 
-        if (result.ExceedsMessageQuota)
+        if (result.ExceedsBudget)
         {
             return; // The command had no effect, and its result is not stored.
         }

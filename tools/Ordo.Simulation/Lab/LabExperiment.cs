@@ -1,6 +1,5 @@
 using Ordo.Primitives;
 using Ordo.Replication;
-using Ordo.StateMachine;
 
 namespace Ordo.Simulation;
 
@@ -118,7 +117,6 @@ internal sealed class LabExperiment
             HasTopicClients = true,
             HasRollingUpgrade = false,
             HasIdleSessions = false,
-            BudgetBytes = MemoryBudget.DefaultBytes,
             FaultTheme = FaultTheme.FromName("all"),
         };
 }

@@ -63,7 +63,7 @@ internal sealed partial class CommandGenerator
             )),
             (2, _ => GenerateCreateSequence()),
             (2, _ => new RemoveSequenceCommand(PickTemporarySequenceName())),
-            (2, _ => new SetKeyRetentionCommand(PickSequenceName(), _random.NextInRange(1000, 5000))),
+            (4, _ => new SetKeyRetentionCommand(PickSequenceName(), _random.NextInRange(1000, 5000))),
             (1, _ => new SetAutoCreateCommand(IsEnabled: !IsOnlyWorkload || _random.NextBool(0.7))),
             (1, _ => new OpenSessionCommand()),
             (1, _ => new CloseSessionCommand(PickSessionId())),
@@ -113,14 +113,15 @@ internal sealed partial class CommandGenerator
             (2, _ => GenerateCreateRegisterWithRareSettings()),
             (10, _ => GenerateChangeFormat()),
             (20, _ => GenerateIssueNumbers()),
+            (6, _ => GenerateRepeatedIssueNumbers()),
             (10, GenerateVoidLastNumberCommand),
             (3, state =>
                 GenerateRegisterPeriodCommand(state, (name, period) =>
                     new ClosePeriodCommand(name, period, _random.NextBool(0.5))
                 )
             ),
-            (1, state => new ArchiveNumbersCommand(PickRegisterName(), "", state.Position - (ulong)_random.Next(2))),
-            (1, state =>
+            (2, state => new ArchiveNumbersCommand(PickRegisterName(), "", state.Position - (ulong)_random.Next(2))),
+            (2, state =>
                 GenerateRegisterPeriodCommand(state, (name, period) =>
                     new ArchiveNumbersCommand(name, period, state.Position)
                 )
@@ -140,6 +141,9 @@ internal sealed partial class CommandGenerator
     /// sequences, on which the other simulated clients rely.
     /// </summary>
     public bool IsOnlyWorkload { get; set; }
+
+    /// <summary>The largest memory budget that the generated commands set.</summary>
+    public long MaxBudgetBytes { get; init; } = MemoryBudget.DefaultBytes;
 
     /// <summary>Returns whether a command targets one of the sequences or topics that this generator uses.</summary>
     public static bool TargetsGeneratedName(Command command) =>
@@ -196,12 +200,9 @@ internal sealed partial class CommandGenerator
         return _random.NextBool(0.8) ? _principals[^1] : _principals[_random.Next(_principals.Count)];
     }
 
-    /// <summary>
-    /// Generates a command that changes the memory budget. The budget stays high enough for the other simulated
-    /// clients, which do not expect quota rejections.
-    /// </summary>
+    /// <summary>Generates a command that may lower the budget below the current usage, or raise it again.</summary>
     private SetMemoryBudgetCommand GenerateSetMemoryBudget() =>
-        new(_random.NextInRange(MemoryBudget.DefaultBytes / 2, MemoryBudget.DefaultBytes), _random.NextBool(0.5));
+        new(_random.NextInRange(MaxBudgetBytes * 3 / 4, MaxBudgetBytes), OnlyIfLower: _random.NextBool(0.5));
 
     private int PickIdCount() => PickOneOf(1, 1, 1, 1, 2, 3);
 
@@ -341,6 +342,13 @@ internal sealed partial class CommandGenerator
         return _generatedIssueNumbersCommands[^1];
     }
 
+    /// <summary>Repeats a request with an idempotency key. The key may have expired, or its entry be archived.</summary>
+    private IssueNumbersCommand GenerateRepeatedIssueNumbers()
+    {
+        var earlier = _generatedIssueNumbersCommands.Where(command => command.IdempotencyKey is not null).ToArray();
+        return earlier.Length > 0 ? PickOneOf(earlier) : GenerateIssueNumbers();
+    }
+
     /// <summary>
     /// Generates a command that voids the newest number in one period of a register. This can leave the period with
     /// only voided numbers. That case needs testing, because a format change must leave such a period out.
@@ -397,7 +405,7 @@ internal sealed partial class CommandGenerator
             OnlyIfNoUsers: _random.NextBool(0.1)
         )
         {
-            QuotaPercent = PickOneOf(0, 1),
+            QuotaPercent = PickOneOf(0, 1, 20, 100),
         };
     }
 

@@ -16,18 +16,19 @@ internal sealed class CounterModule(ModuleServices services) : StateModule, ICou
 
     /// <summary>The state machine's production modules, plus the counter module.</summary>
     public static ModuleSet Modules { get; } =
-        OrdoModules
-            .Default.With(RequiredFeatureLevel, services => new CounterModule(services))
-            .WithLimits(SmallSessionLimits);
+        OrdoModules.Default.With(RequiredFeatureLevel, services => new CounterModule(services)).WithLimits(SmallLimits);
 
-    /// <summary>Limits that let a few clients cause the eviction and throttling of sessions.</summary>
-    private static StateLimits SmallSessionLimits =>
+    /// <summary>
+    /// Limits that let a few clients cause the eviction and throttling of sessions, and purges of several commands.
+    /// </summary>
+    private static StateLimits SmallLimits =>
         new()
         {
             MaxSessions = 8,
             MaxStoredResponses = 10,
             GuaranteedSessionBytesPerUser = 512,
             SessionIdleAfterMs = 500,
+            MaxEntriesPurgedPerCommand = 3,
         };
 
     public override string SectionName => "counter";

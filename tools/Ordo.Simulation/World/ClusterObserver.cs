@@ -86,6 +86,7 @@ internal sealed class ClusterObserver(SimulationWorld world)
 
         var raft = recovered.RaftState;
         world.Counters.RestartsFromSnapshot += raft.SnapshotIndex.Value > 0 ? 1 : 0;
+        world.Counters.RestartsDuringPurge += recovered.StateMachineState.Registers.HasEntriesToPurge ? 1 : 0;
         _observedMembers[process.MemberId] = new ObservedMemberState();
         _checkers.DurabilityChecker.OnMemberRecovered(
             process.MemberIdWithGeneration,

@@ -1,5 +1,6 @@
 using Ordo.Primitives;
 using Ordo.Replication;
+using Ordo.StateMachine;
 
 namespace Ordo.Simulation;
 
@@ -93,6 +94,7 @@ internal sealed class SimulatedSnapshotWorker
                 break;
             case SnapshotInstalledInput installed:
                 counters.SnapshotsInstalled++;
+                counters.SnapshotsInstalledDuringPurge += installed.State.Registers.HasEntriesToPurge ? 1 : 0;
                 _world.Trace.WriteLine($"M{_memberProcess.MemberId} has the leader's snapshot at {installed.Index}");
                 _world.Observer.OnSnapshotInstalled(_memberProcess, installed.Index);
                 break;

@@ -40,6 +40,9 @@ internal sealed class SimulationCounters
     public long LinearizableReadsSucceeded;
     public long LocalReads;
     public long TopicQuotaRejections;
+    public long KeyQuotaRejections;
+    public long RegisterQuotaRejections;
+    public long UserQuotaRejections;
     public long RequestsThrottled;
     public long RequestsInEvictedSessions;
     public long ExecutedRequestsRetriedAfterEviction;
@@ -49,6 +52,11 @@ internal sealed class SimulationCounters
     public long CheckpointsSaved;
     public long CheckpointsLoaded;
     public long NumbersArchived;
+    public long RestartsDuringPurge;
+    public long SnapshotsInstalledDuringPurge;
+    public long DocumentRetriesAfterRetention;
+    public long DocumentRetriesAfterArchiving;
+    public long DocumentKeysFreedAndUsedAgain;
     public long ReadsDuringLeaderFault;
     public long ReadsAfterLeaderFault;
     public long LeasesExpired;

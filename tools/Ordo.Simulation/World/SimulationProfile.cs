@@ -101,10 +101,13 @@ internal sealed record SimulationProfile
     public required bool HasRollingUpgrade { get; init; }
 
     /// <summary>
-    /// The memory budget that the members support. Some seeds use a small value, so that the cluster deletes old
-    /// messages or rejects requests.
+    /// A memory budget that the clients can fill, or null for the default. The cluster then deletes old messages and
+    /// rejects requests.
     /// </summary>
-    public required long BudgetBytes { get; init; }
+    public long? SmallBudgetBytes { get; init; }
+
+    /// <summary>The budget that the members support. The checkers for locks and the tree expect enough space.</summary>
+    public long BudgetBytes => SmallBudgetBytes is { } small && !HasLockClients ? small : MemoryBudget.DefaultBytes;
 
     /// <summary>Whether clients sometimes abandon their sessions, or acknowledge responses while idle.</summary>
     public bool HasIdleSessions { get; init; } = true;
@@ -178,7 +181,7 @@ internal sealed record SimulationProfile
             MaxAppliedEntriesPerStep = random.NextBool(0.3) ? (int)random.NextInRange(1, 20) : 4096,
             HasTopicClients = random.NextBool(0.5),
             HasRollingUpgrade = random.NextBool(0.3),
-            BudgetBytes = MemoryBudget.DefaultBytes,
+            SmallBudgetBytes = random.NextBool(0.5) ? random.NextInRange(20_000, 120_000) : null,
             HasRandomCommandClients = random.NextBool(0.4) || theme.StressesLocks,
             HasLockClients = random.NextBool(0.25) || theme.StressesLocks,
             MaxWorkPerStep = random.NextBool(0.5) ? random.NextInRange(1, 8_000) : MemberOptions.DefaultMaxWorkPerStep,

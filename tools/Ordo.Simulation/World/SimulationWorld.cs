@@ -53,7 +53,7 @@ internal sealed partial class SimulationWorld
         Trace = new SimulationTrace(trace, EventQueue);
         Profile = profile;
         MemberIds = [.. Enumerable.Range(1, Profile.MemberCount).Select(number => new MemberId(number))];
-        Checkers = new InvariantCheckers(MemberIds, usesLocalLog: externalLogBackend is null, restored)
+        Checkers = new InvariantCheckers(MemberIds, Counters, usesLocalLog: externalLogBackend is null, restored)
         {
             LockCheckers = profile.HasLockClients ? new LockCheckers(Counters) : null,
         };
@@ -159,7 +159,10 @@ internal sealed partial class SimulationWorld
         var readinessProber = new ReadinessProber(this);
         readinessProber.Start();
         var uniquenessChecker = new NumberUniquenessChecker();
-        var generator = new CommandGenerator(CreateNamedRandom("generated commands"), uniquenessChecker);
+        var generator = new CommandGenerator(CreateNamedRandom("generated commands"), uniquenessChecker)
+        {
+            MaxBudgetBytes = Profile.BudgetBytes,
+        };
         if (Profile.HasRandomCommandClients)
         {
             StartRandomCommandClients(generator, uniquenessChecker);
