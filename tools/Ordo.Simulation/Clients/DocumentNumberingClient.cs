@@ -14,23 +14,31 @@ internal sealed class DocumentNumberingClient : SimulatedClient
     private static readonly DateOnly LastDayOfYear = new(2026, 12, 31);
     private static readonly TimeSpan TimeFromStartToNewYear = TimeSpan.FromSeconds(30);
 
-    private static readonly double[] ArchiveChances = [1, 1, 0.2, 0.05];
+    private static readonly int[] ArchiveIntervals = [1, 1, 5, 20];
 
     private readonly TimeSpan _clockOffset;
 
-    /// <summary>All clients of a run share this value. If they rarely archive, entries outlive the retention.</summary>
-    private readonly double _archiveChance;
+    /// <summary>
+    /// The client archives on only one of this many occasions. All clients of a run have the same value. If it is high,
+    /// entries outlive the retention.
+    /// </summary>
+    private readonly int _archiveInterval;
 
     private readonly List<(IssueNumbersCommand Command, string Text)> _issuedNumbers = [];
     private bool _isRegisterCreated;
     private int _documentCount;
+    private int _archiveOccasionCount;
 
     public DocumentNumberingClient(SimulationWorld world, int number)
         : base(world, number)
     {
         _clockOffset = Random.NextInRange(TimeSpan.FromSeconds(-10), TimeSpan.FromSeconds(10));
-        _archiveChance = ArchiveChances[world.CreateNamedRandom("archiving").Next(ArchiveChances.Length)];
+        _archiveInterval = StressesKeys
+            ? ArchiveIntervals[world.CreateNamedRandom("archiving").Next(ArchiveIntervals.Length)]
+            : 1;
     }
+
+    private bool StressesKeys => World.Profile.StressesDocumentKeys;
 
     protected override void SendNextRequest()
     {
@@ -48,8 +56,7 @@ internal sealed class DocumentNumberingClient : SimulatedClient
             return;
         }
 
-        var state = PickHost().ProcessWithStartedMember?.Member?.State;
-        if (state is { Registers.HasEntriesToPurge: true } && Random.NextBool(0.3))
+        if (StressesKeys && ShouldPurge())
         {
             SendCommandWithoutRetry(new PurgeArchivedEntriesCommand(), _ => { });
             return;
@@ -74,7 +81,7 @@ internal sealed class DocumentNumberingClient : SimulatedClient
                     startPosition: 0
                 );
                 break;
-            case 3 when Random.NextBool(_archiveChance):
+            case 3 when ++_archiveOccasionCount % _archiveInterval == 0:
                 ReadAndArchiveNumbers();
                 break;
             case 4 when Random.NextBool(0.2):
@@ -85,11 +92,11 @@ internal sealed class DocumentNumberingClient : SimulatedClient
                         SendCommandWithoutRetry(new ClosePeriodCommand(RegisterName, "2026", IsClosed: false), _ => { })
                 );
                 break;
-            case 5 when Random.NextBool(0.2):
+            case 5 when StressesKeys && Random.NextBool(0.2):
                 var retentionMs = Random.NextInRange(1000, Random.NextBool(0.8) ? 5000 : 100_000);
                 SendCommandWithoutRetry(new SetKeyRetentionCommand(RegisterName, retentionMs), _ => { });
                 break;
-            case 6 or 7 when _issuedNumbers.Count > 0:
+            case 6 or 7 when StressesKeys && _issuedNumbers.Count > 0:
                 IssueNumbersWithRetries(_issuedNumbers[Random.Next(_issuedNumbers.Count)].Command, startPosition: 0);
                 break;
             default:
@@ -105,6 +112,10 @@ internal sealed class DocumentNumberingClient : SimulatedClient
                 break;
         }
     }
+
+    private bool ShouldPurge() =>
+        PickHost().ProcessWithStartedMember?.Member?.State is { Registers.HasEntriesToPurge: true }
+        && Random.NextBool(0.3);
 
     private DateOnly GetLocalDate() =>
         World.EventQueue.Now - default(Primitives.Instant) + _clockOffset < TimeFromStartToNewYear
@@ -176,7 +187,7 @@ internal sealed class DocumentNumberingClient : SimulatedClient
                 return () =>
                 {
                     World.Checkers.RegisterNumberChecker.OnArchiveWritten(numbers);
-                    var periodName = Random.NextBool(0.8) ? "" : $"{GetLocalDate().Year}";
+                    var periodName = StressesKeys && Random.NextBool(0.2) ? $"{GetLocalDate().Year}" : "";
                     SendArchiveCommand(new ArchiveNumbersCommand(RegisterName, periodName, cursor.AsOfLogPosition));
                 };
             },

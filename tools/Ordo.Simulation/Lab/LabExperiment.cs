@@ -117,6 +117,7 @@ internal sealed class LabExperiment
             HasTopicClients = true,
             HasRollingUpgrade = false,
             HasIdleSessions = false,
+            StressesDocumentKeys = false,
             FaultTheme = FaultTheme.FromName("all"),
         };
 }

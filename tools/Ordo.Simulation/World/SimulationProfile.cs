@@ -112,6 +112,9 @@ internal sealed record SimulationProfile
     /// <summary>Whether clients sometimes abandon their sessions, or acknowledge responses while idle.</summary>
     public bool HasIdleSessions { get; init; } = true;
 
+    /// <summary>Whether document clients change the key retention, repeat old requests and propose purges.</summary>
+    public bool StressesDocumentKeys { get; init; } = true;
+
     /// <summary>
     /// Whether the run includes clients that send random commands of every kind and take backups. The simulator later
     /// restores new clusters from those backups.
