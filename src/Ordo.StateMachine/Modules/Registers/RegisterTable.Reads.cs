@@ -46,10 +46,16 @@ internal sealed partial class RegisterTable
         );
     }
 
-    public (string Name, int SeriesCount)? FindRegisterWithMostSeries() =>
-        AllRegisters.MaxBy(static register => register.Series.Count) is { Series.Count: > 0 } fullest
-            ? (fullest.Row.RegisterName, fullest.Series.Count)
-            : null;
+    public (string Name, int SeriesCount)? FindRegisterWithMostSeries()
+    {
+        // The name breaks ties, because the order of the registers differs between members.
+        var fullest = AllRegisters
+            .Where(static register => register.Series.Count > 0)
+            .OrderByDescending(static register => register.Series.Count)
+            .ThenBy(static register => register.Row.RegisterName, StringComparer.Ordinal)
+            .FirstOrDefault();
+        return fullest is null ? null : (fullest.Row.RegisterName, fullest.Series.Count);
+    }
 
     public CommandResult Preview(string name, DateOnly date, string series)
     {
