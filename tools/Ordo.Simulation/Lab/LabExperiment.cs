@@ -1,6 +1,5 @@
 using Ordo.Primitives;
 using Ordo.Replication;
-using Ordo.StateMachine;
 
 namespace Ordo.Simulation;
 
@@ -118,7 +117,7 @@ internal sealed class LabExperiment
             HasTopicClients = true,
             HasRollingUpgrade = false,
             HasIdleSessions = false,
-            TopicQuotaBytes = Quotas.Default.MaxTotalTopicBytes,
+            StressesDocumentKeys = false,
             FaultTheme = FaultTheme.FromName("all"),
         };
 }

@@ -101,13 +101,19 @@ internal sealed record SimulationProfile
     public required bool HasRollingUpgrade { get; init; }
 
     /// <summary>
-    /// The total bytes that all topics may hold. Some seeds use a small value, so that the cluster deletes old messages
-    /// or rejects new ones.
+    /// A memory budget that the clients can fill, or null for the default. The cluster then deletes old messages and
+    /// rejects requests.
     /// </summary>
-    public required long TopicQuotaBytes { get; init; }
+    public long? SmallBudgetBytes { get; init; }
+
+    /// <summary>The budget that the members support. The checkers for locks and the tree expect enough space.</summary>
+    public long BudgetBytes => SmallBudgetBytes is { } small && !HasLockClients ? small : MemoryBudget.DefaultBytes;
 
     /// <summary>Whether clients sometimes abandon their sessions, or acknowledge responses while idle.</summary>
     public bool HasIdleSessions { get; init; } = true;
+
+    /// <summary>Whether document clients change the key retention, repeat old requests and propose purges.</summary>
+    public bool StressesDocumentKeys { get; init; } = true;
 
     /// <summary>
     /// Whether the run includes clients that send random commands of every kind and take backups. The simulator later
@@ -178,7 +184,7 @@ internal sealed record SimulationProfile
             MaxAppliedEntriesPerStep = random.NextBool(0.3) ? (int)random.NextInRange(1, 20) : 4096,
             HasTopicClients = random.NextBool(0.5),
             HasRollingUpgrade = random.NextBool(0.3),
-            TopicQuotaBytes = random.NextBool(0.5) ? random.NextInRange(1_500, 8_000) : 1_000_000,
+            SmallBudgetBytes = random.NextBool(0.5) ? random.NextInRange(20_000, 120_000) : null,
             HasRandomCommandClients = random.NextBool(0.4) || theme.StressesLocks,
             HasLockClients = random.NextBool(0.25) || theme.StressesLocks,
             MaxWorkPerStep = random.NextBool(0.5) ? random.NextInRange(1, 8_000) : MemberOptions.DefaultMaxWorkPerStep,
@@ -202,7 +208,7 @@ internal sealed record SimulationProfile
             MaxPendingCommands = MaxPendingCommands,
             MaxWorkPerStep = MaxWorkPerStep,
             MaxWorkInFlight = MaxWorkInFlight,
-            QuotaCapacity = Quotas.Default with { MaxTotalTopicBytes = TopicQuotaBytes },
+            MaxBudgetBytes = BudgetBytes,
             MaxForwardedBatchBytes = Math.Max(MaxAppendBytes, MaxCommandBytes),
             RaftOptions = new RaftOptions
             {
