@@ -138,7 +138,8 @@ internal static class StateReads
 
     private static string DescribeRegisterAsText(IStateView state, SeededRandom random) =>
         state.Registers.DescribeRegister(PickSequenceName(state, random)) is { } register
-            ? $"{register.PeriodRule} {JoinWithCommas(register.Formats)} {JoinWithCommas(register.Periods)}"
+            ? $"{register.PeriodRule} {JoinWithCommas(register.Formats)} {JoinWithCommas(register.Periods)} "
+                + JoinWithCommas(register.UnarchivedPeriods)
             : "";
 
     private static string PreviewAsText(IStateView state, SeededRandom random)
