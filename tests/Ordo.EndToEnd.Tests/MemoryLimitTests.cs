@@ -9,7 +9,7 @@ namespace Ordo.EndToEnd.Tests;
 public sealed class MemoryLimitTests
 {
     [Fact]
-    public async Task Topic_quota_is_reached_before_the_heap_limit_and_survives_a_restart()
+    public async Task Budget_is_reached_before_the_heap_limit_and_survives_a_restart()
     {
         var cancellation = TestContext.Current.CancellationToken;
         using var folder = new TemporaryFolder();
@@ -30,8 +30,8 @@ public sealed class MemoryLimitTests
                 await TestChildProcess.RunOrdoAsync(folder.Path, "cluster", "init", "--server", api.ApiAddress)
             ).AssertSuccess();
 
-            // The member must start rejecting messages before 400 have been published. The size of 400 messages would
-            // exceed both the default topic quota of 256 MiB and the heap limit.
+            // The member must start rejecting messages before 400 have been published. The size of 400 messages is
+            // close to the heap limit.
             var attempts = 0;
             while (!await IsRejectedAsFullAsync())
             {
@@ -47,8 +47,8 @@ public sealed class MemoryLimitTests
             Assert.True(await IsRejectedAsFullAsync(), "The restarted member must still enforce the quota.");
             Assert.InRange(
                 (await api.SendAsync(HttpMethod.Get, "v1/topics/t")).BodyJson.GetProperty("last").GetInt64(),
-                30,
-                34
+                66,
+                68
             );
         }
 
@@ -76,7 +76,7 @@ public sealed class MemoryLimitTests
     }
 
     [Fact]
-    public async Task Quota_for_keys_grows_beyond_a_gibibyte_if_all_members_have_large_heaps()
+    public async Task Budget_grows_beyond_a_gibibyte_if_all_members_have_large_heaps()
     {
         using var folder = new TemporaryFolder();
         var basePort = MemberPorts.AllocateBasePort(3);
@@ -92,7 +92,7 @@ public sealed class MemoryLimitTests
         );
 
         await Eventually.TrueAsync("the quota has grown", async () =>
-            (await client.Admin.ListQuotasAsync()).Any(quota => quota is { Resource: "keys", MaxBytes: > 1 << 30 })
+            (await client.Admin.ListQuotasAsync()).Any(quota => quota is { Resource: "memory", MaxBytes: > 1 << 30 })
         );
     }
 }
