@@ -19,6 +19,7 @@ internal sealed record MutationTarget(string Name, string Project, string[] Slow
                 "Every_number_is_issued_once_and_accounted_for",
                 "Incremental_hash_equals_the_recomputed_hash",
                 "No_text_repeats_across_series",
+                "RegisterFootprintTests",
                 "Rejects_a_snapshot_with_any_flipped_bit",
                 "Series_are_limited_and_count_against_the_quota",
                 "Size_estimate",
