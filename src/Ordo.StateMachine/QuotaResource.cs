@@ -10,8 +10,7 @@ public enum QuotaResource
     Keys,
 
     /// <summary>
-    /// The registers of document numbers, with their periods, formats, voids and idempotency keys. Only the entries
-    /// count as records.
+    /// The registers of document numbers, with their periods, formats and voids. Only the entries count as records.
     /// </summary>
     Registers,
 
@@ -38,4 +37,7 @@ public enum QuotaResource
 
     /// <summary>The voids that were recorded while their user had no space left in the budget.</summary>
     VoidReserve,
+
+    /// <summary>The idempotency keys of archived document numbers, until their retention ends.</summary>
+    ArchivedKeys,
 }

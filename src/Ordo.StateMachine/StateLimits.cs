@@ -49,7 +49,7 @@ public sealed record StateLimits
     /// </summary>
     public long SessionIdleAfterMs { get; init; } = 5_000;
 
-    /// <summary>The maximum number of sessions that one command evicts to free one quota.</summary>
+    /// <summary>The maximum number of sessions that one command evicts to free their responses.</summary>
     public int MaxSessionsEvictedPerCommand { get; init; } = 16;
 
     /// <summary>

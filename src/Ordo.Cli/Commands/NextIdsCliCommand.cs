@@ -28,7 +28,7 @@ internal static class NextIdsCliCommand
         {
             Description =
                 "An idempotency key. Repeating the command with the same key prints the same IDs. By default, keys "
-                + "are kept for 7 days.",
+                + "are kept for 7 days, and the key of a document number also until that number is archived.",
             HelpName = "KEY",
             CustomParser = CliOptions.CreateValidatingParser(IdempotencyKeyRules.Validate),
         };

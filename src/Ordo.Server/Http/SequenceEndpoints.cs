@@ -277,7 +277,8 @@ internal sealed record NextBody(
         "Whether to create the sequence if it does not exist. The default is true. The new sequence starts at 1 "
         + "and counts up by 1.";
     public const string KeyHelp =
-        "An idempotency key. Until the key expires, a retry with the same key receives the original result.";
+        "An idempotency key. A retry with the same key receives the original result during the key retention, and for "
+        + "a document number until that number is archived.";
     public const string DateHelp = "The date of the document. A sequence with a format requires it.";
     public const string SeriesHelp =
         "The series whose counter to use, such as a branch. A format with {series} requires it.";
@@ -303,7 +304,7 @@ internal sealed record NextResponse(
             + "you requested."
     )]
         string? Date = null,
-    [property: Description("When the idempotency key expires, in UTC. Present only if the request had a key.")]
+    [property: Description("When the key's retention ends, in UTC. Present only if the request had a key.")]
         string? KeyExpires = null,
     [property: Description("The series of the numbers. Present only if the format has a series.")] string? Series = null
 )

@@ -391,7 +391,8 @@ internal static class CommandErrors
                 "There is a newer checkpoint. Load the newer checkpoint instead of saving this one."
             ),
             CommandStatus.CheckpointTooLarge => OperationError.Invalid(
-                $"The checkpoint is too large. Save at most {TopicRules.MaxCheckpointBytes} bytes."
+                $"The checkpoint is too large. Save at most {TopicRules.MaxCheckpointBytes} bytes, in at most "
+                    + $"{TopicRules.MaxCheckpointParts} parts."
             ),
             CommandStatus.CheckpointIncomplete => new(
                 OrdoErrorCode.CheckpointIncomplete,
@@ -403,7 +404,8 @@ internal static class CommandErrors
     private static OrdoErrorCode GetQuotaErrorCode(QuotaResource resource) =>
         resource switch
         {
-            QuotaResource.Registers or QuotaResource.VoidReserve => OrdoErrorCode.RegisterQuotaExceeded,
+            QuotaResource.Registers or QuotaResource.VoidReserve or QuotaResource.ArchivedKeys =>
+                OrdoErrorCode.RegisterQuotaExceeded,
             QuotaResource.Leases => OrdoErrorCode.LeaseQuotaExceeded,
             QuotaResource.Locks => OrdoErrorCode.LockQuotaExceeded,
             QuotaResource.Tree => OrdoErrorCode.TreeQuotaExceeded,

@@ -57,7 +57,6 @@ internal static class RegisterOperations
             NumberTooLong,
             NumberVoided,
             IdempotencyKeyReused,
-            KeyQuotaExceeded,
             RegisterQuotaExceeded,
         ],
     };

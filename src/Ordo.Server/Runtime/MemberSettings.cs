@@ -53,7 +53,7 @@ public record MemberSettings
     /// <summary>
     /// How often the cluster deletes empty container nodes and expired TTL nodes (<c>tree:sweepIntervalMs</c>).
     /// </summary>
-    /// <remarks>100 ms to 60 s. Default 2 s.</remarks>
+    /// <remarks>100 ms to 60 s. Default 2 s. The same sweep frees the memory of large archives.</remarks>
     [Setting("tree:sweepIntervalMs"), Milliseconds(100, 60_000)]
     public TimeSpan TreeSweepInterval { get; set; } = TimeSpan.FromSeconds(2);
 

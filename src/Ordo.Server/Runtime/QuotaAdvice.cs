@@ -118,6 +118,7 @@ internal static class QuotaAdvice
             QuotaResource.Registers =>
                 $"If numbers remain in the registers, archive them with {Archive}. Archiving frees neither unexpired "
                     + "idempotency keys nor the record of each period.",
+            QuotaResource.ArchivedKeys => $"These keys are freed when their retention ends. {ShortenKeyRetention}",
             QuotaResource.VoidReserve => $"Archive the periods that have void numbers with {Archive}.",
             QuotaResource.Sessions => "Reuse clients, and close sessions that are no longer needed.",
             QuotaResource.Responses =>
@@ -145,6 +146,7 @@ internal static class QuotaAdvice
             QuotaResource.Sequences => "sequences",
             QuotaResource.Keys => "idempotency keys",
             QuotaResource.Registers => "document numbers",
+            QuotaResource.ArchivedKeys => "idempotency keys of archived numbers",
             QuotaResource.VoidReserve => "voids",
             QuotaResource.Sessions => "client sessions",
             QuotaResource.Responses => "stored responses",

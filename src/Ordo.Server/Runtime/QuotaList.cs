@@ -83,13 +83,16 @@ internal static class QuotaList
         };
         yield return memory;
 
-        var lowPriorityBytes = quotas.GetMaxBytes(QuotaResource.Messages, user);
-        if (Resources.Any(HasLowPriorityData))
+        if (
+            Resources.Any(resource =>
+                MemoryBudget.HasLowPriority(resource) && quotas.GetUsage(resource, user) != default
+            )
+        )
         {
             yield return memory with
             {
                 Name = LowPriorityMemory,
-                MaxBytes = AsLimit(lowPriorityBytes),
+                MaxBytes = AsLimit(quotas.GetMaxBytes(QuotaResource.Messages, user)),
                 Scope = GetScope(user, owner => quotas.GetMaxBytes(QuotaResource.Messages, owner)),
             };
         }
@@ -102,9 +105,6 @@ internal static class QuotaList
                 yield return CreateResourceQuota(quotas, resource, user, name);
             }
         }
-
-        bool HasLowPriorityData(QuotaResource resource) =>
-            quotas.GetUsage(resource, user) != default && quotas.GetMaxBytes(resource, user) == lowPriorityBytes;
     }
 
     private static QuotaStatus CreateResourceQuota(

@@ -192,6 +192,7 @@ public sealed class OrdoState : IStateView
             module.OnRestore(context);
         }
 
+        _quotas.EndCommand();
         _core.SetClusterConfiguration(configuration);
         _core.Progress = _core.Progress with { LastAppliedPosition = position };
     }
@@ -301,6 +302,7 @@ public sealed class OrdoState : IStateView
         }
 
         var result = AuthorizeAndExecute(command, context);
+        _quotas.EndCommand();
         AdvancePosition(context.ClusterTimeMs, result);
         return result;
     }

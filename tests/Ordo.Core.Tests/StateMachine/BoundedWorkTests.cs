@@ -46,6 +46,23 @@ public sealed class BoundedWorkTests
     }
 
     [Fact]
+    public void A_format_change_reads_each_unused_period_only_once()
+    {
+        const string format = "{yyyy}{MM}{dd}-{id}";
+        _driver.Apply(new CreateRegisterCommand("daily", format, new PeriodRule(PeriodKind.Day)));
+        for (var day = 0; day < 1000; day++)
+        {
+            _driver.Apply(new IssueNumbersCommand("daily", Date.AddDays(day)));
+            _driver.Apply(new ClosePeriodCommand("daily", $"{Date.AddDays(1000 + day):O}"));
+        }
+
+        var result = _driver.Apply(new ChangeFormatCommand("daily", format, FromPeriod: "2001-01-01"));
+
+        Assert.Equal(CommandStatus.Ok, result.Status);
+        Assert.InRange(_driver.State.WorkDone - _driver.State.WorkDoneBeforeLastCommand, 0, 2_000_000);
+    }
+
+    [Fact]
     public void A_sweep_pauses_invisibly()
     {
         var create = new CreateNode("/", null, NodeLifetime.Ttl, IsSequential: true, TtlMs: 1);

@@ -27,7 +27,7 @@ public sealed class DamagedRegisterRecordTests
     }
 
     [Theory]
-    [InlineData(IdempotencyRecord.ArchivedQueueId, true)]
+    [InlineData(0, true)]
     [InlineData(31, true)]
     [InlineData(32, false)]
     public void Key_must_be_in_a_queue_that_some_retention_selects(byte queueId, bool isValid)

@@ -92,6 +92,20 @@ public sealed class DocumentKeyTests
     }
 
     [Fact]
+    public void An_archived_key_with_a_long_retention_does_not_keep_short_ones_in_memory()
+    {
+        Issue("long", March);
+        _driver.Apply(new SetKeyRetentionCommand("invoices", 1000));
+        Issue("short", March);
+        Archive("invoices", purges: true);
+
+        _driver.ClusterTimeMs += 1000;
+        _driver.NextIds();
+
+        Assert.Equal(1, _driver.State.Quotas.GetUsage(QuotaResource.ArchivedKeys).RecordCount);
+    }
+
+    [Fact]
     public void An_export_position_in_the_future_archives_no_later_number()
     {
         Issue("order-1", March);

@@ -26,6 +26,10 @@ public sealed class MemoryBudgetTests
 
     public static TheoryData<string> AllKinds => ["numbers", "sequences", "leases", "messages", "keys", "nodes"];
 
+    /// <summary>Each kind, with counts of numbers that take about 0, 5 and 65 percent of the budget.</summary>
+    public static MatrixTheoryData<string, int> AllKindsAndSizes =>
+        new(AllKinds.Select(row => row.Data), [0, 600, 8000]);
+
     private IQuotasView Quotas => _driver.State.Quotas;
 
     [Theory]
@@ -52,15 +56,49 @@ public sealed class MemoryBudgetTests
     }
 
     [Theory]
-    [MemberData(nameof(AllKinds))]
-    public void A_user_who_fills_everything_leaves_space_for_the_others(string kind)
+    [MemberData(nameof(AllKindsAndSizes))]
+    public void A_user_who_fills_everything_leaves_space_for_small_and_large_users(string kind, int existingCount)
     {
+        Add(_other, "numbers", existingCount);
         Fill(_shop, "messages");
         Fill(_shop, "numbers");
         Fill(_shop, "leases");
         Add(_shop, "sessions", count: 1000);
 
         Add(_other, kind, count: 3);
+        Assert.All([_shop, _other], user =>
+            Assert.Equal(
+                Quotas.GetMaxBytes(QuotaResource.Messages, user),
+                _driver.Restart().State.Quotas.GetMaxBytes(QuotaResource.Messages, user)
+            )
+        );
+    }
+
+    [Fact]
+    public void The_topics_of_many_users_leave_space_for_numbers()
+    {
+        Add(_shop, "numbers", count: 4000);
+        for (var i = 0; i < 40; i++)
+        {
+            Fill(_driver.CreateOrUpdateUserWithPermission($"publisher{i}", Permission.Write), "messages");
+        }
+
+        Add(_shop, "numbers", count: 400);
+    }
+
+    [Fact]
+    public void Freeing_and_filling_again_gains_a_user_nothing()
+    {
+        for (var round = 0; round < 5; round++)
+        {
+            Fill(_shop, "messages");
+            Add(_other, "numbers", count: 500);
+            _driver.Apply(new RemoveTopicCommand("events"));
+        }
+
+        Fill(_shop, "numbers");
+
+        Assert.InRange(Quotas.TotalUsedBytes, 0.94 * BudgetBytes, 0.95 * BudgetBytes);
     }
 
     [Fact]
@@ -119,7 +157,7 @@ public sealed class MemoryBudgetTests
 
         Assert.Equal(QuotaResource.VoidReserve, Void(_shop, id, new string('x', 500)).ExhaustedResource);
         Assert.Equal(usedBytes, Quotas.TotalUsedBytes);
-        Assert.Equal(CommandStatus.Ok, Void(_other, 1, new string('x', 200)).Status);
+        Assert.Equal(CommandStatus.Ok, Void(_other, 1, new string('x', 500)).Status);
 
         CommandResult Void(AccessUser user, long number, string reason) =>
             _driver.ApplyAs(user.TokenPrincipal, new VoidNumberCommand("invoices", $"A-2026-{number}", reason));

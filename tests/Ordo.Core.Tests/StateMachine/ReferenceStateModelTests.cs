@@ -34,6 +34,7 @@ public sealed class ReferenceStateModelTests
             QuotaResource.Locks,
             QuotaResource.Tree,
             QuotaResource.VoidReserve,
+            QuotaResource.ArchivedKeys,
         ];
         Assert.All(Enum.GetValues<QuotaResource>().Except(outsideModel), resource =>
             Assert.Contains(seen, entry => entry.Result.Payload is ExceededQuota quota && quota.Resource == resource)

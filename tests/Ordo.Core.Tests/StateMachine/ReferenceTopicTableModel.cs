@@ -36,14 +36,14 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
                 .Concat(topic.Messages.Where(message => message.IsSkipped).Select(_ => (long)BytesPerSkippedMessage))
         );
 
-    /// <summary>One user may use 95 percent of the budget.</summary>
-    private long UserLimit => _budgetBytes - (_budgetBytes * 5 / 100);
+    /// <summary>The last 30 percent of the budget.</summary>
+    private long Reserve => _budgetBytes - (_budgetBytes * 70 / 100);
 
-    /// <summary>Topics leave 15 percent of the budget to other data.</summary>
-    private long TopicLimit => UserLimit - (_budgetBytes * 15 / 100);
+    /// <summary>Topics may use a third of the reserve.</summary>
+    private long TopicLimit => _budgetBytes - Reserve + (Reserve / 3);
 
-    /// <summary>Checkpoints may use half of what topics leave.</summary>
-    private long CheckpointLimit => (TopicLimit + UserLimit) / 2;
+    /// <summary>Checkpoints may use two thirds of the reserve.</summary>
+    private long CheckpointLimit => _budgetBytes - Reserve + (Reserve * 2 / 3);
 
     /// <summary>Formats all topic state that is visible to clients.</summary>
     public override string ToString() =>
@@ -335,6 +335,11 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
         {
             // Trimming also removes the records of skipped messages, but that does not count as freed space in advance.
             var missingBytes = bytes > 0 ? UsedBytes + bytes - TopicLimit : 0;
+            if (missingBytes > _topics.Values.Sum(other => other.SizeBytes))
+            {
+                return false;
+            }
+
             while (missingBytes > 0 && candidate.CanTrimFirstMessage && candidate.Checkpoints.Count > 0)
             {
                 missingBytes -= candidate.Messages[0].SizeBytes;

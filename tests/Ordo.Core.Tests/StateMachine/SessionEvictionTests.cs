@@ -90,7 +90,7 @@ public sealed class SessionEvictionTests
     }
 
     [Fact]
-    public void One_command_evicts_a_limited_number_of_sessions_after_the_quota_was_lowered()
+    public void A_new_session_evicts_only_one_session_after_the_quota_was_lowered()
     {
         _driver.SetBudget(MemoryBudget.DefaultBytes);
         AbandonSessions(500);
@@ -98,7 +98,7 @@ public sealed class SessionEvictionTests
 
         _driver.OpenSession();
 
-        Assert.Equal(501 - StateLimits.Default.MaxSessionsEvictedPerCommand, _driver.State.Sessions.Count);
+        Assert.Equal(500, _driver.State.Sessions.Count);
     }
 
     private void AbandonSessions(int count)

@@ -45,7 +45,7 @@ internal sealed class StateMachineDriver(OrdoState state)
     {
         var limit = State.Quotas.TotalUsedBytes + freeBytes;
         var budget = limit;
-        while (MemoryBudget.GetLimit(MemoryBudget.GetPriority(resource), budget, availableBytes: budget) < limit)
+        while (MemoryBudget.GetSingleUserLimit(MemoryBudget.GetPriority(resource), budget) < limit)
         {
             budget++;
         }

@@ -4,7 +4,7 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>The idempotency keys of all modules. A key is removed when it expires, and never to free space.</summary>
+/// <summary>The idempotency keys of all modules. A key is removed after it expires, and never to free space.</summary>
 /// <remarks>The key of a document number is part of its register entry, and moves here when that is archived.</remarks>
 internal sealed class IdempotencyKeyStore(IncrementalStateHash contentHash, StateLimits limits, QuotaTable quotas)
 {
@@ -39,7 +39,7 @@ internal sealed class IdempotencyKeyStore(IncrementalStateHash contentHash, Stat
     {
         // Archiving never fails, so the limit does not apply to the keys of archived entries.
         var exceedsLimit =
-            record.QueueId != IdempotencyRecord.ArchivedQueueId
+            !IdempotencyRecord.IsArchivedQueue(record.QueueId)
             && quotas.GetUsage(QuotaResource.Keys).RecordCount >= limits.MaxIdempotencyKeys;
         if (exceedsLimit || (table.Queues is [.., var last] && last.Id > record.QueueId))
         {
@@ -115,23 +115,16 @@ internal sealed class IdempotencyKeyStore(IncrementalStateHash contentHash, Stat
     private void ChargeKeys(KeyQueue queue, ulong owner, int count)
     {
         TotalKeyCount += count;
-        var usage = MemoryFootprint.ForIdempotencyKeys(count);
-        if (queue.Id == IdempotencyRecord.ArchivedQueueId)
-        {
-            quotas.AddUsage(QuotaResource.Registers, owner, usage with { RecordCount = 0 });
-        }
-        else
-        {
-            quotas.AddUsage(QuotaResource.Keys, owner, usage);
-        }
+        var resource = IdempotencyRecord.IsArchivedQueue(queue.Id) ? QuotaResource.ArchivedKeys : QuotaResource.Keys;
+        quotas.AddUsage(resource, owner, MemoryFootprint.ForIdempotencyKeys(count));
     }
 
     /// <remarks>
-    /// A register has paid for its queue in advance, so that archiving never needs additional memory.
+    /// A register has paid for its queues in advance, so that archiving never needs additional memory.
     /// </remarks>
     private void ChargeQueue(KeyQueue queue, int count)
     {
-        if (queue.Id != IdempotencyRecord.ArchivedQueueId)
+        if (!IdempotencyRecord.IsArchivedQueue(queue.Id))
         {
             quotas.AddUsage(QuotaResource.Keys, queue.Table.OwnerUserId, MemoryFootprint.ForKeyQueues(count));
         }

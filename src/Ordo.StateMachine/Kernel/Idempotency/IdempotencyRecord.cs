@@ -20,8 +20,17 @@ internal readonly record struct IdempotencyRecord(
     ulong OwnerUserId
 )
 {
-    /// <summary>The queue for the keys of archived document numbers.</summary>
-    public const byte ArchivedQueueId = 0;
+    /// <summary>How many queues hold the keys of archived document numbers. They have the lowest IDs.</summary>
+    public const int ArchivedQueueCount = 2;
+
+    /// <summary>
+    /// Returns the queue for the key of an archived number. A key that expires within a day never waits behind one that
+    /// lasts for weeks. There are no further queues, because every register pays for them in advance.
+    /// </summary>
+    public static byte GetArchivedQueueId(long remainingMs) =>
+        remainingMs <= TimeSpan.MillisecondsPerDay ? (byte)0 : (byte)1;
+
+    public static bool IsArchivedQueue(byte queueId) => queueId < ArchivedQueueCount;
 
     /// <summary>
     /// Returns the queue for new keys with a retention. Retentions that differ by less than a factor of two may share a

@@ -21,10 +21,13 @@ internal enum QuotaPriority
 
 /// <summary>How much memory the replicated state may use, and how much of that one user may take.</summary>
 /// <remarks>
-/// All kinds of data and all users share one budget. A user's limit is a fraction of the memory that the other users
-/// leave free. A single user can therefore use most of the budget, but always leaves something for the next one. This
-/// is the dynamic threshold of Choudhury and Hahne, "Dynamic Queue Length Thresholds for Shared-Memory Packet
-/// Switches", IEEE/ACM Transactions on Networking, 1998.
+/// <para>All kinds of data and all users share one budget. Its first 70 percent go to whoever needs them. The rest is
+/// the <em>reserve</em>, of which each user may take only a fraction of what the others leave. A single user can
+/// therefore use most of the budget, but always leaves something for the next one. This is the dynamic threshold of
+/// Choudhury and Hahne, "Dynamic Queue Length Thresholds for Shared-Memory Packet Switches", IEEE/ACM Transactions on
+/// Networking, 1998.</para>
+/// <para>The threshold applies to what a user has taken from the reserve, and not to all of the user's data. Otherwise,
+/// a user who fills the cluster would push every larger user above the threshold.</para>
 /// </remarks>
 public static class MemoryBudget
 {
@@ -55,27 +58,30 @@ public static class MemoryBudget
     /// <summary>Returns the size of <see cref="QuotaResource.VoidReserve"/>, which is outside the budget.</summary>
     internal static long GetVoidReserveBytes(long budgetBytes) => budgetBytes / 32;
 
-    /// <summary>Returns how much one user may take of what the other users leave. This is 95 percent.</summary>
-    internal static long GetFairShare(long available) => available - (available / 20);
+    /// <summary>Returns the part of the budget that lies below the reserve.</summary>
+    internal static long GetUnreservedBytes(long budgetBytes) => budgetBytes * 7 / 10;
 
-    /// <summary>Returns the total size of a user's data, of all kinds, up to which a request is accepted.</summary>
-    /// <param name="availableBytes">The part of the budget that other users do not use.</param>
-    internal static long GetLimit(QuotaPriority priority, long budgetBytes, long availableBytes)
-    {
-        var normal = GetFairShare(availableBytes);
-
-        // Low-priority data stops 15 percent of the budget earlier. Where that would leave nothing, it still gets a
-        // fifth of what is available. Otherwise, one user's document numbers would block everyone else's topics.
-        var low = Math.Max(normal - (budgetBytes * 15 / 100), availableBytes / 5);
-        return priority switch
+    /// <summary>Returns how much one user may take of the reserve that the other users leave.</summary>
+    /// <remarks>For a single user, the limits are 80, 90, 95 and 97.5 percent of the budget.</remarks>
+    internal static long GetShareOfReserve(QuotaPriority priority, long availableBytes) =>
+        priority switch
         {
-            QuotaPriority.Low => low,
-            QuotaPriority.Checkpoint => (low + normal) / 2,
-            QuotaPriority.Normal => normal,
-            QuotaPriority.Session => (normal + availableBytes) / 2,
+            QuotaPriority.Low => availableBytes / 3,
+            QuotaPriority.Checkpoint => availableBytes * 2 / 3,
+            QuotaPriority.Normal => availableBytes * 5 / 6,
+            QuotaPriority.Session => availableBytes * 11 / 12,
             _ => throw new UnreachableException(),
         };
+
+    /// <summary>Returns the limit of a user who has a budget alone.</summary>
+    internal static long GetSingleUserLimit(QuotaPriority priority, long budgetBytes)
+    {
+        var unreservedBytes = GetUnreservedBytes(budgetBytes);
+        return unreservedBytes + GetShareOfReserve(priority, budgetBytes - unreservedBytes);
     }
+
+    /// <summary>Returns whether a resource is among the first to be rejected when memory runs out.</summary>
+    public static bool HasLowPriority(QuotaResource resource) => GetPriority(resource) == QuotaPriority.Low;
 
     internal static QuotaPriority GetPriority(QuotaResource resource) =>
         resource switch

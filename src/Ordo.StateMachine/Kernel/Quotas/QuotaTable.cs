@@ -10,12 +10,19 @@ namespace Ordo.StateMachine;
 /// <para>The owner of a record is the user who created it. A command must fit its user's share of the cluster, which
 /// <see cref="MemoryBudget"/> computes. If an admin has limited the user, it must also fit that limit, which works like
 /// a smaller budget that the user has alone.</para>
-/// <para>A snapshot stores the budget, but not the usage. Loading the records recomputes it.</para>
+/// <para>A snapshot stores the budget, and how much each user has taken from the reserve. It does not store the usage,
+/// because loading the records recomputes that.</para>
 /// </remarks>
 internal sealed class QuotaTable : StateModule, IQuotasView
 {
-    /// <summary>The kind of the snapshot record that stores the budget. This module writes no other record.</summary>
     public const byte BudgetRecordKind = 1;
+    public const byte ReserveUseRecordKind = 2;
+
+    /// <summary>
+    /// The ID of an imaginary owner who is also charged for all low-priority data. That owner is limited like one user,
+    /// so that even many users together cannot fill the reserve with such data.
+    /// </summary>
+    private const ulong LowPriorityOwner = ulong.MaxValue;
 
     private static readonly QuotaResource[] Resources = Enum.GetValues<QuotaResource>();
     private static readonly Usage NoUsage = new();
@@ -24,6 +31,13 @@ internal sealed class QuotaTable : StateModule, IQuotasView
     private readonly StateLimits _limits;
     private readonly Usage _total = new();
     private readonly Dictionary<ulong, Usage> _usageByOwner = [];
+
+    /// <summary>How much each owner had taken from the reserve when the last command ended. No value is 0.</summary>
+    private readonly Dictionary<ulong, long> _reserveUseByOwner = [];
+
+    /// <summary>The owners whose usage has changed since the last command ended.</summary>
+    private readonly List<ulong> _changedOwners = [];
+
     private BudgetRow _budget = new(MemoryBudget.DefaultBytes);
 
     internal QuotaTable(IncrementalStateHash contentHash, StateLimits limits)
@@ -38,6 +52,9 @@ internal sealed class QuotaTable : StateModule, IQuotasView
     public long BudgetBytes => _budget.Bytes;
 
     public long TotalUsedBytes => _total.BudgetedBytes;
+
+    /// <summary>How much of the reserve is in use. It is negative while space below the reserve is free.</summary>
+    private long UsedReserveBytes => TotalUsedBytes - MemoryBudget.GetUnreservedBytes(BudgetBytes);
 
     public QuotaUsage GetUsage(QuotaResource resource) => _total[resource];
 
@@ -74,6 +91,8 @@ internal sealed class QuotaTable : StateModule, IQuotasView
     ) => CheckGrowth(resource, user, ownGrowth: additional, clusterGrowth: additional, priority);
 
     /// <summary>Works like <see cref="CheckQuota"/>, for a command that also changes the data of other users.</summary>
+    /// <param name="ownGrowth">The growth of the user's data, which must fit the limit that an admin has set.</param>
+    /// <param name="clusterGrowth">The growth of all data, which must fit what is left of the user's share.</param>
     internal CommandResult? CheckGrowth(
         QuotaResource resource,
         AccessUser? user,
@@ -108,18 +127,33 @@ internal sealed class QuotaTable : StateModule, IQuotasView
     /// <param name="owner">The <see cref="AccessUser.Id"/> of the owner, or 0 if there is none.</param>
     internal void AddUsage(QuotaResource resource, ulong owner, QuotaUsage usage)
     {
-        if (!_usageByOwner.TryGetValue(owner, out var owned))
-        {
-            _usageByOwner.Add(owner, owned = new Usage());
-        }
-
         _total.Add(resource, usage);
-        owned.Add(resource, usage);
-        if (owned.IsEmpty)
+        GetForUpdate(owner).Add(resource, usage);
+        if (MemoryBudget.HasLowPriority(resource))
         {
-            _usageByOwner.Remove(owner);
+            GetForUpdate(LowPriorityOwner).Add(resource, usage);
         }
     }
+
+    /// <summary>Records how much of the reserve the current command has taken or returned.</summary>
+    /// <remarks>
+    /// This happens once per command, because members may refund the same records in different groups and orders.
+    /// </remarks>
+    internal void EndCommand()
+    {
+        foreach (var owner in _changedOwners)
+        {
+            SetReserveUse(owner, GetReserveUse(owner));
+        }
+
+        ForgetChanges();
+        if (_reserveUseByOwner.Count > 0 && UsedReserveBytes <= 0)
+        {
+            Array.ForEach([.. _reserveUseByOwner.Keys], owner => SetReserveUse(owner, 0));
+        }
+    }
+
+    public override void FinishLoading() => ForgetChanges();
 
     /// <summary>Subtracts removed records from the usage of the cluster and of their owner.</summary>
     internal void SubtractUsage(QuotaResource resource, ulong owner, QuotaUsage usage) =>
@@ -131,10 +165,15 @@ internal sealed class QuotaTable : StateModule, IQuotasView
         registry.AddResults(ExceededQuota.Definition);
     }
 
-    public override void CaptureSnapshot(ICollection<ISnapshotPart> parts) =>
+    public override void CaptureSnapshot(ICollection<ISnapshotPart> parts)
+    {
+        ReserveUseRow[] rows = [.. _reserveUseByOwner.Select(static use => new ReserveUseRow(use.Key, use.Value))];
         parts.Add(new RowsSnapshotPart<BudgetRow>([_budget]));
+        parts.Add(new RowsSnapshotPart<ReserveUseRow>(rows, static (x, y) => x.OwnerUserId.CompareTo(y.OwnerUserId)));
+    }
 
-    public override bool CanRecordFollow(byte previousKind, byte kind) => kind > previousKind;
+    public override bool CanRecordFollow(byte previousKind, byte kind) =>
+        kind > previousKind || kind == ReserveUseRecordKind;
 
     public override bool TryLoadRecord(
         byte kind,
@@ -143,42 +182,166 @@ internal sealed class QuotaTable : StateModule, IQuotasView
         CommandContext context
     )
     {
-        _contentHash.ReplaceRecordAndUpdateHash(ref _budget, new BudgetRow((long)fields.ReadVarUInt64()));
-        return kind == BudgetRecordKind && !fields.HasFailed && MemoryBudget.IsValid(BudgetBytes);
+        if (kind == BudgetRecordKind)
+        {
+            _contentHash.ReplaceRecordAndUpdateHash(ref _budget, new BudgetRow((long)fields.ReadVarUInt64()));
+            return MemoryBudget.IsValid(BudgetBytes);
+        }
+
+        var (owner, bytes) = (fields.ReadVarUInt64(), (long)fields.ReadVarUInt64());
+        var isValid =
+            kind == ReserveUseRecordKind
+            && bytes is > 0 and <= StateSnapshot.MaxCounter
+            && !_reserveUseByOwner.ContainsKey(owner);
+        if (isValid)
+        {
+            SetReserveUse(owner, bytes);
+        }
+
+        return isValid;
     }
 
     private CommandResult SetBudget(SetMemoryBudgetCommand command, CommandContext context)
     {
         var bytes = command.OnlyIfLower ? Math.Min(BudgetBytes, command.Bytes) : command.Bytes;
+        if (bytes == BudgetBytes)
+        {
+            return CommandResult.Ok();
+        }
+
+        // The reserve has moved. Attribute what is now in it to the owners, in proportion to their data.
         _contentHash.ReplaceRecordAndUpdateHash(ref _budget, new BudgetRow(bytes));
+        foreach (var (owner, owned) in _usageByOwner)
+        {
+            var share = (Int128)Math.Max(0, UsedReserveBytes) * owned.BudgetedBytes / Math.Max(1, TotalUsedBytes);
+            SetReserveUse(owner, (long)share);
+        }
+
+        ForgetChanges();
         return CommandResult.Ok();
     }
 
     private Usage GetOwned(AccessUser? user) => _usageByOwner.GetValueOrDefault(user?.Id ?? 0, NoUsage);
 
-    /// <summary>Returns the limit that an admin has set for a user. It does not apply to the void reserve.</summary>
+    /// <summary>Returns the limit that an admin has set for a user.</summary>
     private QuotaUsage GetOwnLimit(QuotaResource resource, AccessUser? user, QuotaPriority priority)
     {
-        if (user is not { EffectiveQuotaPercent: < 100 and var percent } || resource == QuotaResource.VoidReserve)
+        if (user is not { EffectiveQuotaPercent: < 100 and var percent })
         {
             return new QuotaUsage(long.MaxValue, long.MaxValue);
         }
 
-        var bytes = BudgetBytes * percent / 100;
         var count = _limits.GetMaxCount(resource) * percent / 100;
-        return new QuotaUsage(count, MemoryBudget.GetLimit(priority, bytes, availableBytes: bytes));
+        var budgetBytes = BudgetBytes * percent / 100;
+        return resource == QuotaResource.VoidReserve
+            ? new QuotaUsage(count, MemoryBudget.GetVoidReserveBytes(budgetBytes))
+            : new QuotaUsage(count, MemoryBudget.GetSingleUserLimit(priority, budgetBytes));
     }
 
     /// <summary>Returns a user's share of what the other users leave.</summary>
     private QuotaUsage GetSharedLimit(QuotaResource resource, AccessUser? user, Usage owned, QuotaPriority priority)
     {
+        // A user leaves a twentieth of the available records and half of the available void reserve to the others.
         var others = _total.GetLimitedUsage(resource).Minus(owned.GetLimitedUsage(resource));
-        var bytes = resource == QuotaResource.VoidReserve ? MemoryBudget.GetVoidReserveBytes(BudgetBytes) : BudgetBytes;
         var availableCount = Math.Max(0, _limits.GetMaxCount(resource) - others.RecordCount);
-        return new QuotaUsage(
-            user is null ? availableCount : MemoryBudget.GetFairShare(availableCount),
-            MemoryBudget.GetLimit(priority, bytes, Math.Max(0, bytes - others.MemoryBytes))
-        );
+        var count = user is null ? availableCount : availableCount - (availableCount / 20);
+        if (resource == QuotaResource.VoidReserve)
+        {
+            return new QuotaUsage(
+                count,
+                Math.Max(0, MemoryBudget.GetVoidReserveBytes(BudgetBytes) - others.MemoryBytes) / 2
+            );
+        }
+
+        var freeBytes = GetFreeBytes(user?.Id ?? 0, priority);
+        if (MemoryBudget.HasLowPriority(resource))
+        {
+            freeBytes = Math.Min(freeBytes, GetFreeBytes(LowPriorityOwner, QuotaPriority.Normal));
+        }
+
+        return new QuotaUsage(count, Math.Max(0, owned.BudgetedBytes + freeBytes));
+    }
+
+    /// <summary>
+    /// Returns how much more an owner may add. The result is negative if the owner is above the limit.
+    /// </summary>
+    private long GetFreeBytes(ulong owner, QuotaPriority priority)
+    {
+        var takenBytes = GetReserveUse(owner);
+        var unreservedFreeBytes = Math.Max(0, -UsedReserveBytes);
+        var availableReserveBytes = Math.Max(0, BudgetBytes - TotalUsedBytes - unreservedFreeBytes + takenBytes);
+        return unreservedFreeBytes + MemoryBudget.GetShareOfReserve(priority, availableReserveBytes) - takenBytes;
+    }
+
+    /// <summary>
+    /// Returns how much an owner has taken from the reserve, including the current command's changes.
+    /// </summary>
+    private long GetReserveUse(ulong owner)
+    {
+        if (UsedReserveBytes <= 0 || !_usageByOwner.TryGetValue(owner, out var owned))
+        {
+            return 0;
+        }
+
+        var change = owned.BudgetedBytes - (owned.BytesBeforeCommand ?? owned.BudgetedBytes);
+        var maxBytes = Math.Min(UsedReserveBytes, owned.BudgetedBytes);
+        return Math.Max(0, Math.Min(_reserveUseByOwner.GetValueOrDefault(owner) + change, maxBytes));
+    }
+
+    private Usage GetForUpdate(ulong owner)
+    {
+        if (!_usageByOwner.TryGetValue(owner, out var owned))
+        {
+            owned = new Usage();
+            _usageByOwner.Add(owner, owned);
+        }
+
+        if (owned.BytesBeforeCommand is null)
+        {
+            owned.BytesBeforeCommand = owned.BudgetedBytes;
+            _changedOwners.Add(owner);
+        }
+
+        return owned;
+    }
+
+    private void SetReserveUse(ulong owner, long bytes)
+    {
+        if (_reserveUseByOwner.Remove(owner, out var previous))
+        {
+            _contentHash.Remove(new ReserveUseRow(owner, previous));
+        }
+
+        if (bytes > 0)
+        {
+            _reserveUseByOwner.Add(owner, bytes);
+            _contentHash.Add(new ReserveUseRow(owner, bytes));
+        }
+    }
+
+    private void ForgetChanges()
+    {
+        foreach (var owner in _changedOwners)
+        {
+            var owned = _usageByOwner[owner];
+            owned.BytesBeforeCommand = null;
+            if (owned.IsEmpty)
+            {
+                _usageByOwner.Remove(owner);
+            }
+        }
+
+        _changedOwners.Clear();
+    }
+
+    private readonly record struct ReserveUseRow(ulong OwnerUserId, long Bytes) : IStateRecord
+    {
+        public void WriteTo(ByteWriter writer)
+        {
+            writer.WriteByte(ReserveUseRecordKind);
+            writer.WriteVarUInt64(OwnerUserId);
+            writer.WriteVarUInt64((ulong)Bytes);
+        }
     }
 
     private readonly record struct BudgetRow(long Bytes) : IStateRecord
@@ -197,6 +360,11 @@ internal sealed class QuotaTable : StateModule, IQuotasView
 
         /// <summary>The size of all data except the void reserve.</summary>
         public long BudgetedBytes { get; private set; }
+
+        /// <summary>
+        /// The value of <see cref="BudgetedBytes"/> before the current command, or null if it is unchanged.
+        /// </summary>
+        public long? BytesBeforeCommand { get; set; }
 
         public bool IsEmpty => BudgetedBytes == 0 && !_byResource.AsSpan().ContainsAnyExcept(default(QuotaUsage));
 

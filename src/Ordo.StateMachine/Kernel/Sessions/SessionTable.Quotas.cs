@@ -9,23 +9,24 @@ namespace Ordo.StateMachine;
 /// </remarks>
 internal sealed partial class SessionTable
 {
-    /// <summary>Evicts the sessions that have been idle longest. Returns a rejection if there are none.</summary>
+    /// <summary>
+    /// If a new session does not fit, evicts the session that has been idle longest. Returns a rejection if there is
+    /// none.
+    /// </summary>
+    /// <remarks>
+    /// One eviction is enough even far above a limit, because the command then does not increase the usage.
+    /// </remarks>
     private CommandResult? FreeSpaceForSession(CommandContext context)
     {
         var owner = _byOwnerId.GetValueOrDefault(context.OwnerUserId);
-        for (var evictedCount = 0; evictedCount < limits.MaxSessionsEvictedPerCommand; evictedCount++)
+        var ownedBytes = (owner?.Count ?? 0) * MemoryFootprint.PerSession.MemoryBytes;
+        var rejection = CheckQuota(QuotaResource.Sessions, context.User, ownedBytes, MemoryFootprint.PerSession);
+        if (rejection is null || owner?.LeastRecentlyUsed is not { } oldest)
         {
-            var ownedBytes = (owner?.Count ?? 0) * MemoryFootprint.PerSession.MemoryBytes;
-            var rejection = CheckQuota(QuotaResource.Sessions, context.User, ownedBytes, MemoryFootprint.PerSession);
-            if (rejection is null || owner?.LeastRecentlyUsed is not { } oldest)
-            {
-                return rejection;
-            }
-
-            Remove(oldest);
+            return rejection;
         }
 
-        // The usage may still exceed a quota that was lowered, but this command has not increased it.
+        Remove(oldest);
         return null;
     }
 

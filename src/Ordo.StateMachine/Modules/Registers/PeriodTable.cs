@@ -70,7 +70,11 @@ internal sealed class PeriodTable(RegisterLedger ledger)
         var key = new PeriodKey(date, Series: "");
         var encoded = new byte[key.EncodedLength];
         key.Encode(encoded);
-        return _compact.EnumerateFrom(encoded).Select(PeriodRow.Decode);
+        foreach (var record in _compact.EnumerateFrom(encoded))
+        {
+            ledger.Work.CountParsing(record.Length);
+            yield return PeriodRow.Decode(record);
+        }
     }
 
     /// <summary>Adds a counter, or replaces the one with the same key. Its stored entries must not change.</summary>

@@ -125,25 +125,23 @@ internal sealed partial class Register
     }
 
     /// <summary>Returns the first days of the periods from a date on that have passed a number, in order.</summary>
-    public IEnumerable<DateOnly> FindPeriodsWithNumbers(DateOnly from)
+    public SortedSet<DateOnly> FindPeriodsWithNumbers(DateOnly from)
     {
-        while (true)
-        {
-            _ledger.Work.CountRecords(1);
-            var active = Periods
-                .EnumerateActiveFrom(new PeriodKey(from, Series: ""))
-                .Select(static period => period.Row);
-            var compact = Periods.EnumerateCompactFrom(from).Where(HasPassedNumbers);
-            if (
-                active.Take(1).Concat(compact.Take(1)).Min(static row => (DateOnly?)row.PeriodStartDate)
-                is not { } start
-            )
-            {
-                yield break;
-            }
+        var starts = new SortedSet<DateOnly>();
+        AddStarts(date =>
+            Periods.EnumerateActiveFrom(new PeriodKey(date, Series: "")).Select(static period => period.Row)
+        );
+        AddStarts(date => Periods.EnumerateCompactFrom(date).Where(HasPassedNumbers));
+        return starts;
 
-            yield return start;
-            from = start.AddDays(1);
+        // A period can have thousands of series, so seek to the next day instead of reading all rows.
+        void AddStarts(Func<DateOnly, IEnumerable<PeriodRow>> enumerateFrom)
+        {
+            for (var date = from; FindFirst(enumerateFrom(date)) is { } row; date = row.PeriodStartDate.AddDays(1))
+            {
+                _ledger.Work.CountRecords(1);
+                starts.Add(row.PeriodStartDate);
+            }
         }
     }
 

@@ -11,8 +11,9 @@ internal static class RegisterFootprint
     /// <summary>A key's share of the register's <see cref="KeyIndex{TLocation}"/>.</summary>
     private const int IndexBytesPerKey = 20;
 
-    /// <summary>A register without periods. This includes the queue for the keys of its archived entries.</summary>
-    public static QuotaUsage PerRegister => new QuotaUsage(0, 1024).Plus(MemoryFootprint.ForKeyQueues(1));
+    /// <summary>A register without periods. This includes the queues for the keys of its archived entries.</summary>
+    public static QuotaUsage PerRegister =>
+        new QuotaUsage(0, 768).Plus(MemoryFootprint.ForKeyQueues(IdempotencyRecord.ArchivedQueueCount));
 
     /// <summary>A period that has entries, without those entries.</summary>
     public static QuotaUsage PerActivePeriod => new(0, 720);

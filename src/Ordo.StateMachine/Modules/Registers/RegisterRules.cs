@@ -1,7 +1,7 @@
 namespace Ordo.StateMachine;
 
 /// <summary>
-/// The limits of one register. They bound the work of a command or a read, however large the memory budget is.
+/// The limits of one register. They bound the work of changing its format or raising its counters.
 /// </summary>
 public static class RegisterRules
 {

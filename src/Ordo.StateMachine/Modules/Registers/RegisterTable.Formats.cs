@@ -20,10 +20,7 @@ internal sealed partial class RegisterTable
         {
             return CommandResult.FromStatus(CommandStatus.PeriodNotFound);
         }
-        else if (
-            register.GetFormat(from).Pattern != pattern
-            && register.FindPeriodsWithNumbers(from).Take(1).Contains(from)
-        )
+        else if (register.GetFormat(from).Pattern != pattern && register.FindPeriodsWithNumbers(from).Contains(from))
         {
             return CommandResult.FromStatus(CommandStatus.FormatImmutable);
         }

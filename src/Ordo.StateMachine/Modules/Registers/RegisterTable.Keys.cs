@@ -178,7 +178,7 @@ internal sealed partial class RegisterTable
             var record = new IdempotencyRecord(
                 (byte)SequenceRecordKind.SequenceIdempotencyKey,
                 KeyDigest.Of(key)!.Value,
-                IdempotencyRecord.ArchivedQueueId,
+                IdempotencyRecord.GetArchivedQueueId(request.KeyExpiresAtMs - context.ClusterTimeMs),
                 new RequestFingerprint(request.Count, request.DocumentDate, seriesIndex, request.IsVoided).PackedValue,
                 request.FirstId,
                 request.KeyExpiresAtMs,

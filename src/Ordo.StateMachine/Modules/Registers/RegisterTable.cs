@@ -45,7 +45,7 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
         registry.AddCommand(ClosePeriodCommand.Definition, OnExistingRegister<ClosePeriodCommand>(CloseOrReopenPeriod));
         registry.AddCommand(
             ArchiveNumbersCommand.Definition,
-            OnExistingRegister<ArchiveNumbersCommand>(RemoveArchivedNumbers)
+            OnExistingRegister<ArchiveNumbersCommand>(ArchiveNumbers)
         );
         registry.AddCommand(PurgeArchivedEntriesCommand.Definition, (_, context) => PurgeNextRegister(context));
         registry.AddResults(
@@ -374,14 +374,10 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
     }
 
     /// <summary>
-    /// Removes the numbers that a client has exported to an archive, and returns their count. Rejects the command if
-    /// one of the numbers was voided after the export, because the archive is then outdated.
+    /// Marks the numbers that a client has exported as archived, and purges the first batch of them. Rejects the
+    /// command if one of the numbers was voided after the export, because the archive is then outdated.
     /// </summary>
-    private CommandResult RemoveArchivedNumbers(
-        Register register,
-        ArchiveNumbersCommand archive,
-        CommandContext context
-    )
+    private CommandResult ArchiveNumbers(Register register, ArchiveNumbersCommand archive, CommandContext context)
     {
         DateOnly? periodStart = null;
         if (archive.PeriodName.Length > 0)

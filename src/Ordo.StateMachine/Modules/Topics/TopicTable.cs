@@ -134,6 +134,8 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
 
         var keyUsage = key is null ? default : MemoryFootprint.ForIdempotencyKeys(1);
         var topicUsage = topic is null ? TopicFootprint.ForTopic(command.TargetName.Length) : default;
+
+        // Check the maximum counts first. The memory is checked together with the messages, because trimming frees it.
         var quotaResult = _quotas.CheckQuota(QuotaResource.Keys, context.User, keyUsage with { MemoryBytes = 0 })
             ?? _quotas.CheckQuota(QuotaResource.Topics, context.User, topicUsage with { MemoryBytes = 0 })
             ?? TrimAndCheckQuotaForPublish(topic, request, keyUsage.Plus(topicUsage).MemoryBytes, context);
@@ -684,6 +686,11 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
             // A user's share stays 0 while the others exceed a lowered budget, so it does not show how much is missing.
             var bytesOverBudget = _quotas.TotalUsedBytes + bytes - _quotas.BudgetBytes;
             var missingBytes = isUserQuota ? ownBytes - freeBytes : Math.Max(bytes - freeBytes, bytesOverBudget);
+            if (missingBytes > TotalSizeBytes)
+            {
+                return rejection; // Even trimming all messages would not help.
+            }
+
             var isTrimmable = topic is not null && _trimmableTopicNames.Contains(topic.Row.Name);
             if (
                 isTrimmable
