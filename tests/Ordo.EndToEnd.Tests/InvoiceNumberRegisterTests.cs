@@ -304,6 +304,10 @@ public sealed class InvoiceNumberRegisterTests(SharedMember shared)
             "ordo: the document must be dated 2026-12-31, because its number was recorded with that date",
             Assert.Single(earlier.ErrorLines)
         );
+
+        await cluster.RunOrdoAndGetOutputAsync("next", sequence, "--date", "2026-12-31", "--key", "order-1");
+        var replay = await cluster.RunOrdoAsync("next", sequence, "--date", "2026-12-30", "--key", "order-1");
+        Assert.Contains("used for another document", Assert.Single(replay.ErrorLines), StringComparison.Ordinal);
     }
 
     /// <summary>Asserts that the register contains exactly the issued invoices.</summary>

@@ -59,7 +59,8 @@ public sealed class SeqArchiveTests(SharedMember shared) : IAsyncLifetime
             ],
             await RunAsync(command)
         );
-        Assert.Equal([skipped, "no closed period has numbers to archive"], await RunAsync(command));
+        const string hint = "to archive the numbers of open periods, run 'ordo seq register Shop:1 --archive FILE'";
+        Assert.Equal([skipped, "no closed period has numbers to archive", hint], await RunAsync(command));
 
         await RunAsync("next invoices --date 2026-01-01");
         await RunAsync("next Shop:1 --date 2026-01-01");
@@ -82,6 +83,23 @@ public sealed class SeqArchiveTests(SharedMember shared) : IAsyncLifetime
             [$"archived 1 number in {_name}/{_name}/2025.csv"],
             await RunAsync($"seq archive --prefix {_name} --to {_name}")
         );
+    }
+
+    [Fact]
+    public async Task Check_reads_all_archives_in_the_directory_of_a_sequence()
+    {
+        await CreateWithNumbersAsync(count: 2);
+        await RunAsync($"seq void {_name} 2025-2 --reason jam");
+        await RunAsync($"next {_name} --date 2024-12-31");
+        await RunAsync(Archive);
+        var issued = Path.Combine(_cluster.WorkingDirectory, $"{_name}.txt");
+        await File.WriteAllLinesAsync(issued, ["2024-1", "2025-1"], TestCancellationToken);
+        var check = $"seq check {_name} --issued {_name}.txt --archive {_name}";
+
+        await RunAsync($"{check}/{_name}");
+
+        (await _cluster.RunOrdoAsync(check.Split(' '))).AssertFailedWithOneErrorLine(1, "no *.csv files");
+        Assert.DoesNotContain("void", string.Concat(await RunAsync($"seq show {_name}")), StringComparison.Ordinal);
     }
 
     [Fact]

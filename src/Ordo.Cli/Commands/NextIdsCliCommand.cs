@@ -212,9 +212,13 @@ internal static class NextIdsCliCommand
         Console.Out.WriteLine(json ? issued.ToJson() : issued.ToText());
         if (!json && issued.Ids.DocumentDate is { } documentDate && documentDate != date)
         {
+            var reuseHint =
+                issued.Ids.IsReplayed && userKey is not null
+                    ? ". If this is not a retry, the key was already used for another document, so use a new key."
+                    : "";
             StandardError.WriteLine(
                 $"the document must be dated {JsonOutput.FormatDate(documentDate)}, because its "
-                    + "number was recorded with that date"
+                    + $"number was recorded with that date{reuseHint}"
             );
         }
     }

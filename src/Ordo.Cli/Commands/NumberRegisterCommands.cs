@@ -245,8 +245,8 @@ internal static partial class NumberRegisterCommands
         {
             Description =
                 "Also compare the numbers in this CSV file, which was written by 'ordo seq archive' or "
-                + "'ordo seq register --archive'. Can be repeated.",
-            HelpName = "FILE",
+                + "'ordo seq register --archive'. For a directory, compare all its *.csv files. Can be repeated.",
+            HelpName = "PATH",
             AllowMultipleArgumentsPerToken = false,
         };
         var period = CreatePeriodOption("Compare only the numbers of one period, such as " + "2026.");
@@ -255,7 +255,7 @@ internal static partial class NumberRegisterCommands
             "Compares the numbers that a sequence issued with the numbers on your documents. Lists the differences, "
                 + "and exits with code 1 if there are any.",
             "ordo seq check invoices --issued issued.csv",
-            "ordo seq check invoices --issued issued.csv --archive invoices-2025.csv",
+            "ordo seq check invoices --issued issued.csv --archive archive/invoices",
             "psql -Atc 'select number from invoices' | ordo seq check invoices --issued -"
         )
         {
@@ -280,7 +280,9 @@ internal static partial class NumberRegisterCommands
                 reconciliation.CompareRowWithDocuments(RegisterCsvRow.From(entry));
             }
 
-            var archivedRows = (parsed.GetValue(archives) ?? []).SelectMany(RegisterCsvFile.ReadArchive);
+            var archivedRows = (parsed.GetValue(archives) ?? [])
+                .SelectMany(ListArchiveFiles)
+                .SelectMany(RegisterCsvFile.ReadArchive);
             foreach (var row in archivedRows.Where(row => periodFilter is null || row.Period == periodFilter))
             {
                 reconciliation.CompareRowWithDocuments(row);
@@ -300,6 +302,22 @@ internal static partial class NumberRegisterCommands
     /// </summary>
     public static string? FormatPeriod(NumberPeriod period) =>
         period == NumberPeriod.Never ? null : period.ToString().ToLowerInvariant();
+
+    /// <summary>Subdirectories are not searched, because they hold the archives of other sequences.</summary>
+    private static IEnumerable<string> ListArchiveFiles(string path)
+    {
+        if (!Directory.Exists(path))
+        {
+            return [path];
+        }
+
+        var files = Directory.GetFiles(path, "*.csv");
+        return files.Length > 0
+            ? files.Order(StringComparer.Ordinal)
+            : throw new CommandException(
+                $"The directory '{path}' has no *.csv files. Pass the directory of one sequence, such as DIR/NAME."
+            );
+    }
 
     private static async Task PrintTableAsync(IAsyncEnumerable<RegisterEntryPage> pages, TextWriter output, string name)
     {

@@ -103,7 +103,8 @@ internal static partial class SeqArchiveCommand
             using var stop = new ShutdownSignals();
             try
             {
-                return PrintReport(await run.RunAsync(sequences, stop.ShutdownToken), parsed.WantsJson);
+                var report = await run.RunAsync(sequences, stop.ShutdownToken);
+                return PrintReport(report, run.SequenceWithOpenPeriod, parsed.WantsJson);
             }
             catch (OperationCanceledException)
             {
@@ -114,7 +115,7 @@ internal static partial class SeqArchiveCommand
     }
 
     /// <returns>The exit code.</returns>
-    private static int PrintReport(ArchiveReport report, bool json)
+    private static int PrintReport(ArchiveReport report, string? sequenceWithOpenPeriod, bool json)
     {
         if (json)
         {
@@ -123,6 +124,12 @@ internal static partial class SeqArchiveCommand
         else if (report is { Archived: [], Errors: [] })
         {
             Console.Out.WriteLine("no closed period has numbers to archive");
+            if (sequenceWithOpenPeriod is { } name)
+            {
+                Console.Out.WriteLine(
+                    $"to archive the numbers of open periods, run 'ordo seq register {name} --archive FILE'"
+                );
+            }
         }
 
         if (report.Errors.Count == 0)

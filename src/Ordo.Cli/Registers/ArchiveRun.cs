@@ -13,6 +13,9 @@ internal sealed class ArchiveRun(ArchiveDirectory directory, DateOnly? closeBefo
 {
     private readonly ArchiveReport _report = new(isDryRun, [], [], [], []);
 
+    /// <summary>The first sequence in which the run has left the numbers of an open period, or null.</summary>
+    public string? SequenceWithOpenPeriod { get; private set; }
+
     /// <summary>Archives the sequences in turn. A failure ends the work on its own sequence only.</summary>
     public async Task<ArchiveReport> RunAsync(IReadOnlyList<ISequence> sequences, CancellationToken stop)
     {
@@ -78,6 +81,11 @@ internal sealed class ArchiveRun(ArchiveDirectory directory, DateOnly? closeBefo
                 period.IsClosed || (closeBefore is { } date && EndsBefore(register, period.Name, date))
             )
             .ToList();
+        if (duePeriods.Count < register.UnarchivedPeriods.Count)
+        {
+            SequenceWithOpenPeriod ??= name;
+        }
+
         if (duePeriods.Count > 0 && !isDryRun)
         {
             directory.Prepare(name);

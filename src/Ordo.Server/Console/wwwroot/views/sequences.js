@@ -132,7 +132,7 @@ function periods(sequence, after, isAdmin) {
       ['Status', row => periodStatus(sequence, row)],
       ['Last number', row => html`<code>${row.lastText}</code>`],
       ['Issued', row => formatCount(BigInt(row.last) - BigInt(row.start) + 1n), 'number'],
-      ['Void', row => formatCount(row.voids), 'number'],
+      ['Void, unarchived', row => formatCount(row.voids), 'number'],
       ['Archived', row => formatCount(BigInt(row.keptFrom) - BigInt(row.start)), 'number'],
       isAdmin && ['Actions', toggle, 'buttons'],
     ]),
