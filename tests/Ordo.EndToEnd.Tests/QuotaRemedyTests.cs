@@ -70,6 +70,26 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_full_open_period_is_reported_and_can_be_archived()
+    {
+        await RunAsync("seq create invoices --format {yyyy}-{id} --period year");
+        await RunAsync("access grant admin --quota 1");
+        Assert.Contains("For an open period", await FillAsync(_ => IssueAsync()), StringComparison.Ordinal);
+        await Eventually.TrueAsync("the health check reports the full quota", async () =>
+            (await RunAsync("cluster health")).Contains("are being rejected", StringComparison.Ordinal)
+        );
+
+        var output = await RunAsync("seq archive --all --to old --close-before 2020-05-01");
+        Assert.Contains("'ordo seq register invoices --archive FILE'", output, StringComparison.Ordinal);
+        await RunAsync("seq register invoices --archive old.csv");
+
+        await Eventually.TrueAsync("a number is issued", async () => IsAccepted(await IssueAsync()));
+
+        Task<MemberHttpResponse> IssueAsync() =>
+            PostJsonAsync("sequences/invoices/next", new { date = "2020-05-01", key = Guid.NewGuid() });
+    }
+
+    [Fact]
     public async Task Keys_are_freed_with_their_sequence_but_not_by_a_shorter_retention()
     {
         await RunAsync("access grant admin --quota 1");

@@ -43,9 +43,9 @@ public sealed record UserInfo(string Name, bool HasToken, UserPermissions Permis
 /// user has created, and <c>(revoked)</c> for the data of all revoked users.
 /// </param>
 /// <param name="Resource">
-/// <c>memory</c>, <c>low-priority-memory</c>, <c>users</c>, <c>series</c>, or a kind of data such as <c>registers</c>.
-/// All kinds of data count against <c>memory</c>. Topics, the tree and the keys of plain sequences are already rejected
-/// at the limit of <c>low-priority-memory</c>.
+/// <c>memory</c>, <c>low-priority-memory</c>, <c>users</c>, <c>series</c>, or a kind of data such as <c>registers</c>
+/// or <c>archived-keys</c>. All kinds of data count against <c>memory</c>. Topics, the tree and the keys of plain
+/// sequences are already rejected at the limit of <c>low-priority-memory</c>.
 /// </param>
 /// <param name="Count">How many items of the resource exist, such as how many sequences.</param>
 /// <param name="MaxCount">How many items the quota allows, or 0 if it does not limit their number.</param>

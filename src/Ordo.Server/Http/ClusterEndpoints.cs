@@ -230,7 +230,9 @@ internal sealed record QuotaListResponse(IEnumerable<QuotaResponse> Quotas);
 [Description("The usage and limit of a quota. A maximum of 0 means that the entry has no such limit.")]
 internal sealed record QuotaResponse(
     [property: Description("Null if the entry describes the whole cluster.")] string? User,
-    [property: Description("Either memory, low-priority-memory, users, series, or a kind of data such as registers.")]
+    [property: Description(
+        "Either memory, low-priority-memory, users, series, or a kind of data such as registers or archived-keys."
+    )]
         string Resource,
     long Count,
     long MaxCount,

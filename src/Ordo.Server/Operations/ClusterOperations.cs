@@ -262,7 +262,10 @@ internal static class ClusterOperations
             .ToList();
         var warnings = ordered.Take(MaxQuotaWarnings).Select(QuotaAdvice.FormatWarning);
         return ordered.Count > MaxQuotaWarnings
-            ? warnings.Append($"In total, {ordered.Count:N0} quotas are almost used up. See 'ordo cluster quotas'.")
+            ? warnings.Append(
+                $"In total, {ordered.Count:N0} quotas are full or almost full. An admin can list them with "
+                    + "'ordo cluster quotas'."
+            )
             : warnings;
     }
 

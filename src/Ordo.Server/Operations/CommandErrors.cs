@@ -241,7 +241,8 @@ internal static class CommandErrors
                 OrdoErrorCode.PeriodClosed,
                 "The numbering period that contains the document date was closed on "
                     + $"{FormatDay(result.GetPayload<ClosedPeriod>().ClosedAtMs)}. A closed period issues no more "
-                    + "numbers. Use a date in an open period."
+                    + "numbers. Use a date in an open period. If this is a retry, look for the key in the archive "
+                    + "first, because the document may already have a number."
             ),
             CommandStatus.PeriodNotFound => new(
                 OrdoErrorCode.PeriodNotFound,
@@ -263,8 +264,8 @@ internal static class CommandErrors
             CommandStatus.NumberArchived => new(
                 OrdoErrorCode.NumberArchived,
                 $"The {DescribeNumber(command, number)} is archived, so the cluster can no longer show or void "
-                    + "it. Find the number in the file that 'ordo seq register --archive' wrote, and record any "
-                    + "correction there."
+                    + "it. Find the number in the files that 'ordo seq archive' or 'ordo seq register --archive' "
+                    + "wrote, and record any correction there."
             ),
             CommandStatus.RegisterNotEmpty => new(
                 OrdoErrorCode.RegisterNotEmpty,

@@ -10,14 +10,16 @@ internal static class QuotaAdvice
         "'ordo seq set NAME --key-retention 1d' makes new keys expire sooner, but does not free existing ones.";
 
     private const string Archive =
-        "'ordo seq archive --all --to DIR --close-before DATE', or for a sequence without periods with "
-        + "'ordo seq register NAME --archive FILE'";
+        "'ordo seq archive --all --to DIR --close-before DATE'. For an open period or a sequence without periods, use "
+        + "'ordo seq register NAME --archive FILE'.";
+
+    private const string SeeQuotas = "An admin can see the usage with 'ordo cluster quotas'.";
 
     /// <summary>Returns the message of a rejection.</summary>
     public static string FormatRejection(ExceededQuota exceeded)
     {
         var (resource, scope, largest) = exceeded;
-        var owner = scope == QuotaScope.User ? "This user's" : "The cluster's";
+        var owner = scope == QuotaScope.User ? "This user's" : "The caller's share of the cluster's";
         if (resource == QuotaResource.Responses)
         {
             // The client can resolve this itself, regardless of which limit it has reached.
@@ -28,16 +30,23 @@ internal static class QuotaAdvice
         if (largest is null)
         {
             return $"{owner} quota for {Describe(resource)} has reached its maximum count. {GetRemedy(resource)} "
-                + $"{GetCountAdvice(scope, "USER")} See 'ordo cluster quotas'.";
+                + $"{GetCountAdvice(scope, "USER")} {SeeQuotas}";
         }
 
-        // A rejection does not say whether the registers have entries, so the remedy must be true in both cases.
-        return $"{owner} memory quota has no space for more {Describe(resource)}. The largest kind of data is "
-            + $"{Describe(largest.Value)}. {GetRemedy(largest.Value)} {GetMemoryAdvice(scope, "USER")} "
-            + "See 'ordo cluster quotas'.";
+        if (resource == QuotaResource.VoidReserve)
+        {
+            return $"{owner} quota 'void-reserve' has no space for this void. Voids use that reserve while the quota "
+                + $"'{QuotaList.Memory}' is full. {GetVoidReserveAdvice(scope, "USER")} {SeeQuotas}";
+        }
+
+        var cause = MemoryBudget.HasLowPriority(resource)
+            ? $"'{QuotaList.LowPriorityMemory}' has no space for more {Describe(resource)}. Document numbers, leases "
+                + "and locks have a higher limit."
+            : $"'{QuotaList.Memory}' has no space for more {Describe(resource)}.";
+        return $"{owner} quota {cause} {GetLargestDataAdvice(largest.Value, scope, "USER")} {SeeQuotas}";
     }
 
-    /// <summary>Returns the warning about a quota that is almost used up.</summary>
+    /// <summary>Returns the warning about a quota that is full or almost full.</summary>
     public static string FormatWarning(QuotaStatus quota)
     {
         var owner = quota.User is null ? "the cluster" : $"user '{quota.User}'";
@@ -45,9 +54,10 @@ internal static class QuotaAdvice
             quota.MaxCount > 0
                 ? $"{quota.Count:N0} of {quota.MaxCount:N0}"
                 : $"{ToMebibytes(quota.Bytes):N2} of {ToMebibytes(quota.MaxBytes):N2} MiB";
+        var level = quota.IsFull ? "full" : $"{Math.Floor(quota.UsedPercent)}% used";
         string?[] sentences =
         [
-            $"The quota '{quota.Name}' of {owner} is {Math.Floor(quota.UsedPercent)}% used ({usage}).",
+            $"The quota '{quota.Name}' of {owner} is {level} ({usage}).",
             DescribeConsequence(quota),
             DescribeLargestOwner(quota),
             GetAdvice(quota),
@@ -58,11 +68,17 @@ internal static class QuotaAdvice
     private static string DescribeConsequence(QuotaStatus quota) =>
         quota switch
         {
-            { Name: QuotaList.LowPriorityMemory } =>
-                "At 100%, requests that add to topics, the tree or the keys of plain sequences are rejected.",
+            { Resource: QuotaResource.Sessions, IsFull: true } => "Each new session evicts an older one.",
             { Resource: QuotaResource.Sessions } => "At 100%, each new session evicts an older one.",
-            _ => "At 100%, requests that need more are rejected.",
+            { IsFull: true } => $"Requests that {DescribeRequests(quota)} are being rejected.",
+            { IsSharedByUsers: true } => "A user's requests are rejected before 100%, when its share is used up.",
+            _ => $"At 100%, requests that {DescribeRequests(quota)} are rejected.",
         };
+
+    private static string DescribeRequests(QuotaStatus quota) =>
+        quota.Name == QuotaList.LowPriorityMemory
+            ? "add to topics, the tree or the keys of plain sequences"
+            : "need more";
 
     private static string? DescribeLargestOwner(QuotaStatus quota) =>
         quota switch
@@ -76,37 +92,44 @@ internal static class QuotaAdvice
     {
         if (quota.LargestResource is { } largest)
         {
-            var remedy =
-                largest == QuotaResource.Registers ? GetRegisterRemedy(quota.HasRegisterEntries) : GetRemedy(largest);
-            return $"The largest kind of data is {Describe(largest)}. {remedy} "
-                + GetMemoryAdvice(quota.Scope, quota.User);
+            return GetLargestDataAdvice(largest, quota.Scope, quota.User);
         }
 
         return quota switch
         {
             { Name: QuotaList.Users } => "Remove users that are no longer needed with 'ordo access revoke NAME'.",
             { Name: QuotaList.Series } => "Create another sequence for further series.",
-            { Resource: QuotaResource.VoidReserve } =>
-                $"{GetRemedy(QuotaResource.VoidReserve)} {GetMemoryAdvice(quota.Scope, quota.User)}",
+            { Resource: QuotaResource.VoidReserve } => GetVoidReserveAdvice(quota.Scope, quota.User),
             { Resource: { } resource } => $"{GetRemedy(resource)} {GetCountAdvice(quota.Scope, quota.User)}",
             _ => throw new UnreachableException(),
         };
     }
 
+    private static string GetLargestDataAdvice(QuotaResource largest, QuotaScope scope, string? user) =>
+        $"The largest kind of data is {Describe(largest)}. {GetRemedy(largest)} {GetMemoryAdvice(scope, user)}";
+
+    private static string GetVoidReserveAdvice(QuotaScope scope, string? user)
+    {
+        var advice = $"{GetRemedy(QuotaResource.VoidReserve)} {GetMemoryAdvice(scope, user)}";
+
+        // Even if the cluster's reserve is full, the user's own limit may be the reason why a void needs it.
+        return scope == QuotaScope.Cluster && user is not null
+            ? $"{advice} If the user has a limit, an admin can raise it with {FormatGrant(user)}."
+            : advice;
+    }
+
     private static string GetMemoryAdvice(QuotaScope scope, string? user) =>
-        scope == QuotaScope.User ? GetUserLimitAdvice(user) : "To raise the quota, give all members more memory.";
+        scope == QuotaScope.User
+            ? GetUserLimitAdvice(user)
+            : "To raise the quota, give all members more memory. If 'quotas:memoryBytes' is set, raise it too.";
 
     private static string GetCountAdvice(QuotaScope scope, string? user) =>
         scope == QuotaScope.User ? GetUserLimitAdvice(user) : "More memory does not raise this limit.";
 
     private static string GetUserLimitAdvice(string? user) =>
-        $"An admin can raise the user's limit with 'ordo access grant {user} --quota PERCENT'.";
+        $"An admin can raise the user's limit with {FormatGrant(user)}.";
 
-    private static string GetRegisterRemedy(bool hasEntries) =>
-        hasEntries
-            ? $"Archive old numbers with {Archive}. Their idempotency keys stay until they expire."
-            : "All numbers are archived, so only unexpired idempotency keys and a record of each period remain. "
-                + $"{ShortenKeyRetention} 'ordo seq rm NAME' frees a sequence that is no longer needed.";
+    private static string FormatGrant(string? user) => $"'ordo access grant {user} --quota PERCENT'";
 
     private static string GetRemedy(QuotaResource resource) =>
         resource switch
@@ -116,10 +139,9 @@ internal static class QuotaAdvice
                 $"Keys are freed when they expire, or when their sequence or topic is removed. {ShortenKeyRetention} "
                     + "Topics always keep their keys for 7 days. Requests without a key need no space for one.",
             QuotaResource.Registers =>
-                $"If numbers remain in the registers, archive them with {Archive}. Archiving frees neither unexpired "
-                    + "idempotency keys nor the record of each period.",
+                $"Archive numbers with {Archive} Unexpired idempotency keys and a small record of each period remain.",
             QuotaResource.ArchivedKeys => $"These keys are freed when their retention ends. {ShortenKeyRetention}",
-            QuotaResource.VoidReserve => $"Archive the periods that have void numbers with {Archive}.",
+            QuotaResource.VoidReserve => $"Archive the periods that have void numbers with {Archive}",
             QuotaResource.Sessions => "Reuse clients, and close sessions that are no longer needed.",
             QuotaResource.Responses =>
                 "The cluster stores each response until the client confirms receiving it. HTTP clients confirm "
@@ -133,8 +155,8 @@ internal static class QuotaAdvice
                 "Limit a topic with 'ordo topic set NAME --max-bytes N', or remove it with 'ordo topic rm NAME'. The "
                     + "topic of a replica keeps its checkpoint and all later messages despite a limit.",
             QuotaResource.Leases =>
-                "Find leases that are no longer needed with 'ordo lease list', and end them with 'ordo lease revoke "
-                    + "ID'. A revoked lease counts until its TTL has passed.",
+                "End leases that are no longer needed with 'ordo lease revoke ID'. An admin can find them with 'ordo "
+                    + "lease list'. A revoked lease counts until its TTL has passed.",
             QuotaResource.Locks => "Release locks, or reduce the number of waiters. 'ordo locks' lists them.",
             QuotaResource.Tree => "Delete nodes that are no longer needed with 'ordo tree rm PATH'.",
             _ => throw new UnreachableException(),

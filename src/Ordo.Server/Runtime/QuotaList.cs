@@ -56,7 +56,7 @@ internal static class QuotaList
         {
             LargestResource = Resources.MaxBy(resource => quotas.GetUsage(resource).MemoryBytes),
             LargestOwner = ofUsers.FirstOrDefault()?.User,
-            HasRegisterEntries = quotas.GetUsage(QuotaResource.Registers).RecordCount > 0,
+            IsSharedByUsers = true,
         };
 
         foreach (var resource in Resources.Where(resource => IsListed(resource, quotas.GetUsage(resource))))
@@ -67,6 +67,7 @@ internal static class QuotaList
             {
                 Resource = resource,
                 LargestOwner = ofUsers.Where(quota => quota.Resource == resource).MaxBy(quota => quota.Count)?.User,
+                IsSharedByUsers = true,
             };
         }
     }
@@ -78,7 +79,6 @@ internal static class QuotaList
         {
             UserId = user?.Id ?? 0,
             LargestResource = Resources.MaxBy(resource => quotas.GetUsage(resource, user).MemoryBytes),
-            HasRegisterEntries = quotas.GetUsage(QuotaResource.Registers, user).RecordCount > 0,
             Scope = GetScope(user, owner => quotas.GetMaxBytes(QuotaResource.Registers, owner)),
         };
         yield return memory;
@@ -121,7 +121,9 @@ internal static class QuotaList
         {
             UserId = user?.Id ?? 0,
             Resource = resource,
-            Scope = GetScope(user, owner => quotas.GetMaxCount(resource, owner)),
+            Scope = GetScope(user, owner =>
+                maxBytes > 0 ? quotas.GetMaxBytes(resource, owner) : quotas.GetMaxCount(resource, owner)
+            ),
         };
     }
 

@@ -15,7 +15,7 @@ internal sealed partial class QuotaMonitor(FeatureMetrics metrics, ILogger log)
 
     private static readonly TimeSpan UpdateInterval = TimeSpan.FromSeconds(1);
 
-    private readonly List<(string? User, string Name, Instant LoggedAt)> _recentWarnings = [];
+    private readonly List<(string? User, string Name, bool IsFull, Instant LoggedAt)> _recentWarnings = [];
     private Instant? _updatedAt;
 
     public void UpdateIfDue(Member member, Instant now)
@@ -40,11 +40,13 @@ internal sealed partial class QuotaMonitor(FeatureMetrics metrics, ILogger log)
         _recentWarnings.RemoveAll(warning => now - warning.LoggedAt >= WarningInterval);
         foreach (var quota in quotas.Where(quota => quota.NeedsWarning))
         {
-            var isRepeated = _recentWarnings.Exists(recent => recent.User == quota.User && recent.Name == quota.Name);
-            var isOverLimit = quota.User is not null && _recentWarnings.Count >= MaxWarningsPerInterval;
+            // Earlier warnings about quotas that were only almost full must not hide that a quota has become full.
+            var recent = _recentWarnings.FindAll(warning => warning.IsFull || !quota.IsFull);
+            var isRepeated = recent.Exists(warning => warning.User == quota.User && warning.Name == quota.Name);
+            var isOverLimit = quota.User is not null && recent.Count >= MaxWarningsPerInterval;
             if (!isRepeated && !isOverLimit)
             {
-                _recentWarnings.Add((quota.User, quota.Name, now));
+                _recentWarnings.Add((quota.User, quota.Name, quota.IsFull, now));
                 LogQuotaAlmostUsed(QuotaAdvice.FormatWarning(quota));
             }
         }

@@ -9,6 +9,10 @@ internal sealed record QuotaStatus(string? User, string Name, long Count, long M
 {
     private const int WarningPercent = 80;
 
+    // A request is rejected if it does not fit, so the used bytes stop slightly below their limit.
+    private const double FullPercent = 99.9;
+    private const int MinFreeBytes = 2048;
+
     /// <summary>The <see cref="AccessUser.Id"/> of the user, or 0 if there is none.</summary>
     public ulong UserId { get; init; }
 
@@ -21,8 +25,8 @@ internal sealed record QuotaStatus(string? User, string Name, long Count, long M
     /// <summary>For a quota of the cluster, the user or the sequence that uses the most of it.</summary>
     public string? LargestOwner { get; init; }
 
-    /// <summary>For a memory quota, whether the registers have entries that could be archived.</summary>
-    public bool HasRegisterEntries { get; init; }
+    /// <summary>Whether this is a total of all users, each of whom is stopped at its share of the limit.</summary>
+    public bool IsSharedByUsers { get; init; }
 
     /// <summary>Whether an admin has set the limit for the user, or the limit follows from the cluster's.</summary>
     public QuotaScope Scope { get; init; } = QuotaScope.Cluster;
@@ -33,6 +37,12 @@ internal sealed record QuotaStatus(string? User, string Name, long Count, long M
     public double UsedPercent => Math.Max(GetPercent(Count, MaxCount), GetPercent(Bytes, MaxBytes));
 
     public bool NeedsWarning => UsedPercent >= WarningPercent;
+
+    /// <summary>Whether so little is left that even small requests are rejected.</summary>
+    public bool IsFull => NeedsWarning && (UsedPercent >= 100 || HasNoFreeBytes);
+
+    private bool HasNoFreeBytes =>
+        MaxBytes > 0 && (GetPercent(Bytes, MaxBytes) >= FullPercent || MaxBytes - Bytes < MinFreeBytes);
 
     private static double GetPercent(long used, long max) => max == 0 ? 0 : Math.Round(100.0 * used / max, 4);
 }

@@ -87,6 +87,7 @@ public sealed class QuotaWarningTests : IAsyncLifetime
 
         var warnings = await GetWarningsAsync(guest);
         Assert.StartsWith("The quota 'memory' of the cluster", warnings[0], StringComparison.Ordinal);
+        Assert.Contains("before 100%", warnings[0], StringComparison.Ordinal);
         Assert.DoesNotContain("shop", string.Concat(warnings), StringComparison.Ordinal);
         var metrics = await GetMetricsAsync(guest);
         Assert.DoesNotContain("shop", metrics, StringComparison.Ordinal);

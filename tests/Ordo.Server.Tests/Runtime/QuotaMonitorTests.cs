@@ -22,7 +22,7 @@ public sealed class QuotaMonitorTests : IDisposable
         _monitor.LogWarnings([CreateQuota("shop", 79)], default);
         Assert.Empty(Warnings);
 
-        foreach (var percent in new[] { 80, 10, 100 })
+        foreach (var percent in new[] { 80, 10, 99 })
         {
             _monitor.LogWarnings([CreateQuota("shop", percent)], default);
         }
@@ -47,14 +47,35 @@ public sealed class QuotaMonitorTests : IDisposable
         Assert.Contains("of the cluster", Warnings[^1], StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void A_warning_advises_archiving_only_if_the_registers_have_entries(bool hasEntries)
+    [Fact]
+    public void Logs_once_that_a_quota_has_become_full_even_after_many_other_warnings()
     {
-        var warning = QuotaAdvice.FormatWarning(CreateQuota("shop", 90) with { HasRegisterEntries = hasEntries });
+        foreach (var percent in new[] { 81, 100, 90, 100 })
+        {
+            _monitor.LogWarnings(Enumerable.Range(0, 500).Select(user => CreateQuota($"{user}", percent)), default);
+        }
 
-        Assert.Equal(hasEntries, warning.Contains("ordo seq archive", StringComparison.Ordinal));
+        Assert.Equal(2 * QuotaMonitor.MaxWarningsPerInterval, Warnings.Count);
+        Assert.Matches("is full .* are being rejected", Warnings[^1]);
+    }
+
+    [Theory]
+    [InlineData(99_900_000, 100_000_000, true)]
+    [InlineData(99_800_000, 100_000_000, false)]
+    [InlineData(79_000, 80_000, true)]
+    [InlineData(100, 2000, false)]
+    public void A_quota_is_full_if_almost_nothing_is_left(long bytes, long maxBytes, bool isFull) =>
+        Assert.Equal(isFull, new QuotaStatus("shop", QuotaList.Memory, 0, 0, bytes, maxBytes).IsFull);
+
+    [Theory]
+    [InlineData(QuotaResource.Registers, "share of the cluster's quota 'memory'")]
+    [InlineData(QuotaResource.Messages, "quota 'low-priority-memory'")]
+    [InlineData(QuotaResource.VoidReserve, "quota 'void-reserve'")]
+    public void A_rejection_names_its_quota(QuotaResource kind, string expected)
+    {
+        var message = QuotaAdvice.FormatRejection(new ExceededQuota(kind, QuotaScope.Cluster, QuotaResource.Tree));
+
+        Assert.Contains(expected, message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -70,7 +91,11 @@ public sealed class QuotaMonitorTests : IDisposable
         Assert.All(rejections, rejection =>
         {
             var message = QuotaAdvice.FormatRejection(rejection);
-            Assert.Equal(rejection.Scope == QuotaScope.User, message.Contains("--quota", StringComparison.Ordinal));
+            var isVoid = rejection is { Resource: QuotaResource.VoidReserve, LargestResource: not null };
+            Assert.Equal(
+                rejection.Scope == QuotaScope.User || isVoid,
+                message.Contains("--quota", StringComparison.Ordinal)
+            );
             Assert.Equal(
                 rejection is { Scope: QuotaScope.Cluster, LargestResource: not null },
                 message.Contains("give all members more memory", StringComparison.Ordinal)
@@ -79,7 +104,7 @@ public sealed class QuotaMonitorTests : IDisposable
     }
 
     private static QuotaStatus CreateQuota(string? user, int percent) =>
-        new(user, QuotaList.Memory, Count: 0, MaxCount: 0, Bytes: percent, MaxBytes: 100)
+        new(user, QuotaList.Memory, Count: 0, MaxCount: 0, Bytes: percent * 10_000, MaxBytes: 1_000_000)
         {
             LargestResource = QuotaResource.Registers,
         };
