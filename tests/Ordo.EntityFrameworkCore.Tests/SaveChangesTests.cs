@@ -48,12 +48,12 @@ public abstract class SaveChangesTests(PostgresFixture? postgres) : DatabaseTest
     }
 
     [Fact]
-    public async Task Retry_after_the_key_has_expired_gets_a_new_number()
+    public async Task Retry_after_the_key_retention_gets_the_same_number()
     {
         await SaveAndRollBackAsync(new Invoice("a"));
         Clock.Advance(TimeSpan.FromDays(8));
-        Assert.Equal("2026-2", await SaveAsync(new Invoice("a")));
-        Assert.Equal([("2026-1", DiscrepancyKind.Missing)], await ReconcileAsync(ReportAtOnce));
+        Assert.Equal("2026-1", await SaveAsync(new Invoice("a")));
+        Assert.Empty(await ReconcileAsync(ReportAtOnce));
     }
 
     [Theory]

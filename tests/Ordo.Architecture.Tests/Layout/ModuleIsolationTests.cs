@@ -39,14 +39,16 @@ public sealed partial class ModuleIsolationTests
     [Fact]
     public void Event_loop_and_waiting_reads_know_no_feature_module() =>
         Assert.Equal(
-            // CommandLatencyRecorder and FeatureMetrics choose each feature's name in metrics and traces. The others
-            // belong to services of the features. The event loop does not refer to them.
+            // CommandLatencyRecorder and FeatureMetrics choose each feature's name in metrics and traces, and
+            // QuotaList reports their limits. The others belong to services of the features. The event loop does not
+            // refer to them.
             [
                 "ChangeBatch",
                 "CommandLatencyRecorder",
                 "FeatureMetrics",
                 "LeaseCountdown",
                 "PublishedTree",
+                "QuotaList",
                 "RecordedChange",
                 "StateSweeper",
                 "TreeFeed",

@@ -113,7 +113,9 @@ public sealed class QuotaTests
         var heap =
             MeasureHeapBytes(SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes())) - heapBefore;
         var estimate = _driver.State.Quotas.TotalUsedBytes - estimateBefore;
-        Assert.InRange((double)heap / estimate, 0.5, 1.4);
+
+        // An empty register has paid in advance for the queues of its archived keys.
+        Assert.InRange((double)heap / estimate, flood == "registers" ? 0.4 : 0.5, 1.4);
     }
 
     [Theory]
