@@ -86,11 +86,11 @@ tests:
         exp_alerts:
           - exp_labels: { job: ordo, quota: leases, severity: ticket }
             exp_annotations:
-              summary: "The quota leases of cluster ordo is 80% used. At 100%, requests that need more are rejected."
+              summary: "The quota leases of cluster ordo is 80% used. Requests that need more will soon be rejected."
               action: "Run 'ordo cluster quotas' as an admin. It shows what uses the quota, and how to free it."
           - exp_labels: { job: ordo, quota: memory, user: shop, severity: ticket }
             exp_annotations:
-              summary: "The quota memory of user shop in cluster ordo is 91% used. At 100%, requests that need more are rejected."
+              summary: "The quota memory of user shop in cluster ordo is 91% used. Requests that need more will soon be rejected."
               action: "Run 'ordo cluster quotas' as an admin. It shows what uses the quota, and how to free it."
 
   - name: Mixed versions raise an alert after one day

@@ -102,7 +102,7 @@ groups:
         annotations:
           summary: >-
             The quota {{ $labels.quota }} of {{ with $labels.user }}user {{ . }} in {{ end }}cluster {{ $labels.job }}
-            is {{ $value | printf "%.0f" }}% used. At 100%, requests that need more are rejected.
+            is {{ $value | printf "%.0f" }}% used. Requests that need more will soon be rejected.
           action: "Run 'ordo cluster quotas' as an admin. It shows what uses the quota, and how to free it."
 
       # The last condition requires that the past three days have set a new two-week high. It is false for a series that
