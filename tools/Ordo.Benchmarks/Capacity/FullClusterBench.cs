@@ -92,15 +92,21 @@ internal sealed record FullClusterBench(FillWorkload Workload, long ContainerByt
 
         await PauseProbe.ReportPausesAsync(cluster, () => FillAsync(user, long.MaxValue, stop), stop);
         Console.Out.WriteLine($"The user stored {_addedCount:N0} {Workload.Unit} before the cluster rejected more.");
-        cluster.ReportMemory();
+        CheckMemory(cluster);
+
+        // Restart now, while the logs hold the workload's own commands. The later load would be quicker to replay.
+        await cluster.ReportRestartsAsync(stop);
         await TransferSnapshotUnderLoadAsync(cluster, stop);
+        CheckMemory(cluster);
+    }
+
+    private void CheckMemory(CapacityCluster cluster)
+    {
         cluster.ReportMemory();
         if (cluster.GetPeakResidentBytes() > ContainerBytes)
         {
             throw new CommandException("A member has used more memory than its container would allow.");
         }
-
-        await cluster.ReportRestartsAsync(stop);
     }
 
     /// <summary>Sends requests until a total count is reached, or until the cluster is full.</summary>
