@@ -55,6 +55,15 @@ public static class Hash64
             return Bmi2.X64.MultiplyNoFlags(a, b) ^ (a * b);
         }
 
+        if (X86Base.X64.IsSupported)
+        {
+            // The native build cannot assume BMI2, and Math.BigMul would then be a call for every eight bytes.
+            var (aHigh, aLow, bHigh, bLow) = (a >> 32, (ulong)(uint)a, b >> 32, (ulong)(uint)b);
+            var middle = (aHigh * bLow) + ((aLow * bLow) >> 32);
+            var carry = ((aLow * bHigh) + (uint)middle) >> 32;
+            return ((aHigh * bHigh) + (middle >> 32) + carry) ^ (a * b);
+        }
+
         var high = Math.BigMul(a, b, out var low);
         return high ^ low;
     }

@@ -21,12 +21,6 @@ public sealed class Member
     /// </summary>
     private static readonly TimeSpan ScrubInterval = TimeSpan.FromSeconds(2);
 
-    /// <summary>
-    /// Replaying the log is much slower than loading a snapshot. To keep restarts short, the log of a large state may
-    /// grow only to this size, or to a quarter of the state if that is more.
-    /// </summary>
-    private const long MaxQuicklyReplayedBytes = 256L * 1024 * 1024;
-
     internal const string DiskFullMessage =
         "The disk of this member is full. Free some disk space, or send the request to another member.";
 
@@ -40,6 +34,7 @@ public sealed class Member
     private readonly MembershipManager _membershipManager;
     private readonly MemoryBudgetProposer _budgetProposer;
     private readonly LeaseExpirer _leaseExpirer;
+    private readonly SnapshotSchedule _snapshotSchedule;
     private readonly MemberEffects _effects = new();
     private readonly SortedDictionary<MemberId, (MemberStatus Status, Instant ReceivedAt)> _peerStatuses = new(
         Comparer<MemberId>.Create((a, b) => a.Value.CompareTo(b.Value))
@@ -49,7 +44,6 @@ public sealed class Member
     private bool _isInStep;
     private StepTime _stepTime;
     private Term _appliedTerm;
-    private long _appliedBytesSinceSnapshot;
     private int _proposedFeatureLevel;
     private bool _isSavingSnapshot;
     private Instant _snapshotRetryAt = Instant.DistantPast;
@@ -87,6 +81,7 @@ public sealed class Member
             options.SupportsPeerTls,
             recovered.StateMachineState.Modules.MaxFeatureLevel
         );
+        _snapshotSchedule = new SnapshotSchedule(options.RaftOptions.Self, options.SnapshotIntervalBytes);
         _budgetProposer = new MemoryBudgetProposer(options.MaxBudgetBytes);
         _stateHashChecker = new StateHashChecker { ParticipatingMemberCount = HashCheckMemberCount };
         Incarnation = recovered.IncarnationRecord.Incarnation;
@@ -582,7 +577,7 @@ public sealed class Member
     {
         AppliedIndex = entry.Index;
         _appliedTerm = entry.Term;
-        _appliedBytesSinceSnapshot += entry.EstimatedBytes;
+        _snapshotSchedule.OnApplied(entry.EstimatedBytes);
         _stateHashChecker.OnApplied(AppliedIndex, State);
     }
 
@@ -638,10 +633,8 @@ public sealed class Member
             : ClusterConfigurationCodec.ReadLogEntry(state.EncodedClusterConfiguration.Span);
 
     /// <remarks>
-    /// A snapshot writes the whole state. It is due when the log written since the previous snapshot has grown in
-    /// proportion to the state, so the cost per command stays constant as the state grows. A snapshot is also saved as
-    /// soon as the feature level (the version of the command set) rises. An older version of Ordo cannot load that
-    /// snapshot, so an unsafe downgrade stops at startup, before it writes anything. Finally, the log backend can
+    /// Apart from its schedule, a snapshot is saved as soon as the feature level rises. An older version of Ordo cannot
+    /// load that snapshot, so an unsafe downgrade stops at startup, before it writes anything. The log backend can also
     /// request a snapshot for a member that needs one to catch up.
     /// </remarks>
     private void SaveSnapshotIfDue()
@@ -649,8 +642,8 @@ public sealed class Member
         var isRepair = AppliedIndex > default(LogIndex) && SnapshotCoversCorruption(AppliedIndex);
         var isDue =
             isRepair
-            || _appliedBytesSinceSnapshot >= GetSnapshotIntervalBytes()
-            || _proposals.LogSpace.ShouldSaveSnapshot(_appliedBytesSinceSnapshot)
+            || _snapshotSchedule.IsDue(_options.ScaleSnapshotIntervalWithStateSize ? State.Quotas.TotalUsedBytes : 0)
+            || _proposals.LogSpace.ShouldSaveSnapshot(_snapshotSchedule.AppliedBytes)
             || (LogBackend.NeedsNewSnapshot && Now >= _snapshotRetryAt)
             || State.ClusterFeatureLevel > _snapshotFeatureLevel;
         if (_isSavingSnapshot || !isDue)
@@ -660,20 +653,8 @@ public sealed class Member
 
         _isSavingSnapshot = true;
         _snapshotFeatureLevel = State.ClusterFeatureLevel;
-        _appliedBytesSinceSnapshot = 0;
+        _snapshotSchedule.Reset();
         _effects.SnapshotToSave = new SnapshotToSave(AppliedIndex, _appliedTerm, State.CreateSnapshot(), isRepair);
-    }
-
-    /// <remarks>
-    /// Members with consecutive IDs use different fractions of the interval, from 9/16 to 16/16. They then rarely
-    /// write a large snapshot at the same time, which would slow down every quorum.
-    /// </remarks>
-    private long GetSnapshotIntervalBytes()
-    {
-        var stateBytes = _options.ScaleSnapshotIntervalWithStateSize ? State.Quotas.TotalUsedBytes : 0;
-        var sixteenths = 16 - ((_options.RaftOptions.Self.Value - 1) % 8);
-        var logBytes = Math.Clamp(MaxQuicklyReplayedBytes, stateBytes / 4, stateBytes);
-        return Math.Max(_options.SnapshotIntervalBytes, logBytes * sixteenths / 16);
     }
 
     /// <summary>
@@ -726,7 +707,7 @@ public sealed class Member
         AppliedIndex = installed.Index;
         _appliedTerm = installed.Term;
         Pacer.OnSnapshotInstalled();
-        _appliedBytesSinceSnapshot = 0;
+        _snapshotSchedule.Reset();
         UpdateClusterConfiguration();
     }
 

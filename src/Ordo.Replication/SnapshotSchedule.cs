@@ -1,0 +1,49 @@
+using Ordo.Primitives;
+
+namespace Ordo.Replication;
+
+/// <summary>Decides when the log has grown enough to replace it with a snapshot.</summary>
+/// <remarks>
+/// A snapshot writes the whole state. The log may therefore grow in proportion to the state, which keeps the cost per
+/// command constant. However, replaying the log after a crash is much slower than loading a snapshot. Beyond the bytes
+/// or entries that take a few seconds to replay, the proportion is smaller.
+/// </remarks>
+/// <param name="minBytes">How much the log must grow in any case.</param>
+internal sealed class SnapshotSchedule(MemberId self, long minBytes)
+{
+    private const long QuicklyReplayedBytes = 256L * 1024 * 1024;
+    private const long QuicklyReplayedEntries = 450_000;
+    private const int StateBytesPerLogByte = 4;
+    private const int StateBytesPerLogEntry = 1024;
+
+    private long _appliedEntries;
+
+    /// <summary>The size of the entries that were applied since the last snapshot.</summary>
+    public long AppliedBytes { get; private set; }
+
+    public void OnApplied(int entryBytes)
+    {
+        AppliedBytes += entryBytes;
+        _appliedEntries++;
+    }
+
+    public void Reset()
+    {
+        AppliedBytes = 0;
+        _appliedEntries = 0;
+    }
+
+    public bool IsDue(long stateBytes)
+    {
+        var maxBytes = Math.Clamp(QuicklyReplayedBytes, stateBytes / StateBytesPerLogByte, stateBytes);
+        var maxEntries = Math.Max(QuicklyReplayedEntries, stateBytes / StateBytesPerLogEntry);
+        return AppliedBytes >= minBytes
+            && (AppliedBytes >= Stagger(maxBytes) || _appliedEntries >= Stagger(maxEntries));
+    }
+
+    /// <summary>
+    /// Gives members with consecutive IDs different fractions of a limit, from 9/16 to 16/16. They then rarely write a
+    /// large snapshot at the same time, which would slow down every quorum.
+    /// </summary>
+    private long Stagger(long limit) => limit * (16 - ((self.Value - 1) % 8)) / 16;
+}
