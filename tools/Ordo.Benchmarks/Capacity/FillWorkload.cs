@@ -32,8 +32,8 @@ internal sealed record FillWorkload(string Unit, int CallerCount, Func<OrdoClien
             ),
             ["small-messages"] = Publish("batches of 1,000 messages of 10 bytes", messageBytes: 10, count: 1000),
             ["large-messages"] = Publish("messages of 500,000 bytes", messageBytes: 500_000, count: 1),
-            ["small-nodes"] = CreateNodes("nodes of 10 bytes", dataBytes: 10, callerCount: 256),
-            ["large-nodes"] = CreateNodes("nodes of 500,000 bytes", dataBytes: 500_000, callerCount: 4),
+            ["small-nodes"] = CreateNodes("batches of 100 nodes of 10 bytes", dataBytes: 10, count: 100),
+            ["large-nodes"] = CreateNodes("nodes of 500,000 bytes", dataBytes: 500_000, count: 1),
         };
 
     /// <summary>The format of the sequence, or null if the workload needs no register.</summary>
@@ -55,9 +55,12 @@ internal sealed record FillWorkload(string Unit, int CallerCount, Func<OrdoClien
         return new(unit, CallerCount: 4, async (client, _) => await client.GetTopic(ResourceName).PublishAsync(batch));
     }
 
-    private static FillWorkload CreateNodes(string unit, int dataBytes, int callerCount)
+    private static FillWorkload CreateNodes(string unit, int dataBytes, int count)
     {
         var data = new byte[dataBytes];
-        return new(unit, callerCount, (client, number) => client.Tree.CreateAsync($"/{ResourceName}/{number}", data));
+        return new(unit, CallerCount: 4, (client, number) => client.Tree.CommitAsync([.. CreateBatch(number)]));
+
+        IEnumerable<NodeOperation> CreateBatch(long number) =>
+            Enumerable.Range(0, count).Select(index => NodeOperation.Create($"/{ResourceName}/{number}-{index}", data));
     }
 }
