@@ -1,0 +1,40 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.ChangeTracking;
+
+namespace Ordo.EntityFrameworkCore;
+
+/// <summary>A document in the change tracker of a context.</summary>
+internal sealed class DocumentEntry(EntityEntry entry, DocumentType type)
+{
+    public EntityEntry Entry => entry;
+
+    public DocumentType Type => type;
+
+    /// <summary>The record as the context last read or saved it.</summary>
+    public NumberingRecord Original => type.Read(entry.OriginalValues);
+
+    public NumberingRecord Current
+    {
+        get => type.Read(entry.CurrentValues);
+        set => type.Write(entry.CurrentValues, value);
+    }
+
+    /// <summary>The idempotency key. A draft has none.</summary>
+    public Guid Key => (Guid)entry.CurrentValues[Columns.Key]!;
+
+    /// <summary>Whether the entity was attached instead of loaded, so that its shadow properties are unknown.</summary>
+    public bool IsAttached => entry.State != EntityState.Added && Original.Timestamp < 0;
+
+    /// <summary>Returns null if the entity is not a document.</summary>
+    public static DocumentEntry? TryCreate(EntityEntry entry) =>
+        DocumentType.Find(entry.Metadata) is { } type ? new DocumentEntry(entry, type) : null;
+
+    /// <summary>Gives a property the value that the database has, without making it an unsaved change.</summary>
+    public void SetStoredValue(string name, object? value)
+    {
+        var property = entry.Property(name);
+        property.OriginalValue = value;
+        property.CurrentValue = value;
+        property.IsModified = false;
+    }
+}
