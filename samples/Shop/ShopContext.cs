@@ -9,39 +9,38 @@ internal sealed class ShopContext(DbContextOptions<ShopContext> options, TimePro
 
     public DbSet<CreditNote> CreditNotes => Set<CreditNote>();
 
-    public DateOnly Today => DateOnly.FromDateTime(clock.GetLocalNow().DateTime);
-
-    /// <summary>Saves a new document. If the order already has one, returns that one instead.</summary>
-    public async Task<TDocument> AddOnceAsync<TDocument>(TDocument document)
+    /// <summary>Dates, numbers and saves a document. If the order already has one, returns that one instead.</summary>
+    public async Task<TDocument> IssueAsync<TDocument>(TDocument document)
         where TDocument : Document
     {
-        if (await FindAsync<TDocument>(document.Tenant, document.OrderId) is { } existing)
+        var stored = Set<TDocument>().AsNoTracking().Where(other => other.OrderId == document.OrderId);
+        if (await stored.SingleOrDefaultAsync() is { } existing)
         {
             return existing;
         }
 
         try
         {
+            document.Date = DateOnly.FromDateTime(clock.GetLocalNow().DateTime);
             Add(document);
             await SaveChangesAsync();
             return document;
         }
-        catch (DbUpdateException)
+        catch (NumberAlreadySavedException)
         {
-            // The same request may have arrived twice at once, and the primary key admits only one of them.
-            ChangeTracker.Clear();
-            if (await FindAsync<TDocument>(document.Tenant, document.OrderId) is not { } other)
-            {
-                throw;
-            }
-
-            return other;
+            return await stored.SingleAsync(); // The same request arrived twice, and the other one was faster.
         }
     }
 
     protected override void OnModelCreating(ModelBuilder modelBuilder)
     {
-        modelBuilder.Entity<Invoice>().HasOrdoNumber(invoice => invoice.Number, invoice => invoice.Date);
-        modelBuilder.Entity<CreditNote>().HasOrdoNumber(note => note.Number, note => note.Date);
+        modelBuilder
+            .Entity<Invoice>()
+            .Property(invoice => invoice.Number)
+            .HasOrdoSequence<Invoice>("invoices", key: invoice => invoice.OrderId, date: invoice => invoice.Date);
+        modelBuilder
+            .Entity<CreditNote>()
+            .Property(note => note.Number)
+            .HasOrdoSequence<CreditNote>("credit-notes", key: note => note.OrderId, date: note => note.Date);
     }
 }

@@ -1,43 +1,17 @@
-using System.Data;
 using System.Data.Common;
-using System.Transactions;
+using System.Runtime.CompilerServices;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
-using Microsoft.EntityFrameworkCore.Infrastructure;
 
 namespace Ordo.EntityFrameworkCore;
 
-/// <summary>Makes final documents pending in a save, and numbers them after the commit. Each context has one.</summary>
-/// <remarks>If this class misses a commit, the <see cref="RecoveryService"/> numbers the documents.</remarks>
-internal sealed class NumberingInterceptor
-    : SaveChangesInterceptor,
-        IDbTransactionInterceptor,
-        IResettableService,
-        IDisposable
+/// <summary>Runs the steps of a <see cref="NumberingOperation"/> during <c>SaveChanges</c>.</summary>
+internal sealed class NumberingInterceptor : SaveChangesInterceptor, IDbCommandInterceptor
 {
-    /// <summary>The documents of the save that is running.</summary>
-    private SubmittedDocuments? _saving;
+    /// <summary>The current operation of each context. All contexts share this interceptor.</summary>
+    private readonly ConditionalWeakTable<DbContext, NumberingOperation> _operations = [];
 
-    /// <summary>The documents of the successful saves in a transaction that the application controls.</summary>
-    private (object Transaction, SubmittedDocuments Documents)? _uncommitted;
-
-    /// <summary>An unconfirmed commit of the save that is running, which an execution strategy may be repeating.</summary>
-    private CommitOutcomeUnknownException? _unknownCommit;
-
-    /// <summary>Increases when the application gives up the context.</summary>
-    private int _useCount;
-
-    public override InterceptionResult<int> SavingChanges(DbContextEventData eventData, InterceptionResult<int> result)
-    {
-        var changes = BeginSave(eventData.Context!, result);
-        foreach (var change in changes.Where(change => change.NeedsStoredValues))
-        {
-            change.UseStoredValues(change.Document.Entry.GetDatabaseValues());
-        }
-
-        Submit(eventData.Context!, changes);
-        return result;
-    }
+    public static NumberingInterceptor Instance { get; } = new();
 
     public override async ValueTask<InterceptionResult<int>> SavingChangesAsync(
         DbContextEventData eventData,
@@ -45,251 +19,86 @@ internal sealed class NumberingInterceptor
         CancellationToken cancellationToken = default
     )
     {
-        var changes = BeginSave(eventData.Context!, result);
-        foreach (var change in changes.Where(change => change.NeedsStoredValues))
+        if (BeginOperation(eventData, result) is { } operation)
         {
-            var stored = await change.Document.Entry.GetDatabaseValuesAsync(cancellationToken).ConfigureAwait(false);
-            change.UseStoredValues(stored);
+            operation.Assign(await operation.RequestNumbersAsync(cancellationToken).ConfigureAwait(false));
         }
 
-        Submit(eventData.Context!, changes);
         return result;
     }
 
-    public override int SavedChanges(SaveChangesCompletedEventData eventData, int result)
+    public InterceptionResult<DbCommand> CommandCreating(
+        CommandCorrelatedEventData eventData,
+        InterceptionResult<DbCommand> result
+    )
     {
-        EndSave(eventData.Context!)?.Number();
+        if (eventData.CommandSource == CommandSource.SaveChanges)
+        {
+            // There is no operation if a later interceptor has called SaveChanges itself. That nested call has ended
+            // the operation, so the outer call has no claims and must insert no documents.
+            var operation = _operations.GetValue(eventData.Context!, static context => new NumberingOperation(
+                context,
+                documents: []
+            ));
+            operation.VerifyClaims();
+        }
+
         return result;
     }
 
-    public override async ValueTask<int> SavedChangesAsync(
+    /// <summary>Subtracts the claims from the number of saved entities, which applications often check.</summary>
+    public override int SavedChanges(SaveChangesCompletedEventData eventData, int result) =>
+        result - (EndOperation(eventData)?.ClaimCount ?? 0);
+
+    public override ValueTask<int> SavedChangesAsync(
         SaveChangesCompletedEventData eventData,
         int result,
         CancellationToken cancellationToken = default
-    )
-    {
-        if (EndSave(eventData.Context!) is { } committed)
-        {
-            await committed.NumberAsync(cancellationToken).ConfigureAwait(false);
-        }
-
-        return result;
-    }
-
-    public override void SaveChangesFailed(DbContextErrorEventData eventData) => ThrowIfCommitIsUnknown();
+    ) => ValueTask.FromResult(SavedChanges(eventData, result));
 
     public override Task SaveChangesFailedAsync(
         DbContextErrorEventData eventData,
         CancellationToken cancellationToken = default
-    )
-    {
-        ThrowIfCommitIsUnknown();
-        return Task.CompletedTask;
-    }
+    ) =>
+        EndOperation(eventData)?.ThrowIfNumberIsTakenAsync(eventData.Exception, cancellationToken)
+        ?? Task.CompletedTask;
 
-    public override InterceptionResult ThrowingConcurrencyException(
-        ConcurrencyExceptionEventData eventData,
-        InterceptionResult result
-    )
+#pragma warning disable VSTHRD002 // SaveChanges is synchronous. The awaited code uses no synchronization context.
+    public override InterceptionResult<int> SavingChanges(DbContextEventData eventData, InterceptionResult<int> result)
     {
-        // An execution strategy does not retry this exception, and SaveChangesFailed replaces it.
-        return _unknownCommit is null
-            ? result
-            : throw new InvalidOperationException("The save conflicts with its own earlier attempt.");
-    }
-
-    public override ValueTask<InterceptionResult> ThrowingConcurrencyExceptionAsync(
-        ConcurrencyExceptionEventData eventData,
-        InterceptionResult result,
-        CancellationToken cancellationToken = default
-    ) => ValueTask.FromResult(ThrowingConcurrencyException(eventData, result));
-
-    /// <summary>Commits in place of EF Core, because no later event can turn a lost response into a success.</summary>
-    public InterceptionResult TransactionCommitting(
-        DbTransaction transaction,
-        TransactionEventData eventData,
-        InterceptionResult result
-    )
-    {
-        if (result.IsSuppressed || FindDocuments(eventData) is not { } documents)
+        if (BeginOperation(eventData, result) is { } operation)
         {
-            return result;
+            operation.Assign(operation.RequestNumbersAsync(CancellationToken.None).GetAwaiter().GetResult());
         }
 
-        var connection = transaction.Connection;
-        try
-        {
-            transaction.Commit();
-        }
-        catch (Exception error) when (connection is { State: not ConnectionState.Open })
-        {
-#pragma warning disable VSTHRD002 // The caller is synchronous, and the query uses no synchronization context.
-            ConfirmCommitAsync(documents, error).GetAwaiter().GetResult();
+        return result;
+    }
+
+    public override void SaveChangesFailed(DbContextErrorEventData eventData) =>
+        SaveChangesFailedAsync(eventData, CancellationToken.None).GetAwaiter().GetResult();
 #pragma warning restore VSTHRD002
-        }
 
-        return InterceptionResult.Suppress();
-    }
-
-    /// <inheritdoc cref="TransactionCommitting"/>
-    public async ValueTask<InterceptionResult> TransactionCommittingAsync(
-        DbTransaction transaction,
-        TransactionEventData eventData,
-        InterceptionResult result,
-        CancellationToken cancellationToken = default
-    )
+    /// <returns>The new operation, or null if an earlier interceptor has suppressed the save.</returns>
+    private NumberingOperation? BeginOperation(DbContextEventData eventData, InterceptionResult<int> result)
     {
-        if (result.IsSuppressed || FindDocuments(eventData) is not { } documents)
-        {
-            return result;
-        }
-
-        // A commit that has begun is not canceled, because its outcome would then be unknown.
-        cancellationToken.ThrowIfCancellationRequested();
-        var connection = transaction.Connection;
-        try
-        {
-            await transaction.CommitAsync(CancellationToken.None).ConfigureAwait(false);
-        }
-        catch (Exception error) when (connection is { State: not ConnectionState.Open })
-        {
-            await ConfirmCommitAsync(documents, error).ConfigureAwait(false);
-        }
-
-        return InterceptionResult.Suppress();
-    }
-
-    public void TransactionCommitted(DbTransaction transaction, TransactionEndEventData eventData) =>
-        EndTransaction(eventData)?.Number();
-
-    public Task TransactionCommittedAsync(
-        DbTransaction transaction,
-        TransactionEndEventData eventData,
-        CancellationToken cancellationToken = default
-    ) => EndTransaction(eventData)?.NumberAsync(cancellationToken) ?? Task.CompletedTask;
-
-    public void ResetState()
-    {
-        _useCount++;
-        _saving = null;
-        _uncommitted = null;
-        _unknownCommit = null;
-    }
-
-    public Task ResetStateAsync(CancellationToken cancellationToken = default)
-    {
-        ResetState();
-        return Task.CompletedTask;
-    }
-
-    public void Dispose() => ResetState();
-
-    /// <summary>Returns the ID of the explicit transaction, or the ambient transaction, or null.</summary>
-    public static object? FindTransaction(DatabaseFacade database) =>
-        (object?)database.CurrentTransaction?.TransactionId ?? database.GetEnlistedTransaction() ?? Transaction.Current;
-
-    private List<DocumentChange> BeginSave(DbContext context, InterceptionResult<int> result)
-    {
-        _saving = null;
-        _unknownCommit = null;
-        return result.HasResult ? [] : DocumentChange.FindAll(context);
-    }
-
-    private void Submit(DbContext context, List<DocumentChange> changes)
-    {
-        List<DocumentEntry> documents = [];
-        foreach (var change in changes)
-        {
-            if (change.Prepare())
-            {
-                documents.Add(change.Document);
-            }
-        }
-
-        if (documents.Count == 0)
-        {
-            return;
-        }
-
-        var numberer = OrdoOptionsExtension.GetNumberer(context);
-        var useCount = _useCount;
-        _saving = new SubmittedDocuments(numberer, numberer.Settings.GetTenant(context), () => _useCount == useCount);
-        _saving.Submit(documents);
-
-        // EF Core sends a small save without a transaction, which leaves no commit to confirm if the response is lost.
-        if (context.Database.AutoTransactionBehavior == AutoTransactionBehavior.WhenNeeded)
-        {
-            context.Database.AutoTransactionBehavior = AutoTransactionBehavior.Always;
-        }
-    }
-
-    /// <returns>The documents if the save has committed them, or null.</returns>
-    private SubmittedDocuments? EndSave(DbContext context)
-    {
-        var saved = _saving;
-        _saving = null;
-        _unknownCommit = null;
-        if (saved is null || FindTransaction(context.Database) is not { } transaction)
-        {
-            return saved;
-        }
-
-        if (FindUncommitted(transaction) is { } earlier)
-        {
-            earlier.Append(saved);
-            return null;
-        }
-
-        _uncommitted = (transaction, saved);
-        if (transaction is Transaction ambient)
-        {
-            ambient.TransactionCompleted += (_, completed) =>
-            {
-                if (completed.Transaction?.TransactionInformation.Status == TransactionStatus.Committed)
-                {
-                    saved.Number();
-                }
-            };
-        }
-
-        return null;
-    }
-
-    /// <returns>The documents if this is the end of an explicit transaction that has some, or null.</returns>
-    private SubmittedDocuments? EndTransaction(TransactionEndEventData eventData)
-    {
-        if (FindUncommitted(eventData.TransactionId) is not { } committed)
+        // The previous operation is still open if it was canceled, had a concurrency conflict, or failed in an
+        // interceptor. EF Core does not call SaveChangesFailed in those cases.
+        EndOperation(eventData);
+        if (result.HasResult)
         {
             return null;
         }
 
-        // Release the connection before the wait. Otherwise, waiting commits could use up the connection pool.
-        _uncommitted = null;
-        eventData.Context!.Database.CurrentTransaction?.Dispose();
-        return committed;
+        var context = eventData.Context!;
+        var operation = new NumberingOperation(context, NewDocument.FindAll(context.ChangeTracker.Entries()));
+        _operations.Add(context, operation);
+        return operation;
     }
 
-    private SubmittedDocuments? FindUncommitted(object transaction) =>
-        transaction.Equals(_uncommitted?.Transaction) ? _uncommitted.Value.Documents : null;
-
-    private SubmittedDocuments? FindDocuments(TransactionEventData eventData) =>
-        FindUncommitted(eventData.TransactionId) ?? _saving;
-
-    private async Task ConfirmCommitAsync(SubmittedDocuments documents, Exception failure)
+    private NumberingOperation? EndOperation(DbContextEventData eventData)
     {
-        if (!await documents.IsCommittedAsync().ConfigureAwait(false))
-        {
-            _unknownCommit = new CommitOutcomeUnknownException(failure);
-            throw _unknownCommit;
-        }
-    }
-
-    /// <summary>A retry of a save that did commit fails with a duplicate key, which would suggest the opposite.</summary>
-    private void ThrowIfCommitIsUnknown()
-    {
-        if (_unknownCommit is not null)
-        {
-            throw _unknownCommit;
-        }
+        _operations.Remove(eventData.Context!, out var operation);
+        operation?.DetachClaims();
+        return operation;
     }
 }
