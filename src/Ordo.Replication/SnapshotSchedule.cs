@@ -5,8 +5,9 @@ namespace Ordo.Replication;
 /// <summary>Decides when the log has grown enough to replace it with a snapshot.</summary>
 /// <remarks>
 /// A snapshot writes the whole state. The log may therefore grow in proportion to the state, which keeps the cost per
-/// command constant. However, replaying the log after a crash is much slower than loading a snapshot. Beyond the bytes
-/// or entries that take a few seconds to replay, the proportion is smaller.
+/// command constant. However, replaying the log after a crash is much slower than loading a snapshot. A snapshot is
+/// therefore also due after a fixed number of bytes or entries. For a very large state, those two limits grow with the
+/// state too, and so does the time of a restart.
 /// </remarks>
 /// <param name="minBytes">How much the log must grow in any case.</param>
 internal sealed class SnapshotSchedule(MemberId self, long minBytes)

@@ -14,7 +14,7 @@ public sealed class SnapshotScheduleTests
     [InlineData(1, 2048, Mebibyte, 512)]
     [InlineData(1, 360, 120, 450_000)]
     [InlineData(1, 2048, 120, 2 * Mebibyte)]
-    public void Log_grows_with_the_state_but_stays_quick_to_replay(
+    public void Snapshot_is_due_at_the_limit_of_bytes_or_of_entries(
         int member,
         long stateMebibytes,
         int entryBytes,
