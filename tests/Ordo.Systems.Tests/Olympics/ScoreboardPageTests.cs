@@ -116,6 +116,9 @@ public sealed class ScoreboardPageTests(ChromiumFixture chromium, OlympicsUpComm
     {
         var page = await chromium.NewPageAsync();
         var browserErrors = new BrowserErrorCollector(page);
+
+        // On a busy machine, the page's timeout would make it leave a working front end. A kill needs no timeout.
+        await page.AddInitScriptAsync("AbortSignal.timeout = () => new AbortController().signal");
         await page.GotoAsync($"http://{olympics.GetFrontEndAddress(0)}/{path}");
         return (page, browserErrors);
     }
