@@ -103,6 +103,17 @@ public sealed class SeqArchiveTests(SharedMember shared) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task File_is_rejected_as_the_destination()
+    {
+        await CreateWithNumbersAsync(count: 1);
+        await File.WriteAllTextAsync(Path.Combine(_cluster.WorkingDirectory, _name), "", TestCancellationToken);
+
+        var result = await _cluster.RunOrdoAsync("seq", "archive", _name, "--to", _name);
+
+        Assert.Contains("Pass a directory", Assert.Single(result.ErrorLines), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Age_closes_old_days_only()
     {
         var today = DateOnly.FromDateTime(DateTime.Now);

@@ -26,6 +26,11 @@ internal sealed partial class ArchiveDirectory(string path)
     /// </remarks>
     public async Task<IDisposable> LockAsync(CancellationToken stop)
     {
+        if (File.Exists(path))
+        {
+            throw new CommandException($"'{path}' is a file. Pass a directory to --to.");
+        }
+
         var disk = PosixDisk.CreateDirectory(path);
         var fileLock = disk.TryLockFile(LockFileName);
         if (fileLock is null)
