@@ -524,7 +524,9 @@ public sealed class Member
             count++;
         }
 
-        if (Pacer.Lag.CountWork(State.WorkDone - workBefore, AppliedIndex, Now, LogBackend.StatusDelay))
+        var work = State.WorkDone - workBefore;
+        _snapshotSchedule.CountWork(work);
+        if (Pacer.Lag.CountWork(work, AppliedIndex, Now, LogBackend.StatusDelay))
         {
             // Under load, the peers must learn quickly whether this member keeps up.
             _nextStatusBroadcastAt = Now;

@@ -1,4 +1,5 @@
 using Ordo.Primitives;
+using Ordo.StateMachine;
 
 namespace Ordo.Replication;
 
@@ -6,18 +7,21 @@ namespace Ordo.Replication;
 /// <remarks>
 /// A snapshot writes the whole state. The log may therefore grow in proportion to the state, which keeps the cost per
 /// command constant. However, replaying the log after a crash is much slower than loading a snapshot. A snapshot is
-/// therefore also due after a fixed number of bytes or entries. For a very large state, those two limits grow with the
-/// state too, and so does the time of a restart.
+/// therefore also due after a fixed number of bytes or a fixed amount of work. For a very large state, those two limits
+/// grow with the state too, and so does the time of a restart.
 /// </remarks>
 /// <param name="minBytes">How much the log must grow in any case.</param>
 internal sealed class SnapshotSchedule(MemberId self, long minBytes)
 {
     private const long QuicklyReplayedBytes = 256L * 1024 * 1024;
-    private const long QuicklyReplayedEntries = 450_000;
+    private const long QuicklyReplayedWork = 2_000_000_000;
     private const int StateBytesPerLogByte = 4;
-    private const int StateBytesPerLogEntry = 1024;
+    private const int ReplayWorkPerStateByte = 4;
 
-    private long _appliedEntries;
+    /// <summary>The work of reading an entry and passing it to the state, which the state does not count.</summary>
+    private const int WorkPerEntry = 2000;
+
+    private long _replayWork;
 
     /// <summary>The size of the entries that were applied since the last snapshot.</summary>
     public long AppliedBytes { get; private set; }
@@ -25,21 +29,23 @@ internal sealed class SnapshotSchedule(MemberId self, long minBytes)
     public void OnApplied(int entryBytes)
     {
         AppliedBytes += entryBytes;
-        _appliedEntries++;
+        _replayWork += WorkPerEntry;
     }
+
+    /// <summary>Counts an increase of <see cref="OrdoState.WorkDone"/>, which a replay would repeat.</summary>
+    public void CountWork(long work) => _replayWork += work;
 
     public void Reset()
     {
         AppliedBytes = 0;
-        _appliedEntries = 0;
+        _replayWork = 0;
     }
 
     public bool IsDue(long stateBytes)
     {
         var maxBytes = Math.Clamp(QuicklyReplayedBytes, stateBytes / StateBytesPerLogByte, stateBytes);
-        var maxEntries = Math.Max(QuicklyReplayedEntries, stateBytes / StateBytesPerLogEntry);
-        return AppliedBytes >= minBytes
-            && (AppliedBytes >= Stagger(maxBytes) || _appliedEntries >= Stagger(maxEntries));
+        var maxWork = Math.Max(QuicklyReplayedWork, stateBytes * ReplayWorkPerStateByte);
+        return AppliedBytes >= minBytes && (AppliedBytes >= Stagger(maxBytes) || _replayWork >= Stagger(maxWork));
     }
 
     /// <summary>

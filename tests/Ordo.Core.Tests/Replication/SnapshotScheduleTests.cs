@@ -7,17 +7,19 @@ public sealed class SnapshotScheduleTests
     private const int Mebibyte = 1024 * 1024;
 
     [Theory]
-    [InlineData(1, 1, Mebibyte, 16)]
-    [InlineData(1, 160, Mebibyte, 160)]
-    [InlineData(2, 160, Mebibyte, 150)]
-    [InlineData(1, 360, Mebibyte, 256)]
-    [InlineData(1, 2048, Mebibyte, 512)]
-    [InlineData(1, 360, 120, 450_000)]
-    [InlineData(1, 2048, 120, 2 * Mebibyte)]
-    public void Snapshot_is_due_at_the_limit_of_bytes_or_of_entries(
+    [InlineData(1, 1, Mebibyte, 0, 16)]
+    [InlineData(1, 160, Mebibyte, 0, 160)]
+    [InlineData(2, 160, Mebibyte, 0, 150)]
+    [InlineData(1, 360, Mebibyte, 0, 256)]
+    [InlineData(1, 2048, Mebibyte, 0, 512)]
+    [InlineData(1, 360, 120, 2000, 500_000)]
+    [InlineData(1, 360, 5000, 498_000, 4000)]
+    [InlineData(1, 2000, 120, 2000, 2 * Mebibyte)]
+    public void Snapshot_is_due_at_the_limit_of_bytes_or_of_work(
         int member,
         long stateMebibytes,
         int entryBytes,
+        int entryWork,
         int expectedEntries
     )
     {
@@ -28,6 +30,7 @@ public sealed class SnapshotScheduleTests
             while (!schedule.IsDue(stateMebibytes * Mebibyte))
             {
                 schedule.OnApplied(entryBytes);
+                schedule.CountWork(entryWork);
                 entryCount++;
             }
 
