@@ -1,17 +1,20 @@
-using System.ComponentModel.DataAnnotations;
+using Microsoft.EntityFrameworkCore;
 
 namespace Shop;
 
 /// <summary>The data that invoices and credit notes have in common. An order has at most one of each.</summary>
+[PrimaryKey(nameof(Tenant), nameof(OrderId))]
 internal abstract class Document
 {
-    [Key]
+    public required string Tenant { get; init; }
+
     public required string OrderId { get; init; }
 
-    /// <summary>A number such as INV-2026-00017. SaveChanges assigns it.</summary>
-    public string Number { get; private set; } = "";
+    /// <summary>A number such as INV-2026-00017. It is null in a draft, and while Ordo cannot issue one.</summary>
+    public string? Number { get; private set; }
 
-    public DateOnly Date { get; set; }
+    /// <summary>The day on which the document became final, or null for a draft.</summary>
+    public DateOnly? Date { get; set; }
 
     public required string Customer { get; init; }
 

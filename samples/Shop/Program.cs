@@ -15,9 +15,20 @@ else
     builder.Services.AddHealthChecks().AddOrdoMember();
 }
 
-var invoiceFormat = new NumberFormat("INV-{yyyy}-{id:00000}", NumberPeriod.Year) { IsChronological = true };
-builder.Services.AddOrdoSequence("invoices", invoiceFormat);
-builder.Services.AddOrdoSequence("credit-notes", invoiceFormat with { Format = "CN-{yyyy}-{id:00000}" });
+builder.Services.AddOrdoNumbering<ShopContext>(numbering =>
+{
+    builder.Configuration.Bind("Numbering", numbering);
+    var format = new NumberFormat("INV-{yyyy}-{id:00000}", NumberPeriod.Year) { IsChronological = true };
+    numbering
+        .For<Invoice>()
+        .When(invoice => invoice.Date is not null)
+        .UseSequence(invoice => $"{invoice.Tenant}.invoices")
+        .CreateWith(format);
+    numbering
+        .For<CreditNote>()
+        .UseSequence(note => $"{note.Tenant}.credit-notes")
+        .CreateWith(format with { Format = "CN-{yyyy}-{id:00000}" });
+});
 builder.Services.AddLeaderService<NumberAudit>("shop-audit");
 builder.Services.AddOrdoExceptionHandler();
 
@@ -36,8 +47,12 @@ await using (var scope = app.Services.CreateAsyncScope())
 
 app.UseExceptionHandler();
 app.MapGet("/", ShopEndpoints.GetPage);
-app.MapPost("/orders", ShopEndpoints.PlaceOrderAsync);
-app.MapPost("/orders/{id}/cancel", ShopEndpoints.CancelOrderAsync);
-app.MapGet("/documents", ShopEndpoints.ListDocumentsAsync);
 app.MapHealthChecks("/health");
+
+// A real application takes the tenant from the authenticated user, because each new tenant creates sequences.
+var tenant = app.MapGroup("/tenants/{tenant:alpha:maxlength(40)}");
+tenant.MapPost("/orders", ShopEndpoints.PlaceOrderAsync);
+tenant.MapPost("/orders/{id}/confirm", ShopEndpoints.ConfirmOrderAsync);
+tenant.MapPost("/orders/{id}/cancel", ShopEndpoints.CancelOrderAsync);
+tenant.MapGet("/documents", ShopEndpoints.ListDocumentsAsync);
 await app.RunAsync();

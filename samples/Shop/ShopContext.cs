@@ -9,38 +9,39 @@ internal sealed class ShopContext(DbContextOptions<ShopContext> options, TimePro
 
     public DbSet<CreditNote> CreditNotes => Set<CreditNote>();
 
-    /// <summary>Dates, numbers and saves a document. If the order already has one, returns that one instead.</summary>
-    public async Task<TDocument> IssueAsync<TDocument>(TDocument document)
+    public DateOnly Today => DateOnly.FromDateTime(clock.GetLocalNow().DateTime);
+
+    /// <summary>Saves a new document. If the order already has one, returns that one instead.</summary>
+    public async Task<TDocument> AddOnceAsync<TDocument>(TDocument document)
         where TDocument : Document
     {
-        var stored = Set<TDocument>().AsNoTracking().Where(other => other.OrderId == document.OrderId);
-        if (await stored.SingleOrDefaultAsync() is { } existing)
+        if (await FindAsync<TDocument>(document.Tenant, document.OrderId) is { } existing)
         {
             return existing;
         }
 
         try
         {
-            document.Date = DateOnly.FromDateTime(clock.GetLocalNow().DateTime);
             Add(document);
             await SaveChangesAsync();
             return document;
         }
-        catch (NumberAlreadySavedException)
+        catch (DbUpdateException)
         {
-            return await stored.SingleAsync(); // The same request arrived twice, and the other one was faster.
+            // The same request may have arrived twice at once, and the primary key admits only one of them.
+            ChangeTracker.Clear();
+            if (await FindAsync<TDocument>(document.Tenant, document.OrderId) is not { } other)
+            {
+                throw;
+            }
+
+            return other;
         }
     }
 
     protected override void OnModelCreating(ModelBuilder modelBuilder)
     {
-        modelBuilder
-            .Entity<Invoice>()
-            .Property(invoice => invoice.Number)
-            .HasOrdoSequence<Invoice>("invoices", key: invoice => invoice.OrderId, date: invoice => invoice.Date);
-        modelBuilder
-            .Entity<CreditNote>()
-            .Property(note => note.Number)
-            .HasOrdoSequence<CreditNote>("credit-notes", key: note => note.OrderId, date: note => note.Date);
+        modelBuilder.Entity<Invoice>().HasOrdoNumber(invoice => invoice.Number, invoice => invoice.Date);
+        modelBuilder.Entity<CreditNote>().HasOrdoNumber(note => note.Number, note => note.Date);
     }
 }

@@ -8,37 +8,64 @@ internal static class ShopEndpoints
     public static IResult GetPage() =>
         Results.Stream(typeof(Order).Assembly.GetManifestResourceStream("page.html")!, "text/html; charset=utf-8");
 
-    public static Task<Invoice> PlaceOrderAsync(Order order, ShopContext shop) =>
-        shop.IssueAsync(
+    public static Task<Invoice> PlaceOrderAsync(string tenant, Order order, ShopContext shop) =>
+        shop.AddOnceAsync(
             new Invoice
             {
+                Tenant = tenant,
                 OrderId = order.Id,
                 Customer = order.Customer,
                 Cents = order.Cents,
+                Date = order.Draft ? null : shop.Today,
             }
         );
 
-    /// <summary>Reverses an order's invoice with a credit note. The invoice itself is kept.</summary>
-    public static async Task<IResult> CancelOrderAsync(string id, ShopContext shop)
+    /// <summary>Makes a draft final, which gives it the next number.</summary>
+    public static async Task<IResult> ConfirmOrderAsync(string tenant, string id, ShopContext shop)
     {
-        if (await shop.Invoices.FindAsync(id) is not { } invoice)
+        if (await shop.Invoices.FindAsync(tenant, id) is not { } invoice)
         {
-            return Results.Problem("This order has no invoice.", statusCode: StatusCodes.Status404NotFound);
+            return Results.Problem("This order does not exist.", statusCode: StatusCodes.Status404NotFound);
+        }
+
+        try
+        {
+            invoice.Date ??= shop.Today;
+            await shop.SaveChangesAsync();
+        }
+        catch (DbUpdateConcurrencyException)
+        {
+            await shop.Entry(invoice).ReloadAsync(); // Another request has confirmed it.
+        }
+
+        return Results.Ok(invoice);
+    }
+
+    /// <summary>Reverses an order's invoice with a credit note. The invoice itself is kept.</summary>
+    public static async Task<IResult> CancelOrderAsync(string tenant, string id, ShopContext shop)
+    {
+        if (await shop.Invoices.FindAsync(tenant, id) is not { Number: not null } invoice)
+        {
+            return Results.Problem("This order has no numbered invoice.", statusCode: StatusCodes.Status404NotFound);
         }
 
         var note = new CreditNote
         {
+            Tenant = tenant,
             OrderId = id,
             Customer = invoice.Customer,
             Cents = -invoice.Cents,
+            Date = shop.Today,
             CreditedInvoice = invoice.Number,
         };
-        return Results.Ok(await shop.IssueAsync(note));
+        return Results.Ok(await shop.AddOnceAsync(note));
     }
 
-    public static async Task<object[]> ListDocumentsAsync(ShopContext shop) =>
-        [
-            .. await shop.Invoices.OrderBy(invoice => invoice.Number).ToListAsync(),
-            .. await shop.CreditNotes.OrderBy(note => note.Number).ToListAsync(),
-        ];
+    public static async Task<object[]> ListDocumentsAsync(string tenant, ShopContext shop)
+    {
+        return [.. await ListAsync(shop.Invoices), .. await ListAsync(shop.CreditNotes)];
+
+        Task<List<Document>> ListAsync(IQueryable<Document> documents) =>
+            documents.Where(document => document.Tenant == tenant).OrderBy(document => document.Number).ToListAsync();
+    }
 }

@@ -28,7 +28,7 @@ public sealed class ShopAppHostTests : IDisposable
     public async Task The_cluster_issues_invoice_numbers_and_keeps_them_across_a_restart()
     {
         string number;
-        await using (var app = await StartAsync(_ => { }))
+        await using (var app = await StartAsync(WaitLongerForNumbers))
         {
             await WaitUntilHealthyAsync(app, "shop");
             number = await PlaceOrderAsync();
@@ -46,12 +46,15 @@ public sealed class ShopAppHostTests : IDisposable
             await WaitUntilHealthyAsync(app, "ordo");
             await WaitUntilHealthyAsync(app, "audit");
 
-            var register = new Uri(app.GetEndpoint("ordo", "member-1"), "/v1/sequences/invoices/register");
+            var register = new Uri(app.GetEndpoint("ordo", "member-1"), "/v1/sequences/acme.invoices/register");
             var entries = await ReadSuccessfulResponseAsync(_http.GetAsync(register, _timeout.Token));
             Assert.Contains(number, entries, StringComparison.Ordinal);
             await StopAsync(app, "ordo", "audit");
         }
     }
+
+    private static void WaitLongerForNumbers(IDistributedApplicationBuilder builder) =>
+        builder.CreateResourceBuilder<ProjectResource>("shop").WithEnvironment("Numbering__MaxWait", "00:01:00");
 
     private void ReplaceShopWithSecondCluster(IDistributedApplicationBuilder builder)
     {
@@ -127,7 +130,7 @@ public sealed class ShopAppHostTests : IDisposable
             cents = 1250,
         };
         var invoice = await ReadSuccessfulResponseAsync(
-            _http.PostAsJsonAsync($"http://localhost:{_shopPort}/orders", order, _timeout.Token)
+            _http.PostAsJsonAsync($"http://localhost:{_shopPort}/tenants/acme/orders", order, _timeout.Token)
         );
         var number = JsonElement.Parse(invoice).GetProperty("number").GetString()!;
         Assert.Matches(@"^INV-\d{4}-00001$", number);

@@ -74,6 +74,7 @@ public sealed partial class DocumentedCommandsTests
     [InlineData($"{BenchmarksCommandPrefix} embedded")]
     [InlineData($"{BenchmarksCommandPrefix} restart")]
     [InlineData($"{BenchmarksCommandPrefix} numbers")]
+    [InlineData($"{BenchmarksCommandPrefix} invoices")]
     public async Task Documented_benchmark_commands_run_with_shortened_durations(string commandPrefix)
     {
         var commands = ReadShellBlocks("docs/reference/benchmarks.md").SelectMany(block => block.Commands);

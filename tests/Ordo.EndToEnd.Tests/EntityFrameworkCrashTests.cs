@@ -1,136 +1,215 @@
+using System.Diagnostics;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.Hosting;
 using Ordo.Client;
-using Ordo.EntityFrameworkCore;
 using Ordo.EntityFrameworkCore.TestApp;
 
 namespace Ordo.EndToEnd.Tests;
 
-/// <summary>Tests Ordo.EntityFrameworkCore with real processes that are killed or restored.</summary>
-public sealed class EntityFrameworkCrashTests
+/// <summary>Checks an application's table for gaps after its processes, Ordo and PostgreSQL were killed.</summary>
+[Kind(TestKind.Exclusive)]
+public sealed class EntityFrameworkCrashTests : IAsyncLifetime
 {
     private const string ProgramName = "Ordo.EntityFrameworkCore.TestApp";
-    private const int KillsPerInstance = 3;
+    private const int InstanceCount = 3;
+    private const int MemberCount = 3;
+    private const int KilledExitCode = 137;
+    private const int CommitsPerDroppedResponse = 101;
 
-    /// <summary>A restarted instance repeats this many orders, as clients without a response would.</summary>
-    private const int RepeatedOrders = 5;
+    private readonly List<TestChildProcess> _startedInstances = [];
+    private PostgresServer _postgres = null!;
+    private CommitDroppingRelay _relay = null!;
+    private OrdoServeCluster _cluster = null!;
+    private OrdoClient _ordo = null!;
 
-    private static readonly ReconciliationOptions VoidAtOnce = new()
-    {
-        VoidMissingNumbers = true,
-        GracePeriod = TimeSpan.Zero,
-    };
+    /// <summary>The services for the checks. This host is never started, so it numbers nothing.</summary>
+    private IHost _checker = null!;
+    private int _commitCount;
 
     private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
-    /// <summary>Kills two instances of an application, and Ordo's leader, while they save and void numbers.</summary>
-    [Theory]
-    [Part(TestPart.Variants)]
-    [Kind(TestKind.Exclusive)]
-    [InlineData("SQLite")]
-    [InlineData("PostgreSQL")]
-    public async Task Every_number_is_either_saved_or_void(string provider)
+    private string[] Endpoints => [.. _cluster.MemberClients.Select(member => member.ApiAddress)];
+
+    private IEnumerable<string> OutputLines => _startedInstances.SelectMany(instance => instance.OutputLines);
+
+    public async ValueTask InitializeAsync()
     {
-        await using var postgres = provider == "PostgreSQL" ? await PostgresServer.StartAsync() : null;
-        await using var cluster = await OrdoUpCluster.StartAsync(members: 3, "--processes");
-        var database = postgres?.GetConnectionString("billing") ?? $"Data Source={cluster.WorkingDirectory}/billing.db";
-        var endpoints = cluster.MemberClients.Select(member => member.ApiAddress).ToArray();
-        await using var ordo = CreateClient(endpoints);
-        var sequence = ordo.GetSequence("invoices");
-        await sequence.CreateAsync(new NumberFormat("{yyyy}-{id:000000}", NumberPeriod.Year), TestCancellationToken);
-        await using var context = new BillingContext(BillingContext.CreateOptions(database).UseOrdo(ordo).Options);
-        await context.Database.EnsureCreatedAsync(TestCancellationToken);
-
-        var outputs = await Task.WhenAll(RunAndKillAsync(instance: 0), RunAndKillAsync(instance: 1));
-
-        // A request of a killed instance could still be on its way. Closing the year makes the register final.
-        await sequence.ClosePeriodAsync("2026", TestCancellationToken);
-        await context.ReconcileNumbersAsync(VoidAtOnce, TestCancellationToken);
-
-        var register = await sequence
-            .ReadRegisterAsync(cancellationToken: TestCancellationToken)
-            .SelectMany(page => page.Entries)
-            .ToListAsync(TestCancellationToken);
-        var invoices = await context.Invoices.OrderBy(invoice => invoice.Number).ToListAsync(TestCancellationToken);
-        Assert.Equal(Enumerable.Range(1, register.Count), register.Select(entry => (int)entry.Id));
-        Assert.Distinct(register.Select(entry => entry.IdempotencyKey));
-        Assert.Contains(register, entry => entry.VoidReason is not null);
-        Assert.Equal(
-            register.Where(entry => entry.VoidReason is null).Select(entry => (entry.IdempotencyKey!, entry.Number)),
-            invoices.Select(invoice => (invoice.OrderId, invoice.Number))
+        _postgres = await PostgresServer.StartAsync();
+        _relay = new CommitDroppingRelay(_postgres, () =>
+            Interlocked.Increment(ref _commitCount) % CommitsPerDroppedResponse == 0
         );
-        var acknowledged = outputs.SelectMany(lines => lines).Where(IsAcknowledgment);
-        Assert.Empty(acknowledged.Except(invoices.Select(invoice => $"saved {invoice.OrderId} {invoice.Number}")));
-        TestContext.Current.TestOutputHelper!.WriteLine($"Of {register.Count} numbers, {invoices.Count} were saved.");
+        _cluster = await OrdoServeCluster.StartAsync(MemberCount);
+        _ordo = new OrdoClient(new OrdoClientOptions { Endpoints = Endpoints, Timeout = Eventually.DefaultTimeout });
+        _checker = BillingContext.CreateHost(
+            options => options.UseNpgsql($"{_postgres.GetConnectionString()};Pooling=false"),
+            _ordo
+        );
+        await using var context = BillingContext.Create(_checker);
+        await context.Database.EnsureCreatedAsync(TestCancellationToken);
+    }
 
-        // Both instances work through the same orders, so they also compete with each other.
-        async Task<List<string>> RunAndKillAsync(int instance)
-        {
-            var random = new Random(TestSeed.Get() ^ instance);
-            List<string> output = [];
-            for (var round = 0; round < KillsPerInstance; round++)
-            {
-                var orders = output.Select(line => int.Parse(line.Split(' ')[1], provider: null));
-                var firstOrder = orders.DefaultIfEmpty(RepeatedOrders).Max() - RepeatedOrders;
-                await using var process = TestChildProcess.Start(
-                    cluster.WorkingDirectory,
-                    Repository.GetExecutablePath(ProgramName, ProgramName),
-                    [database, string.Join(',', endpoints), $"{firstOrder}", $"{random.Next()}"]
-                );
-                await process.WaitForNextOutputLineAsync(IsAcknowledgment);
-                if (instance == 0 && round == 1)
-                {
-                    cluster.KillMember(await cluster.WaitForLeaderIdAsync());
-                }
-
-                for (var remaining = random.Next(20, 40); remaining > 0; remaining--)
-                {
-                    await process.WaitForNextOutputLineAsync(IsAcknowledgment);
-                }
-
-                await process.KillAndWaitAsync();
-                Assert.Empty(process.ErrorLines);
-                output.AddRange(process.OutputLines);
-            }
-
-            return output;
-        }
+    public async ValueTask DisposeAsync()
+    {
+        await TestChildProcess.DisposeAllAsync(_startedInstances);
+        _checker.Dispose();
+        await _ordo.DisposeAsync();
+        await _cluster.DisposeAsync();
+        _relay.Dispose();
+        await _postgres.DisposeAsync();
     }
 
     [Fact]
-    public async Task Numbers_that_a_restore_of_Ordo_has_lost_are_never_voided()
-    {
-        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
-        await cluster.RunOrdoAndGetOutputAsync(
-            "seq",
-            "create",
-            "invoices",
-            "--format",
-            "{yyyy}/{MM}/{id}",
-            "--period",
-            "year"
-        );
-        await cluster.RunOrdoAndGetOutputAsync("backup", "empty.backup");
-        var database = $"Data Source={cluster.WorkingDirectory}/billing.db";
-        await using var original = CreateClient(cluster.MemberClients[0].ApiAddress);
-        await using var before = new BillingContext(BillingContext.CreateOptions(database).UseOrdo(original).Options);
-        await before.Database.EnsureCreatedAsync(TestCancellationToken);
-        before.AddRange(
-            new Invoice("a") { IssuedOn = new(2026, 1, 1) },
-            new Invoice("b") { IssuedOn = new(2026, 2, 1) }
-        );
-        await before.SaveChangesAsync(TestCancellationToken);
+    public Task Kills_and_lost_commit_responses_leave_no_gap() =>
+        RunAsync(invoiceCount: 600, tenantCount: 10, killCount: 3);
 
-        // The restored register cannot know that the first number was 2026/01/1.
-        await cluster.ReplaceWithBackupAsync("empty.backup");
-        (await cluster.GetMemberClient(1).ResumeAsync(["invoices,2026/02/2"])).AssertSuccess();
-        await using var restored = CreateClient(cluster.MemberClients[0].ApiAddress);
-        await using var after = new BillingContext(BillingContext.CreateOptions(database).UseOrdo(restored).Options);
-        var discrepancy = Assert.Single(await after.ReconcileNumbersAsync(VoidAtOnce, TestCancellationToken));
-        Assert.Equal((1, DiscrepancyKind.Missing), (discrepancy.Entry.Id, discrepancy.Kind));
+    [Fact(Timeout = OrdoTestFramework.LongTimeoutMs)]
+    [Part(TestPart.Faults)]
+    public Task Hundred_kills_leave_no_gap_in_a_hundred_thousand_invoices() =>
+        RunAsync(invoiceCount: 100_000, tenantCount: 500, killCount: 100);
+
+    [Fact]
+    [Part(TestPart.Variants)]
+    public async Task Burst_of_synchronous_saves_succeeds_and_leaves_no_gap()
+    {
+        var instance = StartInstance(index: 0, tenantCount: 1, _postgres.GetConnectionString());
+        await instance.WaitForOutputLineAsync(line => line == "ready");
+        var stopwatch = Stopwatch.StartNew();
+        await instance.WriteInputLineAsync("burst");
+        await instance.WaitForOutputLineAsync(_ => instance.OutputLines.Count > InvoiceWorkload.BurstSize);
+        Report($"The saves took {stopwatch.Elapsed.TotalSeconds:F1} s.");
+        await AssertNoGapAsync(InvoiceWorkload.BurstSize, tenantCount: 1);
     }
 
-    private static OrdoClient CreateClient(params string[] endpoints) =>
-        new(new OrdoClientOptions { Endpoints = endpoints, Timeout = Eventually.DefaultTimeout });
+    private static void Report(string line) => TestContext.Current.TestOutputHelper!.WriteLine(line);
 
-    private static bool IsAcknowledgment(string line) => line.StartsWith("saved ", StringComparison.Ordinal);
+    private async Task RunAsync(int invoiceCount, int tenantCount, int killCount)
+    {
+        // Every instance opens this draft before it is ready, so at least one race is certain.
+        await using var context = BillingContext.Create(_checker);
+        context.Add(new Invoice(id: 1, "tenant-0") { IsDraft = true });
+        await context.SaveChangesAsync(TestCancellationToken);
+
+        var random = new Random(TestSeed.Get());
+        var database = _relay.Redirect(_postgres.GetConnectionString());
+        var instances = Enumerable
+            .Range(0, InstanceCount)
+            .Select(index => StartInstance(index, tenantCount, database))
+            .ToArray();
+        await Task.WhenAll(instances.Select(instance => instance.WaitForOutputLineAsync(line => line == "ready")));
+        List<string> victims = [];
+        var invoicesPerKill = invoiceCount / killCount;
+        for (var kill = 0; kill < killCount; kill++)
+        {
+            // Release the invoices in steps, and kill a process while they are being issued.
+            var target = (kill + 1) * invoicesPerKill;
+            await Task.WhenAll(instances.Select(instance => instance.WriteInputLineAsync($"{target}")));
+            var index = random.Next(InstanceCount);
+            var killAfterId = target - random.Next(invoicesPerKill / 2, invoicesPerKill);
+            await instances[index]
+                .WaitForNextOutputLineAsync(line =>
+                    int.TryParse(line.Split(' ')[0], provider: null, out var id) && id > killAfterId
+                );
+            switch (kill % 3)
+            {
+                case 0:
+                    victims.Add("application");
+                    Assert.Equal(KilledExitCode, await instances[index].KillAndWaitAsync());
+                    instances[index] = StartInstance(index, tenantCount, database);
+                    await instances[index].WriteInputLineAsync($"{target}");
+                    break;
+                case 1:
+                    var member = kill % 2 == 1 ? await _cluster.WaitForLeaderIdAsync() : random.Next(MemberCount) + 1;
+                    victims.Add("member");
+                    _cluster.GetMemberProcess(member).ThrowIfExited();
+                    await _cluster.KillMemberAsync(member);
+                    _cluster.StartMember(member);
+                    break;
+                default:
+                    victims.Add("PostgreSQL");
+                    await _postgres.KillAndRestartAsync();
+                    break;
+            }
+        }
+
+        // One more step finalizes the last drafts.
+        await Task.WhenAll(instances.Select(instance => instance.WriteInputLineAsync($"{invoiceCount}")));
+        await _cluster.WaitUntilReadyAsync(1, 2, 3);
+        await AssertNoGapAsync(invoiceCount, tenantCount);
+        var ledger = context.Database.SqlQueryRaw<LedgerLine>("""SELECT * FROM "Ledger";""");
+        Assert.Equal(
+            Enumerable
+                .Range(1, invoiceCount)
+                .SelectMany(id => new[] { (id, -InvoiceWorkload.Cents), (id, InvoiceWorkload.Cents) }),
+            (await ledger.ToListAsync(TestCancellationToken)).Select(line => (line.InvoiceId, line.Cents)).Order()
+        );
+
+        var events = OutputLines.ToLookup(line => line);
+        var droppedCount = _commitCount / CommitsPerDroppedResponse;
+        Report($"Kills: {string.Join(", ", victims.CountBy(victim => victim))}.");
+        Report($"Dropped commit responses: {droppedCount}. Unknown outcomes: {events["unknown"].Count()}.");
+        Report($"Rollbacks: {events["rollback"].Count()}. Lost races for a draft: {events["conflict"].Count()}.");
+        Assert.InRange(droppedCount, invoiceCount / CommitsPerDroppedResponse, int.MaxValue);
+        Assert.InRange(events["rollback"].Count(), invoiceCount / 9, int.MaxValue);
+        Assert.NotEmpty(events["conflict"]);
+    }
+
+    private TestChildProcess StartInstance(int index, int tenantCount, string database)
+    {
+        var instance = TestChildProcess.Start(
+            _cluster.WorkingDirectory,
+            Repository.GetExecutablePath(ProgramName, ProgramName),
+            [
+                $"{database};MaxPoolSize=20",
+                string.Join(',', Endpoints),
+                $"{index}",
+                $"{InstanceCount}",
+                $"{tenantCount}",
+            ]
+        );
+        _startedInstances.Add(instance);
+        return instance;
+    }
+
+    private async Task AssertNoGapAsync(int invoiceCount, int tenantCount)
+    {
+        await using var context = BillingContext.Create(_checker);
+        await context.Database.OpenConnectionAsync(TestCancellationToken);
+        await Eventually.TrueAsync("every invoice has a number", async () =>
+        {
+            var errors = _startedInstances.SelectMany(instance => instance.ErrorLines).ToList();
+            Assert.True(errors is [], string.Join(Environment.NewLine, errors));
+            return await context.Invoices.CountAsync(row => row.Number != null, TestCancellationToken) >= invoiceCount;
+        });
+
+        var invoices = await QueryAsync<InvoiceRow>("""SELECT * FROM "Invoices" ORDER BY "Id";""");
+        Assert.Equal(Enumerable.Range(1, invoiceCount), invoices.Select(invoice => invoice.Id));
+        var numbersByTenant = invoices.ToLookup(invoice => invoice.Tenant, invoice => invoice.Number);
+        Assert.Equal(tenantCount, numbersByTenant.Count);
+        foreach (var numbers in numbersByTenant)
+        {
+            var expected = Enumerable.Range(1, numbers.Count()).Select(id => $"2026/12/{id}").ToList();
+            Assert.Equal(expected.Order(), numbers.Order());
+            var register = await _ordo
+                .GetSequence(numbers.Key)
+                .ReadRegisterAsync(cancellationToken: TestCancellationToken)
+                .SelectMany(page => page.Entries)
+                .ToListAsync(TestCancellationToken);
+            Assert.Equal(expected, register.Select(entry => entry.Number));
+            Assert.DoesNotContain(register, entry => entry.VoidReason is not null);
+        }
+
+        var stored = invoices.ConvertAll(invoice => $"{invoice.Id} {invoice.Number}");
+        var outbox = await QueryAsync<OutboxMessage>("""SELECT * FROM "Outbox" ORDER BY "InvoiceId";""");
+        Assert.Equal(stored, outbox.Select(message => $"{message.InvoiceId} {message.Number}"));
+        var acknowledged = OutputLines.Where(line => line.Split(' ') is [_, not ""]).ToList();
+        Assert.Distinct(acknowledged);
+        Assert.Empty(acknowledged.Except(stored));
+        Assert.Empty(await context.ReconcileNumbersAsync(cancellationToken: TestCancellationToken));
+        Report($"{acknowledged.Count} of {invoiceCount} invoices had their number when the save returned.");
+
+        Task<List<T>> QueryAsync<T>(string sql) =>
+            context.Database.SqlQueryRaw<T>(sql).ToListAsync(TestCancellationToken);
+    }
+
+    private sealed record InvoiceRow(int Id, string Tenant, string Number);
 }

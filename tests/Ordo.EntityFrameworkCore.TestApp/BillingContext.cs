@@ -1,37 +1,69 @@
+using System.ComponentModel.DataAnnotations.Schema;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Ordo.Client;
 
 namespace Ordo.EntityFrameworkCore.TestApp;
 
-/// <summary>The model that the tests and the test application share.</summary>
-public sealed class BillingContext(DbContextOptions options) : DbContext(options)
+/// <summary>The model that the test application and its tests share.</summary>
+public sealed class BillingContext(DbContextOptions<BillingContext> options) : DbContext(options)
 {
     public DbSet<Invoice> Invoices => Set<Invoice>();
 
-    /// <summary>Selects PostgreSQL or SQLite by the form of the connection string.</summary>
-    public static DbContextOptionsBuilder CreateOptions(string connectionString) =>
-        connectionString.StartsWith("Host=", StringComparison.Ordinal)
-            ? new DbContextOptionsBuilder().UseNpgsql(connectionString)
-            : new DbContextOptionsBuilder().UseSqlite(connectionString);
+    public DbSet<LedgerLine> Ledger => Set<LedgerLine>();
+
+    public DbSet<OutboxMessage> Outbox => Set<OutboxMessage>();
+
+    /// <summary>Creates an application with the package's default settings. Each tenant is a sequence.</summary>
+    public static IHost CreateHost(Action<DbContextOptionsBuilder> useDatabase, IOrdoClient client)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(settings: null);
+        builder.Services.AddSingleton(client);
+        builder.Services.AddPooledDbContextFactory<BillingContext>(options => useDatabase(options.UseOrdo()));
+        builder.Services.AddOrdoNumbering<BillingContext>(numbering =>
+            numbering
+                .For<Invoice>()
+                .UseSequence(invoice => invoice.Tenant)
+                .CreateWith(new NumberFormat("{yyyy}/{MM}/{id}", NumberPeriod.Year))
+                .When(invoice => !invoice.IsDraft)
+                .OnNumbered(
+                    async (invoice, context, token) =>
+                        await context.AddAsync(new OutboxMessage(invoice.Id, invoice.Number!), token)
+                )
+        );
+        return builder.Build();
+    }
+
+    public static BillingContext Create(IHost host) =>
+        host.Services.GetRequiredService<IDbContextFactory<BillingContext>>().CreateDbContext();
 
     protected override void OnModelCreating(ModelBuilder modelBuilder) =>
-        modelBuilder
-            .Entity<Invoice>()
-            .HasQueryFilter(invoice => !invoice.IsHidden)
-            .Property(invoice => invoice.Number)
-            .HasOrdoSequence<Invoice>("invoices", key: invoice => invoice.OrderId, date: invoice => invoice.IssuedOn);
+        modelBuilder.Entity<Invoice>().HasOrdoNumber(invoice => invoice.Number, invoice => invoice.IssuedOn);
 }
 
-public sealed class Invoice(string orderId)
+public sealed class Invoice(int id, string tenant)
 {
-    public long Id { get; set; }
+    [DatabaseGenerated(DatabaseGeneratedOption.None)]
+    public int Id { get; set; } = id;
 
-    public string OrderId { get; set; } = orderId;
+    public string Tenant { get; set; } = tenant;
 
-    public string Number { get; set; } = "";
+    public string? Number { get; set; }
 
     public DateOnly IssuedOn { get; set; } = new(2026, 12, 31);
 
-    public string Customer { get; set; } = "Ada";
+    public bool IsDraft { get; set; }
+}
 
-    public bool IsHidden { get; set; }
+/// <summary>No constraint prevents a second copy of this row, so a repeated booking would be visible.</summary>
+public sealed record LedgerLine(int InvoiceId, int Cents)
+{
+    public long Id { get; init; }
+}
+
+/// <inheritdoc cref="LedgerLine"/>
+public sealed record OutboxMessage(int InvoiceId, string Number)
+{
+    public long Id { get; init; }
 }

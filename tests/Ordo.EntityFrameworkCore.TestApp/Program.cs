@@ -1,53 +1,40 @@
-// Saves invoices and voids missing numbers at the same time, until a test kills the process. There is no grace period,
-// so reconciliation competes with transactions that are still running.
-// Arguments: the database's connection string, Ordo's endpoints, the first order ID, and a seed.
-using System.Data.Common;
-using System.Globalization;
+// Issues invoices until a test kills the process. Each line of input is the count of invoices that all instances
+// together should reach. The line "burst" saves invoices synchronously instead.
+// Arguments: the database's connection string, Ordo's endpoints, the index of this instance, the count of instances,
+// and the count of tenants.
 using Microsoft.EntityFrameworkCore;
 using Ordo.Client;
-using Ordo.EntityFrameworkCore;
 using Ordo.EntityFrameworkCore.TestApp;
 
-const int MaxOrders = 100_000;
-
-var firstOrder = int.Parse(args[2], CultureInfo.InvariantCulture);
-var random = new Random(int.Parse(args[3], CultureInfo.InvariantCulture));
+var (instance, instanceCount, tenantCount) = (Parse(args[2]), Parse(args[3]), Parse(args[4]));
 await using var ordo = new OrdoClient(new OrdoClientOptions { Endpoints = args[1].Split(',') });
-var options = BillingContext.CreateOptions(args[0]).UseOrdo(ordo).Options;
-
-// One in five steps reconciles, and one in five abandons its order.
-var steps = Enumerable.Range(firstOrder, MaxOrders).Select(order => (Order: order, Choice: random.Next(5)));
-await Parallel.ForEachAsync(
-    steps,
-    new ParallelOptions { MaxDegreeOfParallelism = 3 },
-    async (step, cancellationToken) =>
-    {
-        await using var context = new BillingContext(options);
-        try
-        {
-            if (step.Choice == 0)
-            {
-                var voidAtOnce = new ReconciliationOptions { VoidMissingNumbers = true, GracePeriod = TimeSpan.Zero };
-                await context.ReconcileNumbersAsync(voidAtOnce, cancellationToken);
-                return;
-            }
-
-            var invoice = new Invoice($"{step.Order}");
-            context.Add(invoice);
-            if (step.Choice == 1)
-            {
-                await using var transaction = await context.Database.BeginTransactionAsync(cancellationToken);
-                await context.SaveChangesAsync(cancellationToken);
-                await transaction.RollbackAsync(cancellationToken);
-                return;
-            }
-
-            await context.SaveChangesAsync(cancellationToken);
-            Console.WriteLine($"saved {invoice.OrderId} {invoice.Number}");
-        }
-        catch (Exception error) when (error is OrdoException or DbUpdateException or DbException)
-        {
-            Console.WriteLine($"failed {step.Order} {error.GetType().Name}");
-        }
-    }
+using var host = BillingContext.CreateHost(
+    options => options.UseNpgsql(args[0], npgsql => npgsql.EnableRetryOnFailure(100, TimeSpan.FromSeconds(1), [])),
+    ordo
 );
+await host.StartAsync();
+
+var workload = new InvoiceWorkload(host, tenantCount);
+var saved = await workload.ReadIdsAsync();
+var drafts = await workload.OpenDraftsAsync();
+Console.WriteLine("ready");
+while (Console.ReadLine() is { } line)
+{
+    if (line == "burst")
+    {
+        await workload.SaveSynchronousBurstAsync();
+        continue;
+    }
+
+    var ids = Enumerable.Range(1, Parse(line)).Where(id => id % instanceCount == instance).Except(saved).ToList();
+    await Task.WhenAll(
+        Parallel.ForEachAsync(ids, new ParallelOptions { MaxDegreeOfParallelism = 8 }, workload.IssueAsync),
+        workload.FinalizeAsync(drafts)
+    );
+    saved.AddRange(ids);
+
+    // Every instance opens all drafts now, and the next line starts the race to finalize them.
+    drafts = await workload.OpenDraftsAsync();
+}
+
+static int Parse(string text) => int.Parse(text, provider: null);

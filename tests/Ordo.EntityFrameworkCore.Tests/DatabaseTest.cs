@@ -1,99 +1,165 @@
-using Microsoft.EntityFrameworkCore.Diagnostics;
+using Npgsql;
 using Ordo.Testing;
 
 namespace Ordo.EntityFrameworkCore.Tests;
 
-/// <summary>Gives each test an in-memory member with the sequence "invoices", and an empty database.</summary>
+/// <summary>Gives each test an in-memory member with the sequence "invoices", a database and an application.</summary>
 /// <param name="postgres">The server for the database, or null to use SQLite.</param>
 public abstract class DatabaseTest(PostgresFixture? postgres) : IAsyncLifetime
 {
-    protected static readonly ReconciliationOptions ReportAtOnce = new() { GracePeriod = TimeSpan.Zero };
-    protected static readonly ReconciliationOptions VoidAtOnce = ReportAtOnce with { VoidMissingNumbers = true };
+    protected static readonly NumberFormat Yearly = new("{yyyy}-{id}", NumberPeriod.Year);
+    protected static readonly DateOnly NextYear = new(2027, 1, 1);
 
     private readonly TemporaryFolder _folder = new();
+    private readonly List<IAsyncDisposable> _applications = [];
 
-    /// <summary>The member's clock. It starts at the system time, which the reconciler uses.</summary>
-    protected TestClock Clock { get; } = new(DateTimeOffset.UtcNow);
+    /// <summary>The clock of the applications.</summary>
+    protected TestClock Clock { get; } = new();
 
     protected OrdoTestMember Member { get; private set; } = null!;
 
+    protected PostgresServer? Postgres { get; private set; }
+
     protected string ConnectionString { get; private set; } = "";
+
+    protected TestApplication<Billing> App { get; private set; } = null!;
 
     protected ISequence Sequence => Member.Client.GetSequence("invoices");
 
     public async ValueTask InitializeAsync()
     {
-        Member = await OrdoTestMember.StartAsync(new OrdoTestOptions { TimeProvider = Clock });
-        await Sequence.CreateAsync(new NumberFormat("{yyyy}-{id}", NumberPeriod.Year));
-        ConnectionString = postgres is null
-            ? $"Data Source={_folder["billing.db"]};Pooling=false"
-            : (await postgres.GetServerAsync()).GetConnectionString($"db{Guid.NewGuid():N}");
-        await using var context = CreateContext();
+        Member = await OrdoTestMember.StartAsync();
+        await Sequence.CreateAsync(Yearly);
+        Postgres = postgres is null ? null : await postgres.GetServerAsync();
+        ConnectionString = CreateConnectionString();
+        App = CreateApplication();
+        await using var context = App.CreateContext();
         await context.Database.EnsureCreatedAsync();
     }
 
     public async ValueTask DisposeAsync()
     {
+        foreach (var application in _applications)
+        {
+            await application.DisposeAsync();
+        }
+
         await Member.DisposeAsync();
+        NpgsqlConnection.ClearAllPools();
         _folder.Dispose();
         GC.SuppressFinalize(this);
     }
 
-    /// <summary>Creates a context. The given interceptors run after Ordo has assigned the numbers.</summary>
-    protected BillingContext CreateContext(params IInterceptor[] interceptors) =>
-        new(
-            BillingContext.CreateOptions(ConnectionString).UseOrdo(Member.Client).AddInterceptors(interceptors).Options
-        );
+    protected static void AssertFails(string message, Func<object> action) =>
+        Assert.Contains(message, Assert.Throws<InvalidOperationException>(action).Message, StringComparison.Ordinal);
 
-    /// <summary>Saves an invoice in a new context, and returns its number.</summary>
-    protected async Task<string> SaveAsync(Invoice invoice, params IInterceptor[] interceptors)
+    protected static void AssertSaveFails(string message, DbContext context) =>
+        AssertFails(message, () => context.SaveChanges());
+
+    /// <summary>A callback that writes the number to an outbox.</summary>
+    protected static async Task AddNoteAsync(Invoice invoice, Billing context, CancellationToken cancellationToken) =>
+        await context.AddAsync(new Note(invoice.Number!), cancellationToken);
+
+    /// <summary>Returns the connection string of a database that does not exist yet.</summary>
+    protected string CreateConnectionString()
     {
-        await using var context = CreateContext(interceptors);
-        context.Add(invoice);
-        await context.SaveChangesAsync();
-        return invoice.Number;
+        var name = $"db{Guid.NewGuid():N}";
+        return Postgres?.GetConnectionString(name) ?? $"Data Source={_folder[name]};Pooling=false";
     }
 
-    protected async Task SaveAndRollBackAsync(Invoice invoice)
-    {
-        await using var context = CreateContext();
-        await using var transaction = await context.Database.BeginTransactionAsync();
-        context.Add(invoice);
-        await context.SaveChangesAsync();
-    }
+    protected DbContextOptionsBuilder UseDatabase(DbContextOptionsBuilder options, string connectionString) =>
+        Postgres is null ? options.UseSqlite(connectionString) : options.UseNpgsql(connectionString);
 
-    protected async Task<List<(string Number, DiscrepancyKind Kind)>> ReconcileAsync(
-        ReconciliationOptions? options,
-        params IInterceptor[] interceptors
+    /// <summary>Creates another instance with pooled contexts for the same database.</summary>
+    protected TestApplication<Billing> CreateApplication(
+        Action<NumberingBuilder<Billing>>? configure = null,
+        Action<DbContextOptionsBuilder>? configureOptions = null,
+        IOrdoClient? client = null
     )
     {
-        await using var context = CreateContext(interceptors);
-        return [.. (await context.ReconcileNumbersAsync(options)).Select(found => (found.Entry.Number, found.Kind))];
-    }
-
-    protected async Task<List<string>> ReadSavedNumbersAsync()
-    {
-        await using var context = CreateContext();
-        return await context.Invoices.Select(invoice => invoice.Number).Order().ToListAsync();
-    }
-
-    protected async Task<List<RegisterEntry>> ReadRegisterAsync() =>
-        await Sequence.ReadRegisterAsync().SelectMany(page => page.Entries).ToListAsync();
-
-    protected async Task<List<string>> ReadVoidNumbersAsync() =>
-        [.. (await ReadRegisterAsync()).Where(entry => entry.VoidReason is not null).Select(entry => entry.Number)];
-
-    /// <summary>Runs an action in SaveChanges, before the database is written.</summary>
-    protected sealed class BeforeInsert(Func<DbContext, Task> action) : SaveChangesInterceptor
-    {
-        public override async ValueTask<InterceptionResult<int>> SavingChangesAsync(
-            DbContextEventData eventData,
-            InterceptionResult<int> result,
-            CancellationToken cancellationToken = default
-        )
+        var services = new ServiceCollection().AddPooledDbContextFactory<Billing>(options =>
         {
-            await action(eventData.Context!);
-            return result;
+            UseDatabase(options, ConnectionString).UseOrdo();
+            configureOptions?.Invoke(options);
+        });
+        return CreateApplication<Billing>(services, Configure, client);
+
+        void Configure(NumberingBuilder<Billing> numbering)
+        {
+            numbering.For<Invoice>().UseSequence(invoice => invoice.Tenant).When(invoice => !invoice.IsDraft);
+            configure?.Invoke(numbering);
         }
+    }
+
+    protected TestApplication<TContext> CreateApplication<TContext>(
+        IServiceCollection services,
+        Action<NumberingBuilder<TContext>> configure,
+        IOrdoClient? client = null
+    )
+        where TContext : DbContext
+    {
+        services.AddSingleton(client ?? Member.Client).AddSingleton<TimeProvider>(Clock);
+        services.AddOrdoNumbering<TContext>(numbering =>
+        {
+            numbering.MaxWait = Eventually.DefaultTimeout;
+            configure(numbering);
+        });
+        var application = new TestApplication<TContext>(services);
+        _applications.Add(application);
+        return application;
+    }
+
+    /// <summary>Runs the hosted service of an application until the condition is true.</summary>
+    protected async Task RecoverAsync<TContext>(TestApplication<TContext> application, Func<Task<bool>> condition)
+        where TContext : DbContext
+    {
+        await application.StartAsync();
+        await Clock.AdvanceUntilAsync("the hosted service has done its work", condition, TimeSpan.FromSeconds(1));
+    }
+
+    /// <summary>Runs the hosted service until no invoice is pending.</summary>
+    protected Task RecoverAsync(TestApplication<Billing>? application = null) =>
+        RecoverAsync(application ?? App, async () =>
+        {
+            await using var context = App.CreateContext();
+            return !await context.Invoices.IgnoreQueryFilters().WhereNumberState(NumberState.Pending).AnyAsync();
+        });
+
+    /// <summary>Loads an invoice in a new context, changes it, and saves it.</summary>
+    protected async Task<Invoice> EditAsync(Invoice invoice, Action<Invoice> edit)
+    {
+        await using var context = App.CreateContext();
+        var loaded = await context.Invoices.SingleAsync(row => row.Id == invoice.Id);
+        edit(loaded);
+        await context.SaveChangesAsync();
+        return loaded;
+    }
+
+    protected async Task AssertStatusAsync(Invoice invoice, NumberState state, string error)
+    {
+        await using var context = App.CreateContext();
+        var status = context.GetNumberStatus(await context.Invoices.SingleAsync(row => row.Id == invoice.Id));
+        Assert.Equal(state, status.State);
+        Assert.Contains(error, status.Error, StringComparison.Ordinal);
+    }
+
+    /// <summary>Checks the number of each row in the order of insertion, and that Ordo has issued no others.</summary>
+    protected async Task AssertNumbersAsync(params string?[] expected)
+    {
+        await using var context = App.CreateContext();
+        var rows = context.Invoices.IgnoreQueryFilters().OrderBy(invoice => invoice.Id);
+        Assert.Equal(expected, await rows.Select(invoice => invoice.Number).ToListAsync());
+        var issued = await Member
+            .Client.ListSequencesAsync()
+            .SelectMany(sequence => Member.Client.GetSequence(sequence.Name).ReadRegisterAsync())
+            .SelectMany(page => page.Entries.Select(entry => entry.Number))
+            .ToListAsync();
+        Assert.Equal(expected.OfType<string>().Order(), issued.Order());
+    }
+
+    protected async Task<List<string>> ReadNotesAsync()
+    {
+        await using var context = App.CreateContext();
+        return await context.Notes.OrderBy(note => note.Id).Select(note => note.Text).ToListAsync();
     }
 }

@@ -1,163 +1,285 @@
-using System.Linq.Expressions;
+using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Metadata;
 using Microsoft.EntityFrameworkCore.Metadata.Builders;
+using Microsoft.EntityFrameworkCore.Migrations;
 
 namespace Ordo.EntityFrameworkCore.Tests;
 
 /// <summary>Tests models other than the usual one, including invalid ones.</summary>
-public sealed class ModelTests() : DatabaseTest(postgres: null)
+public abstract class ModelTests(PostgresFixture? postgres) : DatabaseTest(postgres)
 {
     [Fact]
-    public void Context_without_UseOrdo_is_rejected()
+    public void Incomplete_configurations_say_what_to_add()
     {
-        using var context = new BillingContext(BillingContext.CreateOptions(ConnectionString).Options);
-        AssertFails("Add UseOrdo()", () => context.Model);
-    }
+        var options = new DbContextOptionsBuilder<Billing>();
+        UseDatabase(options, ConnectionString);
+        using var withoutOrdo = new Billing(options.Options);
+        AssertFails("Add UseOrdo()", () => withoutOrdo.Model);
 
-    [Fact]
-    public void Context_without_a_client_can_read_but_not_add()
-    {
-        using var context = new BillingContext(BillingContext.CreateOptions(ConnectionString).UseOrdo().Options);
-        Assert.Empty(context.Invoices);
-        context.Add(new Invoice("a"));
-        AssertFails("has no Ordo client", () => context.SaveChanges());
+        using var withoutServices = new Billing(options.UseOrdo().Options);
+        Assert.Empty(withoutServices.Invoices);
+        AssertFails("Call AddOrdoNumbering<Billing>()", () => withoutServices.Add(new Invoice()));
+
+        using var withoutRule = CreateShop(model => AddInvoices(model)).CreateContext();
+        withoutRule.Add(new Invoice());
+        AssertSaveFails("Invoice has no sequence", withoutRule);
+        AssertFails("is an interface", () => CreateApplication(numbering => numbering.For<IComparable>()));
     }
 
     [Fact]
     public void Invalid_models_are_rejected()
     {
-        AssertFails("Id is generated", () => CreateReceipts(receipt => receipt.Id));
-        AssertFails("cannot be part of the key", () => CreateReceipts(receipt => receipt.Date));
-        AssertFails("Sale is not a mapped property", () => CreateReceipts(receipt => receipt.Sale));
-        AssertFails("not part of a key", () =>
-            CreateReceipts(receipt => receipt.Branch, entity => entity.HasKey(receipt => receipt.Number))
+        AssertInvalid("cannot be required", model =>
+            AddReceipts(model).Property(receipt => receipt.Number).IsRequired()
         );
-        AssertFails("called twice", () =>
-            CreateReceipts(
-                receipt => receipt.Branch,
-                entity =>
-                    entity
-                        .Property(receipt => receipt.Number)
-                        .HasOrdoSequence<Receipt>("other", receipt => receipt.Branch, receipt => receipt.Date)
-            )
+        AssertInvalid("Date is updated", model => AddReceipts(model).HasKey(receipt => receipt.Date));
+        AssertInvalid("no original values", model =>
+            AddReceipts(model.HasChangeTrackingStrategy(ChangeTrackingStrategy.ChangingAndChangedNotifications))
         );
-    }
-
-    [Fact]
-    public void Key_that_is_not_known_before_the_insert_is_rejected()
-    {
-        using var context = CreateReceipts(receipt => receipt.SaleId);
-        context.Add(new Receipt { Sale = new Sale() });
-        AssertFails("SaleId is not known yet", () => context.SaveChanges());
-
-        context.ChangeTracker.Clear();
-        context.Add(new Receipt { SaleId = 0 });
-        AssertFails("no value for SaleId", () => context.SaveChanges());
-    }
-
-    [Fact]
-    public async Task Composite_keys_with_separators_and_other_alphabets_stay_distinct()
-    {
-        await using var context = CreateReceipts(receipt => new { receipt.Branch, receipt.Reference });
-        context.Add(new Receipt { Branch = "a/b", Reference = "c" });
-        context.Add(new Receipt { Branch = "a", Reference = "b/c" });
-        context.Add(new Receipt { Branch = "Köln", Reference = "no 1" });
-        await context.SaveChangesAsync();
-        Assert.Equal(
-            ["a%2Fb/c", "a/b%2Fc", "K%C3%B6ln/no%201"],
-            (await ReadRegisterAsync()).Select(entry => entry.IdempotencyKey)
-        );
-    }
-
-    [Fact]
-    public async Task Each_series_has_its_own_counter_and_is_reconciled()
-    {
-        await Member.Client.GetSequence("receipts").CreateAsync(new NumberFormat("{series}-{id}"));
-        await using var context = CreateDatabase(model =>
-            model
-                .Entity<Receipt>()
-                .Property(receipt => receipt.Number)
-                .HasOrdoSequence<Receipt>(
-                    "receipts",
-                    receipt => receipt.Reference,
-                    receipt => receipt.Date,
-                    receipt => receipt.Branch
-                )
-        );
-        await using (await context.Database.BeginTransactionAsync())
+        AssertInvalid("called twice", model => AddReceipts(model).HasOrdoNumber(r => r.Text, r => r.Date));
+        AssertInvalid("base type already has", model =>
         {
-            context.Add(new Receipt { Branch = "BER", Reference = "1" });
-            context.Add(new Receipt { Branch = "HAM", Reference = "2" });
-            await context.SaveChangesAsync();
+            AddReceipts(model);
+            model.Entity<Refund>().HasOrdoNumber(refund => refund.Number, refund => refund.Date);
+        });
+
+        void AssertInvalid(string message, Action<ModelBuilder> configure) =>
+            AssertFails(message, () => CreateShop(configure));
+    }
+
+    [Theory]
+    [InlineData(RelationalAnnotationNames.TptMappingStrategy)]
+    [InlineData(RelationalAnnotationNames.TpcMappingStrategy)]
+    public async Task Tables_subclasses_and_contexts_can_share_a_sequence(string mapping)
+    {
+        var shop = CreateShop(
+            model =>
+            {
+                AddInvoices(model);
+                AddReceipts(model).HasAnnotation(RelationalAnnotationNames.MappingStrategy, mapping);
+                model.Entity<Refund>();
+            },
+            numbering => numbering.For<Invoice>().UseSequence("invoices")
+        );
+        await using var context = shop.CreateContext();
+        object[] documents = [new Refund(), new Invoice(), new Receipt()];
+        context.AddRange(documents);
+        Member.Faults.FailAsUnavailable(3);
+        await context.SaveChangesAsync();
+        await RecoverAsync(shop, () => context.Set<Receipt>().AllAsync(receipt => receipt.Number != null));
+        foreach (var (index, document) in documents.Index())
+        {
+            Assert.Equal($"2026-{index + 1}", await context.WaitForNumberAsync(document));
         }
 
-        context.ChangeTracker.Clear();
-        context.Add(new Receipt { Branch = "HAM", Reference = "1" });
-        var rejection = await Assert.ThrowsAsync<OrdoRejectedException>(() => context.SaveChangesAsync());
-        Assert.Equal(OrdoErrorCode.IdempotencyKeyReused, rejection.ErrorCode);
+        Assert.Empty(await context.ReconcileNumbersAsync());
+        Assert.Equal("2026-4", (await App.SaveAsync(new Invoice())).Number);
+    }
+
+    [Theory]
+    [InlineData(CascadeTiming.Immediate)]
+    [InlineData(CascadeTiming.OnSaveChanges)]
+    public async Task Deleting_a_principal_does_not_delete_its_documents(CascadeTiming timing)
+    {
+        var shop = CreateShop(model => AddReceipts(model).HasOne<Note>().WithMany().HasForeignKey(r => r.NoteId));
+        var note = await shop.SaveAsync(new Note("customer"));
+        await shop.SaveAsync(new Receipt { NoteId = note.Id });
+        await using var context = shop.CreateContext();
+        context.ChangeTracker.CascadeDeleteTiming = timing;
+        context.Remove(note);
+        await Assert.ThrowsAsync<DbUpdateException>(() => context.SaveChangesAsync());
 
         context.ChangeTracker.Clear();
-        Assert.Equal(
-            ["BER-1", "HAM-1"],
-            (await context.ReconcileNumbersAsync(VoidAtOnce)).Select(found => found.Entry.Number)
-        );
+        await context.Set<Receipt>().LoadAsync();
+        context.Remove(note);
+        AssertSaveFails("cannot be deleted", context);
+
+        context.ChangeTracker.Clear();
+        context.Remove(note);
+        await context.Set<Receipt>().LoadAsync();
+        AssertSaveFails("cannot be deleted", context);
     }
 
     [Fact]
-    public async Task Two_tables_and_a_derived_type_can_share_a_sequence()
+    public async Task Change_of_an_owned_entity_is_a_change_of_its_document()
     {
-        await using var context = CreateDatabase(model =>
-        {
-            model
-                .Entity<Invoice>()
-                .Property(invoice => invoice.Number)
-                .HasOrdoSequence<Invoice>("invoices", invoice => invoice.OrderId, invoice => invoice.IssuedOn);
-            model
-                .Entity<Receipt>()
-                .Property(receipt => receipt.Number)
-                .HasOrdoSequence<Receipt>("invoices", receipt => receipt.Reference, receipt => receipt.Date);
-            model.Entity<Refund>();
-            model.Entity<NumberClaim>().ToTable("claims");
-        });
-        context.AddRange(new Invoice("a"), new Refund { Reference = "b" });
+        var shop = CreateShop(
+            model => AddReceipts(model).OwnsOne(receipt => receipt.Approval),
+            numbering => numbering.For<Receipt>().When(receipt => receipt.Approval is { Count: > 0 })
+        );
+        await using var context = shop.CreateContext();
+        var receipt = context.Add(new Receipt { Approval = new Approval() }).Entity;
         await context.SaveChangesAsync();
-        Assert.Equal(2, (await ReadRegisterAsync()).Count);
-        Assert.Empty(await context.ReconcileNumbersAsync(VoidAtOnce));
+
+        Member.Faults.FailAsUnavailable();
+        receipt.Approval!.Count++;
+        await context.SaveChangesAsync();
+        await RecoverAsync(shop, () => context.Set<Receipt>().AnyAsync(row => row.Number != null));
+        receipt.Approval.Count++;
+        await context.SaveChangesAsync();
+        Assert.Equal("2026-1", receipt.Number);
+
+        receipt.Approval.Count = 0;
+        AssertSaveFails("cannot become a draft", context);
+        receipt.Approval = new Approval();
+        AssertSaveFails("cannot become a draft", context);
     }
 
-    private static void AssertFails(string message, Func<object> action) =>
-        Assert.Contains(message, Assert.Throws<InvalidOperationException>(action).Message, StringComparison.Ordinal);
+    [Fact]
+    public async Task Two_context_types_in_one_host_have_their_own_rules()
+    {
+        var database = CreateConnectionString();
+        var services = new ServiceCollection()
+            .AddSingleton<Action<ModelBuilder>>(AddInvoices)
+            .AddDbContextFactory<Shop>(options => UseDatabase(options, database).UseOrdo())
+            .AddDbContextFactory<Billing>(options => UseDatabase(options, ConnectionString).UseOrdo())
+            .AddOrdoNumbering<Billing>(numbering => numbering.For<Invoice>().UseSequence("invoices"));
+        var shop = CreateApplication<Shop>(services, numbering =>
+            numbering.For<Invoice>().UseSequence("shop").CreateWith(new Client.NumberFormat("S-{id}"))
+        );
+        await using var context = shop.CreateContext();
+        await context.Database.EnsureCreatedAsync();
+        await using var billing = await shop
+            .Services.GetRequiredService<IDbContextFactory<Billing>>()
+            .CreateDbContextAsync();
 
-    private CustomContext CreateReceipts(
-        Expression<Func<Receipt, object?>> key,
-        Action<EntityTypeBuilder<Receipt>>? configure = null
-    ) =>
-        CreateDatabase(model =>
+        Assert.Equal("S-1", (await shop.SaveAsync(new Invoice())).Number);
+        Member.Faults.FailAsUnavailable();
+        billing.Add(new Invoice());
+        await billing.SaveChangesAsync();
+
+        await RecoverAsync(shop, () => billing.Invoices.AnyAsync(invoice => invoice.Number == "2026-1"));
+    }
+
+    [Fact]
+    public void Sequence_cannot_depend_on_a_key_that_is_generated_in_the_same_save()
+    {
+        var shop = CreateShop(
+            model => AddReceipts(model).HasOne<Note>("Owner").WithMany().HasForeignKey(receipt => receipt.NoteId),
+            numbering => numbering.For<Receipt>().UseSequence(receipt => $"tenant-{receipt.NoteId}")
+        );
+        using var context = shop.CreateContext();
+        context.Add(new Receipt { Owner = new Note("tenant") });
+        AssertSaveFails("depends on NoteId", context);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Concurrency_token_follows_the_numbering_but_not_the_changes_of_others(bool acceptsChanges)
+    {
+        // PostgreSQL changes its row version with every update. On SQLite, the application has to do that.
+        var shop = CreateShop(
+            model =>
+            {
+                var version = AddReceipts(model).Property(receipt => receipt.Version).IsConcurrencyToken();
+                version.Metadata.ValueGenerated = Postgres is null
+                    ? ValueGenerated.Never
+                    : ValueGenerated.OnAddOrUpdate;
+            },
+            numbering => numbering.For<Receipt>().OnNumbered((receipt, _, _) => Task.FromResult(Edit(receipt)))
+        );
+        await using var context = shop.CreateContext();
+        var first = context.Add(new Receipt()).Entity;
+        await context.SaveChangesAsync(acceptsChanges);
+        context.ChangeTracker.AcceptAllChanges();
+        Assert.Equal(("2026-1", "++"), (first.Number, Edit(first).Text));
+        await context.SaveChangesAsync();
+
+        var call = Member.Faults.PauseNextCall();
+        var second = context.Add(new Receipt()).Entity;
+        var save = context.SaveChangesAsync();
+        await call.WhenPaused;
+        await using var other = shop.CreateContext();
+        Edit(await other.Set<Receipt>().SingleAsync(receipt => receipt.Number == null));
+        await other.SaveChangesAsync();
+        call.Resume();
+        await save;
+        Assert.Equal("2026-2", Edit(second).Number);
+        await Assert.ThrowsAsync<DbUpdateConcurrencyException>(() => context.SaveChangesAsync());
+
+        Receipt Edit(Receipt receipt)
         {
-            var entity = model.Entity<Receipt>();
-            entity.Property(receipt => receipt.Number).HasOrdoSequence("invoices", key, receipt => receipt.Date);
-            configure?.Invoke(entity);
-        });
-
-    private CustomContext CreateDatabase(Action<ModelBuilder> configure)
-    {
-        var options = BillingContext
-            .CreateOptions("Data Source=:memory:")
-            .ReplaceService<IModelCacheKeyFactory, ModelPerContext>();
-        var context = new CustomContext(options.UseOrdo(Member.Client).Options, configure);
-        context.Database.OpenConnection();
-        context.Database.EnsureCreated();
-        return context;
+            receipt.Text += "+";
+            receipt.Version += Postgres is null ? 1u : 0u;
+            return receipt;
+        }
     }
 
-    private sealed class CustomContext(DbContextOptions options, Action<ModelBuilder> configure) : DbContext(options)
+    [Fact]
+    public async Task Migration_of_an_existing_table_continues_its_numbers()
     {
+        var database = CreateConnectionString();
+        var old = CreateShop(model => model.Entity<Receipt>(), database: database);
+        await old.SaveAsync(new Receipt { Number = "2026-1" });
+        var shop = CreateShop(model => AddReceipts(model), database: database);
+        await using var before = old.CreateContext();
+        await using var context = shop.CreateContext();
+        var operations = context
+            .GetService<IMigrationsModelDiffer>()
+            .GetDifferences(GetModel(before).GetRelationalModel(), GetModel(context).GetRelationalModel());
+        foreach (var command in context.GetService<IMigrationsSqlGenerator>().Generate(operations, GetModel(context)))
+        {
+            await context.Database.ExecuteSqlRawAsync(command.CommandText);
+        }
+
+        context.Remove(await context.Set<Receipt>().SingleAsync());
+        AssertSaveFails("cannot be deleted", context);
+        context.ChangeTracker.Clear();
+        var receipt = context.Add(new Receipt()).Entity;
+        await context.SaveChangesAsync();
+        Assert.Contains("number but no sequence", context.GetNumberStatus(receipt).Error, StringComparison.Ordinal);
+        await Assert.ThrowsAsync<InvalidOperationException>(() => context.ExportUsedNumbersAsync(TextWriter.Null));
+
+        await context.Database.ExecuteSqlRawAsync(
+            """UPDATE "Receipt" SET "NumberState" = 'Numbered', "NumberSequence" = 'invoices' WHERE "Number" <> ''"""
+        );
+        await Sequence.AdvanceAsync("2026-1");
+        await RecoverAsync(shop, () => context.Set<Receipt>().AnyAsync(row => row.Number == "2026-2"));
+        Assert.Empty(await context.ReconcileNumbersAsync());
+
+        static IModel GetModel(DbContext context) => context.GetService<IDesignTimeModel>().Model;
+    }
+
+    private static EntityTypeBuilder<Receipt> AddReceipts(ModelBuilder model) =>
+        model.Entity<Receipt>().HasOrdoNumber(receipt => receipt.Number, receipt => receipt.Date);
+
+    private static void AddInvoices(ModelBuilder model) =>
+        model.Entity<Invoice>().HasOrdoNumber(invoice => invoice.Number, invoice => invoice.IssuedOn);
+
+    private TestApplication<Shop> CreateShop(
+        Action<ModelBuilder> configureModel,
+        Action<NumberingBuilder<Shop>>? configure = null,
+        string? database = null
+    )
+    {
+        database ??= CreateConnectionString();
+        var services = new ServiceCollection()
+            .AddSingleton(configureModel)
+            .AddDbContextFactory<Shop>(options =>
+                UseDatabase(options, database).ReplaceService<IModelCacheKeyFactory, ModelPerDelegate>().UseOrdo()
+            );
+        var shop = CreateApplication<Shop>(services, numbering =>
+        {
+            numbering.For<Receipt>().UseSequence("invoices");
+            configure?.Invoke(numbering);
+        });
+        using var context = shop.CreateContext();
+        context.Database.EnsureCreated();
+        return shop;
+    }
+
+    private sealed class Shop(DbContextOptions<Shop> options, Action<ModelBuilder> configure) : DbContext(options)
+    {
+        public Action<ModelBuilder> Configure => configure;
+
         protected override void OnModelCreating(ModelBuilder modelBuilder) => configure(modelBuilder);
     }
 
-    private sealed class ModelPerContext : IModelCacheKeyFactory
+    private sealed class ModelPerDelegate : IModelCacheKeyFactory
     {
-        public object Create(DbContext context, bool designTime) => (context.ContextId, designTime);
+        public object Create(DbContext context, bool designTime) => (((Shop)context).Configure, designTime);
     }
 
     private class Receipt
@@ -166,21 +288,30 @@ public sealed class ModelTests() : DatabaseTest(postgres: null)
 
         public string? Number { get; set; }
 
-        public DateOnly Date { get; set; } = new(2026, 1, 1);
+        public DateOnly? Date { get; set; } = new(2026, 12, 31);
 
-        public string Branch { get; set; } = "";
+        public string Text { get; set; } = "";
 
-        public string Reference { get; set; } = "";
+        public uint Version { get; set; }
 
-        public int? SaleId { get; set; }
+        public long NoteId { get; set; }
 
-        public Sale? Sale { get; set; }
+        /// <summary>A navigation that only the models that name it have.</summary>
+        internal Note? Owner { get; set; }
+
+        /// <inheritdoc cref="Owner"/>
+        internal Approval? Approval { get; set; }
+    }
+
+    private sealed class Approval
+    {
+        public int Count { get; set; }
     }
 
     private sealed class Refund : Receipt;
-
-    private sealed class Sale
-    {
-        public int Id { get; set; }
-    }
 }
+
+public sealed class SqliteModelTests() : ModelTests(postgres: null);
+
+[Tier(TestTier.Integration)]
+public sealed class PostgresModelTests(PostgresFixture postgres) : ModelTests(postgres), IClassFixture<PostgresFixture>;

@@ -1,6 +1,7 @@
 using Ordo.Benchmarks;
 using Ordo.Benchmarks.Capacity;
 using Ordo.Benchmarks.Comparison;
+using Ordo.Benchmarks.Invoices;
 using Ordo.Benchmarks.Locks;
 using Ordo.Benchmarks.Scaling;
 using Ordo.Benchmarks.Systems.Broker;
@@ -29,6 +30,7 @@ try
         ("members", BenchmarkCommands.CreateMembershipChangeBenchCommand),
         ("readers", BenchmarkCommands.CreateTopicReadersBenchCommand),
         ("numbers", BenchmarkCommands.CreateRegisterNumberBenchCommand),
+        (InvoiceBench.CommandName, InvoiceBench.CreateCommand),
         ("register-memory", BenchmarkCommands.CreateRegisterMemoryBenchCommand),
         ("compare-locks", LockBench.CreateCommand),
         ("lease-failover", LeaseFailoverBench.CreateCommand),

@@ -1,6 +1,6 @@
 namespace Ordo.EntityFrameworkCore;
 
-/// <summary>The names of the annotations in which <c>HasOrdoSequence</c> stores its arguments.</summary>
+/// <summary>The names of the annotations in which <c>HasOrdoNumber</c> stores its arguments.</summary>
 /// <remarks>
 /// The values are names instead of delegates, because migrations and compiled models write annotations as source code.
 /// </remarks>
@@ -9,8 +9,7 @@ internal static class OrdoAnnotations
     /// <summary>Marks a model while it is being built, if its context has called <c>UseOrdo</c>.</summary>
     public const string IsEnabled = "Ordo:IsEnabled";
 
-    public const string Sequence = "Ordo:Sequence";
-    public const string KeyProperties = "Ordo:KeyProperties";
+    public const string NumberProperty = "Ordo:NumberProperty";
     public const string DateProperty = "Ordo:DateProperty";
     public const string SeriesProperty = "Ordo:SeriesProperty";
 }

@@ -1,30 +1,32 @@
-using Ordo.Client;
-
 namespace Ordo.EntityFrameworkCore;
 
-/// <summary>A number on which Ordo's register and the database disagreed.</summary>
-/// <param name="Sequence">The name of the sequence.</param>
-/// <param name="Entry">The number, its date and its idempotency key, as the register had them before the run.</param>
-/// <param name="Kind">What reconciliation found.</param>
-public sealed record Discrepancy(string Sequence, RegisterEntry Entry, DiscrepancyKind Kind);
+/// <summary>A number on which Ordo's register and the database disagree.</summary>
+public sealed record Discrepancy
+{
+    /// <summary>Gets the name of the sequence.</summary>
+    public required string Sequence { get; init; }
+
+    /// <summary>Gets the formatted number.</summary>
+    public required string Number { get; init; }
+
+    /// <summary>Gets what reconciliation found.</summary>
+    public required DiscrepancyKind Kind { get; init; }
+}
 
 /// <summary>The ways in which a register and the database can disagree.</summary>
 public enum DiscrepancyKind
 {
-    /// <summary>No document has the number. Either it was never saved, or a database restore has lost it.</summary>
-    Missing = 0,
-
-    /// <summary>The number was missing, and this run has voided it.</summary>
-    Voided = 1,
-
-    /// <summary>A document was saved with the number and later deleted. Reconciliation never voids it.</summary>
-    Deleted = 2,
-
-    /// <summary>A document has a number that is void, for example because an operator voided it by hand.</summary>
-    SavedButVoid = 3,
-
     /// <summary>
-    /// The number was saved for another key. The database was used with another cluster, or the cluster lost its data.
+    /// Ordo has issued the number, but no document has it or waits for it. For example, the database was restored.
     /// </summary>
-    KeyMismatch = 4,
+    MissingInDatabase = 0,
+
+    /// <summary>A document has a number that this cluster has not issued, and could therefore issue again.</summary>
+    MissingInRegister = 1,
+
+    /// <summary>A document has a number that someone has voided.</summary>
+    SavedButVoid = 2,
+
+    /// <summary>Ordo has issued the number for another document than the one that has it.</summary>
+    KeyMismatch = 3,
 }

@@ -3,179 +3,139 @@ using Ordo.Client;
 
 namespace Ordo.EntityFrameworkCore;
 
-/// <summary>Compares the register of one sequence with the columns that store its numbers.</summary>
-/// <remarks><see cref="NumberClaim"/> explains why voiding is safe while other processes save documents.</remarks>
-internal sealed class SequenceReconciler(
-    DbContext context,
-    ISequence sequence,
-    IEnumerable<NumberedProperty> properties,
-    ReconciliationOptions options
-)
+/// <summary>Compares the register of one sequence with the rows that name that sequence.</summary>
+/// <remarks>
+/// The register is read first. A row commits before its number is requested, so the later query finds the row of every
+/// entry, at least as a pending one. A row that is newer than the read is looked up in Ordo. Neither direction needs a
+/// grace period.
+/// </remarks>
+internal sealed class SequenceReconciler(DbContext context, ISequence sequence, CancellationToken cancellationToken)
 {
-    /// <summary>Each number can become a SQL parameter, and databases limit the parameters of a query.</summary>
-    private const int NumbersPerQuery = 500;
+    private readonly Dictionary<string, RegisterEntry> _unmatchedEntries = new(StringComparer.Ordinal);
+    private readonly HashSet<string?> _waitingKeys = new(StringComparer.Ordinal);
+    private readonly List<Discrepancy> _discrepancies = [];
 
-    private const string VoidReason = "Reconciliation found no document with this number in the database.";
+    /// <summary>
+    /// The highest ID of each period and series that is known to be archived. All lower IDs are then archived too, so
+    /// an old year costs one lookup.
+    /// </summary>
+    private readonly Dictionary<(Period Period, string? Series), long> _archivedIds = [];
 
-    private readonly TimeProvider _clock = OrdoOptionsExtension.FindApplicationService<TimeProvider>(context)
-        ?? TimeProvider.System;
+    private RegisterInfo? _register;
 
-    public async Task<List<Discrepancy>> RunAsync(CancellationToken cancellationToken)
+    public async Task<List<Discrepancy>> RunAsync()
     {
-        // Finish reading before voiding. A tombstone can wait for a database lock, and the read cannot be resumed.
-        List<Discrepancy> found = [];
-        await foreach (
-            var page in sequence.ReadRegisterAsync(cancellationToken: cancellationToken).ConfigureAwait(false)
-        )
+        await ReadRegisterAsync().ConfigureAwait(false);
+        var name = sequence.Name;
+        var records = context.QueryRecordsAsync(rows =>
+            rows.Where(row => row.Sequence == name).OrderByDescending(row => row.Id)
+        );
+        await foreach (var row in records.WithCancellation(cancellationToken).ConfigureAwait(false))
         {
-            foreach (var entries in page.Entries.Chunk(NumbersPerQuery))
+            if (row.Number is null)
             {
-                found.AddRange(await CompareAsync(entries, cancellationToken).ConfigureAwait(false));
+                _waitingKeys.Add($"{row.Key}");
+            }
+            else if (await CompareAsync(row, row.Number).ConfigureAwait(false) is { } kind)
+            {
+                Report(row.Number, kind);
             }
         }
 
-        List<Discrepancy> results = [];
-        foreach (var discrepancy in found)
+        foreach (var entry in _unmatchedEntries.Values)
         {
-            if (!ShouldVoid(discrepancy))
+            if (entry.VoidReason is null && !_waitingKeys.Contains(entry.IdempotencyKey))
             {
-                results.Add(discrepancy);
-            }
-            else if (await TryVoidAsync(discrepancy.Entry, cancellationToken).ConfigureAwait(false))
-            {
-                results.Add(discrepancy with { Kind = DiscrepancyKind.Voided });
+                Report(entry.Number, DiscrepancyKind.MissingInDatabase);
             }
         }
 
-        return results;
+        return _discrepancies;
     }
 
-    /// <remarks>
-    /// An entry without a time of issue was reconstructed after a restore of Ordo. Its date is unknown, so a month or
-    /// day in its text can differ from the saved number, and a tombstone would not conflict with that number's claim.
-    /// </remarks>
-    private bool ShouldVoid(Discrepancy discrepancy) =>
-        options.VoidMissingNumbers && discrepancy is { Kind: DiscrepancyKind.Missing, Entry.IssuedAt: not null };
-
-    private async Task<List<Discrepancy>> CompareAsync(RegisterEntry[] entries, CancellationToken cancellationToken)
+    private static DiscrepancyKind? Compare(NumberingRecord row, RegisterEntry entry)
     {
-        // Read the claims first. In the opposite order, a document that commits between the queries would have a claim
-        // but no row, and would look deleted.
-        var numbers = entries.Select(entry => entry.Number).ToList();
-        var claims = await NumberClaim
-            .Query(context, sequence.Name, numbers)
-            .Where(claim => !claim.IsTombstone)
-            .ToDictionaryAsync(claim => claim.Number, StringComparer.Ordinal, cancellationToken)
-            .ConfigureAwait(false);
-
-        var saved = new HashSet<string>(StringComparer.Ordinal);
-        foreach (var property in properties)
-        {
-            var query = property.QueryNumbers(context).Where(number => numbers.Contains(number));
-            var values = await query.ToListAsync(cancellationToken).ConfigureAwait(false);
-            saved.UnionWith(values.Select(value => value.TrimEnd())); // A CHAR column pads its values.
-        }
-
-        List<Discrepancy> discrepancies = [];
-        foreach (var entry in entries)
-        {
-            var isSaved = saved.Contains(entry.Number.TrimEnd());
-            if (Classify(entry, isSaved, claims.GetValueOrDefault(entry.Number)) is { } kind)
-            {
-                discrepancies.Add(new Discrepancy(sequence.Name, entry, kind));
-            }
-        }
-
-        return discrepancies;
-    }
-
-    private DiscrepancyKind? Classify(RegisterEntry entry, bool isSaved, NumberClaim? claim)
-    {
-        if (claim is not null && entry.IdempotencyKey is not null && claim.IdempotencyKey != entry.IdempotencyKey)
+        // An imported row has no key, and neither has an entry that a resume has passed.
+        if (row.Key is not null && entry.IdempotencyKey is not null && entry.IdempotencyKey != $"{row.Key}")
         {
             return DiscrepancyKind.KeyMismatch;
         }
 
-        if (entry.VoidReason is not null)
+        return entry.VoidReason is null ? null : DiscrepancyKind.SavedButVoid;
+    }
+
+    private async Task ReadRegisterAsync()
+    {
+        _register = (await sequence.GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false))?.Register;
+        if (_register is null)
         {
-            return isSaved ? DiscrepancyKind.SavedButVoid : null;
+            return;
         }
 
-        if (isSaved)
+        await foreach (
+            var page in sequence.ReadRegisterAsync(cancellationToken: cancellationToken).ConfigureAwait(false)
+        )
+        {
+            foreach (var entry in page.Entries)
+            {
+                _unmatchedEntries[entry.Number] = entry;
+            }
+        }
+    }
+
+    private async Task<DiscrepancyKind?> CompareAsync(NumberingRecord row, string number)
+    {
+        if (_unmatchedEntries.Remove(number, out var entry))
+        {
+            return Compare(row, entry);
+        }
+
+        if (row is not { Id: { } id, Date: { } date })
+        {
+            return null; // An imported number is older than the register.
+        }
+
+        var counter = (Period.Containing(date, _register), row.Series);
+        if (_archivedIds.TryGetValue(counter, out var archivedId) && id <= archivedId)
         {
             return null;
         }
 
-        if (claim is not null)
-        {
-            return DiscrepancyKind.Deleted;
-        }
-
-        return IsInGracePeriod(entry) ? null : DiscrepancyKind.Missing;
-    }
-
-    private bool IsInGracePeriod(RegisterEntry entry)
-    {
-        // An entry has no time if a restore of Ordo has lost it. Its key is lost too, so no retry can get the number.
-        if (entry.IssuedAt is not { } issuedAt)
-        {
-            return false;
-        }
-
-        // The age is negative if the cluster's clock is ahead. A grace period of zero must exclude nothing even then.
-        var age = _clock.GetUtcNow() - issuedAt;
-        return options.GracePeriod > TimeSpan.Zero && age < options.GracePeriod;
-    }
-
-    /// <returns>False if another process has saved or voided the number since the comparison.</returns>
-    private async Task<bool> TryVoidAsync(RegisterEntry entry, CancellationToken cancellationToken)
-    {
-        // If this process crashes between the two steps, the next run finds the tombstone and voids the number.
-        if (!await TryCommitTombstoneAsync(entry, cancellationToken).ConfigureAwait(false))
-        {
-            return false;
-        }
-
         try
         {
-            await sequence.VoidNumberAsync(entry.Number, VoidReason, cancellationToken).ConfigureAwait(false);
-            return true;
+            // After a restore of Ordo, the entry can show another month or day than the row. A lookup accepts both.
+            entry = await sequence
+                .ReadRegisterAsync(new RegisterFilter { Number = number }, cancellationToken: cancellationToken)
+                .SelectMany(page => page.Entries)
+                .SingleAsync(cancellationToken)
+                .ConfigureAwait(false);
+            _unmatchedEntries.Remove(entry.Number);
+            return Compare(row, entry);
         }
-        catch (OrdoRejectedException rejection) when (rejection.ErrorCode == OrdoErrorCode.NumberVoided)
+        catch (OrdoRejectedException error) when (error.ErrorCode == OrdoErrorCode.NumberArchived)
         {
-            return false;
+            _archivedIds[counter] = id;
+            return null;
+        }
+        catch (OrdoRejectedException error)
+            when (error.ErrorCode
+                    is OrdoErrorCode.NumberNotFound
+                        or OrdoErrorCode.SequenceNotFound
+                        or OrdoErrorCode.SequenceRemoved
+                        or OrdoErrorCode.NotARegister
+            )
+        {
+            return DiscrepancyKind.MissingInRegister;
         }
     }
 
-    /// <returns>True if the number now has a tombstone, or false if a document has claimed it.</returns>
-    private async Task<bool> TryCommitTombstoneAsync(RegisterEntry entry, CancellationToken cancellationToken)
-    {
-        var stored = NumberClaim.Query(context, sequence.Name, [entry.Number]);
-        var tombstone = new NumberClaim
-        {
-            Sequence = sequence.Name,
-            Number = entry.Number,
-            IdempotencyKey = entry.IdempotencyKey,
-            IsTombstone = true,
-        };
-        context.Add(tombstone);
-        try
-        {
-            await context.SaveChangesAsync(cancellationToken).ConfigureAwait(false);
-        }
-        catch (DbUpdateException)
-        {
-            var isDuplicateKey = await stored.AnyAsync(cancellationToken).ConfigureAwait(false);
-            if (!isDuplicateKey)
+    private void Report(string number, DiscrepancyKind kind) =>
+        _discrepancies.Add(
+            new Discrepancy
             {
-                throw;
+                Sequence = sequence.Name,
+                Number = number,
+                Kind = kind,
             }
-        }
-        finally
-        {
-            context.Entry(tombstone).State = EntityState.Detached;
-        }
-
-        return await stored.AnyAsync(claim => claim.IsTombstone, cancellationToken).ConfigureAwait(false);
-    }
+        );
 }

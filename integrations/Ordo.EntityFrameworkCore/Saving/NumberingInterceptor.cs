@@ -1,17 +1,43 @@
+using System.Data;
 using System.Data.Common;
-using System.Runtime.CompilerServices;
+using System.Transactions;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
+using Microsoft.EntityFrameworkCore.Infrastructure;
 
 namespace Ordo.EntityFrameworkCore;
 
-/// <summary>Runs the steps of a <see cref="NumberingOperation"/> during <c>SaveChanges</c>.</summary>
-internal sealed class NumberingInterceptor : SaveChangesInterceptor, IDbCommandInterceptor
+/// <summary>Makes final documents pending in a save, and numbers them after the commit. Each context has one.</summary>
+/// <remarks>If this class misses a commit, the <see cref="RecoveryService"/> numbers the documents.</remarks>
+internal sealed class NumberingInterceptor
+    : SaveChangesInterceptor,
+        IDbTransactionInterceptor,
+        IResettableService,
+        IDisposable
 {
-    /// <summary>The current operation of each context. All contexts share this interceptor.</summary>
-    private readonly ConditionalWeakTable<DbContext, NumberingOperation> _operations = [];
+    /// <summary>The documents of the save that is running.</summary>
+    private SubmittedDocuments? _saving;
 
-    public static NumberingInterceptor Instance { get; } = new();
+    /// <summary>The documents of the successful saves in a transaction that the application controls.</summary>
+    private (object Transaction, SubmittedDocuments Documents)? _uncommitted;
+
+    /// <summary>Whether the save that is running has changed the context's <c>AutoTransactionBehavior</c>.</summary>
+    private bool _hasForcedTransaction;
+
+    /// <summary>Increases when the application gives up the context.</summary>
+    private int _resetCount;
+
+    public override InterceptionResult<int> SavingChanges(DbContextEventData eventData, InterceptionResult<int> result)
+    {
+        var changes = BeginSave(eventData.Context!, result);
+        foreach (var change in changes.Where(change => change.NeedsStoredValues))
+        {
+            change.UseStoredValues(change.Document.Entry.GetDatabaseValues());
+        }
+
+        Submit(eventData.Context!, changes);
+        return result;
+    }
 
     public override async ValueTask<InterceptionResult<int>> SavingChangesAsync(
         DbContextEventData eventData,
@@ -19,86 +45,228 @@ internal sealed class NumberingInterceptor : SaveChangesInterceptor, IDbCommandI
         CancellationToken cancellationToken = default
     )
     {
-        if (BeginOperation(eventData, result) is { } operation)
+        var changes = BeginSave(eventData.Context!, result);
+        foreach (var change in changes.Where(change => change.NeedsStoredValues))
         {
-            operation.Assign(await operation.RequestNumbersAsync(cancellationToken).ConfigureAwait(false));
+            var stored = await change.Document.Entry.GetDatabaseValuesAsync(cancellationToken).ConfigureAwait(false);
+            change.UseStoredValues(stored);
         }
 
+        Submit(eventData.Context!, changes);
         return result;
     }
 
-    public InterceptionResult<DbCommand> CommandCreating(
-        CommandCorrelatedEventData eventData,
-        InterceptionResult<DbCommand> result
-    )
-    {
-        if (eventData.CommandSource == CommandSource.SaveChanges)
-        {
-            // There is no operation if a later interceptor has called SaveChanges itself. That nested call has ended
-            // the operation, so the outer call has no claims and must insert no documents.
-            var operation = _operations.GetValue(eventData.Context!, static context => new NumberingOperation(
-                context,
-                documents: []
-            ));
-            operation.VerifyClaims();
-        }
-
-        return result;
-    }
-
-    /// <summary>Subtracts the claims from the number of saved entities, which applications often check.</summary>
-    public override int SavedChanges(SaveChangesCompletedEventData eventData, int result) =>
-        result - (EndOperation(eventData)?.ClaimCount ?? 0);
-
-    public override ValueTask<int> SavedChangesAsync(
-        SaveChangesCompletedEventData eventData,
-        int result,
-        CancellationToken cancellationToken = default
-    ) => ValueTask.FromResult(SavedChanges(eventData, result));
+    public override void SaveChangesFailed(DbContextErrorEventData eventData) => ForgetSave(eventData.Context!);
 
     public override Task SaveChangesFailedAsync(
         DbContextErrorEventData eventData,
         CancellationToken cancellationToken = default
-    ) =>
-        EndOperation(eventData)?.ThrowIfNumberIsTakenAsync(eventData.Exception, cancellationToken)
-        ?? Task.CompletedTask;
-
-#pragma warning disable VSTHRD002 // SaveChanges is synchronous. The awaited code uses no synchronization context.
-    public override InterceptionResult<int> SavingChanges(DbContextEventData eventData, InterceptionResult<int> result)
+    )
     {
-        if (BeginOperation(eventData, result) is { } operation)
-        {
-            operation.Assign(operation.RequestNumbersAsync(CancellationToken.None).GetAwaiter().GetResult());
-        }
-
-        return result;
+        ForgetSave(eventData.Context!);
+        return Task.CompletedTask;
     }
 
-    public override void SaveChangesFailed(DbContextErrorEventData eventData) =>
-        SaveChangesFailedAsync(eventData, CancellationToken.None).GetAwaiter().GetResult();
-#pragma warning restore VSTHRD002
-
-    /// <returns>The new operation, or null if an earlier interceptor has suppressed the save.</returns>
-    private NumberingOperation? BeginOperation(DbContextEventData eventData, InterceptionResult<int> result)
+    /// <summary>Commits in place of EF Core, because no later event can turn a lost response into a success.</summary>
+    public InterceptionResult TransactionCommitting(
+        DbTransaction transaction,
+        TransactionEventData eventData,
+        InterceptionResult result
+    )
     {
-        // The previous operation is still open if it was canceled, had a concurrency conflict, or failed in an
-        // interceptor. EF Core does not call SaveChangesFailed in those cases.
-        EndOperation(eventData);
-        if (result.HasResult)
+        if (result.IsSuppressed || FindDocuments(eventData) is not { } documents)
+        {
+            return result;
+        }
+
+        var connection = transaction.Connection;
+        try
+        {
+            transaction.Commit();
+        }
+        catch (Exception error) when (connection is { State: not ConnectionState.Open })
+        {
+#pragma warning disable VSTHRD002 // The caller is synchronous, and the query uses no synchronization context.
+            documents.ConfirmCommitAsync(error).GetAwaiter().GetResult();
+#pragma warning restore VSTHRD002
+        }
+
+        return InterceptionResult.Suppress();
+    }
+
+    /// <inheritdoc cref="TransactionCommitting"/>
+    public async ValueTask<InterceptionResult> TransactionCommittingAsync(
+        DbTransaction transaction,
+        TransactionEventData eventData,
+        InterceptionResult result,
+        CancellationToken cancellationToken = default
+    )
+    {
+        if (result.IsSuppressed || FindDocuments(eventData) is not { } documents)
+        {
+            return result;
+        }
+
+        // A commit that has begun is not canceled, because its outcome would then be unknown.
+        cancellationToken.ThrowIfCancellationRequested();
+        var connection = transaction.Connection;
+        try
+        {
+            await transaction.CommitAsync(CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (Exception error) when (connection is { State: not ConnectionState.Open })
+        {
+            await documents.ConfirmCommitAsync(error).ConfigureAwait(false);
+        }
+
+        return InterceptionResult.Suppress();
+    }
+
+    public void TransactionCommitted(DbTransaction transaction, TransactionEndEventData eventData) =>
+        EndTransaction(eventData)?.Number();
+
+    public Task TransactionCommittedAsync(
+        DbTransaction transaction,
+        TransactionEndEventData eventData,
+        CancellationToken cancellationToken = default
+    ) => EndTransaction(eventData)?.NumberAsync(cancellationToken) ?? Task.CompletedTask;
+
+    public void ResetState()
+    {
+        _resetCount++;
+        _saving = null;
+        _uncommitted = null;
+        _hasForcedTransaction = false;
+    }
+
+    public Task ResetStateAsync(CancellationToken cancellationToken = default)
+    {
+        ResetState();
+        return Task.CompletedTask;
+    }
+
+    public void Dispose() => ResetState();
+
+    private List<DocumentChange> BeginSave(DbContext context, InterceptionResult<int> result)
+    {
+        ForgetSave(context);
+        var documents = result.HasResult ? [] : ChangedDocuments.Find(context);
+        return documents.ConvertAll(found => new DocumentChange(found, OrdoOptionsExtension.GetNumberer(context)));
+    }
+
+    private void Submit(DbContext context, List<DocumentChange> changes)
+    {
+        List<DocumentEntry> documents = [];
+        foreach (var change in changes)
+        {
+            if (change.Prepare())
+            {
+                documents.Add(change.Document);
+            }
+        }
+
+        if (documents.Count == 0)
+        {
+            return;
+        }
+
+        var numberer = OrdoOptionsExtension.GetNumberer(context);
+        var resetCount = _resetCount;
+        _saving = new SubmittedDocuments(numberer, numberer.Settings.GetTenant(context), () =>
+            _resetCount == resetCount
+        );
+        _saving.Submit(documents);
+
+        // EF Core sends a small save without a transaction, which leaves no commit to confirm if the response is lost.
+        if (context.Database.AutoTransactionBehavior == AutoTransactionBehavior.WhenNeeded)
+        {
+            context.Database.AutoTransactionBehavior = AutoTransactionBehavior.Always;
+            _hasForcedTransaction = true;
+        }
+    }
+
+    private void ForgetSave(DbContext context)
+    {
+        _saving = null;
+        if (_hasForcedTransaction)
+        {
+            context.Database.AutoTransactionBehavior = AutoTransactionBehavior.WhenNeeded;
+            _hasForcedTransaction = false;
+        }
+    }
+
+    /// <returns>The documents if the save has committed them, or null.</returns>
+    private SubmittedDocuments? EndSave(DbContext context)
+    {
+        var saved = _saving;
+        ForgetSave(context);
+        if (saved is null || context.Database.FindTransaction() is not { } transaction)
+        {
+            return saved;
+        }
+
+        if (FindUncommitted(transaction) is { } earlier)
+        {
+            earlier.Append(saved);
+            return null;
+        }
+
+        _uncommitted = (transaction, saved);
+        if (transaction is Transaction ambient)
+        {
+            ambient.TransactionCompleted += (_, completed) =>
+            {
+                if (completed.Transaction?.TransactionInformation.Status == TransactionStatus.Committed)
+                {
+                    saved.Number();
+                }
+            };
+        }
+
+        return null;
+    }
+
+    /// <returns>The documents if this is the end of an explicit transaction that has some, or null.</returns>
+    private SubmittedDocuments? EndTransaction(TransactionEndEventData eventData)
+    {
+        if (FindUncommitted(eventData.TransactionId) is not { } committed)
         {
             return null;
         }
 
-        var context = eventData.Context!;
-        var operation = new NumberingOperation(context, NewDocument.FindAll(context.ChangeTracker.Entries()));
-        _operations.Add(context, operation);
-        return operation;
+        // Release the connection before the wait. Otherwise, waiting commits could use up the connection pool.
+        _uncommitted = null;
+        eventData.Context!.Database.CurrentTransaction?.Dispose();
+        return committed;
     }
 
-    private NumberingOperation? EndOperation(DbContextEventData eventData)
+    private SubmittedDocuments? FindUncommitted(object transaction) =>
+        transaction.Equals(_uncommitted?.Transaction) ? _uncommitted.Value.Documents : null;
+
+    private SubmittedDocuments? FindDocuments(TransactionEventData eventData) =>
+        FindUncommitted(eventData.TransactionId) ?? _saving;
+
+    /// <summary>Handles the end of a save. It has another place among the <see cref="OrderedInterceptors"/>.</summary>
+    internal sealed class AfterSave(NumberingInterceptor owner) : SaveChangesInterceptor
     {
-        _operations.Remove(eventData.Context!, out var operation);
-        operation?.DetachClaims();
-        return operation;
+        public override int SavedChanges(SaveChangesCompletedEventData eventData, int result)
+        {
+            owner.EndSave(eventData.Context!)?.Number();
+            return result;
+        }
+
+        public override async ValueTask<int> SavedChangesAsync(
+            SaveChangesCompletedEventData eventData,
+            int result,
+            CancellationToken cancellationToken = default
+        )
+        {
+            if (owner.EndSave(eventData.Context!) is { } committed)
+            {
+                await committed.NumberAsync(cancellationToken).ConfigureAwait(false);
+            }
+
+            return result;
+        }
     }
 }

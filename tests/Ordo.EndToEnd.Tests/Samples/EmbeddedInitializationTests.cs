@@ -30,13 +30,16 @@ public sealed class EmbeddedInitializationTests : IDisposable
     [Fact]
     public async Task Initialization_starts_no_hosted_service_and_no_web_server()
     {
-        // The web server could not start with this URL.
-        var output = (await RunAsync("Shop", "--urls=invalid", "--Ordo:data=data", "--ordo-init")).AssertSuccess();
+        // The web server could not start with this URL, and the hosted services would query the invoices.
+        const string logSql = "--Logging:LogLevel:Microsoft.EntityFrameworkCore=Information";
+        var output = (
+            await RunAsync("Shop", "--urls=invalid", "--Ordo:data=data", logSql, "--ordo-init")
+        ).AssertSuccess();
 
         Assert.Contains(output, line =>
             line.Contains($"Initialized the Ordo member in {_folder["data"]}.", StringComparison.Ordinal)
         );
-        Assert.DoesNotContain(output, line => line.Contains("Declared the sequence", StringComparison.Ordinal));
+        Assert.DoesNotContain(output, line => line.Contains("FROM \"Invoices\"", StringComparison.Ordinal));
     }
 
     [Theory]

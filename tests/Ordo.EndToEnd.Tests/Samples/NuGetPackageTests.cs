@@ -27,12 +27,13 @@ public sealed class NuGetPackageTests : IDisposable
         await using var shop = SampleAppProcess.StartProgram(
             Path.Combine(_folder["built"], "Shop"),
             _folder["shop"],
+            $"--Numbering:MaxWait={Eventually.DefaultTimeout}",
             "--urls",
             "http://127.0.0.1:0"
         );
         using var http = await shop.WaitForUrlAndCreateClientAsync();
         using var response = await http.PostAsJsonAsync(
-            "/orders",
+            "/tenants/acme/orders",
             new
             {
                 id = "o-1",

@@ -1,4 +1,3 @@
-using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Hosting;
@@ -49,7 +48,7 @@ public sealed class ShopInMemoryTests : IDisposable
             (
                 await shop
                     .Services.GetRequiredService<IOrdoClient>()
-                    .GetSequence("invoices")
+                    .GetSequence("acme.invoices")
                     .GetAsync(cancellationToken: TestCancellationToken)
             )!.LastId
         );
@@ -59,7 +58,7 @@ public sealed class ShopInMemoryTests : IDisposable
     }
 
     [Fact]
-    public async Task Injected_fault_fails_an_order_and_the_retry_gets_its_number()
+    public async Task Order_succeeds_despite_an_injected_fault_and_gets_its_number_later()
     {
         using var shop = CreateShopAppFactory();
         using var http = shop.CreateClient();
@@ -71,10 +70,13 @@ public sealed class ShopInMemoryTests : IDisposable
             .ObserveAsync(TestCancellationToken)
             .FirstAsync(state => state.HolderCount > 0, TestCancellationToken);
         shop.Services.GetRequiredService<OrdoFaults>().DropResponses();
-        using var failed = await PostOrderAsync(http, "o-2");
-        Assert.Equal(HttpStatusCode.GatewayTimeout, failed.StatusCode);
+        Assert.Null(await PlaceOrderAndGetInvoiceNumberAsync(http, "o-2"));
         Assert.Equal("INV-2026-00003", await PlaceOrderAndGetInvoiceNumberAsync(http, "o-3"));
-        Assert.Equal("INV-2026-00002", await PlaceOrderAndGetInvoiceNumberAsync(http, "o-2"));
+        await _clock.AdvanceUntilAsync(
+            "the second order has its number",
+            async () => await PlaceOrderAndGetInvoiceNumberAsync(http, "o-2") == "INV-2026-00002",
+            TimeSpan.FromSeconds(1)
+        );
     }
 
     [Fact]
@@ -90,21 +92,42 @@ public sealed class ShopInMemoryTests : IDisposable
         Assert.Equal("INV-2027-00002", await PlaceOrderAndGetInvoiceNumberAsync(http, "o-3"));
     }
 
+    [Fact]
+    public async Task Draft_gets_the_next_number_of_its_tenant_when_it_is_confirmed()
+    {
+        using var shop = CreateShopAppFactory();
+        using var http = shop.CreateClient();
+        Assert.Equal("INV-2026-00001", await PlaceOrderAndGetInvoiceNumberAsync(http, "o-1"));
+        Assert.Null(await PostAsync("orders", new Shop.Order("o-1", "Ada", 1250, Draft: true)));
+        Assert.Equal("INV-2026-00001", await PostAsync("orders", new Shop.Order("o-2", "Ada", 1250)));
+        Assert.Equal("INV-2026-00002", await PostAsync("orders/o-1/confirm"));
+        Assert.Equal("INV-2026-00002", await PostAsync("orders/o-1/confirm"));
+        Assert.Equal("CN-2026-00001", await PostAsync("orders/o-1/cancel"));
+
+        async Task<string?> PostAsync(string path, Shop.Order? order = null)
+        {
+            using var response = await http.PostAsJsonAsync($"/tenants/globex/{path}", order, TestCancellationToken);
+            var text = await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync(TestCancellationToken);
+            return (string?)JsonNode.Parse(text)!["number"];
+        }
+    }
+
     public void Dispose() => _folder.Dispose();
 
-    private WebApplicationFactory<Program> CreateShopAppFactory(params string[] settings) =>
-        new WebApplicationFactory<Program>().WithWebHostBuilder(http =>
+    private WebApplicationFactory<Shop.Order> CreateShopAppFactory(params string[] settings) =>
+        new WebApplicationFactory<Shop.Order>().WithWebHostBuilder(http =>
         {
             http.UseContentRoot(Directory.CreateDirectory(_folder["shop"]).FullName);
             // Keep the shop's log out of the test runner's console output.
             http.ConfigureLogging(logging => logging.ClearProviders());
+            http.UseSetting("Numbering:MaxWait", $"{Eventually.DefaultTimeout}");
             Array.ForEach(settings, setting => http.UseSetting(setting.Split('=')[0], setting.Split('=')[1]));
             http.ConfigureTestServices(services => services.UseOrdoInMemory().AddSingleton<TimeProvider>(_clock));
         });
 
     private static Task<HttpResponseMessage> PostOrderAsync(HttpClient http, string orderId) =>
         http.PostAsJsonAsync(
-            "/orders",
+            "/tenants/acme/orders",
             new
             {
                 id = orderId,
@@ -114,11 +137,11 @@ public sealed class ShopInMemoryTests : IDisposable
             TestCancellationToken
         );
 
-    private static async Task<string> PlaceOrderAndGetInvoiceNumberAsync(HttpClient http, string orderId)
+    private static async Task<string?> PlaceOrderAndGetInvoiceNumberAsync(HttpClient http, string orderId)
     {
         using var response = await PostOrderAsync(http, orderId);
         var text = await response.Content.ReadAsStringAsync(TestCancellationToken);
         Assert.True(response.IsSuccessStatusCode, text);
-        return (string)JsonNode.Parse(text)!["number"]!;
+        return (string?)JsonNode.Parse(text)!["number"];
     }
 }

@@ -43,30 +43,6 @@ public sealed class ShopTests : IDisposable
 
     [Fact]
     [Part(TestPart.Variants)]
-    public async Task Retry_after_a_rolled_back_transaction_leaves_no_gap()
-    {
-        await using var shop = StartShop();
-        using var http = await shop.WaitForUrlAndCreateClientAsync();
-        Assert.Equal(FormatBillingDocumentNumber(1), (await PlaceOrderAndGetInvoiceAsync(http, "o-1")).Number);
-        ExecuteSql(FailInsertsTriggerSql);
-        using (var failed = await PostOrderAsync(http, "o-2"))
-        {
-            Assert.Equal(HttpStatusCode.InternalServerError, failed.StatusCode);
-        }
-
-        Assert.Single(await ListBillingDocumentsAsync(http));
-        ExecuteSql("DROP TRIGGER reject_insert");
-        // Number 2 stays reserved for the failed order.
-        Assert.Equal(FormatBillingDocumentNumber(3), (await PlaceOrderAndGetInvoiceAsync(http, "o-3")).Number);
-        Assert.Equal(FormatBillingDocumentNumber(2), (await PlaceOrderAndGetInvoiceAsync(http, "o-2")).Number);
-        Assert.Equal(
-            [FormatBillingDocumentNumber(1), FormatBillingDocumentNumber(2), FormatBillingDocumentNumber(3)],
-            (await ListBillingDocumentsAsync(http)).Select(invoice => invoice.Number).Order()
-        );
-    }
-
-    [Fact]
-    [Part(TestPart.Variants)]
     public async Task Concurrent_repetitions_issue_one_invoice_and_one_credit_note()
     {
         await using var shop = StartShop();
@@ -77,9 +53,14 @@ public sealed class ShopTests : IDisposable
         var invoices = await Task.WhenAll(
             Enumerable.Range(0, 4).Select(_ => PlaceOrderAndGetInvoiceAsync(http, "o-1"))
         );
-        var invoice = Assert.Single(invoices.Distinct());
+
+        // A repetition can be answered before the first request has stored the number.
+        var invoice = Assert.Single(invoices.Distinct(), document => document.Number is not null);
         var responses = await Task.WhenAll(CancelOrderAsync(http, "o-1"), CancelOrderAsync(http, "o-1"));
-        var note = Assert.Single((await Task.WhenAll(responses.Select(ReadBillingDocumentAsync))).Distinct());
+        var note = Assert.Single(
+            (await Task.WhenAll(responses.Select(ReadBillingDocumentAsync))).Distinct(),
+            document => document.Number is not null
+        );
         Assert.Equal(
             (FormatBillingDocumentNumber(1, "CN"), invoice.Number, -1250),
             (note.Number, note.CreditedInvoice, note.Cents)
@@ -89,82 +70,38 @@ public sealed class ShopTests : IDisposable
 
     [Fact]
     [Part(TestPart.Variants)]
-    public async Task Audit_voids_the_number_of_a_failed_order()
+    public async Task Audit_reports_a_deleted_invoice()
     {
         await using (var shop = StartShop())
         {
             using var http = await shop.WaitForUrlAndCreateClientAsync();
-            ExecuteSql(FailInsertsTriggerSql);
-            (await PostOrderAsync(http, "o-1")).Dispose();
-            ExecuteSql("DROP TRIGGER reject_insert");
+            await PlaceOrderAndGetInvoiceAsync(http, "o-1");
+            await PlaceOrderAndGetInvoiceAsync(http, "o-2");
             await shop.StopAsync();
         }
 
-        await using var restarted = StartShop("--Audit:VoidMissingNumbers=true", "--Audit:GracePeriod=00:00:00");
-        using var restartedHttp = await restarted.WaitForUrlAndCreateClientAsync();
-        var expected = $"Audit of {FormatBillingDocumentNumber(1)} for order o-1: Voided";
-        await Eventually.TrueAsync(expected, () => restarted.AllOutputLines.Any(line => line.Trim() == expected));
-        using var retry = await PostOrderAsync(restartedHttp, "o-1");
-        Assert.Equal(HttpStatusCode.Conflict, retry.StatusCode);
+        ExecuteSql("DELETE FROM Invoices WHERE OrderId = 'o-1'");
+        await using var restarted = StartShop();
+        await restarted.WaitForOutputLineAsync($"{FormatBillingDocumentNumber(1)} in acme.invoices: MissingInDatabase");
     }
 
     [Fact]
-    [Part(TestPart.Variants)]
-    public async Task Exhausted_sequence_returns_a_server_error_without_a_retry_hint()
-    {
-        var port = TestPortAllocator.AllocateTcp();
-        await using var cluster = SampleAppProcess.Start(
-            "Worker",
-            _folder["cluster"],
-            "--Interval",
-            "1.00:00:00",
-            $"--Ordo:apiPort={port}"
-        );
-        await cluster.WaitForOutputLineAsync("ticket 1");
-        using var api = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
-        using var created = await api.PutAsJsonAsync(
-            new Uri("/v1/sequences/invoices", UriKind.Relative),
-            new
-            {
-                format = "INV-{yyyy}-{id:00000}",
-                period = "year",
-                chronological = true,
-                starts = new Dictionary<string, long> { [$"{DateTime.Now.Year}"] = long.MaxValue - 1 },
-            },
-            TestCancellationToken
-        );
-        created.EnsureSuccessStatusCode();
-        await using var shop = StartShop($"--ConnectionStrings:ordo=127.0.0.1:{port}");
-        using var http = await shop.WaitForUrlAndCreateClientAsync();
-        Assert.Equal(
-            FormatBillingDocumentNumber(long.MaxValue - 1),
-            (await PlaceOrderAndGetInvoiceAsync(http, "o-1")).Number
-        );
-        using var rejected = await PostOrderAsync(http, "o-2");
-        Assert.Equal(HttpStatusCode.InternalServerError, rejected.StatusCode);
-        Assert.DoesNotContain(
-            "again",
-            await rejected.Content.ReadAsStringAsync(TestCancellationToken),
-            StringComparison.Ordinal
-        );
-    }
-
-    [Fact]
-    public async Task Numbering_resumes_after_a_crash()
+    public async Task Failed_order_and_a_crash_leave_no_gap()
     {
         await using (var shop = StartShop())
         {
             using var http = await shop.WaitForUrlAndCreateClientAsync();
+            await PlaceOrderAndGetInvoiceAsync(http, "o-1");
             ExecuteSql(FailInsertsTriggerSql);
-            (await PostOrderAsync(http, "o-1")).Dispose();
+            using var failed = await PostOrderAsync(http, "o-2");
+            Assert.Equal(HttpStatusCode.InternalServerError, failed.StatusCode);
             await shop.KillAsync();
         }
 
         ExecuteSql("DROP TRIGGER reject_insert");
         await using var restarted = StartShop();
         using var restartedHttp = await restarted.WaitForUrlAndCreateClientAsync();
-        Assert.Equal(FormatBillingDocumentNumber(2), (await PlaceOrderAndGetInvoiceAsync(restartedHttp, "o-2")).Number);
-        Assert.Equal(FormatBillingDocumentNumber(1), (await PlaceOrderAndGetInvoiceAsync(restartedHttp, "o-1")).Number);
+        Assert.Equal(FormatBillingDocumentNumber(2), (await PlaceOrderAndGetInvoiceAsync(restartedHttp, "o-3")).Number);
     }
 
     [Fact]
@@ -191,11 +128,15 @@ public sealed class ShopTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     private SampleAppProcess StartShop(params string[] arguments) =>
-        SampleAppProcess.Start("Shop", _folder["shop"], ["--urls", "http://127.0.0.1:0", .. arguments]);
+        SampleAppProcess.Start(
+            "Shop",
+            _folder["shop"],
+            ["--urls", "http://127.0.0.1:0", $"--Numbering:MaxWait={Eventually.DefaultTimeout}", .. arguments]
+        );
 
     private static Task<HttpResponseMessage> PostOrderAsync(HttpClient http, string orderId) =>
         http.PostAsJsonAsync(
-            "/orders",
+            "/tenants/acme/orders",
             new
             {
                 id = orderId,
@@ -212,7 +153,11 @@ public sealed class ShopTests : IDisposable
     }
 
     private static Task<HttpResponseMessage> CancelOrderAsync(HttpClient http, string orderId) =>
-        http.PostAsync(new Uri($"/orders/{orderId}/cancel", UriKind.Relative), content: null, TestCancellationToken);
+        http.PostAsync(
+            new Uri($"/tenants/acme/orders/{orderId}/cancel", UriKind.Relative),
+            content: null,
+            TestCancellationToken
+        );
 
     /// <summary>Formats a document number for the current year in the local time zone.</summary>
     private static string FormatBillingDocumentNumber(long id, string kind = "INV") =>
@@ -226,7 +171,7 @@ public sealed class ShopTests : IDisposable
     }
 
     private static async Task<IReadOnlyList<BillingDocument>> ListBillingDocumentsAsync(HttpClient http) =>
-        (await http.GetFromJsonAsync<List<BillingDocument>>("/documents", TestCancellationToken))!;
+        (await http.GetFromJsonAsync<List<BillingDocument>>("/tenants/acme/documents", TestCancellationToken))!;
 
     /// <summary>Changes the shop's database directly, to inject or remove a fault.</summary>
     private void ExecuteSql(string sql)
@@ -241,7 +186,7 @@ public sealed class ShopTests : IDisposable
     }
 
     private sealed record BillingDocument(
-        string Number,
+        string? Number,
         DateOnly Date,
         string OrderId,
         string Customer,

@@ -15,7 +15,7 @@ public enum TestPart
     /// <summary>Kills of a real process at its flushes and renames.</summary>
     CrashPoints,
 
-    /// <summary>Runs of the fault injector.</summary>
+    /// <summary>Runs of the fault injector, and the long crash test of the EF Core package.</summary>
     Faults,
 
     /// <summary>Runs of the fuzzer.</summary>

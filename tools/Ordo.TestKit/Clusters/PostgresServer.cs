@@ -1,3 +1,6 @@
+using System.Net;
+using System.Net.Sockets;
+
 namespace Ordo.TestKit;
 
 /// <summary>
@@ -15,6 +18,7 @@ public sealed class PostgresServer : IAsyncDisposable
     private readonly string _host;
     private readonly int _port = TestPortAllocator.AllocateTcp();
     private TestChildProcess? _serverProcess;
+    private string[] _settings = [];
 
     private PostgresServer(TemporaryFolder folder, string? host = null)
     {
@@ -34,6 +38,9 @@ public sealed class PostgresServer : IAsyncDisposable
                 .Where(bin => File.Exists(Path.Combine(bin, "postgres")))
                 .Max(StringComparer.Ordinal)
             : Prerequisite.FindDirectoryOnPath("initdb");
+
+    /// <summary>The Unix socket on which the server listens.</summary>
+    public EndPoint SocketEndPoint => new UnixDomainSocketEndPoint(_folder[$".s.PGSQL.{_port}"]);
 
     /// <summary>
     /// Starts a server that listens on a Unix socket and never flushes. PostgreSQL is a <see cref="Prerequisite"/>.
@@ -66,6 +73,20 @@ public sealed class PostgresServer : IAsyncDisposable
             ["-h", _host, "-p", $"{_port}", "-U", UserName, "-Atqc", statement, "postgres"]
         );
         return string.Join('\n', result.ExitCode == 0 ? result.OutputLines : result.ErrorLines);
+    }
+
+    /// <summary>Kills all processes of the server, starts it again, and waits for the end of its recovery.</summary>
+    public async Task KillAndRestartAsync()
+    {
+        // The server refuses to start while any old process uses its shared memory, so none may be forked now.
+        var server = _serverProcess!;
+        server.ThrowIfExited();
+        server.Send(Signal.Stop);
+        var descendants = UnixProcess.GetDescendantProcessIds(server.ProcessId);
+        await server.KillWithDescendantsAsync();
+        await server.DisposeAsync();
+        await Eventually.TrueAsync("PostgreSQL has exited", () => descendants.All(UnixProcess.HasExited));
+        await StartServerAsync();
     }
 
     /// <inheritdoc/>
@@ -113,6 +134,17 @@ public sealed class PostgresServer : IAsyncDisposable
         return TestChildProcess.StartInNewProcessGroup("/", command[0], command[1..]);
     }
 
+    private Task<string> StartServerAsync()
+    {
+        _serverProcess = StartProgram(
+            "postgres",
+            ["-k", _folder.Path, "-p", $"{_port}", "--logging_collector=off", .. _settings]
+        );
+        return _serverProcess.WaitForErrorLineAsync(line =>
+            line.Contains("ready to accept connections", StringComparison.Ordinal)
+        );
+    }
+
     private async Task<PostgresServer> InitializeAsync(params string[] settings)
     {
         try
@@ -128,13 +160,8 @@ public sealed class PostgresServer : IAsyncDisposable
                 "--lc-messages=C"
             );
             (await initdb.WaitForResultAsync()).AssertSuccess();
-            _serverProcess = StartProgram(
-                "postgres",
-                ["-k", _folder.Path, "-p", $"{_port}", "--logging_collector=off", .. settings]
-            );
-            await _serverProcess.WaitForErrorLineAsync(line =>
-                line.Contains("ready to accept connections", StringComparison.Ordinal)
-            );
+            _settings = settings;
+            await StartServerAsync();
             return this;
         }
         catch

@@ -287,7 +287,7 @@ public sealed class TestChildProcess : IAsyncDisposable
     }
 
     /// <summary>Kills processes at the same time, and waits until all have exited.</summary>
-    internal static Task DisposeAllAsync(IEnumerable<TestChildProcess> processes) =>
+    public static Task DisposeAllAsync(IEnumerable<TestChildProcess> processes) =>
         Task.WhenAll(processes.Select(process => process.DisposeAsync().AsTask()));
 
     private static async Task<ProcessResult> RunUntilExitAsync(

@@ -1,0 +1,101 @@
+using Microsoft.EntityFrameworkCore;
+using Ordo.Client;
+
+namespace Ordo.EntityFrameworkCore;
+
+/// <summary>Configures how the entities of one class are numbered.</summary>
+/// <remarks>
+/// A subclass inherits each setting that it does not replace. The functions must not depend on navigations, which may
+/// not be loaded.
+/// </remarks>
+/// <typeparam name="TContext">The type of the context.</typeparam>
+/// <typeparam name="TEntity">A class with <c>HasOrdoNumber</c>, or a subclass or base class of one.</typeparam>
+public sealed class DocumentBuilder<TContext, TEntity>
+    where TContext : DbContext
+    where TEntity : class
+{
+    private readonly DocumentRule _rule;
+
+    internal DocumentBuilder(DocumentRule rule) => _rule = rule;
+
+    /// <summary>Numbers all entities from one sequence.</summary>
+    /// <param name="name">1 to 200 letters, digits, '.', '_', ':' or '-'.</param>
+    /// <returns>The same builder, for chaining.</returns>
+    public DocumentBuilder<TContext, TEntity> UseSequence(string name)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        return UseSequence((_, _) => name);
+    }
+
+    /// <summary>Chooses the sequence for each entity, for example by its tenant.</summary>
+    /// <param name="getName">
+    /// Returns 1 to 200 letters, digits, '.', '_', ':' or '-'. It runs before the save, when the database has not
+    /// generated any values yet.
+    /// </param>
+    /// <returns>The same builder, for chaining.</returns>
+    public DocumentBuilder<TContext, TEntity> UseSequence(Func<TEntity, string> getName)
+    {
+        ArgumentNullException.ThrowIfNull(getName);
+        return UseSequence((entity, _) => getName(entity));
+    }
+
+    /// <summary>Chooses the sequence from the entity and the context that saves it.</summary>
+    /// <inheritdoc cref="UseSequence(Func{TEntity, string})"/>
+    public DocumentBuilder<TContext, TEntity> UseSequence(Func<TEntity, TContext, string> getName)
+    {
+        ArgumentNullException.ThrowIfNull(getName);
+        _rule.GetSequence = (entity, context) => getName((TEntity)entity, (TContext)context);
+        return this;
+    }
+
+    /// <summary>Creates a missing sequence when its first document needs a number.</summary>
+    /// <remarks>
+    /// A sequence is never created if the database already has numbers of it, or if an admin has removed it. An
+    /// existing sequence keeps its format. Without this call, documents stay pending until their sequence exists.
+    /// The creation needs the admin permission on the sequence's name.
+    /// </remarks>
+    /// <param name="format">The format and the other settings of the new sequence.</param>
+    /// <returns>The same builder, for chaining.</returns>
+    public DocumentBuilder<TContext, TEntity> CreateWith(NumberFormat format)
+    {
+        ArgumentNullException.ThrowIfNull(format);
+        return CreateWith((_, _) => format);
+    }
+
+    /// <inheritdoc cref="CreateWith(NumberFormat)"/>
+    /// <param name="getFormat">Returns the format for the first document. It may query the context.</param>
+    public DocumentBuilder<TContext, TEntity> CreateWith(Func<TEntity, TContext, NumberFormat> getFormat)
+    {
+        ArgumentNullException.ThrowIfNull(getFormat);
+        _rule.GetFormat = (entity, context) => getFormat((TEntity)entity, (TContext)context);
+        return this;
+    }
+
+    /// <summary>Keeps an entity a draft until it meets a condition. By default, every new entity is final.</summary>
+    /// <param name="isFinal">The condition. It must stay true in later states, such as paid or canceled.</param>
+    /// <returns>The same builder, for chaining.</returns>
+    public DocumentBuilder<TContext, TEntity> When(Func<TEntity, bool> isFinal)
+    {
+        ArgumentNullException.ThrowIfNull(isFinal);
+        _rule.IsFinal = entity => isFinal((TEntity)entity);
+        return this;
+    }
+
+    /// <summary>Runs a callback in the transaction that stores a number, for example to write to an outbox.</summary>
+    /// <remarks>
+    /// The callback's changes are saved with the number, exactly once. If the callback or the transaction fails, the
+    /// document stays pending, and the callback runs again later. It must therefore change nothing but the database.
+    /// </remarks>
+    /// <param name="callback">
+    /// Receives a newly loaded entity with its number, the context that tracks it, and a token that is canceled after
+    /// 30 seconds. It runs outside any HTTP request, and possibly in another process than the save. Other documents of
+    /// the database can share the context and the transaction.
+    /// </param>
+    /// <returns>The same builder, for chaining.</returns>
+    public DocumentBuilder<TContext, TEntity> OnNumbered(Func<TEntity, TContext, CancellationToken, Task> callback)
+    {
+        ArgumentNullException.ThrowIfNull(callback);
+        _rule.OnNumbered = (entity, context, token) => callback((TEntity)entity, (TContext)context, token);
+        return this;
+    }
+}

@@ -1,0 +1,19 @@
+namespace Ordo.EntityFrameworkCore;
+
+/// <summary>The names of the properties that store a <see cref="NumberingRecord"/> in a document's row.</summary>
+internal static class Columns
+{
+    public const string State = "NumberState";
+    public const string Sequence = "NumberSequence";
+    public const string Key = "NumberKey";
+    public const string Timestamp = "NumberTimestamp";
+    public const string OpenRequests = "NumberOpenRequests";
+    public const string Error = "NumberError";
+    public const string Id = "NumberId";
+
+    /// <summary>The concurrency token. It is never 0 in the database.</summary>
+    public const string Version = "NumberVersion";
+
+    public static IReadOnlyList<string> All { get; } =
+    [State, Sequence, Key, Timestamp, OpenRequests, Error, Id, Version];
+}

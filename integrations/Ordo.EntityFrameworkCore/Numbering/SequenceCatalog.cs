@@ -1,0 +1,183 @@
+using System.Collections.Concurrent;
+using Ordo.Client;
+
+namespace Ordo.EntityFrameworkCore;
+
+/// <summary>Creates missing sequences, and checks each counter against the database before its first use.</summary>
+/// <remarks>
+/// Every check reads the database first. In the opposite order, another process could store a number in between, and
+/// the cluster would seem to have lost it. The results can be cached, because a client stays with one cluster. A
+/// cluster that was emptied or restored is thus used only by a new process.
+/// </remarks>
+internal sealed class SequenceCatalog(IOrdoClient client, NumberingSettings settings)
+{
+    /// <summary>The cache starts over at this size, because daily periods add counters forever.</summary>
+    private const int MaxCachedCounters = 100_000;
+
+    private readonly ConcurrentDictionary<string, RegisterInfo> _registers = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<Counter, bool> _checkedCounters = new();
+
+    /// <summary>Returns false for a sequence that has not been prepared.</summary>
+    public bool IsChronological(string sequence) => _registers.GetValueOrDefault(sequence) is { IsChronological: true };
+
+    /// <summary>Prepares the sequence of a pending document.</summary>
+    /// <exception cref="InvalidOperationException">The sequence is missing, or would repeat numbers.</exception>
+    /// <exception cref="OrdoException">Ordo could not describe or create the sequence.</exception>
+    public async Task PrepareAsync(DocumentStore store, NumberingRecord record, CancellationToken cancellationToken)
+    {
+        var name = record.Sequence!;
+        if (!_registers.TryGetValue(name, out var register))
+        {
+            register = await GetRegisterAsync(store, record, cancellationToken).ConfigureAwait(false);
+            _registers[name] = register;
+        }
+
+        var period = Period.Containing(record.Date!.Value, register);
+        var counter = new Counter(store.Tenant, name, record.Series, period);
+        if (_checkedCounters.ContainsKey(counter))
+        {
+            return;
+        }
+
+        await store.Context.ThrowIfNumbersLackSequenceAsync(cancellationToken).ConfigureAwait(false);
+        var highestId = await store
+            .Context.QueryRecordsAsync(rows =>
+                counter.SelectNumbered(rows).GroupBy(row => row.Sequence).Select(group => group.Max(row => row.Id))
+            )
+            .MaxAsync(cancellationToken: cancellationToken)
+            .ConfigureAwait(false);
+        if (await PreviewAsync(record, cancellationToken).ConfigureAwait(false) is not { } next)
+        {
+            return;
+        }
+
+        if (next.DocumentDate > period.Last)
+        {
+            // A chronological sequence will move the document to another counter.
+            await PrepareAsync(store, record with { Date = next.DocumentDate }, cancellationToken)
+                .ConfigureAwait(false);
+            return;
+        }
+
+        // The unique index cannot replace this check. Ordo would already have bound the key to the repeated number.
+        if (
+            highestId >= next.First
+            || await IsBehindImportAsync(store, counter, next, cancellationToken).ConfigureAwait(false)
+        )
+        {
+            throw new InvalidOperationException(
+                $"The sequence '{name}' would issue {next.FormattedNumbers[0]}, but the database already has that "
+                    + "number or a later one. Connect to the original cluster, or run 'ordo seq advance' with the "
+                    + "highest number of each period and series."
+            );
+        }
+
+        if (_checkedCounters.Count >= MaxCachedCounters)
+        {
+            _checkedCounters.Clear();
+        }
+
+        _checkedCounters[counter] = true;
+    }
+
+    /// <summary>Imported rows have no ID. They reveal only an unused counter, or the very same number.</summary>
+    private static ValueTask<bool> IsBehindImportAsync(
+        DocumentStore store,
+        Counter counter,
+        IdRange next,
+        CancellationToken cancellationToken
+    )
+    {
+        var number = next.FormattedNumbers[0];
+        return store
+            .Context.QueryRecordsAsync(rows =>
+                SelectConflicts(rows.Where(row => row.Id == null)).Select(row => row.Sequence).Distinct()
+            )
+            .AnyAsync(cancellationToken);
+
+        IQueryable<NumberingRecord> SelectConflicts(IQueryable<NumberingRecord> imported) =>
+            next.First == 1
+                ? counter.SelectNumbered(imported)
+                : imported.Where(row => row.Sequence == counter.Sequence && row.Number == number);
+    }
+
+    private async Task<RegisterInfo> GetRegisterAsync(
+        DocumentStore store,
+        NumberingRecord record,
+        CancellationToken cancellationToken
+    )
+    {
+        var hasNumbers = await store
+            .Context.AnyRecordAsync(row => row.Sequence == record.Sequence && row.Number != null, cancellationToken)
+            .ConfigureAwait(false);
+        var sequence = client.GetSequence(record.Sequence!);
+        var info = await sequence.GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
+        if (info is null && hasNumbers)
+        {
+            throw new InvalidOperationException(
+                $"The database has numbers of the sequence '{sequence.Name}', but Ordo does not have that sequence. "
+                    + "Connect to the original cluster, or restore it. To continue imported numbers, create the "
+                    + "sequence and run 'ordo seq advance'."
+            );
+        }
+
+        info ??= await CreateAsync(sequence, store, record, cancellationToken).ConfigureAwait(false);
+        return info.Register
+            ?? throw new InvalidOperationException(
+                $"The sequence '{sequence.Name}' has no number format. Choose another name in UseSequence()."
+            );
+    }
+
+    private async Task<SequenceInfo> CreateAsync(
+        ISequence sequence,
+        DocumentStore store,
+        NumberingRecord record,
+        CancellationToken cancellationToken
+    )
+    {
+        await store.Context.ThrowIfNumbersLackSequenceAsync(cancellationToken).ConfigureAwait(false);
+        var documents = await store.LoadAsync([record.Key!.Value], cancellationToken).ConfigureAwait(false);
+        var entity = documents.Single().Entry.Entity;
+        var format = settings.GetRule(entity).GetFormat?.Invoke(entity, store.Context)
+            ?? throw new InvalidOperationException(
+                $"The sequence '{sequence.Name}' does not exist. Create it with 'ordo seq create', or add "
+                    + "CreateWith() in AddOrdoNumbering()."
+            );
+        try
+        {
+            // This throws for a sequence that an admin has removed, which must not start over.
+            await sequence
+                .PreviewAsync(record.Date.GetValueOrDefault(), cancellationToken: cancellationToken)
+                .ConfigureAwait(false);
+        }
+        catch (OrdoRejectedException error) when (error.ErrorCode != OrdoErrorCode.SequenceRemoved)
+        {
+            // The creation itself reports any other problem.
+        }
+
+        return await sequence.CreateAsync(format, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <returns>The next number, or null if Ordo would reject this document.</returns>
+    private async Task<IdRange?> PreviewAsync(NumberingRecord record, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await NumberRequest
+                .GetSequence(client, record)
+                .PreviewAsync(record.Date.GetValueOrDefault(), cancellationToken: cancellationToken)
+                .ConfigureAwait(false);
+        }
+        catch (Exception error) when (NumberRequest.IsCausedByDocument(error))
+        {
+            return null;
+        }
+    }
+
+    private sealed record Counter(string Tenant, string Sequence, string? Series, Period Period)
+    {
+        public IQueryable<NumberingRecord> SelectNumbered(IQueryable<NumberingRecord> rows) =>
+            rows.Where(row => row.State == NumberState.Numbered && row.Sequence == Sequence && row.Series == Series)
+                .Where(row => row.Date >= Period.First && row.Date <= Period.Last);
+    }
+}

@@ -1,0 +1,126 @@
+using Ordo.EntityFrameworkCore;
+
+namespace Microsoft.EntityFrameworkCore;
+
+/// <summary>Inspects, awaits and retries the numbering of entities that have <c>HasOrdoNumber</c>.</summary>
+public static class OrdoDocumentExtensions
+{
+    private static readonly TimeSpan PollDelay = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>Selects the documents in one state, for example to show the rejected ones.</summary>
+    /// <param name="documents">A query for entities that have <c>HasOrdoNumber</c>.</param>
+    /// <param name="state">The state.</param>
+    /// <typeparam name="TEntity">The entity type.</typeparam>
+    /// <returns>The filtered query.</returns>
+    public static IQueryable<TEntity> WhereNumberState<TEntity>(this IQueryable<TEntity> documents, NumberState state)
+        where TEntity : class => documents.Where(entity => EF.Property<NumberState>(entity, Columns.State) == state);
+
+    /// <summary>Returns the state of a document and its last error, without a query.</summary>
+    /// <param name="context">The context.</param>
+    /// <param name="document">An entity that this context has loaded or saved, and still tracks.</param>
+    /// <returns>The status.</returns>
+    /// <exception cref="ArgumentException">The entity is not such a document.</exception>
+    public static NumberStatus GetNumberStatus(this DbContext context, object document)
+    {
+        var record = GetLoadedEntry(context, document).Original;
+        return new NumberStatus
+        {
+            State = record.Number is null ? record.State : NumberState.Numbered,
+            Sequence = record.Sequence,
+            IdempotencyKey = record.Key?.ToString(),
+            Error = record.Error,
+        };
+    }
+
+    /// <summary>Makes the next save submit a failed document again, for example after its year was reopened.</summary>
+    /// <remarks>
+    /// The save chooses the sequence again, so this also applies a corrected <c>UseSequence</c>. Saving a corrected
+    /// date, series or sequence needs no such call. The call has no effect unless the document has an error.
+    /// </remarks>
+    /// <param name="context">The context.</param>
+    /// <param name="document">An entity that this context has loaded or saved, and still tracks.</param>
+    /// <exception cref="ArgumentException">The entity is not such a document.</exception>
+    public static void RetryNumbering(this DbContext context, object document)
+    {
+        var entry = GetLoadedEntry(context, document);
+        if (entry.Current is { Error: not null } failed)
+        {
+            entry.Write(failed with { Error = null });
+        }
+    }
+
+    /// <summary>Waits until a committed document has its number.</summary>
+    /// <remarks>While the entity has no number, this method reloads it five times per second.</remarks>
+    /// <param name="context">A context outside a transaction. It tracks the entity if it has to reload it.</param>
+    /// <param name="document">An entity without unsaved changes.</param>
+    /// <param name="cancellationToken">Ends the wait, which has no other limit. Numbering continues.</param>
+    /// <returns>The number.</returns>
+    /// <exception cref="ArgumentException">The entity is not a document.</exception>
+    /// <exception cref="InvalidOperationException">The document is a draft, or is not committed.</exception>
+    /// <exception cref="DocumentRejectedException">Ordo has rejected the document.</exception>
+    /// <exception cref="OperationCanceledException">The wait was canceled.</exception>
+    public static async Task<string> WaitForNumberAsync(
+        this DbContext context,
+        object document,
+        CancellationToken cancellationToken = default
+    )
+    {
+        var entry = GetEntry(context, document);
+        while (entry.Current.Number is null)
+        {
+            var hasUnsavedChanges = entry.Entry.State is not (EntityState.Unchanged or EntityState.Detached);
+            if (hasUnsavedChanges || context.Database.FindTransaction() is not null)
+            {
+                throw new InvalidOperationException(
+                    "A document gets its number after the commit. Save it and end the transaction before you wait."
+                );
+            }
+
+            await entry.Entry.ReloadAsync(cancellationToken).ConfigureAwait(false);
+            var record = entry.Current;
+            if (entry.Entry.State == EntityState.Detached || record.IsDraft)
+            {
+                throw new InvalidOperationException(
+                    "The document is a draft or is not in the database. Save it as final before you wait."
+                );
+            }
+
+            if (record.State == NumberState.Rejected)
+            {
+                throw new DocumentRejectedException(record.Error!);
+            }
+
+            if (record.Number is null)
+            {
+                await Task.Delay(PollDelay, cancellationToken).ConfigureAwait(false);
+            }
+        }
+
+        return entry.Current.Number;
+    }
+
+    private static DocumentEntry GetEntry(DbContext context, object document)
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        ArgumentNullException.ThrowIfNull(document);
+        return DocumentEntry.TryCreate(context.Entry(document))
+            ?? throw new ArgumentException(
+                $"{document.GetType().Name} has no number. Configure it with HasOrdoNumber().",
+                nameof(document)
+            );
+    }
+
+    private static DocumentEntry GetLoadedEntry(DbContext context, object document)
+    {
+        var entry = GetEntry(context, document);
+        if (entry.Entry.State == EntityState.Detached || entry.IsAttached)
+        {
+            throw new ArgumentException(
+                "The context does not know the state of this document. Load it with a tracking query.",
+                nameof(document)
+            );
+        }
+
+        return entry;
+    }
+}

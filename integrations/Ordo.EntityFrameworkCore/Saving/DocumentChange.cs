@@ -1,0 +1,192 @@
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.ChangeTracking;
+
+namespace Ordo.EntityFrameworkCore;
+
+/// <summary>Decides what a save does with one document, and rejects a change that could cause a gap.</summary>
+internal sealed class DocumentChange(DocumentEntry document, Numberer numberer)
+{
+    private const int MinYear = 2001;
+    private const int MaxYear = 2099;
+
+    private readonly DocumentRule _rule = numberer.Settings.GetRule(document.Entry.Entity);
+
+    /// <summary>Whether the application has called <c>RetryNumbering</c>, which clears the error.</summary>
+    private readonly bool _isRetryRequested = document.Original.Error is not null && document.Current.Error is null;
+
+    private readonly bool _isAttached = document.IsAttached;
+
+    public DocumentEntry Document => document;
+
+    /// <summary>Whether the row must be read first, because it is unknown or changes in the background.</summary>
+    /// <remarks>A loaded draft is not read again. If another process has saved it, this save must conflict.</remarks>
+    public bool NeedsStoredValues =>
+        Entry.State != EntityState.Added
+        && (_isAttached || document.Original.State is NumberState.Pending or NumberState.Rejected);
+
+    private EntityEntry Entry => document.Entry;
+
+    /// <summary>Bases the change on the current row. The application's edits and concurrency tokens remain.</summary>
+    /// <param name="stored">The row, or null if it does not exist. EF Core then reports a concurrency conflict.</param>
+    public void UseStoredValues(PropertyValues? stored)
+    {
+        // A different key means that the finalization in this context was rolled back. That must conflict too.
+        if (stored is null || (!_isAttached && document.Type.Read(stored).Key != document.Original.Key))
+        {
+            return;
+        }
+
+        foreach (var property in Entry.Properties)
+        {
+            var name = property.Metadata.Name;
+            var identifiesRow = property.Metadata.IsKey() || property.Metadata.IsConcurrencyToken;
+            if (!document.Type.IsPartOfRecord(name) && (!_isAttached || identifiesRow))
+            {
+                continue;
+            }
+
+            if (property.IsModified)
+            {
+                property.OriginalValue = stored[name];
+            }
+            else
+            {
+                document.SetStoredValue(name, stored[name]);
+            }
+        }
+    }
+
+    /// <summary>Validates the change, and corrects the numbering properties of the entity.</summary>
+    /// <returns>Whether the document must be submitted, because it has become final or was corrected.</returns>
+    /// <exception cref="InvalidOperationException">The change is not allowed.</exception>
+    public bool Prepare()
+    {
+        var current = document.Current;
+        var saved =
+            Entry.State == EntityState.Added
+                ? new NumberingRecord { Timestamp = current.Timestamp }
+                : document.Original;
+        if (Entry.State == EntityState.Deleted)
+        {
+            Require(saved.IsDraft, "A final document cannot be deleted. Cancel it with a credit note instead.");
+            return false;
+        }
+
+        // An entity that was read before it got its number lacks that number, which is not an attempt to remove it.
+        var lacksNumber = current.Number is null && (_isAttached || current.State != NumberState.Numbered);
+        Require(
+            current.Number == saved.Number || lacksNumber,
+            $"Only Ordo sets {document.Type.NumberProperty}. To import documents with their numbers, use SQL."
+        );
+
+        var edited = saved with { Date = current.Date, Series = current.Series };
+        var request = saved.IsDraft ? PrepareDraft(edited, current.Key) : PrepareFinal(saved, edited);
+        if (request is not null)
+        {
+            Validate(request);
+        }
+
+        document.Write(request ?? edited);
+        return request is not null;
+    }
+
+    /// <param name="earlierKey">
+    /// The key from a save that has failed. If that save has committed after all, the unique index on the key keeps
+    /// this one from inserting the document again.
+    /// </param>
+    private NumberingRecord? PrepareDraft(NumberingRecord edited, Guid? earlierKey) =>
+        IsFinal(Entry.Entity)
+            ? edited with
+            {
+                Sequence = GetSequence(Entry.Entity),
+                Key = earlierKey ?? Guid.NewGuid(),
+            }
+            : null;
+
+    private NumberingRecord? PrepareFinal(NumberingRecord saved, NumberingRecord edited)
+    {
+        // The rules are also applied to the saved values, so that old documents stay editable if the rules change.
+        Require(
+            IsFinal(Entry.Entity) || !IsFinal(EntityCopy.FromOriginalValues(Entry)),
+            "A final document cannot become a draft again. Cancel it with a credit note instead."
+        );
+        var sequence = GetSequence(Entry.Entity);
+        var isRetry = _isRetryRequested && saved.Error is not null;
+        var changesSequence =
+            sequence != saved.Sequence && (isRetry || sequence != GetSequence(EntityCopy.FromOriginalValues(Entry)));
+        if (!changesSequence && edited == saved)
+        {
+            return isRetry ? saved : null;
+        }
+
+        Require(
+            saved.Number is null,
+            $"It has the number {saved.Number}, so its sequence, series and date cannot change."
+        );
+        Require(
+            saved.Error is not null,
+            "It is waiting for its number. Its sequence, series and date can be corrected only if that fails."
+        );
+
+        // A key is unique in its whole sequence, so another date or series cannot produce a second number.
+        if (!changesSequence)
+        {
+            return edited;
+        }
+
+        Require(
+            saved.OpenRequests == 0,
+            $"It cannot move to the sequence '{sequence}', because a request to '{saved.Sequence}' has an unknown "
+                + "outcome and could issue a number. Correct its date or series, or fix the cause in Ordo."
+        );
+        return edited with { Sequence = sequence };
+    }
+
+    /// <summary>Rejects a request that can never succeed, before the commit makes the document permanent.</summary>
+    private void Validate(NumberingRecord request)
+    {
+        Require(
+            request.Date is { Year: >= MinYear and <= MaxYear },
+            $"Set {document.Type.DateProperty} to a date from {MinYear} to {MaxYear}."
+        );
+        try
+        {
+            _ = NumberRequest.GetSequence(numberer.Client, request);
+        }
+        catch (ArgumentException error)
+        {
+            throw CreateError(error.Message);
+        }
+
+        // A key that the database has yet to generate reads as 0. All new tenants would then share one sequence.
+        foreach (
+            var property in Entry.Properties.Where(property => property.IsTemporary && property.Metadata.IsForeignKey())
+        )
+        {
+            var withTemporaryValue = Entry.CurrentValues.Clone();
+            var withoutValue = Entry.CurrentValues.Clone();
+            withoutValue[property.Metadata] = property.Metadata.Sentinel;
+            Require(
+                GetSequence(EntityCopy.FromValues(Entry, withTemporaryValue))
+                    == GetSequence(EntityCopy.FromValues(Entry, withoutValue)),
+                $"Its sequence depends on {property.Metadata.Name}, which the database has not generated yet. Save "
+                    + "the related entity first."
+            );
+        }
+    }
+
+    private bool IsFinal(object entity) => _rule.IsFinal?.Invoke(entity) ?? true;
+
+    private string GetSequence(object entity) => _rule.GetSequence!(entity, Entry.Context);
+
+    private void Require(bool condition, string explanation)
+    {
+        if (!condition)
+        {
+            throw CreateError(explanation);
+        }
+    }
+
+    private InvalidOperationException CreateError(string explanation) =>
+        new($"Cannot save this {Entry.Metadata.DisplayName()}. {explanation}");
+}

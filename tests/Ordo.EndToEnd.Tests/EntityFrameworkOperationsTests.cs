@@ -1,0 +1,144 @@
+using System.Text.Json.Nodes;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.Hosting;
+using Ordo.Client;
+using Ordo.EntityFrameworkCore.TestApp;
+
+namespace Ordo.EndToEnd.Tests;
+
+/// <summary>Tests that pending documents get their numbers once an operator has fixed the cluster.</summary>
+public sealed class EntityFrameworkOperationsTests : IDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+
+    private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Exported_numbers_resume_a_restored_cluster()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
+        await cluster.RunOrdoAndGetOutputAsync(
+            "seq create invoices --format {yyyy}/{MM}/{id} --period year".Split(' ')
+        );
+        await cluster.RunOrdoAndGetOutputAsync("backup", "empty.backup");
+        await using (var original = CreateClient(cluster.GetMemberClient(1)))
+        {
+            using var before = await StartApplicationAsync(original);
+            await WaitForNumberAsync(before, await SaveAsync(before, month: 1));
+            await WaitForNumberAsync(before, await SaveAsync(before, month: 2));
+        }
+
+        await cluster.ReplaceWithBackupAsync("empty.backup");
+        await using var restored = CreateClient(cluster.GetMemberClient(1));
+        using var application = await StartApplicationAsync(restored);
+        var pending = await SaveAsync(application, month: 3);
+        await WaitForErrorAsync(application, pending, "suspended");
+        await using var context = BillingContext.Create(application);
+        Assert.Equal(2, (await context.ReconcileNumbersAsync(cancellationToken: TestCancellationToken)).Count);
+
+        await using var used = new StringWriter();
+        await context.ExportUsedNumbersAsync(used, TestCancellationToken);
+        (await cluster.RunOrdoWithInputAsync($"{used}", "seq", "resume", "--used", "-", "--yes")).AssertSuccess();
+        Assert.Equal("2026/03/3", await WaitForNumberAsync(application, pending));
+
+        // The restored register cannot know that the first number was 2026/01/1.
+        Assert.Empty(await context.ReconcileNumbersAsync(cancellationToken: TestCancellationToken));
+    }
+
+    [Fact]
+    [Part(TestPart.Variants)]
+    public async Task Missing_permission_and_full_quota_are_retried()
+    {
+        var (adminToken, token) = (OrdoAdmin.GenerateToken(), OrdoAdmin.GenerateToken());
+        await using var cluster = await OrdoServeCluster.StartAsync(members: 1, prepare: prepared =>
+        {
+            prepared.SetConfigSection("access", new JsonObject { ["admin"] = adminToken });
+            prepared.SetConfigSection("quotas", new JsonObject { ["memoryBytes"] = 128L << 20 });
+        });
+        await using var admin = CreateClient(cluster.GetMemberClient(1), adminToken);
+        await admin.Admin.GrantAsync("shop", new() { Read = [""] }, token, cancellationToken: TestCancellationToken);
+        await using var user = CreateClient(cluster.GetMemberClient(1), token);
+        using var application = await StartApplicationAsync(user);
+        var first = await SaveAsync(application, month: 1);
+        await WaitForErrorAsync(application, first, "permission");
+        await admin.Admin.GrantAsync(
+            "shop",
+            new() { Admin = ["invoices"], Write = [""] },
+            token,
+            cancellationToken: TestCancellationToken
+        );
+        Assert.Equal("2026/01/1", await WaitForNumberAsync(application, first));
+
+        var filler = admin.GetSequence("filler");
+        await filler.CreateAsync(new NumberFormat("F{id}"), TestCancellationToken);
+        await Assert.ThrowsAsync<OrdoRejectedException>(() => FillAsync(count: 1000));
+        await Assert.ThrowsAsync<OrdoRejectedException>(() => FillAsync(count: 30));
+        await Assert.ThrowsAsync<OrdoRejectedException>(() => FillAsync(count: 1));
+        var second = await SaveAsync(application, month: 2);
+        await WaitForErrorAsync(application, second, "memory");
+        var page = await filler
+            .ReadRegisterAsync(cancellationToken: TestCancellationToken)
+            .FirstAsync(TestCancellationToken);
+        await filler.ArchiveAsync(page.Position, cancellationToken: TestCancellationToken);
+        Assert.Equal("2026/02/2", await WaitForNumberAsync(application, second));
+
+        async Task FillAsync(int count)
+        {
+            for (var request = 0; request < 10_000; request++)
+            {
+                await user.GetSequence(filler.Name)
+                    .NextAsync(first.IssuedOn, count: count, cancellationToken: TestCancellationToken);
+            }
+        }
+    }
+
+    public void Dispose() => _folder.Dispose();
+
+    private static OrdoClient CreateClient(MemberHttpClient member, string? token = null) =>
+        new(
+            new OrdoClientOptions
+            {
+                Endpoints = [member.ApiAddress],
+                Token = token,
+                Timeout = Eventually.DefaultTimeout,
+            }
+        );
+
+    private static async Task<Invoice> SaveAsync(IHost application, int month)
+    {
+        await using var context = BillingContext.Create(application);
+        var invoice = context.Add(new Invoice(id: month, "invoices") { IssuedOn = new(2026, month, 1) }).Entity;
+        await context.SaveChangesAsync(TestCancellationToken);
+        return invoice;
+    }
+
+    private static async Task<string> WaitForNumberAsync(IHost application, Invoice invoice)
+    {
+        using var timeout = new CancellationTokenSource(Eventually.DefaultTimeout);
+        await using var context = BillingContext.Create(application);
+        return await context.WaitForNumberAsync(invoice, timeout.Token);
+    }
+
+    private static async Task WaitForErrorAsync(IHost application, Invoice invoice, string expected)
+    {
+        await using var context = BillingContext.Create(application);
+        await Eventually.TrueAsync("an attempt has failed", async () =>
+        {
+            await context.Entry(invoice).ReloadAsync(TestCancellationToken);
+            return context.GetNumberStatus(invoice).Error is not null;
+        });
+        Assert.Contains(expected, context.GetNumberStatus(invoice).Error, StringComparison.OrdinalIgnoreCase);
+    }
+
+    private async Task<IHost> StartApplicationAsync(IOrdoClient client)
+    {
+        var host = BillingContext.CreateHost(
+            options => options.UseSqlite($"Data Source={_folder["billing.db"]}"),
+            client
+        );
+        await using var context = BillingContext.Create(host);
+        await context.Database.EnsureCreatedAsync(TestCancellationToken);
+        await host.StartAsync(TestCancellationToken);
+        return host;
+    }
+}

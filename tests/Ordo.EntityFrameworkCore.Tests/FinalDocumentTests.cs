@@ -1,0 +1,262 @@
+namespace Ordo.EntityFrameworkCore.Tests;
+
+/// <summary>Tests which changes a final document allows, including the correction of a rejected one.</summary>
+public abstract class FinalDocumentTests(PostgresFixture? postgres) : DatabaseTest(postgres)
+{
+    [Theory]
+    [InlineData(NumberState.Pending)]
+    [InlineData(NumberState.Numbered)]
+    public async Task Final_document_cannot_be_deleted_or_altered(NumberState state)
+    {
+        var call = Member.Faults.PauseNextCall();
+        var save = App.SaveAsync(new Invoice { Id = 1 });
+        await call.WhenPaused;
+        if (state == NumberState.Numbered)
+        {
+            call.Resume();
+            await save;
+        }
+
+        (Action<Billing> Change, string Message)[] cases =
+        [
+            (context => context.Remove(context.Invoices.Single()), "cannot be deleted"),
+            (context => context.Remove(new Invoice { Id = 1 }), "cannot be deleted"),
+            (Replace, "cannot be deleted"),
+            (context => context.Invoices.Single().IsDraft = true, "cannot become a draft"),
+            (context => context.Update(new Invoice { Id = 1, IsDraft = true }), "cannot become a draft"),
+            (context => context.Invoices.Single().Number = "2026-9", "Only Ordo sets"),
+            (context => context.Invoices.Single().IssuedOn = NextYear, "sequence, series and date"),
+            (context => context.Update(new Invoice { Id = 1, IssuedOn = NextYear }), "sequence, series and date"),
+            (context => context.Invoices.Single().Branch = "BER", "sequence, series and date"),
+            (context => context.Invoices.Single().Tenant = "other", "sequence, series and date"),
+        ];
+        foreach (var (change, message) in cases)
+        {
+            await using var context = App.CreateContext();
+            change(context);
+            AssertSaveFails(message, context);
+        }
+
+        call.Resume();
+        await save;
+        await AssertNumbersAsync("2026-1");
+
+        static void Replace(Billing context)
+        {
+            context.Remove(context.Invoices.Single());
+            context.Add(new Invoice { Id = 1 });
+        }
+    }
+
+    [Theory]
+    [InlineData("finalize")]
+    [InlineData("delete")]
+    [InlineData("edit")]
+    public async Task Stale_draft_conflicts_with_the_instance_that_finalized_it(string change)
+    {
+        var draft = await App.SaveAsync(new Invoice { IsDraft = true });
+        await using var context = CreateApplication().CreateContext();
+        var stale = await context.Invoices.SingleAsync();
+        await EditAsync(draft, invoice => invoice.IsDraft = false);
+
+        stale.IsDraft = change != "finalize";
+        stale.IssuedOn = NextYear;
+        context.Entry(stale).State = change == "delete" ? EntityState.Deleted : EntityState.Modified;
+        context.Add(new Note("booked twice"));
+        await Assert.ThrowsAsync<DbUpdateConcurrencyException>(() => context.SaveChangesAsync());
+        await AssertNumbersAsync("2026-1");
+        Assert.Empty(await ReadNotesAsync());
+    }
+
+    [Fact]
+    public async Task Draft_that_has_moved_to_another_tenant_cannot_be_finalized_for_the_old_one()
+    {
+        await using var context = App.CreateContext();
+        var draft = context.Add(new Invoice { IsDraft = true }).Entity;
+        await context.SaveChangesAsync();
+        await EditAsync(draft, invoice => invoice.Tenant = "other");
+
+        draft.IsDraft = false;
+
+        await Assert.ThrowsAsync<DbUpdateConcurrencyException>(() => context.SaveChangesAsync());
+    }
+
+    [Fact]
+    public async Task Finalization_that_was_rolled_back_does_not_number_the_draft_in_a_later_save()
+    {
+        await App.SaveAsync(new Invoice { IsDraft = true });
+        await using var context = App.CreateContext();
+        var invoice = await context.Invoices.SingleAsync();
+        await using (await context.Database.BeginTransactionAsync())
+        {
+            invoice.IsDraft = false;
+            await context.SaveChangesAsync();
+        }
+
+        invoice.Customer = "Grace";
+
+        await Assert.ThrowsAsync<DbUpdateConcurrencyException>(() => context.SaveChangesAsync());
+    }
+
+    [Fact]
+    public async Task Retry_applies_a_corrected_rule_to_a_pending_document()
+    {
+        await CreateApplication(numbering => numbering.For<Invoice>().UseSequence("mistyped")).SaveAsync(new Invoice());
+        await using var context = App.CreateContext();
+
+        context.RetryNumbering(await context.Invoices.SingleAsync());
+        await context.SaveChangesAsync();
+
+        await AssertNumbersAsync("2026-1");
+    }
+
+    [Fact]
+    public async Task Entities_from_before_the_numbering_can_be_updated_and_keep_the_number()
+    {
+        Member.Faults.FailAsUnavailable();
+        var detached = await App.SaveAsync(new Invoice());
+        await using var context = App.CreateContext();
+        var tracked = await context.Invoices.SingleAsync();
+        await RecoverAsync();
+
+        tracked.Customer = "Grace";
+        await context.SaveChangesAsync();
+        context.ChangeTracker.Clear();
+        context.Update(detached);
+        await context.SaveChangesAsync();
+        context.ChangeTracker.Clear();
+        context
+            .Attach(
+                new Invoice
+                {
+                    Id = detached.Id,
+                    IsDraft = true,
+                    IssuedOn = default,
+                }
+            )
+            .Entity.Customer = "Edsger";
+        await context.SaveChangesAsync();
+
+        Assert.Equal("Edsger", (await context.Invoices.AsNoTracking().SingleAsync()).Customer);
+        await AssertNumbersAsync("2026-1");
+    }
+
+    [Fact]
+    public async Task Old_documents_stay_editable_after_the_rules_have_changed()
+    {
+        await App.SaveAsync(new Invoice());
+        var upgraded = CreateApplication(numbering => numbering.For<Invoice>().UseSequence("new").When(_ => false));
+        await using var context = upgraded.CreateContext();
+        var invoice = await context.Invoices.SingleAsync();
+        invoice.Customer = "Grace";
+        await context.SaveChangesAsync();
+        Assert.Equal("invoices", context.GetNumberStatus(invoice).Sequence);
+    }
+
+    [Fact]
+    public async Task Rejected_document_blocks_no_other_and_keeps_its_key_through_a_correction()
+    {
+        await Sequence.ClosePeriodAsync("2026");
+        await using var context = App.CreateContext();
+        var rejected = context.Add(new Invoice()).Entity;
+        context.Add(new Invoice { IssuedOn = NextYear });
+        await context.SaveChangesAsync();
+        await AssertStatusAsync(rejected, NumberState.Rejected, "closed");
+        await Assert.ThrowsAsync<DocumentRejectedException>(() => context.WaitForNumberAsync(rejected));
+        var key = context.GetNumberStatus(rejected).IdempotencyKey!;
+
+        rejected.IssuedOn = NextYear;
+        await context.SaveChangesAsync();
+        Assert.Null(context.GetNumberStatus(rejected).Error);
+        Assert.Equal(["2027-2"], (await Sequence.GetByIdempotencyKeyAsync(key))?.FormattedNumbers);
+        await AssertNumbersAsync("2027-2", "2027-1");
+    }
+
+    [Fact]
+    public async Task Rejected_document_is_retried_only_on_request()
+    {
+        await Sequence.ClosePeriodAsync("2026");
+        var rejected = await App.SaveAsync(new Invoice());
+        await Sequence.ReopenPeriodAsync("2026");
+        Assert.Null((await EditAsync(rejected, invoice => invoice.Customer = "Grace")).Number);
+
+        await using var context = App.CreateContext();
+        context.RetryNumbering(await context.Invoices.WhereNumberState(NumberState.Rejected).SingleAsync());
+        await context.SaveChangesAsync();
+        await AssertNumbersAsync("2026-1");
+    }
+
+    [Fact]
+    public async Task Sequence_can_be_corrected_if_every_request_has_been_answered()
+    {
+        await Member.Client.GetSequence("late").CreateAsync(new NumberFormat("L-{id}"));
+        await Sequence.ClosePeriodAsync("2026");
+        var invoice = await App.SaveAsync(new Invoice { Tenant = "mistyped" });
+        await AssertStatusAsync(invoice, NumberState.Pending, "does not exist");
+        await EditAsync(invoice, loaded => loaded.Tenant = "invoices");
+        await AssertStatusAsync(invoice, NumberState.Rejected, "closed");
+        await EditAsync(invoice, loaded => loaded.Tenant = "late");
+        await AssertNumbersAsync("L-1");
+    }
+
+    [Fact]
+    public async Task Sequence_cannot_be_corrected_while_an_earlier_request_is_under_way()
+    {
+        await Sequence.ClosePeriodAsync("2026");
+        var delayed = Member.Faults.PauseNextCall();
+        var save = App.SaveAsync(new Invoice());
+        await delayed.WhenPaused;
+        await RecoverAsync(CreateApplication());
+
+        await using var context = App.CreateContext();
+        (await context.Invoices.WhereNumberState(NumberState.Rejected).SingleAsync()).Tenant = "other";
+        AssertSaveFails("unknown outcome", context);
+
+        await Sequence.ReopenPeriodAsync("2026");
+        delayed.Resume();
+        await save;
+        await AssertNumbersAsync("2026-1");
+    }
+
+    [Fact]
+    public async Task Document_whose_number_was_voided_is_rejected_until_an_operator_replaces_its_key()
+    {
+        Member.Faults.DropResponses();
+        var invoice = await App.SaveAsync(new Invoice());
+        await Sequence.VoidNumberAsync("2026-1", "A mistake.");
+        await RecoverAsync();
+        await AssertStatusAsync(invoice, NumberState.Rejected, "void");
+
+        await using var context = App.CreateContext();
+        await context.Database.ExecuteSqlAsync(
+            $"""UPDATE "Invoices" SET "NumberKey" = {Guid.NewGuid()}, "NumberState" = 'Pending'"""
+        );
+        await RecoverAsync();
+        Assert.Equal("2026-2", await context.WaitForNumberAsync(invoice));
+    }
+
+    [Theory]
+    [InlineData("BER", 0)]
+    [InlineData("BER", 8)]
+    [InlineData("HAM", 0)]
+    public async Task Number_of_an_earlier_request_wins_over_a_correction(string branch, int elapsedDays)
+    {
+        await Member
+            .Client.GetSequence("branches")
+            .CreateAsync(new NumberFormat("{series}-{yyyy}-{id}", NumberPeriod.Year));
+        Member.Faults.DropResponses();
+        var invoice = await App.SaveAsync(new Invoice { Tenant = "branches", Branch = "BER" });
+        Member.AdvanceTime(TimeSpan.FromDays(elapsedDays));
+
+        var corrected = await EditAsync(invoice, loaded => (loaded.Branch, loaded.IssuedOn) = (branch, NextYear));
+        Assert.Equal(("BER", invoice.IssuedOn), (corrected.Branch, corrected.IssuedOn));
+        await AssertNumbersAsync("BER-2026-1");
+    }
+}
+
+public sealed class SqliteFinalDocumentTests() : FinalDocumentTests(postgres: null);
+
+[Tier(TestTier.Integration)]
+public sealed class PostgresFinalDocumentTests(PostgresFixture postgres)
+    : FinalDocumentTests(postgres),
+        IClassFixture<PostgresFixture>;

@@ -1,0 +1,364 @@
+using System.Diagnostics.Metrics;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Ordo.Testing;
+
+namespace Ordo.EntityFrameworkCore.Tests;
+
+/// <summary>Tests failures after the commit.</summary>
+public abstract class RecoveryTests(PostgresFixture? postgres) : DatabaseTest(postgres)
+{
+    [Fact]
+    public async Task Saves_succeed_whatever_happens_to_their_requests()
+    {
+        Member.Faults.DropResponses();
+        Member.Faults.DropRequests();
+        Member.Faults.FailAsUnavailable();
+        Assert.Null((await App.SaveAsync(new Invoice())).Number);
+        Assert.Null((await App.SaveAsync(new Invoice { IsHidden = true })).Number);
+        var last = await App.SaveAsync(new Invoice());
+
+        await using var context = App.CreateContext();
+        var wait = context.WaitForNumberAsync(last);
+        await RecoverAsync(CreateApplication());
+        Assert.Equal("2026-3", await wait);
+        await AssertNumbersAsync("2026-1", "2026-2", "2026-3");
+    }
+
+    [Fact]
+    public async Task Wait_for_the_number_ends_with_its_limit_or_a_cancellation()
+    {
+        var first = Member.Faults.PauseNextCall();
+        var impatient = CreateApplication(numbering => numbering.MaxWait = TimeSpan.FromMilliseconds(1));
+        Assert.Null((await impatient.SaveAsync(new Invoice())).Number);
+        await first.WhenPaused;
+
+        var second = Member.Faults.PauseNextCall();
+        using var cancellation = new CancellationTokenSource();
+        await using var context = App.CreateContext();
+        var invoice = context.Add(new Invoice { IssuedOn = NextYear }).Entity;
+        var save = context.SaveChangesAsync(cancellation.Token);
+        await second.WhenPaused;
+        await cancellation.CancelAsync();
+        Assert.Equal(1, await save);
+
+        Member.Faults.Reset();
+        Assert.Equal("2027-1", await context.WaitForNumberAsync(invoice));
+    }
+
+    [Fact]
+    public async Task Competing_instances_number_a_backlog_once()
+    {
+        Member.Faults.LoseLeader();
+        await using var context = App.CreateContext();
+        context.AddRange(Enumerable.Range(0, 250).Select(_ => new Invoice()));
+        await context.SaveChangesAsync();
+        Member.Faults.Reset();
+
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, 3)
+                .Select(_ =>
+                    RecoverAsync(CreateApplication(numbering => numbering.For<Invoice>().OnNumbered(AddNoteAsync)))
+                )
+        );
+        string[] numbers = [.. Enumerable.Range(1, 250).Select(id => $"2026-{id}")];
+        await AssertNumbersAsync(numbers);
+        Assert.Equal(numbers.Order(), (await ReadNotesAsync()).Order());
+    }
+
+    [Fact]
+    public async Task New_document_does_not_move_the_dates_of_a_chronological_backlog()
+    {
+        await Member
+            .Client.GetSequence("dated")
+            .CreateAsync(new NumberFormat("{yyyy}-{id}") { IsChronological = true });
+        Member.Faults.FailAsUnavailable();
+        await App.SaveAsync(new Invoice { Tenant = "dated" });
+        await App.SaveAsync(new Invoice { Tenant = "dated", IssuedOn = NextYear });
+        await AssertNumbersAsync("2026-1", "2027-2");
+    }
+
+    [Fact]
+    public async Task Failing_callback_keeps_only_its_own_document_pending()
+    {
+        var faulty = CreateApplication(numbering =>
+            numbering
+                .For<Invoice>()
+                .OnNumbered(
+                    async (invoice, context, token) =>
+                    {
+                        await AddNoteAsync(invoice, context, token);
+                        await context.SaveChangesAsync(token);
+                        ArgumentException.ThrowIfNullOrEmpty(invoice.Customer);
+                    }
+                )
+        );
+        await using var context = faulty.CreateContext();
+        Invoice[] invoices = [new(), new() { Customer = "" }, new()];
+        context.AddRange(invoices);
+        await context.SaveChangesAsync();
+        Assert.Equal(["2026-1", null, "2026-3"], invoices.Select(invoice => invoice.Number));
+        await AssertStatusAsync(invoices[1], NumberState.Pending, "Failed to store the number 2026-2");
+
+        await EditAsync(invoices[1], invoice => invoice.Customer = "Grace");
+        await RecoverAsync(faulty);
+        await AssertNumbersAsync("2026-1", "2026-2", "2026-3");
+        Assert.Equal(["2026-1", "2026-3", "2026-2"], await ReadNotesAsync());
+    }
+
+    [Fact]
+    public async Task Cluster_that_lacks_saved_numbers_issues_none_until_it_is_advanced()
+    {
+        await App.SaveAsync(new Invoice { IsHidden = true });
+        await using var empty = await OrdoTestMember.StartAsync();
+        var sequence = empty.Client.GetSequence("invoices");
+        await using var application = CreateApplication(
+            numbering => numbering.For<Invoice>().CreateWith(Yearly),
+            client: empty.Client
+        );
+        await AssertStatusAsync(
+            await application.SaveAsync(new Invoice()),
+            NumberState.Pending,
+            "database has numbers"
+        );
+        Assert.Null(await sequence.GetAsync());
+
+        await sequence.CreateAsync(Yearly);
+        await AssertStatusAsync(await application.SaveAsync(new Invoice()), NumberState.Pending, "would issue 2026-1");
+
+        await sequence.AdvanceAsync("2026-1");
+        await RecoverAsync(application);
+        Assert.Equal("2026-4", (await application.SaveAsync(new Invoice())).Number);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Every_counter_is_checked_even_if_its_numbers_would_look_different(bool isImported)
+    {
+        var format = new NumberFormat("{yyyy}{MM}-{id}", NumberPeriod.Year);
+        await Member.Client.GetSequence("monthly").CreateAsync(format);
+        await App.SaveAsync(new Invoice { Tenant = "monthly", IssuedOn = new(2026, 3, 1) });
+        await using var context = App.CreateContext();
+        await context.Database.ExecuteSqlAsync($"""UPDATE "Invoices" SET "NumberId" = NULL WHERE {isImported}""");
+        await using var empty = await OrdoTestMember.StartAsync();
+        await empty.Client.GetSequence("monthly").CreateAsync(format);
+        await using var application = CreateApplication(client: empty.Client);
+
+        var inNewYear = await application.SaveAsync(new Invoice { Tenant = "monthly", IssuedOn = NextYear });
+        var inUsedYear = await application.SaveAsync(new Invoice { Tenant = "monthly" });
+
+        Assert.Equal("202701-1", inNewYear.Number);
+        await AssertStatusAsync(inUsedYear, NumberState.Pending, "would issue 202612-1");
+    }
+
+    [Theory]
+    [InlineData("{id}", NumberPeriod.Never, "01-01")]
+    [InlineData("{yyyy}-{id}", NumberPeriod.Year, "04-06")]
+    [InlineData("{yyyy}{q}-{id}", NumberPeriod.Quarter, "01-01")]
+    [InlineData("{yyyy}{q}-{id}", NumberPeriod.Quarter, "02-01")]
+    [InlineData("{yyyy}{ww}-{id}", NumberPeriod.Week, "01-01")]
+    [InlineData("{yyyy}{MM}-{id}", NumberPeriod.Month, "01-01")]
+    [InlineData("{yyyy}{MM}{dd}-{id}", NumberPeriod.Day, "01-01")]
+    public async Task New_period_is_not_mistaken_for_a_lost_counter(string text, NumberPeriod period, string yearStart)
+    {
+        var format = new NumberFormat(text, period) { YearStart = yearStart };
+        await Member.Client.GetSequence("periodic").CreateAsync(format);
+        DateOnly[] dates = [new(2026, 4, 5), new(2026, 4, 6), new(2026, 3, 31), new(2026, 7, 1), new(2026, 6, 30)];
+        foreach (var date in dates)
+        {
+            var invoice = await CreateApplication().SaveAsync(new Invoice { Tenant = "periodic", IssuedOn = date });
+            Assert.NotNull(invoice.Number);
+        }
+    }
+
+    [Fact]
+    public async Task Hanging_callback_does_not_hide_a_document_with_the_same_timestamp()
+    {
+        Member.Faults.FailAsUnavailable(2);
+        await App.SaveAsync(new Invoice());
+        await App.SaveAsync(new Invoice());
+        await using var context = App.CreateContext();
+        await context.Database.ExecuteSqlRawAsync("""UPDATE "Invoices" SET "NumberTimestamp" = 1""");
+        var faulty = CreateApplication(numbering =>
+            numbering
+                .For<Invoice>()
+                .OnNumbered(
+                    (invoice, _, token) =>
+                        invoice.Number == "2026-1"
+                            ? new TaskCompletionSource().Task.WaitAsync(token)
+                            : Task.CompletedTask
+                )
+        );
+
+        await RecoverAsync(faulty, () => context.Invoices.AnyAsync(invoice => invoice.Number == "2026-2"));
+    }
+
+    [Fact]
+    public async Task Callback_sees_recent_edits_and_the_rows_of_earlier_callbacks()
+    {
+        var application = CreateApplication(numbering =>
+            numbering
+                .For<Invoice>()
+                .OnNumbered(
+                    async (invoice, context, token) =>
+                        context.Add(new Note($"{invoice.Customer} after {await context.Notes.CountAsync(token)}"))
+                )
+        );
+        await using var context = application.CreateContext();
+        var first = new Invoice();
+        context.AddRange(first, new Invoice());
+        var call = Member.Faults.PauseNextCall();
+        var save = context.SaveChangesAsync();
+        await call.WhenPaused;
+
+        await EditAsync(first, invoice => invoice.Customer = "Grace");
+        call.Resume();
+        await save;
+
+        Assert.Equal(["Grace after 0", "Ada after 1"], await ReadNotesAsync());
+    }
+
+    [Fact]
+    public async Task Commits_that_wait_for_a_worker_share_one_transaction()
+    {
+        var application = CreateApplication(numbering =>
+        {
+            numbering.MaxWait = TimeSpan.Zero;
+            numbering
+                .For<Invoice>()
+                .OnNumbered(
+                    async (_, context, token) =>
+                        await context.AddAsync(new Note($"{context.Database.CurrentTransaction!.TransactionId}"), token)
+                );
+        });
+        for (var worker = 0; worker < 3; worker++)
+        {
+            var call = Member.Faults.PauseNextCall();
+            await application.SaveAsync(new Invoice());
+            await call.WhenPaused;
+        }
+
+        for (var waiting = 0; waiting < 10; waiting++)
+        {
+            await application.SaveAsync(new Invoice());
+        }
+
+        Member.Faults.Reset();
+
+        await Eventually.TrueAsync("all are numbered", async () => (await ReadNotesAsync()).Count == 13);
+        Assert.Equal(4, (await ReadNotesAsync()).Distinct().Count());
+    }
+
+    [Fact]
+    public async Task Removed_sequence_is_not_created_again()
+    {
+        await Sequence.RemoveAsync();
+        var application = CreateApplication(numbering => numbering.For<Invoice>().CreateWith(Yearly));
+        await AssertStatusAsync(await application.SaveAsync(new Invoice()), NumberState.Pending, "removed");
+        Assert.Null(await Sequence.GetAsync());
+    }
+
+    [Fact]
+    public async Task Health_check_and_metrics_show_old_and_rejected_documents()
+    {
+        await App.SaveAsync(new Invoice { Tenant = "missing" });
+        await RecoverAsync(App, () => HasHealthAsync(HealthStatus.Degraded, "'missing' has been pending for"));
+        Assert.Equal(Clock.Elapsed.TotalSeconds, ReadMetric("ordo.numbering.pending.age"), tolerance: 0.01);
+        Assert.Equal(1, ReadMetric("ordo.numbering.pending"));
+
+        await Member.Client.GetSequence("missing").CreateAsync(Yearly);
+        await RecoverAsync(App, () => HasHealthAsync(HealthStatus.Healthy, ""));
+        Assert.Equal(0, ReadMetric("ordo.numbering.pending.age"));
+
+        await Sequence.ClosePeriodAsync("2026");
+        await App.SaveAsync(new Invoice());
+        await RecoverAsync(App, () => HasHealthAsync(HealthStatus.Degraded, "closed"));
+        Assert.Equal(1, ReadMetric("ordo.numbering.rejected"));
+    }
+
+    [Fact]
+    public async Task Each_tenant_can_have_a_database_and_a_broken_one_delays_no_other()
+    {
+        var databases = new Dictionary<string, string>
+        {
+            ["broken"] = CreateConnectionString(),
+            ["a"] = CreateConnectionString(),
+            ["b"] = CreateConnectionString(),
+        };
+        var application = CreateApplication<TenantBilling>(new ServiceCollection(), numbering =>
+        {
+            numbering.UseTenants(_ => databases.Keys.ToAsyncEnumerable(), context => context.Tenant, CreateContext);
+            numbering
+                .For<Invoice>()
+                .UseSequence((_, context) => context.Tenant)
+                .CreateWith((_, context) => new NumberFormat(context.Tenant + "-{id}"));
+        });
+        Assert.Equal("a-1", await SaveAsync("a"));
+        Member.Faults.FailAsUnavailable();
+        Assert.Null(await SaveAsync("b"));
+
+        await using var reader = CreateContext(application.Services, "b");
+        await RecoverAsync(application, () => reader.Set<Invoice>().AnyAsync(invoice => invoice.Number == "b-1"));
+        await RecoverAsync(application, async () =>
+        {
+            var report = await application.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync();
+            return $"{report.Entries.Single().Value.Description}".Contains("tenant 'broken'", StringComparison.Ordinal);
+        });
+
+        TenantBilling CreateContext(IServiceProvider services, string tenant)
+        {
+            var options = UseDatabase(new DbContextOptionsBuilder(), databases[tenant]);
+            return new TenantBilling(options.UseOrdo().UseApplicationServiceProvider(services).Options, tenant);
+        }
+
+        async Task<string?> SaveAsync(string tenant)
+        {
+            await using var context = CreateContext(application.Services, tenant);
+            await context.Database.EnsureCreatedAsync();
+            var invoice = context.Add(new Invoice()).Entity;
+            await context.SaveChangesAsync();
+            return invoice.Number;
+        }
+    }
+
+    private async Task<bool> HasHealthAsync(HealthStatus status, string description)
+    {
+        var report = await App.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync();
+        var entry = report.Entries["ordo-numbering-Billing"];
+        return entry.Status == status && $"{entry.Description}".Contains(description, StringComparison.Ordinal);
+    }
+
+    private double ReadMetric(string name)
+    {
+        List<double> values = [];
+        using var listener = new MeterListener();
+        listener.InstrumentPublished = (instrument, _) =>
+        {
+            if (instrument.Name == name && instrument.Meter.Scope == App.Services.GetRequiredService<IMeterFactory>())
+            {
+                listener.EnableMeasurementEvents(instrument);
+            }
+        };
+        listener.SetMeasurementEventCallback<double>((_, value, _, _) => values.Add(value));
+        listener.SetMeasurementEventCallback<long>((_, value, _, _) => values.Add(value));
+        listener.Start();
+        listener.RecordObservableInstruments();
+        return Assert.Single(values);
+    }
+
+    private sealed class TenantBilling(DbContextOptions options, string tenant) : DbContext(options)
+    {
+        public string Tenant => tenant;
+
+        protected override void OnModelCreating(ModelBuilder modelBuilder) =>
+            modelBuilder.Entity<Invoice>().HasOrdoNumber(invoice => invoice.Number, invoice => invoice.IssuedOn);
+    }
+}
+
+public sealed class SqliteRecoveryTests() : RecoveryTests(postgres: null);
+
+[Tier(TestTier.Integration)]
+public sealed class PostgresRecoveryTests(PostgresFixture postgres)
+    : RecoveryTests(postgres),
+        IClassFixture<PostgresFixture>;
