@@ -32,6 +32,18 @@ internal abstract class SortedRecords
 
     protected abstract int Width { get; }
 
+    /// <summary>Builds a set from the leaves upward. The keys must be distinct and in ascending order.</summary>
+    public static SortedRecords FromSorted(IEnumerable<byte[]> records)
+    {
+        SortedRecords[] pages = [.. records.Chunk(MaxWidth).Select(chunk => new Leaf(chunk))];
+        while (pages.Length > 1)
+        {
+            pages = [.. pages.Chunk(MaxWidth).Select(chunk => new Branch(chunk))];
+        }
+
+        return pages is [var root] ? root : Empty;
+    }
+
     /// <summary>
     /// Writes how every record begins: its kind and the length of its key. Returns the space for the key.
     /// </summary>

@@ -95,10 +95,13 @@ public sealed class InconsistentSnapshotTests
         ),
         ["position without a successor"] = [Section("core"), new ApplyProgressRow(ulong.MaxValue, 0, 0)],
         ["offset without a successor"] = [Section("topics"), Topic with { FirstRetainedOffset = long.MaxValue }],
-        ["child is not counted"] = Tree(Root, Child),
+        ["no child statistics"] = Tree(Root),
+        ["child is not counted"] = [.. Tree(Root, Child), RootChildCount(0)],
+        ["missing parent"] = [.. Tree(Root, Child with { Path = "/a/b" }), RootChildCount(0)],
+        ["missing root"] = [.. Tree(Child), new RawRecord(writer => default(ChildStatistics).WriteTo(writer, "/a"))],
         ["child count is too high"] = [.. Tree(Root, Child), RootChildCount(2)],
-        ["root can be deleted"] = Tree(Root with { CreatedPosition = 1 }),
-        ["root expires"] = Tree(Root with { Lifetime = NodeLifetime.Ttl }),
+        ["root can be deleted"] = [.. Tree(Root with { CreatedPosition = 1 }), RootChildCount(0)],
+        ["root expires"] = [.. Tree(Root with { Lifetime = NodeLifetime.Ttl }), RootChildCount(0)],
     };
 
     public static TheoryData<string> InvalidSnapshotNames => [.. InvalidSnapshots.Keys];
@@ -114,7 +117,7 @@ public sealed class InconsistentSnapshotTests
         Load([Section("core"), new ApplyProgressRow(1, 0, 0), Section("topics"), Topic]);
         Load(Registers(Yearly, Format, Used, Range(1), Voided));
         Load([Section("sequences"), Suspended, new SuspendedNamesRow(Suspension.Suspended, BackupTimeMs: 1)]);
-        Load(Tree(Root));
+        Load([.. Tree(Root), RootChildCount(0)]);
         Load([.. Tree(Root, Child), RootChildCount(1)]);
     }
 

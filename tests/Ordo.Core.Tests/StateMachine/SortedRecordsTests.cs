@@ -67,6 +67,24 @@ public sealed class SortedRecordsTests
         Assert.Single(records.With(all[0], out _).EnumerateFrom([]));
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(32)]
+    [InlineData(1025)]
+    public void Set_that_was_built_at_once_can_be_changed(int count)
+    {
+        var even = Enumerable.Range(0, count).Select(half => CreateRecord(2 * half)).ToList();
+        var odd = Enumerable.Range(0, count).Select(half => CreateRecord((2 * half) + 1)).ToList();
+        var records = SortedRecords.FromSorted(even);
+        Assert.Equal(even, records.EnumerateAll());
+
+        records = odd.Aggregate(records, (set, record) => set.With(record, out _));
+        records = even.Aggregate(records, (set, record) => set.Without(SortedRecords.GetKey(record), out _));
+
+        Assert.Equal(odd, records.EnumerateAll());
+    }
+
     private static byte[] CreateKey(int number) => SortedRecords.GetKey(CreateRecord(number)).ToArray();
 
     private static byte[] CreateRecord(int number)

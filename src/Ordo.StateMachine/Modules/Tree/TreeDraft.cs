@@ -105,37 +105,17 @@ internal sealed class TreeDraft(WorkMeter work)
     /// <param name="previous">The node as it is in <see cref="Tree"/>, or null if the node is new.</param>
     public void Store(TreeNode? previous, TreeNode node)
     {
-        _scratch.Clear();
-        node.WriteTo(_scratch);
-        var record = _scratch.ToArray();
-        Tree = Tree with
-        {
-            NodeRecords = Tree.NodeRecords.With(record, out var replaced),
-            ContentHash = Tree.ContentHash + Hash(record) - Hash(replaced),
-            NodeCount = Tree.NodeCount + (previous is null ? 1 : 0),
-        };
-        if (node.Acl != previous?.Acl)
-        {
-            CountAcl(previous?.Acl ?? default, sign: -1);
-            CountAcl(node.Acl, sign: 1);
-        }
+        var record = Encode(node);
+        Store(previous, node, record, Tree.NodeRecords.With(record, out var replaced), replaced);
+    }
 
-        CountNode(node, record, sign: 1);
-        UpdateSweepQueue(node.Path, previous?.SweepAtMs, node.SweepAtMs);
-        if (previous is not null)
-        {
-            CountNode(previous, replaced!, sign: -1);
-            if (previous.OwnerUserId != node.OwnerUserId)
-            {
-                var childRecord = Tree.ChildRecords.Find(SortedRecords.GetKey(record));
-                CountChildRecord(previous, childRecord, sign: -1);
-                CountChildRecord(node, childRecord, sign: 1);
-            }
-        }
-        else if (node.Lifetime == NodeLifetime.Ephemeral)
-        {
-            SetEphemerals(node.LeaseId, Tree.GetEphemeralPaths(node.LeaseId).Add(node.Path));
-        }
+    /// <summary>Counts and indexes a node from a snapshot. The caller inserts all records at once, later.</summary>
+    /// <returns>The node's record.</returns>
+    public byte[] Load(TreeNode node)
+    {
+        var record = Encode(node);
+        Store(previous: null, node, record, Tree.NodeRecords, replaced: null);
+        return record;
     }
 
     /// <summary>Adds or replaces the child statistics of a node.</summary>
@@ -195,6 +175,45 @@ internal sealed class TreeDraft(WorkMeter work)
         const int maxIdleCapacity = 32;
         cache.Clear();
         cache.TrimExcess(maxIdleCapacity);
+    }
+
+    private byte[] Encode(TreeNode node)
+    {
+        _scratch.Clear();
+        node.WriteTo(_scratch);
+        return _scratch.ToArray();
+    }
+
+    private void Store(TreeNode? previous, TreeNode node, byte[] record, SortedRecords nodeRecords, byte[]? replaced)
+    {
+        Tree = Tree with
+        {
+            NodeRecords = nodeRecords,
+            ContentHash = Tree.ContentHash + Hash(record) - Hash(replaced),
+            NodeCount = Tree.NodeCount + (previous is null ? 1 : 0),
+        };
+        if (node.Acl != previous?.Acl)
+        {
+            CountAcl(previous?.Acl ?? default, sign: -1);
+            CountAcl(node.Acl, sign: 1);
+        }
+
+        CountNode(node, record, sign: 1);
+        UpdateSweepQueue(node.Path, previous?.SweepAtMs, node.SweepAtMs);
+        if (previous is not null)
+        {
+            CountNode(previous, replaced!, sign: -1);
+            if (previous.OwnerUserId != node.OwnerUserId)
+            {
+                var childRecord = Tree.ChildRecords.Find(SortedRecords.GetKey(record));
+                CountChildRecord(previous, childRecord, sign: -1);
+                CountChildRecord(node, childRecord, sign: 1);
+            }
+        }
+        else if (node.Lifetime == NodeLifetime.Ephemeral)
+        {
+            SetEphemerals(node.LeaseId, Tree.GetEphemeralPaths(node.LeaseId).Add(node.Path));
+        }
     }
 
     /// <remarks>A result stays valid until its node is deleted, because setting an ACL is a whole command.</remarks>

@@ -24,6 +24,9 @@ internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
     private readonly LeaseTable _leases;
     private readonly TreeDraft _draft;
 
+    /// <summary>The node records of a snapshot that is being loaded, until its first child statistics arrive.</summary>
+    private List<byte[]> _loadedRecords = [];
+
     /// <summary>The log position of the command that the draft belongs to, or 0 if there is none.</summary>
     private ulong _draftPosition;
 
@@ -89,27 +92,18 @@ internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
             return false;
         }
 
-        _draft.Begin(_committed);
-        switch (kind, _committed.Find(path))
+        return kind switch
         {
-            case (TreeNode.RecordKind, null)
-                when TreeNode.Read(path, rest.ToArray(), children: default) is var node && CanLoad(node):
-                _draft.Store(previous: null, node);
-                break;
-            case (ChildStatistics.RecordKind, { } parent):
-                _draft.StoreChildren(parent, ChildStatistics.Read(rest));
-                break;
-            default:
-                return false;
-        }
-
-        // The draft has encoded the record again. The bytes differ if a field was malformed.
-        var addedHash = _draft.Tree.ContentHash - _committed.ContentHash;
-        Commit();
-        return addedHash == IncrementalStateHash.ComputeRecordHash(record, seed: 0);
+            TreeNode.RecordKind => TryLoadNode(TreeNode.Read(path, rest.ToArray(), children: default), record),
+            ChildStatistics.RecordKind => TryLoadChildren(path, ChildStatistics.Read(rest), record),
+            _ => false,
+        };
     }
 
-    /// <summary>Checks the child counts. A count that is too low would let a client delete a parent.</summary>
+    /// <summary>
+    /// Checks the child counts. A count that is too low would let a client delete a parent. If the counts cover all
+    /// nodes, every node also has a parent.
+    /// </summary>
     public override bool AreLoadedRecordsConsistent()
     {
         var countedNodes = 1; // The root is the only node that is not a child.
@@ -125,7 +119,7 @@ internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
             countedNodes += childCount;
         }
 
-        return countedNodes == Current.NodeCount;
+        return countedNodes == Current.NodeCount && Current.Find(TreePath.Root) is not null;
     }
 
     private static TreeVersion CreateInitialTree()
@@ -149,11 +143,49 @@ internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
         Enum.IsDefined(node.Lifetime)
         && node.Acl.Encoded.Length <= TreeRules.MaxAclBytes
         && (node.Lifetime == NodeLifetime.Ephemeral ? _leases.Find(node.LeaseId) is not null : node.LeaseId == 0)
-        && (
-            node.Path == TreePath.Root
-                ? node is { IsBuiltIn: true, Lifetime: NodeLifetime.Persistent }
-                : _committed.Find(TreePath.GetParent(node.Path).ToString()) is { Lifetime: not NodeLifetime.Ephemeral }
-        );
+        && (node.Path != TreePath.Root || node is { IsBuiltIn: true, Lifetime: NodeLifetime.Persistent });
+
+    /// <summary>A snapshot lists all nodes first, in ascending order. They need no search and no insertion.</summary>
+    private bool TryLoadNode(TreeNode node, ReadOnlySpan<byte> record)
+    {
+        if (!CanLoad(node))
+        {
+            return false;
+        }
+
+        _draft.Begin(_committed);
+        var encoded = _draft.Load(node);
+        var isInOrder = _loadedRecords is [.., var last]
+            ? SortedRecords.GetKey(last).SequenceCompareTo(SortedRecords.GetKey(encoded)) < 0
+            : _committed.NodeCount == 0;
+        _loadedRecords.Add(encoded);
+        Commit();
+
+        // The draft has encoded the record again. The bytes differ if a field was malformed.
+        return isInOrder && record.SequenceEqual(encoded);
+    }
+
+    private bool TryLoadChildren(string path, ChildStatistics children, ReadOnlySpan<byte> record)
+    {
+        if (_loadedRecords.Count > 0)
+        {
+            _committed = _committed with { NodeRecords = SortedRecords.FromSorted(_loadedRecords) };
+            _loadedRecords = [];
+        }
+
+        if (_committed.Find(path) is not { Lifetime: not NodeLifetime.Ephemeral } parent)
+        {
+            return false;
+        }
+
+        _draft.Begin(_committed);
+        _draft.StoreChildren(parent, children);
+
+        // The hash differs if a field was malformed, or if the record has replaced another.
+        var addedHash = _draft.Tree.ContentHash - _committed.ContentHash;
+        Commit();
+        return addedHash == IncrementalStateHash.ComputeRecordHash(record, seed: 0);
+    }
 
     private CommandResult Update(UpdateTreeCommand command, CommandContext context)
     {
