@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Ordo.Testing;
@@ -286,9 +287,17 @@ public abstract class RecoveryTests(PostgresFixture? postgres) : DatabaseTest(po
             ["a"] = CreateConnectionString(),
             ["b"] = CreateConnectionString(),
         };
-        var application = CreateApplication<TenantBilling>(new ServiceCollection(), numbering =>
+        var contexts = new ConcurrentQueue<TenantBilling>();
+        var registrations = new ServiceCollection()
+            .AddScoped<CurrentTenant>()
+            .AddScoped(services => CreateContext(services, services.GetRequiredService<CurrentTenant>().Name));
+        var application = CreateApplication<TenantBilling>(registrations, numbering =>
         {
-            numbering.UseTenants(_ => databases.Keys.ToAsyncEnumerable(), context => context.Tenant, CreateContext);
+            numbering.UseTenants(
+                _ => databases.Keys.ToAsyncEnumerable(),
+                context => context.Tenant,
+                (services, tenant) => services.GetRequiredService<CurrentTenant>().Name = tenant
+            );
             numbering
                 .For<Invoice>()
                 .UseSequence((_, context) => context.Tenant)
@@ -297,6 +306,9 @@ public abstract class RecoveryTests(PostgresFixture? postgres) : DatabaseTest(po
         Assert.Equal("a-1", await SaveAsync("a"));
         Member.Faults.FailAsUnavailable();
         Assert.Null(await SaveAsync("b"));
+
+        // A second disposal of a pooled context would hit whoever has leased it since the first.
+        Assert.Equal([1, 1, 1, 1], contexts.Select(context => context.DisposalCount));
 
         await using var reader = CreateContext(application.Services, "b");
         await RecoverAsync(application, () => reader.Set<Invoice>().AnyAsync(invoice => invoice.Number == "b-1"));
@@ -309,7 +321,9 @@ public abstract class RecoveryTests(PostgresFixture? postgres) : DatabaseTest(po
         TenantBilling CreateContext(IServiceProvider services, string tenant)
         {
             var options = UseDatabase(new DbContextOptionsBuilder(), databases[tenant]);
-            return new TenantBilling(options.UseOrdo().UseApplicationServiceProvider(services).Options, tenant);
+            var context = new TenantBilling(options.UseOrdo().UseApplicationServiceProvider(services).Options, tenant);
+            contexts.Enqueue(context);
+            return context;
         }
 
         async Task<string?> SaveAsync(string tenant)
@@ -347,9 +361,22 @@ public abstract class RecoveryTests(PostgresFixture? postgres) : DatabaseTest(po
         return Assert.Single(values);
     }
 
+    private sealed class CurrentTenant
+    {
+        public string Name { get; set; } = "";
+    }
+
     private sealed class TenantBilling(DbContextOptions options, string tenant) : DbContext(options)
     {
         public string Tenant => tenant;
+
+        public int DisposalCount { get; private set; }
+
+        public override ValueTask DisposeAsync()
+        {
+            DisposalCount++;
+            return base.DisposeAsync();
+        }
 
         protected override void OnModelCreating(ModelBuilder modelBuilder) =>
             modelBuilder.Entity<Invoice>().HasOrdoNumber(invoice => invoice.Number, invoice => invoice.IssuedOn);

@@ -1,5 +1,4 @@
 using Microsoft.EntityFrameworkCore;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace Ordo.EntityFrameworkCore;
 
@@ -38,8 +37,7 @@ public sealed class NumberingBuilder<TContext>
         }
     }
 
-    internal NumberingSettings Settings { get; } =
-        new(typeof(TContext)) { CreateContext = (services, _) => services.GetRequiredService<TContext>() };
+    internal NumberingSettings Settings { get; } = new(typeof(TContext));
 
     /// <summary>Configures the entities of one class and its subclasses.</summary>
     /// <typeparam name="TEntity">A class with <c>HasOrdoNumber</c>, or a subclass or base class of one.</typeparam>
@@ -61,22 +59,22 @@ public sealed class NumberingBuilder<TContext>
     /// <remarks>Tenants that only a query filter separates do not need this call.</remarks>
     /// <param name="listTenants">Returns all tenants. It runs in a new service scope in every poll interval.</param>
     /// <param name="getTenant">Returns the tenant of a context that saves documents.</param>
-    /// <param name="createContext">
-    /// Returns a context for a tenant, from a new service scope. The package disposes of both.
+    /// <param name="setTenant">
+    /// Sets the tenant of a new service scope. The package then gets the context from that scope.
     /// </param>
     public void UseTenants(
         Func<IServiceProvider, IAsyncEnumerable<string>> listTenants,
         Func<TContext, string> getTenant,
-        Func<IServiceProvider, string, TContext> createContext
+        Action<IServiceProvider, string> setTenant
     )
     {
         ArgumentNullException.ThrowIfNull(listTenants);
         ArgumentNullException.ThrowIfNull(getTenant);
-        ArgumentNullException.ThrowIfNull(createContext);
+        ArgumentNullException.ThrowIfNull(setTenant);
         Settings.ListTenants = listTenants;
         Settings.GetTenant = context =>
             getTenant((TContext)context)
             ?? throw new InvalidOperationException("The context has no tenant. Set it before you save a document.");
-        Settings.CreateContext = createContext;
+        Settings.SetTenant = setTenant;
     }
 }

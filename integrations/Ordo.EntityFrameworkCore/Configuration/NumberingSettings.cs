@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Ordo.EntityFrameworkCore;
 
@@ -22,7 +23,13 @@ internal sealed class NumberingSettings(Type contextType)
 
     public Func<DbContext, string> GetTenant { get; set; } = _ => "";
 
-    public required Func<IServiceProvider, string, DbContext> CreateContext { get; set; }
+    public Action<IServiceProvider, string>? SetTenant { get; set; }
+
+    public DbContext ResolveContext(IServiceProvider scopedServices, string tenant)
+    {
+        SetTenant?.Invoke(scopedServices, tenant);
+        return (DbContext)scopedServices.GetRequiredService(contextType);
+    }
 
     /// <summary>Returns the rule of an entity's class, completed by the rules of its base classes.</summary>
     public DocumentRule GetRule(object entity) => _inheritedRules.GetOrAdd(entity.GetType(), CombineRules);

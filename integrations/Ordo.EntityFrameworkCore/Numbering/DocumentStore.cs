@@ -27,7 +27,7 @@ internal sealed class DocumentStore(
 
     public string Tenant => tenant;
 
-    public DbContext Context => _context ??= settings.CreateContext(scope.ServiceProvider, tenant);
+    public DbContext Context => _context ??= settings.ResolveContext(scope.ServiceProvider, tenant);
 
     /// <summary>Receives each document that an update has covered, after the commit.</summary>
     public Action<Guid, RowChange>? OnUpdated { get; set; }
@@ -115,16 +115,8 @@ internal sealed class DocumentStore(
         }
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        await using (scope.ConfigureAwait(false))
-        {
-            if (_context is not null)
-            {
-                await _context.DisposeAsync().ConfigureAwait(false);
-            }
-        }
-    }
+    /// <summary>The scope owns the context. A second disposal would reset a pooled one for its next user.</summary>
+    public ValueTask DisposeAsync() => scope.DisposeAsync();
 
     private async Task<List<DocumentEntry>> CommitAsync(
         List<DocumentEntry> documents,
