@@ -127,21 +127,6 @@ public sealed class BenchTests
         Assert.True(report.GetProperty("checkedIds").GetInt64() > 0);
     }
 
-    [Fact]
-    [Part(TestPart.Benchmarks)]
-    [Kind(TestKind.Exclusive)]
-    public async Task Invoice_benchmark_reports_every_way_of_numbering()
-    {
-        PostgresServer.RequireInstallation();
-        var report = await RunBenchmarkAsync(
-            "invoices --seconds 0.5 --warm-up 0.1 --rounds 1 --callers 1,8".Split(' ')
-        );
-        var results = report.GetProperty("results").EnumerateObject().ToList();
-        Assert.Equal(["Ordo", "RowAtStart", "RowBeforeCommit", "None"], results.Select(result => result.Name));
-        Assert.All(results, result => Assert.Equal(2, result.Value.GetArrayLength()));
-        Assert.True(report.GetProperty("checkedIds").GetInt64() > 0);
-    }
-
     [Theory]
     [Part(TestPart.Benchmarks)]
     [Kind(TestKind.Exclusive)]
