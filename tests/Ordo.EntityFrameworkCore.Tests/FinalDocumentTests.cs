@@ -99,6 +99,19 @@ public abstract class FinalDocumentTests(PostgresFixture? postgres) : DatabaseTe
     }
 
     [Fact]
+    public async Task Stale_retry_does_not_move_a_document_back_to_its_old_tenant()
+    {
+        await using var context = App.CreateContext();
+        var stale = context.Add(new Invoice { Tenant = "old" }).Entity;
+        await context.SaveChangesAsync();
+        await EditAsync(stale, invoice => invoice.Tenant = "new");
+
+        context.RetryNumbering(stale);
+
+        await Assert.ThrowsAsync<DbUpdateConcurrencyException>(() => context.SaveChangesAsync());
+    }
+
+    [Fact]
     public async Task Retry_applies_a_corrected_rule_to_a_pending_document()
     {
         await CreateApplication(numbering => numbering.For<Invoice>().UseSequence("mistyped")).SaveAsync(new Invoice());

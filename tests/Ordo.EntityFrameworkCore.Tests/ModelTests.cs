@@ -127,6 +127,35 @@ public abstract class ModelTests(PostgresFixture? postgres) : DatabaseTest(postg
     }
 
     [Fact]
+    public async Task Entity_that_lacks_an_owned_value_from_the_callback_cannot_overwrite_it()
+    {
+        var shop = CreateShop(
+            model =>
+            {
+                AddReceipts(model).OwnsOne(receipt => receipt.Approval);
+                model.Entity<Receipt>().Property(receipt => receipt.Version).IsConcurrencyToken();
+            },
+            numbering =>
+                numbering
+                    .For<Receipt>()
+                    .OnNumbered(
+                        (receipt, _, _) =>
+                        {
+                            receipt.Approval!.Count++;
+                            receipt.Version++;
+                            return Task.CompletedTask;
+                        }
+                    )
+        );
+        var saved = await shop.SaveAsync(new Receipt { Approval = new Approval() });
+        await using var context = shop.CreateContext();
+
+        context.Update(saved);
+
+        await Assert.ThrowsAsync<DbUpdateConcurrencyException>(() => context.SaveChangesAsync());
+    }
+
+    [Fact]
     public async Task Two_context_types_in_one_host_have_their_own_rules()
     {
         var database = CreateConnectionString();

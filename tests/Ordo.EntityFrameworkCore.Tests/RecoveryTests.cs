@@ -30,7 +30,8 @@ public abstract class RecoveryTests(PostgresFixture? postgres) : DatabaseTest(po
     {
         var first = Member.Faults.PauseNextCall();
         var impatient = CreateApplication(numbering => numbering.MaxWait = TimeSpan.FromMilliseconds(1));
-        Assert.Null((await impatient.SaveAsync(new Invoice())).Number);
+        var late = await impatient.SaveAsync(new Invoice());
+        Assert.Null(late.Number);
         await first.WhenPaused;
 
         var second = Member.Faults.PauseNextCall();
@@ -43,6 +44,7 @@ public abstract class RecoveryTests(PostgresFixture? postgres) : DatabaseTest(po
         Assert.Equal(1, await save);
 
         Member.Faults.Reset();
+        Assert.Equal("2026-1", await context.WaitForNumberAsync(late));
         Assert.Equal("2027-1", await context.WaitForNumberAsync(invoice));
     }
 
@@ -80,6 +82,53 @@ public abstract class RecoveryTests(PostgresFixture? postgres) : DatabaseTest(po
     }
 
     [Fact]
+    public async Task New_document_does_not_move_the_date_of_one_whose_request_is_under_way()
+    {
+        await Member
+            .Client.GetSequence("dated")
+            .CreateAsync(new NumberFormat("{yyyy}-{id}") { IsChronological = true });
+        var call = Member.Faults.PauseNextCall();
+        var earlier = App.SaveAsync(new Invoice { Tenant = "dated" });
+        await call.WhenPaused;
+
+        await App.SaveAsync(new Invoice { Tenant = "dated", IssuedOn = NextYear });
+        call.Resume();
+
+        Assert.Equal("2026-1", (await earlier).Number);
+        await AssertNumbersAsync("2026-1", "2027-2");
+    }
+
+    [Fact]
+    public async Task Callback_can_add_a_document_without_occupying_its_worker()
+    {
+        var application = CreateApplication(numbering =>
+        {
+            numbering.MaxWait = TimeSpan.FromMinutes(10);
+            numbering
+                .For<Invoice>()
+                .OnNumbered(
+                    async (invoice, context, token) =>
+                        await context.AddAsync<object>(invoice.Id < 5 ? new Invoice() : new Note("last"), token)
+                );
+        });
+
+        await application.SaveAsync(new Invoice()).WaitAsync(Eventually.DefaultTimeout);
+
+        await Eventually.TrueAsync("the fifth invoice has its number", async () => await ReadNotesAsync() is ["last"]);
+    }
+
+    [Fact]
+    public async Task Sequence_that_was_removed_in_use_is_checked_again()
+    {
+        await App.SaveAsync(new Invoice());
+        await Sequence.ArchiveAsync((await Sequence.ReadRegisterAsync().FirstAsync()).Position);
+        await Sequence.RemoveAsync();
+        await App.SaveAsync(new Invoice());
+
+        await AssertStatusAsync(await App.SaveAsync(new Invoice()), NumberState.Pending, "database has numbers");
+    }
+
+    [Fact]
     public async Task Failing_callback_keeps_only_its_own_document_pending()
     {
         var faulty = CreateApplication(numbering =>
@@ -89,7 +138,7 @@ public abstract class RecoveryTests(PostgresFixture? postgres) : DatabaseTest(po
                     async (invoice, context, token) =>
                     {
                         await AddNoteAsync(invoice, context, token);
-                        await context.SaveChangesAsync(token);
+                        await context.SaveChangesAsync(CancellationToken.None);
                         ArgumentException.ThrowIfNullOrEmpty(invoice.Customer);
                     }
                 )
@@ -151,6 +200,11 @@ public abstract class RecoveryTests(PostgresFixture? postgres) : DatabaseTest(po
 
         Assert.Equal("202701-1", inNewYear.Number);
         await AssertStatusAsync(inUsedYear, NumberState.Pending, "would issue 202612-1");
+
+        // The blocked counter does not hold up the recovery of the other one.
+        empty.Faults.DropResponses();
+        await application.SaveAsync(new Invoice { Tenant = "monthly", IssuedOn = NextYear });
+        await RecoverAsync(application, () => context.Invoices.AnyAsync(invoice => invoice.Number == "202701-2"));
     }
 
     [Theory]

@@ -135,6 +135,26 @@ public sealed class TransactionTests(PostgresFixture postgres) : DatabaseTest(po
     }
 
     [Fact]
+    public async Task Callback_that_hides_an_SQL_error_does_not_look_like_a_stored_number()
+    {
+        var application = CreateApplication(numbering =>
+            numbering
+                .For<Invoice>()
+                .OnNumbered(
+                    (_, context, token) =>
+                        Assert.ThrowsAsync<PostgresException>(() =>
+                            context.Database.ExecuteSqlRawAsync("SELECT 1 / 0", token)
+                        )
+                )
+        );
+
+        var invoice = await application.SaveAsync(new Invoice());
+
+        Assert.Null(invoice.Number);
+        await AssertStatusAsync(invoice, NumberState.Pending, "aborted");
+    }
+
+    [Fact]
     public async Task Commit_that_the_database_rejects_keeps_its_error()
     {
         await using var context = App.CreateContext();

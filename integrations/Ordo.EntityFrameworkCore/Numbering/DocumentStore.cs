@@ -23,11 +23,12 @@ internal sealed class DocumentStore(
     private static readonly TimeSpan CallbackTimeout = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<Guid, DocumentEntry> _loaded = [];
+    private readonly HashSet<object> _editedByCallbacks = new(ReferenceEqualityComparer.Instance);
     private DbContext? _context;
 
     public string Tenant => tenant;
 
-    public DbContext Context => _context ??= settings.ResolveContext(scope.ServiceProvider, tenant);
+    public DbContext Context => _context ??= ResolveContext();
 
     /// <summary>Receives each document that an update has covered, after the commit.</summary>
     public Action<Guid, RowChange>? OnUpdated { get; set; }
@@ -96,10 +97,10 @@ internal sealed class DocumentStore(
                     .ConfigureAwait(false);
                 foreach (var document in updated)
                 {
-                    OnUpdated?.Invoke(
-                        document.Key,
-                        new RowChange(earlierValues[document.Key], RowChange.Capture(document))
-                    );
+                    var isComplete =
+                        !_editedByCallbacks.Contains(document.Entry.Entity) || RowChange.CanCaptureAll(document);
+                    var change = new RowChange(earlierValues[document.Key], RowChange.Capture(document), isComplete);
+                    OnUpdated?.Invoke(document.Key, change);
                 }
 
                 return updated.ConvertAll(document => document.Current);
@@ -157,6 +158,10 @@ internal sealed class DocumentStore(
             {
                 await RunCallbackAsync(document.Entry.Entity, cancellationToken).ConfigureAwait(false);
             }
+
+            // If a callback has caught an SQL error, PostgreSQL silently turns the commit into a rollback. A query
+            // fails instead.
+            await Context.AnyRecordAsync(row => row.Key == keys[0], cancellationToken).ConfigureAwait(false);
         }
 
         await transaction.CommitAsync(cancellationToken).ConfigureAwait(false);
@@ -168,13 +173,13 @@ internal sealed class DocumentStore(
     {
         using var timeout = new CancellationTokenSource(CallbackTimeout, clock);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
-
-        // Any failure rolls back the whole transaction, so a savepoint would only cost two round trips.
-        Context.Database.AutoSavepointsEnabled = false;
+        Context.Database.AutoSavepointsEnabled = true;
         await settings.GetRule(entity).OnNumbered!(entity, Context, linked.Token).ConfigureAwait(false);
         Context.ChangeTracker.DetectChanges();
         if (Context.ChangeTracker.HasChanges())
         {
+            // A failure rolls back the whole transaction, so a savepoint would only cost round trips.
+            Context.Database.AutoSavepointsEnabled = false;
             await Context.SaveChangesAsync(cancellationToken).ConfigureAwait(false);
         }
     }
@@ -190,9 +195,18 @@ internal sealed class DocumentStore(
         Context.ChangeTracker.AcceptAllChanges();
     }
 
+    private DbContext ResolveContext()
+    {
+        var context = settings.ResolveContext(scope.ServiceProvider, tenant);
+        context.SavingChanges += (_, _) =>
+            _editedByCallbacks.UnionWith(ChangedDocuments.Find(context).Select(document => document.Entry.Entity));
+        return context;
+    }
+
     private void Clear()
     {
         _loaded.Clear();
+        _editedByCallbacks.Clear();
         _context?.ChangeTracker.Clear();
     }
 

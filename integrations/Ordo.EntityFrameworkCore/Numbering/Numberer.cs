@@ -61,7 +61,7 @@ internal sealed partial class Numberer(
 
     /// <summary>Numbers the overdue documents of a sequence. The task never fails.</summary>
     public Task NumberOverdueAsync(string tenant, string sequence) =>
-        RunInBackgroundAsync(tenant, store => CreateRun(store).NumberOverdueAsync(sequence, before: long.MaxValue));
+        RunInBackgroundAsync(tenant, store => CreateRun(store).NumberOverdueAsync(sequence));
 
     /// <summary>Returns whether another connection sees a submission, which proves that it was committed.</summary>
     /// <remarks>False proves nothing, because the database may be down, or the commit may still be running.</remarks>
@@ -108,6 +108,7 @@ internal sealed partial class Numberer(
 
         async Task RunAsync()
         {
+            CommitWait.DisableInCurrentFlow();
             try
             {
                 var store = OpenStore(tenant);

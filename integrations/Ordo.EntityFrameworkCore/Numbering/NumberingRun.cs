@@ -1,3 +1,5 @@
+using System.Linq.Expressions;
+using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.Logging;
 using Ordo.Client;
 
@@ -13,6 +15,8 @@ internal sealed partial class NumberingRun(
 {
     public const int BatchSize = 200;
 
+    private const string StoreFailurePrefix = "Failed to store the number";
+
     /// <summary>
     /// How long a document is left to the process that committed it. This only avoids duplicate work, so safety does
     /// not depend on clocks.
@@ -21,6 +25,9 @@ internal sealed partial class NumberingRun(
 
     /// <summary>Why each of these sequences has failed. This run sends no more requests to them.</summary>
     private readonly Dictionary<string, string> _blockedSequences = new(StringComparer.Ordinal);
+
+    /// <summary>The same for single counters. The rest of their sequence continues.</summary>
+    private readonly Dictionary<(string? Sequence, string? Series, DateOnly? Date), string> _blockedCounters = [];
 
     /// <summary>Sends the requests that the commits have counted. No commit may be passed twice.</summary>
     public async Task NumberCommitsAsync(IReadOnlyList<QueuedCommit> commits)
@@ -35,12 +42,11 @@ internal sealed partial class NumberingRun(
             }
 
             await PrepareSequencesAsync(records).ConfigureAwait(false);
-            foreach (var sequence in records.GroupBy(record => record.Sequence!, record => record.Timestamp))
+            foreach (var sequence in records.GroupBy(record => record.Sequence!, record => record.Date))
             {
-                // A chronological sequence would move the dates of any older documents that these overtake.
                 if (numberer.Sequences.IsChronological(sequence.Key))
                 {
-                    await NumberOverdueAsync(sequence.Key, before: sequence.Min()).ConfigureAwait(false);
+                    await NumberEarlierDatesAsync(sequence.Key, sequence.Min()).ConfigureAwait(false);
                 }
             }
 
@@ -48,19 +54,15 @@ internal sealed partial class NumberingRun(
         }
     }
 
-    /// <summary>Tries each overdue document of a sequence once, oldest first, until the sequence fails.</summary>
-    /// <param name="before">Documents with this timestamp or a later one are left out.</param>
-    public async Task NumberOverdueAsync(string sequence, long before)
+    /// <summary>Retries the documents of a sequence that have failed, or that their process has left behind.</summary>
+    public Task NumberOverdueAsync(string sequence)
     {
-        List<NumberingRecord> newestTried = [];
-        while (
-            !_blockedSequences.ContainsKey(sequence)
-            && await FindOverdueAsync(sequence, newestTried, before).ConfigureAwait(false) is [.., var last] overdue
-        )
-        {
-            await RetryAsync(overdue).ConfigureAwait(false);
-            newestTried = [.. newestTried.Concat(overdue).Where(record => record.Timestamp == last.Timestamp)];
-        }
+        // A timestamp far in the future comes from a wrong clock, and must not hide its document.
+        var now = numberer.Timestamps.Now;
+        var (earliest, latest) = (now - TakeoverDelay, now + TakeoverDelay);
+        return RetryPendingAsync(sequence, row =>
+            row.Error != null || row.Timestamp < earliest || row.Timestamp > latest
+        );
     }
 
     private static List<Guid> GetKeys(IEnumerable<NumberingRecord> records) =>
@@ -80,27 +82,44 @@ internal sealed partial class NumberingRun(
         };
     }
 
+    /// <summary>
+    /// A chronological sequence would move the date of a document that a later date overtakes. Such documents go first,
+    /// even if another run is working on them, unless their numbers are known to be issued.
+    /// </summary>
+    private Task NumberEarlierDatesAsync(string sequence, DateOnly? date) =>
+        RetryPendingAsync(sequence, row =>
+            row.Date < date && !EF.Functions.Like(row.Error ?? "", StoreFailurePrefix + "%")
+        );
+
+    /// <summary>Tries each matching document once, in the order of submission, until the sequence fails.</summary>
+    private async Task RetryPendingAsync(string sequence, Expression<Func<NumberingRecord, bool>> filter)
+    {
+        List<NumberingRecord> newestTried = [];
+        while (
+            !_blockedSequences.ContainsKey(sequence)
+            && await ReadPageAsync(sequence, filter, newestTried).ConfigureAwait(false) is [.., var last] page
+        )
+        {
+            await RetryAsync(page.FindAll(record => FindBlockReason(record) is null)).ConfigureAwait(false);
+            newestTried = [.. newestTried.Concat(page).Where(record => record.Timestamp == last.Timestamp)];
+        }
+    }
+
     /// <param name="newestTried">The documents of the earlier pages that share the highest timestamp.</param>
-    private ValueTask<List<NumberingRecord>> FindOverdueAsync(
+    private ValueTask<List<NumberingRecord>> ReadPageAsync(
         string sequence,
-        List<NumberingRecord> newestTried,
-        long before
+        Expression<Func<NumberingRecord, bool>> filter,
+        List<NumberingRecord> newestTried
     )
     {
         // Begin with one document, so that a sequence that is still failing costs little.
         var (from, count) = newestTried is [] ? (long.MinValue, 1) : (newestTried[0].Timestamp, BatchSize);
         var triedKeys = GetKeys(newestTried);
-
-        // A timestamp far in the future comes from a wrong clock, and must not hide its document.
-        var now = numberer.Timestamps.Now;
-        var (earliest, latest) = (now - TakeoverDelay, now + TakeoverDelay);
         return store
             .Context.QueryRecordsAsync(rows =>
                 rows.Where(row => row.State == NumberState.Pending && row.Sequence == sequence)
-                    .Where(row =>
-                        row.Timestamp >= from && row.Timestamp < before && !triedKeys.Contains(row.Key!.Value)
-                    )
-                    .Where(row => row.Error != null || row.Timestamp < earliest || row.Timestamp > latest)
+                    .Where(row => row.Timestamp >= from && !triedKeys.Contains(row.Key!.Value))
+                    .Where(filter)
                     .OrderBy(row => row.Timestamp)
                     .Take(count)
             )
@@ -109,10 +128,10 @@ internal sealed partial class NumberingRun(
             .ToListAsync(cancellationToken);
     }
 
-    private async Task RetryAsync(IReadOnlyList<NumberingRecord> overdue)
+    private async Task RetryAsync(IReadOnlyList<NumberingRecord> pending)
     {
         List<NumberingRecord> counted = [];
-        await UpdateWithIsolationAsync(overdue, CountRequestsAsync, LogFailureAsync).ConfigureAwait(false);
+        await UpdateWithIsolationAsync(pending, CountRequestsAsync, LogFailureAsync).ConfigureAwait(false);
         await PrepareSequencesAsync(counted).ConfigureAwait(false);
         await RequestAndStoreAsync(counted).ConfigureAwait(false);
 
@@ -128,11 +147,17 @@ internal sealed partial class NumberingRun(
     private async Task PrepareSequencesAsync(List<NumberingRecord> records)
     {
         var distinct = records.DistinctBy(record => (record.Sequence, record.Series, record.Date));
-        foreach (var record in distinct.Where(record => !_blockedSequences.ContainsKey(record.Sequence!)))
+        foreach (var record in distinct.Where(record => FindBlockReason(record) is null))
         {
             try
             {
-                await numberer.Sequences.PrepareAsync(store, record, cancellationToken).ConfigureAwait(false);
+                var reason = await numberer
+                    .Sequences.PrepareAsync(store, record, cancellationToken)
+                    .ConfigureAwait(false);
+                if (reason is not null)
+                {
+                    _blockedCounters[(record.Sequence, record.Series, record.Date)] = reason;
+                }
             }
             catch (OrdoUnavailableException error)
             {
@@ -145,6 +170,10 @@ internal sealed partial class NumberingRun(
             }
         }
     }
+
+    private string? FindBlockReason(NumberingRecord record) =>
+        _blockedSequences.GetValueOrDefault(record.Sequence!)
+        ?? _blockedCounters.GetValueOrDefault((record.Sequence, record.Series, record.Date));
 
     /// <param name="records">Documents for each of which this run has one counted request.</param>
     private async Task RequestAndStoreAsync(List<NumberingRecord> records)
@@ -172,7 +201,7 @@ internal sealed partial class NumberingRun(
 
     private async Task<Attempt> RequestAsync(NumberingRecord record)
     {
-        var outcome = _blockedSequences.TryGetValue(record.Sequence!, out var reason)
+        var outcome = FindBlockReason(record) is { } reason
             ? new RequestOutcome.Postponed(reason)
             : await NumberRequest.SendAsync(numberer.Client, record, cancellationToken).ConfigureAwait(false);
         return new Attempt(record, outcome);
@@ -186,7 +215,12 @@ internal sealed partial class NumberingRun(
             return;
         }
 
-        _blockedSequences.TryAdd(request.Sequence!, failure.Reason);
+        if (FindBlockReason(request) is null)
+        {
+            _blockedSequences[request.Sequence!] = failure.Reason;
+            numberer.Sequences.Forget(request.Sequence!);
+        }
+
         if (failure.Reason != request.Error)
         {
             LogPostponed(logger, request.Key, request.Sequence, failure.Reason);
@@ -253,13 +287,21 @@ internal sealed partial class NumberingRun(
     private async Task RecordStoreFailureAsync(Attempt attempt, Exception error)
     {
         var number = ((RequestOutcome.Issued)attempt.Outcome).Range.FormattedNumbers[0];
-        var reason = $"Failed to store the number {number}: {error.GetBaseException().Message}";
+        var reason = $"{StoreFailurePrefix} {number}: {error.GetBaseException().Message}";
         if (reason != attempt.Request.Error)
         {
             await LogFailureAsync(attempt.Request, error).ConfigureAwait(false);
         }
 
-        await StoreAsync([attempt with { Outcome = new RequestOutcome.Unresolved(reason) }]).ConfigureAwait(false);
+        try
+        {
+            await StoreAsync([attempt with { Outcome = new RequestOutcome.Unresolved(reason) }]).ConfigureAwait(false);
+        }
+        catch (DbUpdateException failure)
+        {
+            // This row may be locked. The rest of the batch must still be stored.
+            await LogFailureAsync(attempt.Request, failure).ConfigureAwait(false);
+        }
     }
 
     private Task LogFailureAsync(NumberingRecord record, Exception error)

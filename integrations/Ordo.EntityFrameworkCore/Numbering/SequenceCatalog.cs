@@ -15,28 +15,38 @@ internal sealed class SequenceCatalog(IOrdoClient client, NumberingSettings sett
     private const int MaxCachedCounters = 100_000;
 
     private readonly ConcurrentDictionary<string, RegisterInfo> _registers = new(StringComparer.Ordinal);
-    private readonly ConcurrentDictionary<Counter, bool> _checkedCounters = new();
+
+    /// <summary>A check counts only while its register is still the cached one.</summary>
+    private readonly ConcurrentDictionary<Counter, RegisterInfo> _checkedCounters = new();
 
     /// <summary>Returns false for a sequence that has not been prepared.</summary>
     public bool IsChronological(string sequence) => _registers.GetValueOrDefault(sequence) is { IsChronological: true };
 
+    /// <summary>Makes the next use check a sequence again, because an admin may remove and recreate it.</summary>
+    public void Forget(string sequence) => _registers.TryRemove(sequence, out _);
+
     /// <summary>Prepares the sequence of a pending document.</summary>
-    /// <exception cref="InvalidOperationException">The sequence is missing, or would repeat numbers.</exception>
+    /// <returns>Null, or the reason why the counter of the document's period and series must not be used.</returns>
+    /// <exception cref="InvalidOperationException">The sequence is missing or cannot be checked.</exception>
     /// <exception cref="OrdoException">Ordo could not describe or create the sequence.</exception>
-    public async Task PrepareAsync(DocumentStore store, NumberingRecord record, CancellationToken cancellationToken)
+    public async Task<string?> PrepareAsync(
+        DocumentStore store,
+        NumberingRecord record,
+        CancellationToken cancellationToken
+    )
     {
         var name = record.Sequence!;
         if (!_registers.TryGetValue(name, out var register))
         {
             register = await GetRegisterAsync(store, record, cancellationToken).ConfigureAwait(false);
-            _registers[name] = register;
+            register = _registers.GetOrAdd(name, register);
         }
 
         var period = Period.Containing(record.Date!.Value, register);
         var counter = new Counter(store.Tenant, name, record.Series, period);
-        if (_checkedCounters.ContainsKey(counter))
+        if (ReferenceEquals(_checkedCounters.GetValueOrDefault(counter), register))
         {
-            return;
+            return null;
         }
 
         await store.Context.ThrowIfNumbersLackSequenceAsync(cancellationToken).ConfigureAwait(false);
@@ -48,15 +58,14 @@ internal sealed class SequenceCatalog(IOrdoClient client, NumberingSettings sett
             .ConfigureAwait(false);
         if (await PreviewAsync(record, cancellationToken).ConfigureAwait(false) is not { } next)
         {
-            return;
+            return null;
         }
 
         if (next.DocumentDate > period.Last)
         {
             // A chronological sequence will move the document to another counter.
-            await PrepareAsync(store, record with { Date = next.DocumentDate }, cancellationToken)
+            return await PrepareAsync(store, record with { Date = next.DocumentDate }, cancellationToken)
                 .ConfigureAwait(false);
-            return;
         }
 
         // The unique index cannot replace this check. Ordo would already have bound the key to the repeated number.
@@ -65,11 +74,9 @@ internal sealed class SequenceCatalog(IOrdoClient client, NumberingSettings sett
             || await IsBehindImportAsync(store, counter, next, cancellationToken).ConfigureAwait(false)
         )
         {
-            throw new InvalidOperationException(
-                $"The sequence '{name}' would issue {next.FormattedNumbers[0]}, but the database already has that "
-                    + "number or a later one. Connect to the original cluster, or run 'ordo seq advance' with the "
-                    + "highest number of each period and series."
-            );
+            return $"The sequence '{name}' would issue {next.FormattedNumbers[0]}, but the database already has that "
+                + "number or a later one. Connect to the original cluster, or run 'ordo seq advance' with the "
+                + "highest number of each period and series.";
         }
 
         if (_checkedCounters.Count >= MaxCachedCounters)
@@ -77,7 +84,8 @@ internal sealed class SequenceCatalog(IOrdoClient client, NumberingSettings sett
             _checkedCounters.Clear();
         }
 
-        _checkedCounters[counter] = true;
+        _checkedCounters[counter] = register;
+        return null;
     }
 
     /// <summary>Imported rows have no ID. They reveal only an unused counter, or the very same number.</summary>

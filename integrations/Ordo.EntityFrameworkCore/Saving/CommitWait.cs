@@ -9,12 +9,16 @@ namespace Ordo.EntityFrameworkCore;
 /// </remarks>
 internal sealed class CommitWait(TimeSpan limit)
 {
+    private readonly AsyncLocal<bool> _isDisabled = new();
     private long _progress;
     private volatile Stall? _stall;
 
     private long Progress => Interlocked.Read(ref _progress);
 
     private bool IsStalled => _stall is { Run.IsCompleted: false } stall && stall.Progress == Progress;
+
+    /// <summary>Keeps a worker whose callback adds a document from waiting for its own queue.</summary>
+    public void DisableInCurrentFlow() => _isDisabled.Value = true;
 
     /// <summary>Notes that a run has stored numbers.</summary>
     public void RecordProgress() => Interlocked.Increment(ref _progress);
@@ -23,7 +27,7 @@ internal sealed class CommitWait(TimeSpan limit)
     public void Wait(Task run)
     {
         var progress = Progress;
-        if (!IsStalled && !run.Wait(limit))
+        if (!_isDisabled.Value && !IsStalled && !run.Wait(limit))
         {
             _stall = new Stall(run, progress);
         }
@@ -32,7 +36,7 @@ internal sealed class CommitWait(TimeSpan limit)
     /// <summary>Cancellation ends the wait without an exception, because the transaction has committed.</summary>
     public async Task WaitAsync(Task run, CancellationToken cancellationToken)
     {
-        if (IsStalled)
+        if (_isDisabled.Value || IsStalled)
         {
             return;
         }

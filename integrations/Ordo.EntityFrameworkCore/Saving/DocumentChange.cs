@@ -30,8 +30,7 @@ internal sealed class DocumentChange(DocumentEntry document, Numberer numberer)
     /// <param name="stored">The row, or null if it does not exist. EF Core then reports a concurrency conflict.</param>
     public void UseStoredValues(PropertyValues? stored)
     {
-        // A different key means that the finalization in this context was rolled back. That must conflict too.
-        if (stored is null || (!_isAttached && document.Type.Read(stored).Key != document.Original.Key))
+        if (stored is null || (!_isAttached && ConflictsWith(document.Type.Read(stored))))
         {
             return;
         }
@@ -174,6 +173,10 @@ internal sealed class DocumentChange(DocumentEntry document, Numberer numberer)
             );
         }
     }
+
+    /// <summary>Detects a finalization that was rolled back, and a move to another sequence by someone else.</summary>
+    private bool ConflictsWith(NumberingRecord stored) =>
+        stored.Key != document.Original.Key || stored.Sequence != document.Original.Sequence;
 
     private bool IsFinal(object entity) => _rule.IsFinal?.Invoke(entity) ?? true;
 

@@ -85,7 +85,7 @@ internal sealed class SubmittedDocuments(Numberer numberer, string tenant, Func<
             .ToList();
 
         // The transaction can also have changed a row version, a computed column, or whatever the callback sets. If
-        // someone else has changed the row before it, the entity keeps its old tokens, so that its next save conflicts.
+        // the entity would still lack some change to its row, it keeps its old tokens, so that its next save conflicts.
         var wasCurrent = properties
             .Where(property => property.IsConcurrencyToken && !document.Type.IsPartOfRecord(property.Name))
             .All(token => token.GetValueComparer().Equals(GetValue(token), change.Before[token.Name]));
@@ -93,7 +93,7 @@ internal sealed class SubmittedDocuments(Numberer numberer, string tenant, Func<
         {
             var value = change.After[property.Name];
             var hasChanged = !property.GetValueComparer().Equals(change.Before[property.Name], value);
-            if (document.Type.IsPartOfRecord(property.Name) || (wasCurrent && hasChanged))
+            if (document.Type.IsPartOfRecord(property.Name) || (wasCurrent && change.IsComplete && hasChanged))
             {
                 SetValue(property, value);
             }
