@@ -67,7 +67,7 @@ internal sealed class DocumentChange(DocumentEntry document, Numberer numberer)
                 : document.Original;
         if (Entry.State == EntityState.Deleted)
         {
-            Require(saved.IsDraft, "A final document cannot be deleted. Cancel it with a credit note instead.");
+            Require(saved.IsDraft, "A final document cannot be deleted. Once it is numbered, issue a credit note.");
             return false;
         }
 
@@ -107,7 +107,7 @@ internal sealed class DocumentChange(DocumentEntry document, Numberer numberer)
         // The rules are also applied to the saved values, so that old documents stay editable if the rules change.
         Require(
             IsFinal(Entry.Entity) || !IsFinal(EntityCopy.FromOriginalValues(Entry)),
-            "A final document cannot become a draft again. Cancel it with a credit note instead."
+            "A final document cannot become a draft again. Once it is numbered, issue a credit note."
         );
         var sequence = GetSequence(Entry.Entity);
         var isRetry = _isRetryRequested && saved.Error is not null;
