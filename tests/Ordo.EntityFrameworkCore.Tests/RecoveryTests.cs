@@ -361,7 +361,7 @@ public abstract class RecoveryTests(PostgresFixture? postgres) : DatabaseTest(po
         Member.Faults.FailAsUnavailable();
         Assert.Null(await SaveAsync("b"));
 
-        // A second disposal of a pooled context would hit whoever has leased it since the first.
+        // A second disposal of a pooled context would reset it while its next user works with it.
         Assert.Equal([1, 1, 1, 1], contexts.Select(context => context.DisposalCount));
 
         await using var reader = CreateContext(application.Services, "b");

@@ -26,7 +26,7 @@ internal sealed partial class NumberingRun(
     /// <summary>Why each of these sequences has failed. This run sends no more requests to them.</summary>
     private readonly Dictionary<string, string> _blockedSequences = new(StringComparer.Ordinal);
 
-    /// <summary>The same for single counters. The rest of their sequence continues.</summary>
+    /// <summary>Why each of these counters must not be used. The rest of their sequence continues.</summary>
     private readonly Dictionary<(string? Sequence, string? Series, DateOnly? Date), string> _blockedCounters = [];
 
     /// <summary>Sends the requests that the commits have counted. No commit may be passed twice.</summary>

@@ -10,7 +10,7 @@ internal sealed class Timestamps(TimeProvider clock)
 
     public long Now => (clock.GetUtcNow() - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
 
-    /// <summary>Returns a value above the previous one, unless the clock was set back by more than a second.</summary>
+    /// <summary>Returns a value above the previous one, unless the clock moved back by more than a second.</summary>
     public long Next()
     {
         lock (_lock)
