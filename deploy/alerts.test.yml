@@ -93,6 +93,45 @@ tests:
               summary: "The quota memory of user shop in cluster ordo is 91% used. Requests that need more will soon be rejected."
               action: "Run 'ordo cluster quotas' as an admin. It shows what uses the quota, and how to free it."
 
+  - name: A failing consumer raises each alert once for all members, until it recovers
+    interval: 1m
+    input_series:
+      - { series: 'ordo_consumer_lag_age_seconds{job="ordo", instance="a", topic="orders", consumer="billing"}', values: "900x10 0x5" }
+      - { series: 'ordo_consumer_lag_age_seconds{job="ordo", instance="b", topic="orders", consumer="billing"}', values: "900x10 0x5" }
+      - { series: 'ordo_consumer_lag_age_seconds{job="ordo", instance="a", topic="orders", consumer="mailer"}', values: "600x10 0x5" }
+      - { series: 'ordo_consumer_lag_age_seconds{job="ordo", instance="stale", topic="orders", consumer="mailer"}', values: "9000x10 0x5" }
+      - { series: 'ordo_consumer_trimmed{job="ordo", instance="a", topic="orders", consumer="billing"}', values: "7x10 0x5" }
+      - { series: 'ordo_consumer_trimmed{job="ordo", instance="b", topic="orders", consumer="billing"}', values: "7x10 0x5" }
+      - { series: 'ordo_consumer_trimmed{job="ordo", instance="a", topic="orders", consumer="mailer"}', values: "0x10 0x5" }
+      - { series: 'ordo_consumer_dead_letters{job="ordo", instance="a", topic="orders", consumer="billing"}', values: "2x10 0x5" }
+      - { series: 'ordo_consumer_dead_letters{job="ordo", instance="b", topic="orders", consumer="billing"}', values: "2x10 0x5" }
+      - { series: 'ordo_consumer_dead_letters{job="ordo", instance="a", topic="orders", consumer="mailer"}', values: "0x10 0x5" }
+    alert_rule_test:
+      - alertname: OrdoConsumerLagging
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { job: ordo, topic: orders, consumer: billing, severity: ticket }
+            exp_annotations:
+              summary: "A consumer in cluster ordo is 15m 0s behind."
+              action: "Find it with 'ordo consumer list', and see its last error with 'ordo consumer get TOPIC CONSUMER'."
+      - { alertname: OrdoConsumerLagging, eval_time: 12m }
+      - alertname: OrdoConsumerBlocked
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { job: ordo, topic: orders, consumer: billing, severity: ticket }
+            exp_annotations:
+              summary: "A consumer in cluster ordo is blocked by 7 trimmed messages."
+              action: "Find it with 'ordo consumer list'. To accept the loss, run 'ordo consumer update TOPIC CONSUMER --from oldest'."
+      - { alertname: OrdoConsumerBlocked, eval_time: 12m }
+      - alertname: OrdoConsumerHasDeadLetters
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { job: ordo, topic: orders, consumer: billing, severity: ticket }
+            exp_annotations:
+              summary: "A consumer in cluster ordo has 2 dead letters."
+              action: "Find it with 'ordo consumer list', read the errors in the console, and fix the handler. Then run 'ordo consumer replay TOPIC CONSUMER'."
+      - { alertname: OrdoConsumerHasDeadLetters, eval_time: 12m }
+
   - name: Mixed versions raise an alert after one day
     interval: 4m
     input_series:

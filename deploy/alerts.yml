@@ -91,6 +91,39 @@ groups:
           summary: "{{ $labels.instance }} reports that member {{ $labels.member }} of {{ $labels.job }} lags by over 10 s."
           action: "Check the member's disk and network. Its data is stale, and writes may stall if another member fails."
 
+      # All members report the same consumers. Taking the minimum ignores a stale member, whose lag age keeps rising.
+      - alert: OrdoConsumerLagging
+        expr: min by (job, topic, consumer) (ordo_consumer_lag_age_seconds) > 600
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: >-
+            A consumer in cluster {{ $labels.job }} is {{ $value | humanizeDuration }} behind.
+          action: >-
+            Find it with 'ordo consumer list', and see its last error with 'ordo consumer get TOPIC CONSUMER'.
+
+      - alert: OrdoConsumerBlocked
+        expr: max by (job, topic, consumer) (ordo_consumer_trimmed) > 0
+        for: 1m
+        labels: { severity: ticket }
+        annotations:
+          summary: >-
+            A consumer in cluster {{ $labels.job }} is blocked by {{ $value }} trimmed messages.
+          action: >-
+            Find it with 'ordo consumer list'.
+            To accept the loss, run 'ordo consumer update TOPIC CONSUMER --from oldest'.
+
+      - alert: OrdoConsumerHasDeadLetters
+        expr: max by (job, topic, consumer) (ordo_consumer_dead_letters) > 0
+        for: 1m
+        labels: { severity: ticket }
+        annotations:
+          summary: >-
+            A consumer in cluster {{ $labels.job }} has {{ $value }} dead letters.
+          action: >-
+            Find it with 'ordo consumer list', read the errors in the console, and fix the handler.
+            Then run 'ordo consumer replay TOPIC CONSUMER'.
+
       # All members report the same quotas. This series keeps its history when a member is replaced.
       - record: job:ordo_quota_used_percent:max
         expr: max by (job, quota, user) (ordo_quota_used_percent)

@@ -10,6 +10,8 @@
   href: entity-framework-core.md
 - name: Locks and leader election
   href: locks.md
+- name: Consumers
+  href: consumers.md
 - name: The tree
   href: tree.md
 - name: Embedding a member

@@ -30,6 +30,7 @@ internal static class CommandCatalog
             new(Data, "next", NextIdsCliCommand.Create, client),
             new(Data, "seq", SeqCommand.Create, client),
             new(Data, "topic", TopicCommand.Create, client),
+            new(Data, "consumer", ConsumerCliCommand.Create, client),
             new(Data, "lock", LockCliCommand.Create, client),
             new(Data, "locks", LocksCommand.Create, client),
             new(Data, "lease", LeaseCliCommand.Create, client),

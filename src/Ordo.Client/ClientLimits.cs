@@ -14,6 +14,13 @@ internal static class ClientLimits
     /// <summary>The size limit of a gRPC request, minus space for the client session.</summary>
     public const int MaxTreeUpdateBytes = (1024 * 1024) - 64;
 
+    /// <summary>The maximum <see cref="GetHeadersSize"/> of one message.</summary>
+    public const int MaxHeadersBytes = 8 * 1024;
+
+    /// <summary>The maximum size of the data, content types and headers of a batch.</summary>
+    public const int MaxBatchBytes = 1_010_000;
+
+    private const int HeaderOverheadBytes = 32;
     private const int MaxFormattedNumbersPerRequest = 1000;
     private const int MaxMessagesPerBatch = 1000;
     private const int MaxMessageBytes = 1_000_000;
@@ -32,6 +39,7 @@ internal static class ClientLimits
     private static readonly DateOnly MaxDocumentDate = new(2099, 12, 31);
     private static readonly TimeSpan MinLeaseTtl = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxLeaseTtl = TimeSpan.FromHours(1);
+    private static readonly TimeSpan MaxHoldAtLeast = TimeSpan.FromDays(30);
     private static readonly TimeSpan MinKeyRetention = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxKeyRetention = TimeSpan.FromDays(30);
 
@@ -85,6 +93,14 @@ internal static class ClientLimits
             throw new ArgumentOutOfRangeException(
                 nameof(options),
                 $"Invalid TTL of {options.Ttl.TotalSeconds} s. Use 1 second to 1 hour."
+            );
+        }
+
+        if (options.HoldAtLeast < TimeSpan.Zero || options.HoldAtLeast > MaxHoldAtLeast)
+        {
+            throw new ArgumentOutOfRangeException(
+                nameof(options),
+                $"Invalid HoldAtLeast {options.HoldAtLeast}. Use 0 to 30 days."
             );
         }
 
@@ -179,8 +195,33 @@ internal static class ClientLimits
         }
     }
 
-    public static void CheckMessage(ReadOnlyMemory<byte> data, string contentType)
+    public static long GetHeadersSize(IReadOnlyDictionary<string, string>? headers) =>
+        headers?.Sum(static header =>
+            (long)HeaderOverheadBytes + header.Key.Length + System.Text.Encoding.UTF8.GetByteCount(header.Value)
+        )
+        ?? 0;
+
+    public static long GetMessageSize(NewMessage message) =>
+        message.Data.Length + message.ContentType.Length + GetHeadersSize(message.Headers);
+
+    public static void CheckPage(int maxCount, TimeSpan wait)
     {
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(maxCount);
+        ArgumentOutOfRangeException.ThrowIfLessThan(wait, TimeSpan.Zero);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(wait, TimeSpan.FromMinutes(5));
+    }
+
+    public static void CheckMessage(
+        ReadOnlyMemory<byte> data,
+        string contentType,
+        IReadOnlyDictionary<string, string>? headers
+    )
+    {
+        if (headers is not null)
+        {
+            CheckHeaders(headers);
+        }
+
         if (
             contentType is null or { Length: > MaxContentTypeLength }
             || contentType.AsSpan().ContainsAnyExceptInRange(' ', '~')
@@ -216,14 +257,14 @@ internal static class ClientLimits
         var bytes = 0L;
         foreach (var message in messages)
         {
-            CheckMessage(message.Data, message.ContentType);
-            bytes += message.Data.Length;
+            CheckMessage(message.Data, message.ContentType, message.Headers);
+            bytes += GetMessageSize(message);
         }
 
-        if (bytes > MaxMessageBytes)
+        if (bytes > MaxBatchBytes)
         {
             throw new ArgumentException(
-                $"The batch is too large ({bytes} bytes). Publish at most {MaxMessageBytes} bytes at a time.",
+                $"The batch is too large ({bytes} bytes). Publish at most {MaxBatchBytes} bytes at a time.",
                 nameof(messages)
             );
         }
@@ -268,6 +309,27 @@ internal static class ClientLimits
             throw new ArgumentException(
                 $"The checkpoint is too large ({state.Length} bytes). Save at most {MaxCheckpointBytes} bytes.",
                 nameof(state)
+            );
+        }
+    }
+
+    private static void CheckHeaders(IReadOnlyDictionary<string, string> headers)
+    {
+        foreach (var (name, value) in headers)
+        {
+            CheckName(name, "header");
+            if (value is null)
+            {
+                throw new ArgumentException($"The header '{name}' is null. Omit it, or set a value.", nameof(headers));
+            }
+        }
+
+        if (GetHeadersSize(headers) is > MaxHeadersBytes and var size)
+        {
+            throw new ArgumentException(
+                $"The headers are too large ({size} bytes). Use at most {MaxHeadersBytes} bytes, counting "
+                    + $"{HeaderOverheadBytes} bytes for each header besides its name and value.",
+                nameof(headers)
             );
         }
     }

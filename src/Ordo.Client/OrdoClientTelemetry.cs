@@ -84,6 +84,14 @@ public static class OrdoClientTelemetry
         }
     }
 
+    /// <summary>Starts the activity in which a handler runs, as a child of the publisher's activity.</summary>
+    internal static Activity? StartProcessing(TopicMessage message, string topic, string consumer) =>
+        ActivitySource
+            .StartActivity("ordo.process", ActivityKind.Consumer, message.TraceContext)
+            ?.SetTag("ordo.topic", topic)
+            .SetTag("ordo.consumer", consumer)
+            .SetTag("ordo.offset", message.Offset);
+
     internal static void RecordRetries(int requests)
     {
         if (requests > 0)

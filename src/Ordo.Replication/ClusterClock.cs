@@ -25,10 +25,17 @@ internal sealed class ClusterClock
     /// a quorum has already synchronized its estimates with an earlier leader.
     /// </summary>
     private static readonly TimeSpan TimeReportTimeout = TimeSpan.FromMilliseconds(300);
+
+    /// <summary>Members report twice a second, so this tolerates one lost report.</summary>
+    private static readonly TimeSpan MaxReportAge = TimeSpan.FromMilliseconds(1200);
+
     private const long CheckpointIntervalMs = 1000;
 
     private readonly MemberId _selfId;
     private readonly Dictionary<MemberId, ClusterTimeReport> _timeReportsByMember = [];
+    private readonly Dictionary<MemberId, Instant> _reportedAtByMember = [];
+    private Instant _quorumReportedAt = Instant.DistantPast;
+    private bool _isOnlyVoter;
     private ClusterTimeCheckpoint _checkpoint;
     private long _baseClusterTimeMs;
     private Instant _baseInstant;
@@ -58,6 +65,14 @@ internal sealed class ClusterClock
     /// </summary>
     public long QuorumTimeMs { get; private set; }
 
+    /// <summary>Returns whether the leader may stamp commands with <see cref="QuorumTimeMs"/>.</summary>
+    /// <remarks>
+    /// After a pause, the time is outdated until a quorum has reported again, and then jumps forward. A lock's
+    /// reservation that began with the outdated time would end too early.
+    /// </remarks>
+    public bool IsQuorumTimeCurrent(Instant now) =>
+        QuorumTimeMs > 0 && (_isOnlyVoter || now < _quorumReportedAt + MaxReportAge);
+
     /// <summary>Discards the members' time estimates, because the leader or the term has changed.</summary>
     public void OnLeaderChanged()
     {
@@ -65,6 +80,7 @@ internal sealed class ClusterClock
         _isSyncedWithCurrentLeader = false;
         _leaderSince = Instant.DistantFuture;
         _timeReportsByMember.Clear();
+        _reportedAtByMember.Clear();
     }
 
     public ClusterTimeReport CreateTimeReportToSend(StepTime time, bool isLeader) =>
@@ -80,6 +96,7 @@ internal sealed class ClusterClock
         if (report.IsConfirmedByLeader || !_isSyncedWithCurrentLeader)
         {
             _timeReportsByMember[from] = report;
+            _reportedAtByMember[from] = time.Now;
         }
 
         if (isFromLeader && !_isSyncedWithCurrentLeader && report.IsConfirmedByLeader)
@@ -98,7 +115,8 @@ internal sealed class ClusterClock
     /// </param>
     public void UpdateQuorumTime(long appliedTimeMs, VoterSet voters, bool isQuorumAMinority, StepTime time)
     {
-        if (_isSyncedWithCurrentLeader && !_hasNewTimeReport && voters.Count > 1)
+        _isOnlyVoter = voters.Count == 1;
+        if (_isSyncedWithCurrentLeader && !_hasNewTimeReport && !_isOnlyVoter)
         {
             return; // The time is recomputed only when a peer has sent a new report.
         }
@@ -106,14 +124,18 @@ internal sealed class ClusterClock
         _hasNewTimeReport = false;
         _leaderSince = Instant.Min(_leaderSince, time.Now);
         _timeReportsByMember[_selfId] = CreateLocalReport(time);
+        _reportedAtByMember[_selfId] = time.Now;
         var reports = new ClusterTimeReport[voters.Count];
         var times = new long[voters.Count];
+        Span<long> reportedAt = stackalloc long[voters.Count];
         for (var index = 0; index < reports.Length; index++)
         {
             reports[index] = _timeReportsByMember.GetValueOrDefault(voters[index]);
             times[index] = reports[index].ClusterTimeMs;
+            reportedAt[index] = _reportedAtByMember.GetValueOrDefault(voters[index], Instant.DistantPast).Microseconds;
         }
 
+        _quorumReportedAt = new Instant(voters.ComputeQuorumIndex(reportedAt));
         var quorumTimeMs = voters.ComputeQuorumIndex(times);
         var isWaiting = time.Now - _leaderSince < TimeReportTimeout;
         if (

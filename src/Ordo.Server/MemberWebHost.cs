@@ -217,7 +217,7 @@ internal sealed class MemberWebHost(
         UnmatchedRouteMiddleware.Use(app);
         RestRoute.Use(app);
         RestApi.MapEndpoints(app);
-        MetricsEndpoint.Map(app, host.Metrics.Features);
+        MetricsEndpoint.Map(app, host.Metrics);
         ConsoleFiles.MapEndpoints(app);
         GrpcServiceRegistration.MapEndpoints(app);
     }

@@ -202,12 +202,12 @@ public enum CommandStatus
     /// <summary>The consumer does not exist.</summary>
     ConsumerNotFound = 83,
 
-    /// <summary>The offset is beyond the end of the topic. The payload is <see cref="NextTopicOffset"/>.</summary>
+    /// <summary>The offset is beyond the end of the topic. The payload is <see cref="NearestOffset"/>.</summary>
     OffsetBeyondEnd = 84,
 
     /// <summary>
     /// The publisher required its messages to start at a specific offset, but the topic's next offset is different. The
-    /// payload is <see cref="NextTopicOffset"/>.
+    /// payload is <see cref="NearestOffset"/>.
     /// </summary>
     OffsetMismatch = 85,
 
@@ -225,6 +225,18 @@ public enum CommandStatus
 
     /// <summary>The uploaded parts exceed the maximum size or number of parts of a checkpoint.</summary>
     CheckpointTooLarge = 89,
+
+    /// <summary>The messages at the offset were trimmed. The payload is <see cref="NearestOffset"/>.</summary>
+    OffsetTrimmed = 90,
+
+    /// <summary>The consumer was moved, recreated or restored after the message was fetched.</summary>
+    ConsumerMoved = 91,
+
+    /// <summary>The consumer has no dead letters to replay.</summary>
+    NoDeadLetters = 92,
+
+    /// <summary>The consumer has not finished its previous replay.</summary>
+    ReplayInProgress = 93,
 
     /// <summary>The lease does not exist, has ended, or belongs to another user.</summary>
     LeaseNotFound = 96,

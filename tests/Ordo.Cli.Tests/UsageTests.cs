@@ -42,9 +42,16 @@ public sealed class UsageTests
             "topic rm",
             "topic publish",
             "topic read",
-            "topic move",
             "topic skip",
             "topic trim",
+            "consumer",
+            "consumer create",
+            "consumer get",
+            "consumer list",
+            "consumer update",
+            "consumer delete",
+            "consumer ack",
+            "consumer replay",
             "lock",
             "locks",
             "lease",
@@ -91,6 +98,8 @@ public sealed class UsageTests
     [InlineData("Unknown option '--jsno'", "topic", "publish", "news", "--jsno")]
     [InlineData("Unknown option '--jsno'", "backup", "--jsno")]
     [InlineData("Unknown option '--nowait'", "lock", "job", "--nowait", "--", "true")]
+    [InlineData("--since must be a time", "topic", "read", "news", "--since", "yesterday")]
+    [InlineData("--hold-at-least must be", "lock", "job", "--hold-at-least", "31d", "--", "true")]
     [InlineData("--ttl must be 1 second to 1 hour", "lock", "job", "--ttl", "2h", "--", "true")]
     [InlineData("--limit must be 1 to 1000", "lock", "job", "--limit", "0", "--", "true")]
     [InlineData("either the formatted number or --id", "seq", "void", "a", "--reason", "x")]

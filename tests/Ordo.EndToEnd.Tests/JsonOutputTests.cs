@@ -15,7 +15,8 @@ public sealed class JsonOutputTests
         await cluster.RunOrdoAndGetOutputAsync("seq", "void", "a", "--id", "1", "--reason", "a \"jam\" in Zürich");
         await cluster.RunOrdoAndGetOutputAsync("seq", "close", "a", "2026");
         await cluster.RunOrdoAndGetOutputAsync("topic", "publish", "news", "text");
-        await cluster.RunOrdoAndGetOutputAsync("topic", "move", "news", "mailer", "1");
+        await cluster.RunOrdoAndGetOutputAsync("consumer", "create", "news", "mailer", "--from", "end");
+        await cluster.RunOrdoAndGetOutputAsync("lock", "nightly", "--hold-at-least", "1h", "--", "true");
         await cluster.RunOrdoAndGetOutputAsync("tree", "create", "/app/color", "--parents");
         var cli = new LockCli(cluster.WorkingDirectory, cluster.GetMemberClient(1).ApiAddress);
         await using var first = cli.StartLocked();
@@ -28,7 +29,10 @@ public sealed class JsonOutputTests
         await AssertSameAsync("v1/cluster/settings", "cluster", "settings");
         await AssertSameAsync("v1/whoami", "access", "whoami");
         await AssertSameAsync("v1/topics", "topic", "ls");
+        await AssertSameAsync("v1/topics/news/consumers", "consumer", "list", "news");
+        await AssertSameAsync("v1/topics/news/consumers/mailer", "consumer", "get", "news", "mailer");
         await AssertSameAsync("v1/locks", "locks");
+        await AssertSameAsync("v1/locks/nightly", "locks", "nightly");
         await AssertSameAsync("v1/locks/job", "locks", "job");
         await AssertSameAsync("v1/leases", "lease", "list");
         await AssertSameAsync("v1/tree/stat/app", "tree", "get", "/app", "--stat");

@@ -18,16 +18,7 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
     private OrdoServeCluster _cluster = null!;
 
-    public async ValueTask InitializeAsync()
-    {
-        _cluster = await OrdoServeCluster.StartAsync(members: 1, prepare: cluster =>
-        {
-            cluster.SetConfigSection("access", new JsonObject { ["admin"] = AdminToken });
-            cluster.SetConfigSection("quotas", new JsonObject { ["memoryBytes"] = SmallHeapBytes });
-        });
-        _http.BaseAddress = new Uri($"http://{_cluster.GetMemberClient(1).ApiAddress}/v1/");
-        _http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", AdminToken);
-    }
+    public ValueTask InitializeAsync() => StartAsync(SmallHeapBytes);
 
     public async ValueTask DisposeAsync()
     {
@@ -121,18 +112,21 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
     [Fact]
     public async Task A_count_that_is_limited_for_a_user_can_be_freed()
     {
+        // With the small heap, the consumers would fill the user's memory before they reach the maximum count.
+        await _cluster.DisposeAsync();
+        await StartAsync(16 * SmallHeapBytes);
         await RunAsync("access grant admin --quota 1");
         await PostAsync("topics/events/messages", "hello");
-        var error = await FillAsync(MoveAsync);
+        var error = await FillAsync(CreateConsumerAsync);
         Assert.Contains("maximum count", error, StringComparison.Ordinal);
-        Assert.Contains("'ordo topic move NAME CONSUMER 0'", error, StringComparison.Ordinal);
+        Assert.Contains("'ordo consumer delete NAME CONSUMER'", error, StringComparison.Ordinal);
 
-        await RunAsync("topic move events consumer-0 0");
+        await RunAsync("consumer delete events consumer-0");
 
-        await AssertAcceptedAsync(MoveAsync);
+        await AssertAcceptedAsync(CreateConsumerAsync);
 
-        Task<MemberHttpResponse> MoveAsync(int attempt) =>
-            SendAsync(HttpMethod.Put, $"topics/events/readers/consumer-{attempt}", """{"next":1}""");
+        Task<MemberHttpResponse> CreateConsumerAsync(int attempt) =>
+            SendAsync(HttpMethod.Put, $"topics/events/consumers/consumer-{attempt}", "{}");
     }
 
     [Fact]
@@ -191,6 +185,17 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
         }
 
         throw new InvalidOperationException("No quota was reached.");
+    }
+
+    private async ValueTask StartAsync(long heapBytes)
+    {
+        _cluster = await OrdoServeCluster.StartAsync(members: 1, prepare: cluster =>
+        {
+            cluster.SetConfigSection("access", new JsonObject { ["admin"] = AdminToken });
+            cluster.SetConfigSection("quotas", new JsonObject { ["memoryBytes"] = heapBytes });
+        });
+        _http.BaseAddress = new Uri($"http://{_cluster.GetMemberClient(1).ApiAddress}/v1/");
+        _http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", AdminToken);
     }
 
     private Task<MemberHttpResponse> PublishAsync(int attempt) =>

@@ -108,6 +108,7 @@ public sealed class ReleaseScriptTests(ReleaseFixture release) : IDisposable
         Type[] classes =
         [
             typeof(BackupTests),
+            typeof(ConsumerCommandTests),
             typeof(DemoCommandTests),
             typeof(Etcd.EtcdInitTests),
             typeof(Etcd.EtcdConfigurationTests),

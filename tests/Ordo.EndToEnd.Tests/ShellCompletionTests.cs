@@ -25,6 +25,8 @@ public sealed class ShellCompletionTests
     [InlineData("ordo next --w", "--watch")]
     [InlineData("ordo loc", "lock locks")]
     [InlineData("ordo lock job --n", "--no-wait")]
+    [InlineData("ordo lock job --ho", "--hold-at-least")]
+    [InlineData("ordo consumer re", "replay")]
     [InlineData("ordo lease r", "revoke")]
     [InlineData("ordo tree ", "create get ls rm set watch")]
     [InlineData("ordo completion ", "bash pwsh zsh")]

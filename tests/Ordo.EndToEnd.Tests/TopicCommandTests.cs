@@ -33,7 +33,7 @@ public sealed class TopicCommandTests(SharedMember shared)
     }
 
     [Fact]
-    public async Task Topic_commands_support_offsets_consumers_and_retention()
+    public async Task Topic_commands_support_offsets_and_retention()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(1);
         Assert.Equal(
@@ -75,19 +75,6 @@ public sealed class TopicCommandTests(SharedMember shared)
             Assert.Single(await cluster.RunOrdoAndGetOutputAsync("topic", "read", "news", "--from", "3", "--json"))
         );
 
-        Assert.Equal(
-            3,
-            (await cluster.RunOrdoAndGetOutputAsync("topic", "read", "news", "--consumer", "mailer")).Count
-        );
-        Assert.Empty(await cluster.RunOrdoAndGetOutputAsync("topic", "read", "news", "--consumer", "mailer"));
-        Assert.Equal(
-            ["mailer continues at offset 3"],
-            await cluster.RunOrdoAndGetOutputAsync("topic", "move", "news", "mailer", "3")
-        );
-        Assert.Equal(
-            ["3\tthree"],
-            await cluster.RunOrdoAndGetOutputAsync("topic", "read", "news", "--consumer", "mailer")
-        );
         Assert.Equal(["replicas skip offset 2"], await cluster.RunOrdoAndGetOutputAsync("topic", "skip", "news", "2"));
 
         var output = await cluster.RunOrdoAndGetOutputAsync(
@@ -99,18 +86,11 @@ public sealed class TopicCommandTests(SharedMember shared)
             "--max-messages",
             "1"
         );
-        Assert.Equal(
-            ["max messages: 1", "max bytes: none", "max age: 7 days", "consumer mailer: next offset 4"],
-            output.TakeLast(4)
-        );
+        Assert.Equal(["max messages: 1", "max bytes: none", "max age: 7 days", "consumers: 0"], output.TakeLast(4));
         (await cluster.RunOrdoAsync("topic", "read", "news", "--from", "1")).AssertFailedWithOneErrorLine(
             1,
             "no longer has the messages at the requested offset",
             "from offset 3"
-        );
-        Assert.Equal(
-            ["removed consumer mailer"],
-            await cluster.RunOrdoAndGetOutputAsync("topic", "move", "news", "mailer", "0")
         );
         Assert.Equal(["removed news"], await cluster.RunOrdoAndGetOutputAsync("topic", "rm", "news", "--yes"));
         Assert.Equal(["name  first  last  bytes"], await cluster.RunOrdoAndGetOutputAsync("topic", "ls"));
@@ -178,6 +158,67 @@ public sealed class TopicCommandTests(SharedMember shared)
             ["3"],
             await cluster.RunOrdoAndGetOutputAsync("topic", "publish", topic, "c", "--expect-offset", "3")
         );
+    }
+
+    [Fact]
+    public async Task Read_starts_at_the_newest_messages_or_at_a_time_and_stops_at_the_limit()
+    {
+        var cluster = await shared.GetClusterAsync();
+        var topic = SharedMember.CreateUniqueName();
+        await cluster.RunOrdoAndGetOutputAsync("topic", "publish", topic, "a");
+        (await cluster.RunOrdoWithInputAsync("b\nc", "topic", "publish", topic)).AssertSuccess();
+
+        var second = JsonNode.Parse(Assert.Single(await ReadAsync("--last 2 --limit 1 --json")))!;
+        Assert.Equal("b", (string?)second["data"]);
+        Assert.Equal(["1\ta", "2\tb", "3\tc"], await ReadAsync("--last 10"));
+        Assert.Equal(["2\tb", "3\tc"], await ReadAsync($"--since {second["time"]}"));
+        Assert.Equal(["1\ta", "2\tb"], await ReadAsync("--since 1h --limit 2"));
+        Assert.Empty(await ReadAsync("--since 2999-01-01"));
+        Assert.Empty(await ReadAsync("--from end"));
+
+        Task<IReadOnlyList<string>> ReadAsync(string options) =>
+            cluster.RunOrdoAndGetOutputAsync(["topic", "read", topic, .. options.Split(' ')]);
+    }
+
+    [Fact]
+    public async Task Follow_from_the_end_prints_only_new_messages_up_to_the_limit()
+    {
+        var cluster = await shared.GetClusterAsync();
+        var topic = SharedMember.CreateUniqueName();
+        await cluster.RunOrdoAndGetOutputAsync("topic", "publish", topic, "old");
+        await using var reader = StartOrdoCliProcess(
+            cluster,
+            $"topic read {topic} --from end --follow --limit 2".Split(' ')
+        );
+
+        // The reader does not report when it has found the end, so keep publishing.
+        await Eventually.TrueAsync("the reader has reached its limit", async () =>
+        {
+            await cluster.RunOrdoAndGetOutputAsync("topic", "publish", topic, "new");
+            return reader.HasExited;
+        });
+
+        var lines = (await reader.WaitForResultAsync()).AssertSuccess();
+        Assert.Equal(["new", "new"], lines.Select(line => line.Split('\t')[1]));
+    }
+
+    [Fact]
+    public async Task Publish_adds_the_headers_to_every_line()
+    {
+        var cluster = await shared.GetClusterAsync();
+        var topic = SharedMember.CreateUniqueName();
+
+        // The headers are so large that they limit the size of a batch.
+        var query = "city=Zürich,".PadRight(2000, 'x');
+        string[] publish = ["topic", "publish", topic, "--header", "tenant=acme", "--header", $"query={query}"];
+        var input = string.Join('\n', Enumerable.Range(1, MessageCount));
+        (await cluster.RunOrdoWithInputAsync(input, publish)).AssertSuccess();
+        await cluster.RunOrdoAndGetOutputAsync([.. publish, "an argument"]);
+
+        var lines = await cluster.RunOrdoAndGetOutputAsync("topic", "read", topic, "--json");
+        Assert.Equal(MessageCount + 1, lines.Count);
+        var expected = new JsonObject { ["tenant"] = "acme", ["query"] = query };
+        Assert.All(lines, line => Assert.True(JsonNode.DeepEquals(expected, JsonNode.Parse(line)!["headers"])));
     }
 
     private static TestChildProcess StartOrdoCliProcess(OrdoUpCluster cluster, params string[] arguments) =>

@@ -66,6 +66,12 @@ public sealed class CheckerTests
             new LockHold("other", 7, 3, 4),
             new LockHold("other", 8, 3, 4)
         ),
+        ["job runs twice"] = new(
+            "job-runs-once",
+            [new JobRun("a", "job", 1)],
+            new JobRun("b", "job", 2),
+            new JobRun("b", "job", 7)
+        ),
         ["old token after a new write"] = new(
             "fencing",
             [First with { Token = 7 }],

@@ -89,6 +89,16 @@ internal sealed record OneTimeWatch(double Time, long FirstVersion, long SecondV
 /// <summary>An interval in which a client was entitled to believe that it held the lock.</summary>
 internal sealed record LockHold(string Client, long Token, double Start, double End) : Observation;
 
+/// <summary>A client got the lock of a scheduled job, which then stays taken for <see cref="HoldSeconds"/>.</summary>
+/// <param name="FiredAt">When the client began to request the lock.</param>
+internal sealed record JobRun(string Client, string Lock, double FiredAt) : Observation
+{
+    public const double HoldSeconds = 8;
+
+    /// <summary>Requests that begin within this time count as the same occurrence of the job.</summary>
+    public const double MaxSkewSeconds = 2;
+}
+
 /// <summary>The cluster acknowledged the revocation of a user.</summary>
 internal sealed record Revocation(string User, double Time) : Observation;
 

@@ -38,6 +38,18 @@ internal static class DurationOption
     public static Option<long?> ForLeaseTtl(string description) =>
         Create("--ttl", description, "1 second to 1 hour", ms => LeaseRules.ValidateTtl(ms) is null, "30s, 5m");
 
+    public static Option<long?> ForLockWait(string description) =>
+        Create("--wait", description, "0 to 30 days", ms => ms <= 30 * 86_400_000L, "30s, 5m");
+
+    public static Option<long?> ForHoldAtLeast(string description) =>
+        Create(
+            "--hold-at-least",
+            description,
+            "0 to 30 days",
+            ms => LockRules.ValidateHoldAtLeast(ms) is null,
+            "30s, 5m"
+        );
+
     public static Option<long?> ForNodeTtl(string description) =>
         Create("--ttl", description, "1 second to 12725 days", ms => ms is >= 1000 and <= TreeRules.MaxTtlMs);
 
@@ -78,6 +90,14 @@ internal static class DurationOption
         return milliseconds == ms ? $"1 {unitName}" : $"{milliseconds / ms} {unitName}s";
     }
 
+    /// <summary>Returns the milliseconds of a duration, or null if the text is not one.</summary>
+    public static long? TryParse(string text)
+    {
+        var unit = Array.FindLast(Units, unit => text.EndsWith(unit.Suffix, StringComparison.Ordinal));
+        var (number, ms) = unit.Ms > 0 ? (text[..^unit.Suffix.Length], unit.Ms) : (text, 1000);
+        return int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var count) ? count * ms : null;
+    }
+
     private static long? Parse(
         ArgumentResult result,
         string name,
@@ -87,14 +107,9 @@ internal static class DurationOption
     )
     {
         var text = result.Tokens[0].Value;
-        var unit = Array.FindLast(Units, unit => text.EndsWith(unit.Suffix, StringComparison.Ordinal));
-        var (number, ms) = unit.Ms > 0 ? (text[..^unit.Suffix.Length], unit.Ms) : (text, 1000);
-        if (
-            int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var count)
-            && isAllowed(count * ms)
-        )
+        if (TryParse(text) is { } ms && isAllowed(ms))
         {
-            return count * ms;
+            return ms;
         }
 
         result.AddError($"{name} must be {allowedRange}, such as {examples} or 90 (seconds), not '{text}'");

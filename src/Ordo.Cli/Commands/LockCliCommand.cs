@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using Ordo.Cli.Clients;
 using Ordo.Cli.Locks;
 using Ordo.Client;
 using Ordo.CommandLine;
@@ -25,6 +26,14 @@ internal static class LockCliCommand
         {
             Description = $"Exit with code {LockedCommandRunner.BusyExitCode} instead of waiting if the lock is held.",
         };
+        var wait = DurationOption.ForLockWait(
+            $"Exit with code {LockedCommandRunner.BusyExitCode} if the lock is still held after this time. By default, "
+                + "the wait has no limit and continues through outages."
+        );
+        var holdAtLeast = DurationOption.ForHoldAtLeast(
+            "Keep the lock taken for this long after it was acquired, even if the command ends earlier, so that a "
+                + "cron job on several machines runs once. Implies --no-wait unless --wait is given."
+        );
         var limit = CliOptions.IntegerOption(
             "--limit",
             "How many commands may hold the lock at once. All of them must use the same limit. Default: 1.",
@@ -44,6 +53,7 @@ internal static class LockCliCommand
                 + $"token in {LockedCommandRunner.TokenVariable}.",
             "ordo lock nightly -- ./report.sh",
             "ordo lock nightly --ttl 30s --no-wait -- ./report.sh --full",
+            "ordo lock nightly --hold-at-least 10m -- ./report.sh",
             "ordo lock builds --limit 3 -- make",
             "ordo lock nightly -- sh -c 'ordo next reports --fence \"$ORDO_FENCE\"'"
         )
@@ -52,6 +62,8 @@ internal static class LockCliCommand
             commandLine,
             ttl,
             noWait,
+            wait,
+            holdAtLeast,
             limit,
             value,
         };
@@ -64,14 +76,33 @@ internal static class LockCliCommand
                 Ttl = DurationOption.ToTimeSpan(parsed.GetValue(ttl)) ?? defaults.Ttl,
                 Limit = (int)(parsed.GetValue(limit) ?? defaults.Limit),
                 Value = parsed.GetValue(value) ?? $"{Environment.MachineName}:{Environment.ProcessId}",
+                HoldAtLeast = TimeSpan.FromMilliseconds(parsed.GetValue(holdAtLeast) ?? 0),
             };
-            return Run(parsed, parsed.GetRequiredValue(name), options, arguments, shouldWait: !parsed.GetValue(noWait));
+            var maxWait = GetMaxWait(parsed.GetValue(wait), parsed.GetValue(noWait), parsed.GetValue(holdAtLeast));
+            return Run(parsed, parsed.GetRequiredValue(name), options, arguments, maxWait);
         });
         return command;
     }
 
+    /// <summary>Returns how long to wait for the lock, or null for no limit.</summary>
+    private static TimeSpan? GetMaxWait(long? waitMs, bool noWait, long? holdAtLeastMs)
+    {
+        if (waitMs is not null && noWait)
+        {
+            throw new CommandException("Use either --wait or --no-wait.", CommandException.UsageExitCode);
+        }
+
+        return DurationOption.ToTimeSpan(waitMs ?? (noWait || holdAtLeastMs is not null ? 0 : null));
+    }
+
     /// <remarks>This method is synchronous, because <see cref="SignalForwarder"/> needs the main thread.</remarks>
-    private static int Run(ParseResult parsed, string name, LockOptions options, string[] commandLine, bool shouldWait)
+    private static int Run(
+        ParseResult parsed,
+        string name,
+        LockOptions options,
+        string[] commandLine,
+        TimeSpan? maxWait
+    )
     {
         StandardError.BypassConsole();
         if (ProcessTree.CanAdoptUnrelatedProcesses)
@@ -79,10 +110,13 @@ internal static class LockCliCommand
             return SignalForwarder.Run(ProcessTree.RerunInChildAsync);
         }
 
-        using var client = parsed.ConnectAsync().GetAwaiter().GetResult();
-        var ordoLock = client.Lock(name, options);
+        var connection = parsed.GetConnection();
+        using var client = ClientFactory.CreateForCommand(connection);
+        var waiter = new LockWaiter(client.Lock(name, options), options.Limit, maxWait, token =>
+            ClientFactory.ConnectAsync(client, connection, token)
+        );
         return SignalForwarder.Run(signals =>
-            new LockedCommandRunner(ordoLock, options.Ttl, signals).RunAsync(commandLine, shouldWait)
+            new LockedCommandRunner(waiter, options.Ttl, signals).RunAsync(commandLine)
         );
     }
 

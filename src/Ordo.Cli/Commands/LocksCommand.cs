@@ -14,20 +14,39 @@ internal static partial class LocksCommand
     {
         var name = NameArgument.ForLock("The lock to show. If you omit it, all locks in use are listed.");
         name.Arity = ArgumentArity.ZeroOrOne;
+        var deleteReservations = new Option<bool>("--delete-reservations")
+        {
+            Description = "First end the reservations that earlier runs have left with --hold-at-least.",
+        };
         var command = new CliCommand(
             "locks",
             "Lists the locks that are in use, or shows the holders and waiters of one lock.",
             "ordo locks",
-            "ordo locks nightly"
+            "ordo locks nightly",
+            "ordo locks nightly --delete-reservations"
         )
         {
             name,
+            deleteReservations,
         };
         command.SetAction(async parsed =>
         {
+            if (parsed.GetValue(deleteReservations) && parsed.GetValue(name) is null)
+            {
+                throw new CommandException(
+                    "--delete-reservations needs the name of a lock.",
+                    CommandException.UsageExitCode
+                );
+            }
+
             using var client = await parsed.ConnectAsync();
             if (parsed.GetValue(name) is { } lockName)
             {
+                if (parsed.GetValue(deleteReservations))
+                {
+                    await client.Lock(lockName).DeleteReservationsAsync();
+                }
+
                 PrintLock(await client.Lock(lockName).GetAsync(), parsed.WantsJson);
             }
             else
@@ -46,7 +65,7 @@ internal static partial class LocksCommand
             return;
         }
 
-        var table = new TextTable("name", "limit", "holders", "waiters", "revoked", "first holder");
+        var table = new TextTable("name", "limit", "holders", "waiters", "revoked", "reserved", "first holder");
         foreach (var state in locks)
         {
             table.AddRow(
@@ -55,6 +74,7 @@ internal static partial class LocksCommand
                 $"{state.HolderCount}",
                 $"{state.WaiterCount}",
                 $"{state.RevokedHolderCount}",
+                $"{state.ReservationCount}",
                 state.Holders is [var first, ..] ? LineSanitizer.Sanitize(first.Value) : "-"
             );
         }
@@ -79,6 +99,11 @@ internal static partial class LocksCommand
         for (var i = 0; i < state.RevokedHolderCount; i++)
         {
             table.AddRow("revoked", "-", "-", "-");
+        }
+
+        for (var i = 0; i < state.ReservationCount; i++)
+        {
+            table.AddRow("reserved", "-", "-", i == 0 ? $"until {JsonOutput.FormatTime(state.ReservedUntil)}" : "-");
         }
 
         foreach (var waiter in state.Waiters)
@@ -107,6 +132,8 @@ internal static partial class LocksCommand
             state.HolderCount,
             state.WaiterCount,
             state.RevokedHolderCount,
+            state.ReservationCount,
+            JsonOutput.FormatTime(state.ReservedUntil),
             holders,
             [.. state.Waiters.Select(waiter => new WaiterJson($"{waiter.LeaseId}", waiter.Value))]
         );
@@ -121,6 +148,8 @@ internal static partial class LocksCommand
         int HolderCount,
         int WaiterCount,
         int RevokedHolderCount,
+        int ReservationCount,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? ReservedUntil,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<HolderJson>? Holders,
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<WaiterJson>? Waiters
     );

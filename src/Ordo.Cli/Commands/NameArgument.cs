@@ -9,7 +9,8 @@ internal static class NameArgument
 {
     public static Argument<string> ForSequence(string description) => Create("name", "sequence", description);
 
-    public static Argument<string> ForTopic(string description) => Create("name", "topic", description);
+    public static Argument<string> ForTopic(string description, string argumentName = "name") =>
+        Create(argumentName, "topic", description);
 
     public static Argument<string> ForLock(string description) => Create("name", "lock", description);
 

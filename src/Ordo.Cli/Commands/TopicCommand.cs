@@ -2,12 +2,13 @@ using System.CommandLine;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Ordo.Cli.Clients;
+using Ordo.Cli.Topics;
 using Ordo.Client;
 using Ordo.CommandLine;
 
 namespace Ordo.Cli.Commands;
 
-/// <summary><c>ordo topic</c>: publishes and reads messages, and manages topics and their consumers.</summary>
+/// <summary><c>ordo topic</c>: publishes and reads messages, and manages topics.</summary>
 internal static partial class TopicCommand
 {
     public static CliCommand Create() =>
@@ -25,7 +26,6 @@ internal static partial class TopicCommand
             CreateNewTopicCommand(),
             CreateShowCommand(),
             CreateSetCommand(),
-            CreateMoveCommand(),
             CreateSkipCommand(),
             CreateTrimCommand(),
             CreateRemoveCommand(),
@@ -142,42 +142,13 @@ internal static partial class TopicCommand
         {
             using var client = await parsed.ConnectAsync();
             var topic = client.GetTopic(parsed.GetRequiredValue(name));
-            PrintTopic(await topic.GetAsync() ?? throw ClientErrors.NotFound("topic", topic.Name), parsed.WantsJson);
-        });
-        return command;
-    }
-
-    private static CliCommand CreateMoveCommand()
-    {
-        var name = CreateNameArgument();
-        var consumer = NameArgument.ForConsumer(
-            "The name of the consumer. This is the name that you pass to 'ordo topic read --consumer'."
-        );
-        var offset = CreateOffsetArgument(
-            "The offset that the consumer reads next. Pass 0 to remove the consumer.",
-            min: 0
-        );
-        var command = new CliCommand(
-            "move",
-            "Sets the offset that a consumer reads next.",
-            "ordo topic move events mailer 17",
-            "ordo topic move events mailer 0"
-        )
-        {
-            name,
-            consumer,
-            offset,
-        };
-        command.SetAction(async parsed =>
-        {
-            var consumerName = parsed.GetRequiredValue(consumer);
-            var next = parsed.GetValue(offset);
-            using var client = await parsed.ConnectAsync();
-            await client
-                .GetTopic(parsed.GetRequiredValue(name))
-                .SetConsumerOffsetAsync(consumerName, next, allowRewind: next > 0);
-            var summary = next == 0 ? $"removed consumer {consumerName}" : $"{consumerName} continues at offset {next}";
-            parsed.PrintResult(summary);
+            var info = await topic.GetAsync() ?? throw ClientErrors.NotFound("topic", topic.Name);
+            PrintTopic(info, parsed.WantsJson);
+            if (!parsed.WantsJson && info.ConsumerCount > 0)
+            {
+                Console.Out.WriteLine();
+                ConsumerPrinter.PrintList(await topic.ListConsumersAsync().ToListAsync(), json: false);
+            }
         });
         return command;
     }
@@ -185,7 +156,7 @@ internal static partial class TopicCommand
     private static CliCommand CreateSkipCommand()
     {
         var name = CreateNameArgument();
-        var offset = CreateOffsetArgument("The offset of the message to skip.", min: 1);
+        var offset = CreateOffsetArgument("The offset of the message to skip.");
         var command = new CliCommand(
             "skip",
             "Makes replicas skip a message that they cannot apply. A replica is application state that is built "
@@ -278,25 +249,19 @@ internal static partial class TopicCommand
             output.WriteLine("require checkpoint: yes");
         }
 
-        foreach (var (consumer, next) in SortConsumers(topic))
-        {
-            output.WriteLine($"consumer {consumer}: next offset {next}");
-        }
+        output.WriteLine($"consumers: {topic.ConsumerCount}");
     }
 
     private static string FormatLimit(long? limit) => limit is null ? "none" : $"{limit}";
 
-    private static SortedDictionary<string, long> SortConsumers(TopicInfo topic) =>
-        new(topic.ConsumerOffsets.ToDictionary(), StringComparer.Ordinal);
-
     private static Argument<string> CreateNameArgument() => NameArgument.ForTopic("The topic.");
 
-    private static Argument<long> CreateOffsetArgument(string description, long min) =>
+    private static Argument<long> CreateOffsetArgument(string description) =>
         new("offset")
         {
             Description = description,
             HelpName = "OFFSET",
-            CustomParser = result => CliOptions.ParseInteger(result, "OFFSET", min, long.MaxValue) ?? 0,
+            CustomParser = result => CliOptions.ParseInteger(result, "OFFSET", 1, long.MaxValue) ?? 0,
         };
 
     private static string FormatJson(TopicInfo topic) =>
@@ -319,7 +284,7 @@ internal static partial class TopicCommand
             topic.SizeInBytes,
             limits,
             topic.CheckpointOffset,
-            SortConsumers(topic)
+            topic.ConsumerCount
         );
     }
 
@@ -372,7 +337,7 @@ internal static partial class TopicCommand
         long Bytes,
         LimitsJson Limits,
         long Checkpoint,
-        IReadOnlyDictionary<string, long> Readers
+        int ConsumerCount
     );
 
     private sealed record LimitsJson(long MaxMessages, long MaxBytes, long MaxAgeMs, bool OnlyCovered);

@@ -40,6 +40,11 @@ internal static class TopicPublishCommand
             HelpName = "TYPE",
             CustomParser = CliOptions.CreateValidatingParser(TopicRules.ValidateContentType),
         };
+        var headers = new Option<string[]>("--header")
+        {
+            Description = "A header of the messages. Repeat the option for further headers.",
+            HelpName = "NAME=VALUE",
+        };
         var expectOffset = CliOptions.IntegerOption(
             "--expect-offset",
             "Publish the message only if it would get this offset in the topic. When the messages come from "
@@ -56,7 +61,7 @@ internal static class TopicPublishCommand
                 + "duplicate.",
             "ordo topic publish events \"The shop is open\"",
             "ordo topic publish events --type application/json < events.jsonl",
-            "ordo topic publish events \"Order 4711 is paid\" --key paid-4711",
+            "ordo topic publish events \"Order 4711 is paid\" --key paid-4711 --header tenant=acme",
             "ordo topic publish events \"The third message\" --expect-offset 3"
         )
         {
@@ -64,16 +69,21 @@ internal static class TopicPublishCommand
             text,
             key,
             contentType,
+            headers,
             expectOffset,
             fence,
         };
         command.SetAction(async parsed =>
         {
+            var template = new NewMessage(default, parsed.GetValue(contentType) ?? "")
+            {
+                Headers = ParseHeaders(parsed.GetValue(headers) ?? []),
+            };
             using var client = await parsed.ConnectAsync();
             var topic = client.GetTopic(parsed.GetRequiredValue(name));
             var publisher = new Publisher(
                 parsed.GetValue(fence) is { } condition ? topic.WithFence(condition) : topic,
-                parsed.GetValue(contentType) ?? "",
+                template,
                 parsed.GetValue(expectOffset),
                 parsed.WantsJson
             );
@@ -90,7 +100,27 @@ internal static class TopicPublishCommand
         return command;
     }
 
-    private sealed class Publisher(ITopic topic, string contentType, long? firstExpectedOffset, bool json)
+    private static Dictionary<string, string> ParseHeaders(string[] pairs)
+    {
+        var headers = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (var pair in pairs)
+        {
+            if (pair.Split('=', 2) is not [var name, var value] || !headers.TryAdd(name, value))
+            {
+                throw new CommandException(
+                    $"Invalid header '{pair}'. Use NAME=VALUE, and each name only once.",
+                    CommandException.UsageExitCode
+                );
+            }
+        }
+
+        return MessageHeaders.Validate(headers) is { } error
+            ? throw new CommandException(error, CommandException.UsageExitCode)
+            : headers;
+    }
+
+    /// <param name="template">The content type and headers of every message.</param>
+    private sealed class Publisher(ITopic topic, NewMessage template, long? firstExpectedOffset, bool json)
     {
         private long? _expectedOffset = firstExpectedOffset;
         private bool _isOutputClosed;
@@ -104,7 +134,7 @@ internal static class TopicPublishCommand
             try
             {
                 var offsets = await topic.PublishAsync(
-                    [.. messages.Select(data => new NewMessage(data, contentType))],
+                    [.. messages.Select(data => template with { Data = data })],
                     key,
                     expectedOffset: _expectedOffset
                 );
@@ -121,7 +151,7 @@ internal static class TopicPublishCommand
         {
             // With an idempotency key, publish each line on its own. The size of a batch depends on timing, so a
             // repeated run could otherwise use the same key for different lines.
-            var batches = new LineBatchReader(input, key is null ? TopicRules.MaxMessagesPerPublish : 1);
+            var batches = new LineBatchReader(input, key is null ? GetMaxBatchCount() : 1);
             var output = StandardOutput.OpenBuffered();
             for (long line = 1; batches.ReadBatch(out var lineCount) is var text && lineCount > 0; line += lineCount)
             {
@@ -134,6 +164,14 @@ internal static class TopicPublishCommand
 
                 PrintOffsets(output, await PublishAsync(messages, key is null ? null : $"{key}-{line}"));
             }
+        }
+
+        /// <summary>Returns how many copies of the content type and headers fit into a batch beside its data.</summary>
+        private int GetMaxBatchCount()
+        {
+            var bytesPerMessage = 1 + template.ContentType.Length + (int)MessageHeaders.GetSize(template.Headers);
+            var spareBytes = TopicRules.MaxBatchBytes - TopicRules.MaxMessageBytes;
+            return Math.Min(spareBytes / bytesPerMessage, TopicRules.MaxMessagesPerPublish);
         }
 
         /// <summary>Splits a text into lines without their endings. The last line may have no ending.</summary>

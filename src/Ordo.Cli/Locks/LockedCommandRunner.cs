@@ -4,7 +4,7 @@ using Ordo.CommandLine;
 namespace Ordo.Cli.Locks;
 
 /// <summary>Acquires a lock, runs a command for as long as the lock is held, and releases the lock.</summary>
-internal sealed class LockedCommandRunner(ILock ordoLock, TimeSpan ttl, SignalForwarder signals)
+internal sealed class LockedCommandRunner(LockWaiter waiter, TimeSpan ttl, SignalForwarder signals)
 {
     public const string TokenVariable = "ORDO_FENCING_TOKEN";
     public const string FenceVariable = "ORDO_FENCE";
@@ -22,9 +22,9 @@ internal sealed class LockedCommandRunner(ILock ordoLock, TimeSpan ttl, SignalFo
 
     /// <summary>Returns the exit code of the command, or 128 + N if signal N ended the wait for the lock.</summary>
     /// <exception cref="CommandException">The lock is busy, or the command cannot be started.</exception>
-    public async Task<int> RunAsync(IReadOnlyList<string> commandLine, bool shouldWait)
+    public async Task<int> RunAsync(IReadOnlyList<string> commandLine)
     {
-        await using var held = await AcquireUnlessSignaledAsync(shouldWait);
+        await using var held = await AcquireUnlessSignaledAsync();
         if (held is null || signals.FirstSignalTask.IsCompleted)
         {
             return ChildExit.SignalExitCodeBase + await signals.FirstSignalTask;
@@ -51,8 +51,8 @@ internal sealed class LockedCommandRunner(ILock ordoLock, TimeSpan ttl, SignalFo
             // Begin stopping first, because writing to standard error can block.
             var stopping = tree.StopAsync(ttl * GraceFraction);
             StandardError.WriteLine(
-                $"Lost the lock '{ordoLock.Name}', because its lease was revoked or could not be renewed in time. "
-                    + "Stopping the command."
+                $"Lost the lock '{held.Fence.LockName}', because its lease was revoked or could not be renewed in "
+                    + "time. Stopping the command."
             );
             await stopping;
             return LostExitCode;
@@ -68,10 +68,10 @@ internal sealed class LockedCommandRunner(ILock ordoLock, TimeSpan ttl, SignalFo
         return exit.Code;
     }
 
-    private async Task<IHeldLock?> AcquireUnlessSignaledAsync(bool shouldWait)
+    private async Task<IHeldLock?> AcquireUnlessSignaledAsync()
     {
         using var cancellation = new CancellationTokenSource();
-        var acquisition = AcquireAsync(shouldWait, cancellation.Token);
+        var acquisition = waiter.AcquireAsync(cancellation.Token);
         await Task.WhenAny(acquisition, signals.FirstSignalTask);
         await cancellation.CancelAsync();
         try
@@ -83,36 +83,4 @@ internal sealed class LockedCommandRunner(ILock ordoLock, TimeSpan ttl, SignalFo
             return null;
         }
     }
-
-    private async Task<IHeldLock> AcquireAsync(bool shouldWait, CancellationToken cancellationToken)
-    {
-        if (await ordoLock.TryAcquireAsync(TimeSpan.Zero, cancellationToken) is { } held)
-        {
-            return held;
-        }
-
-        var holders = DescribeHolders(await ordoLock.GetAsync(cancellationToken));
-        if (!shouldWait)
-        {
-            throw new CommandException(
-                $"The lock '{ordoLock.Name}' is held by {holders}. Try again later, or omit --no-wait.",
-                BusyExitCode
-            );
-        }
-
-        StandardError.WriteLine($"Waiting for the lock '{ordoLock.Name}', which is held by {holders}.");
-        return await ordoLock.AcquireAsync(cancellationToken);
-    }
-
-    private static string DescribeHolders(LockInfo state) =>
-        state.Holders switch
-        {
-            [] when state.RevokedHolderCount > 0 => "a revoked lease until its TTL has passed",
-            [] => "another lease", // The holder released the lock between the two requests.
-            [var only] => Describe(only),
-            [var first, ..] => $"{Describe(first)} and {state.HolderCount - 1} more",
-        };
-
-    private static string Describe(LockParticipantInfo holder) =>
-        holder.Value.Length > 0 ? $"{holder.Value} (lease {holder.LeaseId})" : $"lease {holder.LeaseId}";
 }

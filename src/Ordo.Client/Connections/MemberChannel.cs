@@ -27,6 +27,7 @@ internal sealed class MemberChannel : IDisposable
         RegistersClient = new Registers.RegistersClient(invoker);
         TopicsClient = new Topics.TopicsClient(invoker);
         LeasesClient = new Leases.LeasesClient(invoker);
+        ConsumersClient = new Consumers.ConsumersClient(invoker);
         LocksClient = new Locks.LocksClient(invoker);
         TreeClient = new Tree.TreeClient(invoker);
     }
@@ -41,6 +42,7 @@ internal sealed class MemberChannel : IDisposable
 
     public Leases.LeasesClient LeasesClient { get; }
 
+    public Consumers.ConsumersClient ConsumersClient { get; }
     public Locks.LocksClient LocksClient { get; }
     public Tree.TreeClient TreeClient { get; }
 

@@ -49,7 +49,8 @@ internal sealed class SessionlessWriteInvoker(UnaryCallInvoker invoker, ClientSe
                 or IssueRequest { Key.Length: > 0 }
                 or PublishRequest { Key.Length: > 0 }
                 or AcquireLockRequest
-                or SetConsumerOffsetRequest { Next: > 0, AllowRewind: false };
+                or AcknowledgeRequest
+                or DeadLetterRequest;
 
     private static OrdoOutcomeUnknownException CreateOutcomeUnknownException(Exception cause) =>
         new($"{cause.Message} The request may have taken effect.", cause);

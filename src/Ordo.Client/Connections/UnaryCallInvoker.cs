@@ -68,6 +68,7 @@ internal sealed class UnaryCallInvoker(
             when (rejection.ErrorCode
                     is OrdoErrorCode.SequenceNotFound
                         or OrdoErrorCode.TopicNotFound
+                        or OrdoErrorCode.ConsumerNotFound
                         or OrdoErrorCode.IdempotencyKeyNotFound
                         or OrdoErrorCode.CheckpointNotFound
             )

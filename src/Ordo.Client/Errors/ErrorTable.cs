@@ -113,6 +113,7 @@ internal static class ErrorTable
             OrdoErrorCode.TopicNotFound => Stored("topic-not-found", 404, NotFound),
             OrdoErrorCode.MessageNotFound => Stored("message-not-found", 404, NotFound),
             OrdoErrorCode.ConsumerNotFound => Stored("consumer-not-found", 404, NotFound),
+            OrdoErrorCode.ConsumerMoved => Stored("consumer-moved", 409, Aborted),
             OrdoErrorCode.OffsetMismatch => Stored("offset-mismatch", 412, FailedPrecondition),
             OrdoErrorCode.OffsetOutOfRange => new("offset-out-of-range", 410, OutOfRange, ErrorKind.OffsetOutOfRange),
             OrdoErrorCode.CheckpointNotFound => NotStored("checkpoint-not-found", 404, NotFound),

@@ -271,4 +271,7 @@ public enum OrdoErrorCode
 
     /// <summary>The cluster cannot be initialized, because it already exists. Nothing was changed.</summary>
     AlreadyInitialized = 75,
+
+    /// <summary>The consumer was moved, recreated or restored after the message was fetched. Fetch again.</summary>
+    ConsumerMoved = 76,
 }

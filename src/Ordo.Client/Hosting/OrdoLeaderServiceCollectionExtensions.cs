@@ -61,14 +61,13 @@ public static class OrdoLeaderServiceCollectionExtensions
     /// <remarks>
     /// <para>
     /// Also call <c>AddOrdoClient()</c> or <c>AddOrdoMember()</c>. The active process holds the lock
-    /// <c>{topic}:consumer:{name}</c>, and stores its offset with a fenced write after each message. Delivery
+    /// <c>{topic}:consumer:{name}</c>, and acknowledges each message with a fenced write. Delivery
     /// is at least once. A crash can repeat the last message, but a clean shutdown does not repeat a finished one.
     /// </para>
     /// <para>
     /// A failing message is retried until it succeeds or goes to <see cref="TopicConsumerOptions.DeadLetterTopic"/>. If
-    /// unread messages were trimmed, the consumer is blocked until you move its offset. In both cases, the health check
-    /// <c>ordo-consumers</c> reports a degraded status. The consumer waits for a missing topic, and reads a new or
-    /// recreated topic from its first retained message.
+    /// unread messages were trimmed, the consumer is blocked until you move it. In both cases, the health check
+    /// <c>ordo-consumers</c> reports a degraded status. The consumer waits for a missing topic.
     /// </para>
     /// <para>
     /// The user needs read permission on the topic, and write permission on <c>{topic}/{name}</c> and on the
@@ -100,7 +99,7 @@ public static class OrdoLeaderServiceCollectionExtensions
         TopicConsumerRegistration.CheckArguments(topic, name, options);
         var consumer = new TopicConsumerRegistration(topic, name, typeof(THandler), options);
         AddElection(services, consumer.LockName, options.Lock, (provider, held, termEnding) =>
-            new TopicConsumer(consumer, provider, held).RunAsync(termEnding)
+            new TopicConsumer(consumer, provider, held, termEnding).RunAsync()
         );
         AddConsumerHealthCheck(services);
         services.TryAddScoped<THandler>();

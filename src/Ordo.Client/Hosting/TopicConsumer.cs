@@ -1,165 +1,289 @@
-using System.Globalization;
-using System.Security.Cryptography;
-using System.Text;
+using System.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
 namespace Ordo.Client.Hosting;
 
-/// <summary>Passes the messages of a topic to a handler for one leadership term.</summary>
+/// <summary>Passes the messages of a consumer to a handler for one leadership term.</summary>
 /// <remarks>
-/// After a failure, the consumer starts again at the offset that the cluster has stored. This one rule retries a failed
-/// message, follows a recreated or restored topic, and lets an operator unblock the consumer by moving its offset.
+/// The cluster stores the position and the attempts, and this class fetches again after every failure. This one rule
+/// retries a failed message, continues the count of an earlier process, and follows a move or a replay.
 /// </remarks>
-internal sealed partial class TopicConsumer(
-    TopicConsumerRegistration consumer,
-    IServiceProvider services,
-    IHeldLock held
-)
+internal sealed partial class TopicConsumer
 {
-    private readonly IOrdoClient _client = services.GetRequiredService<IOrdoClient>();
-    private readonly TopicConsumerHealthCheck _health = services.GetRequiredService<TopicConsumerHealthCheck>();
-    private readonly ILogger _logger = services.GetRequiredService<ILogger<TopicConsumer>>();
+    private const int MaxFetchCount = 100;
+    private const string CrashError = "The process crashed or lost its lock while it was handling the message.";
 
-    /// <summary>The message that is being processed or awaited.</summary>
-    private TopicCursor _cursor;
+    private static readonly TimeSpan FetchWait = TimeSpan.FromSeconds(30);
 
-    /// <summary>How many times the handler has been called for the message at the cursor.</summary>
-    private int _attemptCount;
+    private readonly TopicConsumerRegistration _registration;
+    private readonly IServiceProvider _services;
+    private readonly IHeldLock _held;
+    private readonly CancellationToken _termEnding;
+    private readonly ITopic _topic;
+    private readonly ITopicConsumer _consumer;
+    private readonly TopicConsumerHealthCheck _health;
+    private readonly ILogger _logger;
 
-    /// <summary>The number of failures of any kind since the cursor last moved.</summary>
+    /// <summary>Where the consumer starts if it has to be created.</summary>
+    private TopicStart _start;
+
+    /// <summary>
+    /// Whether this term has finished a message or has found none waiting. Until then, the next message may be the
+    /// reason why the previous process ended.
+    /// </summary>
+    private bool _hasProgressed;
+
+    /// <summary>The number of failures of any kind since the consumer was last healthy.</summary>
     private int _failureCount;
 
-    private TopicConsumerOptions Options => consumer.Options;
+    public TopicConsumer(
+        TopicConsumerRegistration registration,
+        IServiceProvider services,
+        IHeldLock held,
+        CancellationToken termEnding
+    )
+    {
+        _registration = registration;
+        _services = services;
+        _held = held;
+        _termEnding = termEnding;
+        _start = registration.Options.Start;
+        _topic = services.GetRequiredService<IOrdoClient>().GetTopic(registration.Topic).WithFence(held.Fence);
+        _consumer = _topic.GetConsumer(registration.Name);
+        _health = services.GetRequiredService<TopicConsumerHealthCheck>();
+        _logger = services.GetRequiredService<ILogger<TopicConsumer>>();
+    }
 
-    public async Task RunAsync(CancellationToken termEnding)
+    private TopicConsumerOptions Options => _registration.Options;
+
+    /// <remarks>After a pause of this process, the lock can be lost before the token is canceled.</remarks>
+    private bool IsTermEnding => _termEnding.IsCancellationRequested || !_held.IsHeld;
+
+    public async Task RunAsync()
     {
         try
         {
-            while (held.IsHeld)
+            while (!IsTermEnding)
             {
                 try
                 {
-                    await ConsumeFromStoredOffsetAsync(termEnding).ConfigureAwait(false);
+                    await ConsumePageAsync().ConfigureAwait(false);
                 }
-                catch (Exception failure) when (!EndsTerm(failure, termEnding))
+                catch (OrdoRejectedException rejection) when (rejection.ErrorCode == OrdoErrorCode.ConsumerMoved)
                 {
-                    await ReportAndBackOffAsync(failure, termEnding).ConfigureAwait(false);
+                    LogMoved(_consumer.Name, _topic.Name);
+                }
+                catch (OrdoException failure) when (!IsTermEnding && !HasLostLock(failure))
+                {
+                    await BackOffAsync(failure, "the next message").ConfigureAwait(false);
                 }
             }
         }
         finally
         {
-            _health.ClearFailure(consumer);
+            _health.ClearFailure(_registration);
         }
     }
 
-    private bool EndsTerm(Exception failure, CancellationToken termEnding) =>
-        termEnding.IsCancellationRequested
-        || !held.IsHeld
-        || failure is OrdoRejectedException { ErrorCode: OrdoErrorCode.StaleFencingToken };
+    /// <remarks>Only this class's own writes get here. A stale fence in a handler can belong to another lock.</remarks>
+    private static bool HasLostLock(OrdoException failure) =>
+        failure is OrdoRejectedException { ErrorCode: OrdoErrorCode.StaleFencingToken };
 
-    private async Task ConsumeFromStoredOffsetAsync(CancellationToken termEnding)
+    private static bool CanWriteLater(OrdoException failure) =>
+        failure
+            is OrdoUnavailableException
+                or OrdoOutcomeUnknownException
+                or OrdoRejectedException { ErrorCode: OrdoErrorCode.Forbidden };
+
+    private async Task ConsumePageAsync()
     {
-        var topic = _client.GetTopic(consumer.Topic).WithFence(held.Fence);
-        var info = await topic.GetAsync(cancellationToken: termEnding).ConfigureAwait(false);
-        MoveTo(
-            info is null
-                ? default
-                : new TopicCursor(info.ConsumerOffsets.GetValueOrDefault(consumer.Name, info.FirstOffset), info.Id)
-        );
-        if (info is null || _cursor.Offset > info.LastOffset)
+        if (await FetchOrCreateAsync().ConfigureAwait(false) is not { } page)
         {
-            _health.ClearFailure(consumer); // No message is waiting, so nothing is blocked.
+            return;
         }
 
-        await foreach (var message in topic.ReadAsync(_cursor, termEnding).ConfigureAwait(false))
+        _hasProgressed |= page.AckId is null;
+        var attempts = new Attempts(page.Consumer.Attempts, page.Consumer.Error);
+        if (attempts.Count == 0)
         {
-            // After a pause of this process, the lock can be lost although the token has not been canceled yet.
-            termEnding.ThrowIfCancellationRequested();
-            if (!held.IsHeld)
+            MarkHealthy();
+        }
+
+        foreach (var message in page.Messages)
+        {
+            if (IsTermEnding || !await TryFinishAsync(message, attempts).ConfigureAwait(false))
             {
                 return;
             }
 
-            MoveTo(new TopicCursor(message.Offset, message.TopicId));
-            await HandleOrDeadLetterAsync(message, termEnding).ConfigureAwait(false);
-            await CommitAsync(topic, message.NextCursor, termEnding).ConfigureAwait(false);
-            MoveTo(message.NextCursor);
+            attempts = default;
+            _hasProgressed = true;
+            MarkHealthy();
         }
-    }
 
-    private void MoveTo(TopicCursor cursor)
-    {
-        if (cursor != _cursor)
+        if (page is { Messages: [], AckId: { } ackId })
         {
-            _cursor = cursor;
-            _attemptCount = 0;
-            _failureCount = 0;
-            _health.ClearFailure(consumer);
+            await _consumer.AcknowledgeAsync(ackId, _termEnding).ConfigureAwait(false);
         }
     }
 
-    private async Task HandleOrDeadLetterAsync(TopicMessage message, CancellationToken termEnding)
+    /// <summary>Returns the next page, or null after creating a consumer that was missing.</summary>
+    private async Task<ConsumerMessagePage?> FetchOrCreateAsync()
     {
-        var isLastAttempt = ++_attemptCount >= Options.DeadLetterAfterAttempts;
         try
         {
-            await ScopedHeldLock.RunInScopeAsync(services, held, HandleAsync).ConfigureAwait(false);
+            // Do not wait at the start or after a failure, so that the progress and the health are updated at once.
+            var wait = _hasProgressed && _failureCount == 0 ? FetchWait : TimeSpan.Zero;
+            var page = await _consumer.FetchAsync(MaxFetchCount, wait, after: null, _termEnding).ConfigureAwait(false);
+
+            // If the topic is recreated from now on, a start at its end would skip its first messages.
+            _start = TopicStart.Oldest;
+            return page;
         }
-        catch (Exception failure)
-            when (isLastAttempt && Options.DeadLetterTopic is { } deadLetterTopic && !EndsTerm(failure, termEnding))
+        catch (OrdoRejectedException rejection) when (ConsumerCreation.IsMissing(rejection))
         {
-            var deadLetters = _client.GetTopic(deadLetterTopic).WithFence(held.Fence);
-            var key = CreateIdempotencyKey(message);
-            var offset = await deadLetters
-                .PublishAsync(message.Data, message.ContentType, key, cancellationToken: held.Lost)
+            if (rejection.ErrorCode == OrdoErrorCode.TopicNotFound)
+            {
+                MarkHealthy(); // No message is waiting, so nothing is blocked.
+                _start = ConsumerCreation.StartOfAwaitedTopic;
+            }
+
+            await ConsumerCreation
+                .CreateWhenTopicExistsAsync(_topic, _consumer.Name, _start, _termEnding)
                 .ConfigureAwait(false);
-            LogDeadLettered(failure, message.Offset, consumer.Topic, consumer.Name, offset, deadLetterTopic);
+            _hasProgressed = true;
+            return null;
+        }
+    }
+
+    /// <summary>Makes one attempt. Returns true if the message was acknowledged or dead-lettered.</summary>
+    private async Task<bool> TryFinishAsync(TopicMessage message, Attempts earlier)
+    {
+        // After an ordinary failure, the handler always gets another attempt, because it may have been fixed since.
+        if (earlier.Error is null && AreExhausted(earlier))
+        {
+            await DeadLetterAsync(message, earlier with { Error = CrashError }, failure: null).ConfigureAwait(false);
+            return true;
+        }
+
+        // A process that dies cannot record its attempt afterward. Recording it in advance costs a write, so do that
+        // only while the message is suspected.
+        var attempts = new Attempts(int.CreateSaturating(earlier.Count + 1L), Error: null);
+        if (!_hasProgressed)
+        {
+            await RecordAsync(message, attempts).ConfigureAwait(false);
+        }
+
+        if (await TryHandleAsync(message).ConfigureAwait(false) is not { } failure)
+        {
+            await WriteAsync(message, token => _consumer.AcknowledgeAsync(message.AckId, token)).ConfigureAwait(false);
+            return true;
+        }
+
+        if (!IsTermEnding)
+        {
+            return await HandleFailureAsync(message, attempts.Count, failure).ConfigureAwait(false);
+        }
+
+        if (!_hasProgressed && _held.IsHeld)
+        {
+            // An attempt that a shutdown has canceled does not count.
+            await RecordAsync(message, earlier).ConfigureAwait(false);
+        }
+
+        return false;
+    }
+
+    /// <summary>Runs the handler in a new scope. Returns its exception, or null if it has succeeded.</summary>
+    private async Task<Exception?> TryHandleAsync(TopicMessage message)
+    {
+        if (IsTermEnding)
+        {
+            return new OperationCanceledException(_termEnding);
+        }
+
+        using var activity = OrdoClientTelemetry.StartProcessing(message, _topic.Name, _consumer.Name);
+        try
+        {
+            await ScopedHeldLock.RunInScopeAsync(_services, _held, HandleAsync).ConfigureAwait(false);
+            return null;
+        }
+#pragma warning disable CA1031 // The handler is application code. Every exception counts as a failed attempt.
+        catch (Exception failure)
+#pragma warning restore CA1031
+        {
+            activity?.SetStatus(ActivityStatusCode.Error, failure.Message);
+            return failure;
         }
 
         Task HandleAsync(IServiceProvider scope) =>
-            ((ITopicMessageHandler)scope.GetRequiredService(consumer.HandlerType)).HandleAsync(message, termEnding);
+            ((ITopicMessageHandler)scope.GetRequiredService(_registration.HandlerType)).HandleAsync(
+                message,
+                _termEnding
+            );
     }
 
-    /// <summary>Returns the same key in every process. It is a hash, because the length of a key is limited.</summary>
-    private string CreateIdempotencyKey(TopicMessage message)
+    /// <summary>Returns true after dead-lettering the message, or false when it is time to retry it.</summary>
+    private async Task<bool> HandleFailureAsync(TopicMessage message, int attemptCount, Exception failure)
     {
-        var origin = string.Create(CultureInfo.InvariantCulture, $"{message.TopicId}:{message.Offset}:{consumer.Name}");
-        return Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(origin)));
+        var attempts = new Attempts(attemptCount, $"{failure.GetType().Name}: {failure.Message}");
+        await RecordAsync(message, attempts).ConfigureAwait(false);
+        if (AreExhausted(attempts))
+        {
+            await DeadLetterAsync(message, attempts, failure).ConfigureAwait(false);
+            return true;
+        }
+
+        await BackOffAsync(failure, $"offset {message.Offset}").ConfigureAwait(false);
+        return false;
     }
+
+    private bool AreExhausted(Attempts attempts) =>
+        Options.DeadLetterTopic is not null && attempts.Count >= Options.DeadLetterAfterAttempts;
+
+    private async Task DeadLetterAsync(TopicMessage message, Attempts attempts, Exception? failure)
+    {
+        var (topic, error) = (Options.DeadLetterTopic!, attempts.Error!);
+        await _consumer.DeadLetterAsync(message.AckId, topic, attempts.Count, error, _held.Lost).ConfigureAwait(false);
+        LogDeadLettered(failure, message.Offset, _topic.Name, _consumer.Name, topic, error);
+    }
+
+    private Task RecordAsync(TopicMessage message, Attempts attempts) =>
+        WriteAsync(message, token =>
+            _consumer.RecordAttemptsAsync(message.AckId, attempts.Count, attempts.Error, token)
+        );
 
     /// <summary>
-    /// Stores the offset. It retries during an outage or while the permission is missing, so that the message is not
-    /// handled again.
+    /// Retries a write during an outage or while the permission is missing, so that the message is not handled again.
     /// </summary>
-    private async Task CommitAsync(ITopic topic, TopicCursor cursor, CancellationToken termEnding)
+    private async Task WriteAsync(TopicMessage message, Func<CancellationToken, Task> write)
     {
         while (true)
         {
             try
             {
                 // A shutdown must not cancel this call, or the next process would repeat a finished message.
-                await topic
-                    .SetConsumerOffsetAsync(consumer.Name, cursor, cancellationToken: held.Lost)
-                    .ConfigureAwait(false);
+                await write(_held.Lost).ConfigureAwait(false);
                 return;
             }
-            catch (OrdoException failure) when (CanCommitLater(failure) && !EndsTerm(failure, termEnding))
+            catch (OrdoException failure) when (CanWriteLater(failure) && !IsTermEnding)
             {
                 // A shutdown ends the delay early, and the loop makes one last attempt.
-                await ReportAndBackOffAsync(failure, termEnding).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await BackOffAsync(failure, $"offset {message.Offset}")
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
 
-    private static bool CanCommitLater(OrdoException failure) =>
-        failure
-            is OrdoUnavailableException
-                or OrdoOutcomeUnknownException
-                or OrdoRejectedException { ErrorCode: OrdoErrorCode.Forbidden };
+    private void MarkHealthy()
+    {
+        _failureCount = 0;
+        _health.ClearFailure(_registration);
+    }
 
-    private Task ReportAndBackOffAsync(Exception failure, CancellationToken termEnding)
+    /// <summary>Reports a failure, and waits before the retry.</summary>
+    private Task BackOffAsync(Exception failure, string position)
     {
         var delay = RetryPolicy.ComputeBackoff(
             Options.RetryDelay,
@@ -167,30 +291,39 @@ internal sealed partial class TopicConsumer(
             _failureCount++,
             Random.Shared
         );
-        _health.ReportFailure(consumer, _cursor.Offset, failure);
-        LogRetrying(failure, _cursor.Offset, consumer.Topic, consumer.Name, delay.TotalSeconds);
-        return Task.Delay(delay, ClientClock.Of(_client), termEnding);
+        _health.ReportFailure(_registration, position, failure);
+        LogRetrying(failure, position, _topic.Name, _consumer.Name, delay.TotalSeconds);
+        return Task.Delay(delay, ClientClock.Of(_topic), _termEnding);
     }
 
     [LoggerMessage(
         EventId = 26,
         Level = LogLevel.Error,
-        Message = "Failed to consume offset {Offset} of {Topic} as {Consumer}. Retrying in {Seconds:0.0} s."
+        Message = "Failed to consume {Position} of {Topic} as {Consumer}. Retrying in {Seconds:0.0} s."
     )]
-    private partial void LogRetrying(Exception failure, long offset, string topic, string consumer, double seconds);
+    private partial void LogRetrying(Exception failure, string position, string topic, string consumer, double seconds);
 
     [LoggerMessage(
         EventId = 27,
         Level = LogLevel.Error,
-        Message = "Gave up on offset {Offset} of {Topic} as {Consumer}. The message was copied to offset "
-            + "{DeadLetterOffset} of {DeadLetterTopic}."
+        Message = "Gave up on offset {Offset} of {Topic} as {Consumer}, and copied it to {DeadLetterTopic}. {Error}"
     )]
     private partial void LogDeadLettered(
-        Exception failure,
+        Exception? failure,
         long offset,
         string topic,
         string consumer,
-        long deadLetterOffset,
-        string deadLetterTopic
+        string deadLetterTopic,
+        string error
     );
+
+    [LoggerMessage(
+        EventId = 28,
+        Level = LogLevel.Information,
+        Message = "The consumer {Consumer} of {Topic} was moved. Continuing at its new position."
+    )]
+    private partial void LogMoved(string consumer, string topic);
+
+    /// <param name="Error">Why the last attempt failed, or null if it has not ended.</param>
+    private readonly record struct Attempts(int Count, string? Error);
 }

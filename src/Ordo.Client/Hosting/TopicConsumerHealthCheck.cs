@@ -10,9 +10,9 @@ internal sealed class TopicConsumerHealthCheck : IHealthCheck
 
     private readonly ConcurrentDictionary<TopicConsumerRegistration, string> _failures = new();
 
-    public void ReportFailure(TopicConsumerRegistration consumer, long offset, Exception failure) =>
+    public void ReportFailure(TopicConsumerRegistration consumer, string position, Exception failure) =>
         _failures[consumer] =
-            $"The consumer '{consumer.Name}' of '{consumer.Topic}' is blocked at offset {offset}: {failure.Message}";
+            $"The consumer '{consumer.Name}' of '{consumer.Topic}' is blocked at {position}: {failure.Message}";
 
     public void ClearFailure(TopicConsumerRegistration consumer) => _failures.TryRemove(consumer, out _);
 

@@ -3,6 +3,12 @@ namespace Ordo.Client;
 /// <summary>The settings of a consumer that is registered with <c>AddTopicConsumer</c>.</summary>
 public sealed record TopicConsumerOptions
 {
+    /// <summary>
+    /// Where the consumer starts if it does not exist yet. The default is the oldest retained message.
+    /// </summary>
+    /// <remarks>If the topic does not exist yet either, the consumer receives all of its messages.</remarks>
+    public TopicStart Start { get; init; }
+
     /// <summary>The settings of the lock that selects the active process. Its limit must be 1.</summary>
     public LockOptions Lock { get; init; } = new();
 
@@ -13,13 +19,16 @@ public sealed record TopicConsumerOptions
     /// <summary>The longest delay, from <see cref="RetryDelay"/> to 1 day. The default is 30 seconds.</summary>
     public TimeSpan MaxRetryDelay { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Another topic, which receives the content and content type of messages that keep failing.</summary>
+    /// <summary>Another topic, which receives the messages that keep failing.</summary>
     /// <remarks>The default is null. A failing message is then retried forever, and later messages wait.</remarks>
     public string? DeadLetterTopic { get; init; }
 
     /// <summary>
     /// How many failures send a message to <see cref="DeadLetterTopic"/>, at least 1. The default is 5.
     /// </summary>
-    /// <remarks>The count starts again whenever a process acquires the lock.</remarks>
+    /// <remarks>
+    /// The cluster stores the count. An attempt also fails if the process dies or loses the lock during it. The first
+    /// such attempt can go uncounted.
+    /// </remarks>
     public int DeadLetterAfterAttempts { get; init; } = 5;
 }

@@ -19,10 +19,15 @@ public interface ILock
     string Name { get; }
 
     /// <summary>Waits until the caller holds the lock.</summary>
-    /// <remarks>If the lease ends during the wait, the caller rejoins the queue at the end with a new lease.</remarks>
+    /// <remarks>
+    /// Once the caller is in the queue, it keeps waiting through outages. If its lease ends during the wait, it rejoins
+    /// the queue at the end with a new lease.
+    /// </remarks>
     /// <param name="cancellationToken">Ends the wait and leaves the queue. It has no effect on a held lock.</param>
     /// <returns>The held lock. Dispose of it to release the lock.</returns>
-    /// <exception cref="OrdoUnavailableException">The cluster was unavailable for the client's timeout.</exception>
+    /// <exception cref="OrdoUnavailableException">
+    /// The cluster was unavailable at the start or at the end of the wait.
+    /// </exception>
     /// <exception cref="OrdoRejectedException">
     /// The user lacks the write permission, a quota is exhausted, or the lock is in use with another limit.
     /// </exception>
@@ -34,6 +39,16 @@ public interface ILock
     /// <returns>The held lock, or null if others hold it. Dispose of the result to release the lock.</returns>
     /// <inheritdoc cref="AcquireAsync" path="/exception"/>
     Task<IHeldLock?> TryAcquireAsync(TimeSpan wait = default, CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Ends the reservations that former holders have left with <see cref="LockOptions.HoldAtLeast"/>.
+    /// </summary>
+    /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
+    /// <returns>A task that completes when the reservations have ended. Current holders are not affected.</returns>
+    /// <exception cref="OrdoRejectedException">The user lacks the admin permission on the lock.</exception>
+    /// <exception cref="OrdoUnavailableException">The timeout expired, and nothing happened.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect.</exception>
+    Task DeleteReservationsAsync(CancellationToken cancellationToken = default);
 
     /// <summary>Reads who holds the lock and who waits for it.</summary>
     /// <param name="cancellationToken">Cancels the read.</param>

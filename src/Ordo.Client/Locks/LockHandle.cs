@@ -12,8 +12,6 @@ internal sealed class LockHandle(OrdoClient client, string name, LockOptions opt
 
     public string Name => name;
 
-    private TimeSpan Now => client.Settings.ElapsedSinceCreation;
-
     public async Task<IHeldLock> AcquireAsync(CancellationToken cancellationToken = default) =>
         (await TryAcquireAsync(UnlimitedWait, cancellationToken).ConfigureAwait(false))!;
 
@@ -24,52 +22,16 @@ internal sealed class LockHandle(OrdoClient client, string name, LockOptions opt
     {
         wait = wait == Timeout.InfiniteTimeSpan || wait > UnlimitedWait ? UnlimitedWait : wait;
         ArgumentOutOfRangeException.ThrowIfLessThan(wait, TimeSpan.Zero);
-        var waitUntil = Now + wait;
-        while (Now < waitUntil + client.Settings.CallTimeout)
-        {
-            cancellationToken.ThrowIfCancellationRequested();
-            var lease = await client.Leases.RentAsync(options.Ttl, cancellationToken).ConfigureAwait(false);
-            var mustCloseLease = true;
-            try
-            {
-                var token = await RequestTokenAsync(lease, waitUntil, cancellationToken).ConfigureAwait(false);
-                if (token == 0)
-                {
-                    return null;
-                }
-
-                // The grant may have been delayed for so long that the lease has expired in the meantime.
-                if (lease.TryBeginWork())
-                {
-                    mustCloseLease = false;
-                    return new HeldLock(client, lease, new LockFence(name, token));
-                }
-            }
-            catch (OrdoRejectedException rejection) when (rejection.ErrorCode == OrdoErrorCode.LockHeld)
-            {
-                mustCloseLease = false;
-                await client.Leases.ReturnAsync(lease).ConfigureAwait(false);
-                return null;
-            }
-            catch (Exception failure) when (CanRetryWithNewLease(failure))
-            {
-                // The finally block closes this lease, which undoes whatever its request did.
-                cancellationToken.ThrowIfCancellationRequested();
-            }
-            finally
-            {
-                if (mustCloseLease)
-                {
-                    await client.Leases.CloseAsync(lease).ConfigureAwait(false);
-                }
-            }
-        }
-
-        throw new OrdoUnavailableException(
-            $"The lock '{name}' was not acquired, because the cluster did not answer in time. Check the cluster's "
-                + "health, or use a longer TTL."
-        );
+        return await new LockAcquirer(client, name, options, wait).RunAsync(cancellationToken).ConfigureAwait(false);
     }
+
+    public Task DeleteReservationsAsync(CancellationToken cancellationToken = default) =>
+        client.WriteInvoker.InvokeWriteAsync(
+            static (member, request, call) => member.LocksClient.DeleteReservationsAsync(request, call),
+            new DeleteLockReservationsRequest { Name = name },
+            static (request, session) => request.Session = session,
+            cancellationToken
+        );
 
     public async Task<LockInfo> GetAsync(CancellationToken cancellationToken = default) =>
         await WaitForChangeAsync(known: null, cancellationToken).ConfigureAwait(false);
@@ -102,58 +64,6 @@ internal sealed class LockHandle(OrdoClient client, string name, LockOptions opt
                 yield return current;
             }
         }
-    }
-
-    private static bool CanRetryWithNewLease(Exception failure) =>
-        failure
-            is OperationCanceledException
-                or OrdoOutcomeUnknownException
-                or OrdoRejectedException { ErrorCode: OrdoErrorCode.LeaseNotFound or OrdoErrorCode.LockNotHeld };
-
-    /// <summary>Requests the lock and waits for it. Returns 0 if the lease is still in the queue at the end.</summary>
-    /// <exception cref="OperationCanceledException">The caller has canceled, or the lease was lost.</exception>
-    private async ValueTask<long> RequestTokenAsync(
-        ClientLease lease,
-        TimeSpan waitUntil,
-        CancellationToken cancellationToken
-    )
-    {
-        var acquisition = new LockAcquisition
-        {
-            Lease = lease.Id,
-            Limit = (uint)options.Limit,
-            Value = options.Value,
-            Enqueue = Now < waitUntil,
-        };
-
-        var (token, slot) = await client
-            .LongPollInvoker.JoinQueueAsync(
-                () => client.SendLockRequestAsync(name, acquisition, cancellationToken),
-                cancellationToken
-            )
-            .ConfigureAwait(false);
-        using var slotScope = slot;
-        while (token == 0 && Now < waitUntil)
-        {
-            using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, lease.Lost);
-            var grant = await client
-                .LongPollInvoker.PollAsync(
-                    slot,
-                    static (member, request, call) => member.LocksClient.WaitAsync(request, call),
-                    waitMs => new WaitForLockRequest
-                    {
-                        Name = name,
-                        Lease = lease.Id,
-                        WaitMs = waitMs,
-                    },
-                    waitUntil - Now,
-                    ending.Token
-                )
-                .ConfigureAwait(false);
-            token = (long)grant.Token;
-        }
-
-        return token;
     }
 
     /// <summary>Reads the lock. If a state is already known, first waits a while for the holders to change.</summary>

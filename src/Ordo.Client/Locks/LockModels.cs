@@ -16,6 +16,22 @@ public sealed record LockOptions
 
     /// <summary>A text for observers, such as the holder's address. It can have up to 1,024 bytes in UTF-8.</summary>
     public string Value { get; init; } = "";
+
+    /// <summary>How long the lock stays taken after it was acquired, up to 30 days. The default is zero.</summary>
+    /// <remarks>
+    /// <para>
+    /// If the holder releases the lock or dies earlier, its fencing token ends as usual, but the lock stays reserved.
+    /// With <see cref="ILock.TryAcquireAsync"/>, a job that several machines start at about the same time therefore
+    /// runs at most once. ShedLock calls this option <c>lockAtLeastFor</c>.
+    /// </para>
+    /// <para>
+    /// An outage could delay a request until another machine's reservation has ended. The call therefore fails with
+    /// <see cref="OrdoUnavailableException"/> if it overruns its wait by half of this time, or by 2 seconds if that is
+    /// longer. Choose at least twice the difference between the machines' start times, plus 4 seconds, because the
+    /// cluster's clock advances in steps.
+    /// </para>
+    /// </remarks>
+    public TimeSpan HoldAtLeast { get; init; }
 }
 
 /// <summary>The state of a lock.</summary>
@@ -36,7 +52,17 @@ public sealed record LockInfo(
     int HolderCount,
     int WaiterCount,
     int RevokedHolderCount
-);
+)
+{
+    /// <summary>
+    /// Gets the number of former holders whose <see cref="LockOptions.HoldAtLeast"/> has not passed. They count against
+    /// the limit.
+    /// </summary>
+    public int ReservationCount { get; init; }
+
+    /// <summary>Gets when the first reservation ends according to the cluster's clock, or null.</summary>
+    public DateTimeOffset? ReservedUntil { get; init; }
+}
 
 /// <summary>A lease that holds a lock or waits for it.</summary>
 /// <param name="LeaseId">The ID of the lease.</param>

@@ -55,7 +55,7 @@ internal sealed partial class CheckpointScheduler(ITopic topic, ReplicaOptions o
 
     public bool RecordMessageAndCheckIfDue(TopicMessage message)
     {
-        _bytesSinceCheckpoint += message.Data.Length;
+        _bytesSinceCheckpoint += message.Data.Length + ClientLimits.GetHeadersSize(message.Headers);
         return message.Offset >= _nextCheckpointOffset
             || _bytesSinceCheckpoint >= Math.Max(CheckpointIntervalBytes, _stateSizeInBytes / 2);
     }

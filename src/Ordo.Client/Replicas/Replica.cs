@@ -22,16 +22,13 @@ internal sealed partial class Replica<TState>(
     where TState : class, new()
 {
     /// <summary>
-    /// The prefix of the message's content type for a command without an idempotency key. A command ID follows the
-    /// prefix. The replica that submitted the command uses the ID to find the waiting caller.
+    /// Identifies a command without an idempotency key. The replica that submitted the command uses this header to
+    /// find the waiting caller.
     /// </summary>
-    private const string CommandContentTypePrefix = "application/json; id=";
+    private const string CommandIdHeader = "ordo-command-id";
 
-    /// <summary>
-    /// A command with an idempotency key is published with this content type, followed by the key's hash. Replicas read
-    /// the hash to cache the command's result for retries.
-    /// </summary>
-    private const string KeyedCommandContentTypePrefix = "application/json; key=";
+    /// <summary>The hash of a command's idempotency key, under which replicas cache the result for retries.</summary>
+    private const string KeyHashHeader = "ordo-key-hash";
 
     /// <summary>The value of <see cref="_applyStartedAt"/> between commands. Zero is a valid timestamp.</summary>
     private const long NotApplying = long.MinValue;
@@ -295,8 +292,7 @@ internal sealed partial class Replica<TState>(
     {
         var offset = await target
             .PublishAsync(
-                json,
-                KeyedCommandContentTypePrefix + keyHash,
+                ToMessage(json, KeyHashHeader, keyHash),
                 idempotencyKey,
                 expectedOffset: null,
                 cancellationToken
@@ -349,7 +345,7 @@ internal sealed partial class Replica<TState>(
             // pending results. In the opposite order, they could miss this command, and its caller would wait forever.
             ThrowIfCannotSubmit();
             await target
-                .PublishAsync(json, CommandContentTypePrefix + id, cancellationToken: cancellationToken)
+                .PublishAsync(ToMessage(json, CommandIdHeader, id), cancellationToken: cancellationToken)
                 .ConfigureAwait(false);
             return await applied.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
         }
@@ -569,13 +565,9 @@ internal sealed partial class Replica<TState>(
                     verifiedState = checkpointCodec.EncodeAndVerifyState(state);
                 }
 
-                if (message.ContentType.StartsWith(KeyedCommandContentTypePrefix, StringComparison.Ordinal))
+                if (message.Headers.TryGetValue(KeyHashHeader, out var keyHash))
                 {
-                    _resultCache.Add(
-                        message.Offset,
-                        message.ContentType[KeyedCommandContentTypePrefix.Length..],
-                        result
-                    );
+                    _resultCache.Add(message.Offset, keyHash, result);
                 }
 
                 (_state, _nextMessageCursor) = (state, message.NextCursor);
@@ -604,13 +596,16 @@ internal sealed partial class Replica<TState>(
         return true;
     }
 
+    private static NewMessage ToMessage(byte[] json, string header, string value) =>
+        new(json, "application/json") { Headers = new Dictionary<string, string> { [header] = value } };
+
     /// <summary>
     /// Returns the completion source of the local caller that submitted this message without an idempotency key, or
     /// null if no such caller is waiting.
     /// </summary>
     private TaskCompletionSource<object?>? FindPendingResult(TopicMessage message) =>
-        message.ContentType.StartsWith(CommandContentTypePrefix, StringComparison.Ordinal)
-            ? _pendingResultsByCommandId.GetValueOrDefault(message.ContentType[CommandContentTypePrefix.Length..])
+        message.Headers.TryGetValue(CommandIdHeader, out var id)
+            ? _pendingResultsByCommandId.GetValueOrDefault(id)
             : null;
 
     private void SkipMessage(TopicMessage message)

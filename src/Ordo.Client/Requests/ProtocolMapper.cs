@@ -59,7 +59,11 @@ internal static class ProtocolMapper
             (int)status.HolderCount,
             (int)status.WaiterCount,
             (int)status.RevokedHolderCount
-        );
+        )
+        {
+            ReservationCount = (int)status.ReservationCount,
+            ReservedUntil = ToTimeOrNull(status.ReservedUntilMs),
+        };
 
     public static SequenceInfo ToSequenceInfo(Sequence sequence) =>
         new(
@@ -89,7 +93,7 @@ internal static class ProtocolMapper
             topic.Bytes,
             ToTopicRetention(topic.Retention),
             topic.Checkpoint,
-            new Dictionary<string, long>(topic.Consumers)
+            (int)topic.ConsumerCount
         )
         {
             AlreadyExisted = topic.Existed,
@@ -175,7 +179,7 @@ internal static class ProtocolMapper
     public static bool IsRejectionStoredInSession(OrdoErrorCode errorCode) =>
         ErrorTable.Get(errorCode).IsStoredInSession;
 
-    public static TopicMessage ToTopicMessage(Message message, ulong topicId) =>
+    public static TopicMessage ToTopicMessage(Message message, ulong topicId, string ackId = "") =>
         new(
             message.Offset,
             message.Data.Memory,
@@ -185,6 +189,25 @@ internal static class ProtocolMapper
         )
         {
             IsSkipped = message.Skipped,
+            Headers = message.Headers?.Values ?? TopicMessage.NoHeaders,
+            AckId = ackId,
+        };
+
+    public static ConsumerInfo ToConsumerInfo(Consumer consumer) =>
+        new()
+        {
+            Topic = consumer.Topic,
+            Name = consumer.Name,
+            NextOffset = consumer.NextOffset,
+            Lag = consumer.Lag,
+            LagAge = TimeSpan.FromMilliseconds(consumer.LagAgeMs),
+            TrimmedCount = consumer.TrimmedCount,
+            Attempts = consumer.Attempts,
+            Error = NullIfEmpty(consumer.Error),
+            DeadLetterTopic = NullIfEmpty(consumer.DeadLetterTopic),
+            DeadLetterCount = consumer.DeadLetterCount,
+            IsReplaying = consumer.Replaying,
+            AlreadyExisted = consumer.Existed,
         };
 
     public static UpdateRetentionRequest ToUpdateRetentionRequest(string topic, TopicRetentionUpdate update)

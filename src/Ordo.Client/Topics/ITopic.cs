@@ -1,3 +1,6 @@
+using System.Collections.ObjectModel;
+using System.Diagnostics;
+
 namespace Ordo.Client;
 
 /// <summary>
@@ -5,13 +8,13 @@ namespace Ordo.Client;
 /// </summary>
 /// <remarks>
 /// Calls are retried like those of <see cref="ISequence"/>. By default, the first message creates a topic with
-/// unlimited retention. <see cref="TopicExtensions"/> has more ways to publish and read.
+/// unlimited retention. <see cref="TopicExtensions"/> has more ways to publish.
 /// </remarks>
 /// <example>
 /// <code>
 /// ITopic orders = client.GetTopic("orders");
 /// await orders.PublishAsync("Order 42 was placed.", idempotencyKey: "order-42");
-/// await foreach (TopicMessage message in orders.ReadAsync(consumer: "billing", cancellationToken))
+/// await foreach (TopicMessage message in orders.GetConsumer("billing").ReadAsync(cancellationToken))
 /// {
 ///     Console.WriteLine($"{message.Offset}: {message.Text}");
 /// }
@@ -25,8 +28,8 @@ public interface ITopic
     /// <summary>Returns a handle for the same topic whose writes are applied only while a lock is held.</summary>
     /// <remarks>
     /// Once the lock is lost, every write fails with <see cref="OrdoErrorCode.StaleFencingToken"/>. A retry with the
-    /// idempotency key of a successful write still gets its result. Checkpoints and consumer offsets are writes too,
-    /// so a read for a named consumer fails when it tries to store the offset. Other reads are not affected.
+    /// idempotency key of a successful write still gets its result. This includes checkpoints and the writes of the
+    /// handle's consumers. Reads are not affected.
     /// </remarks>
     /// <param name="fence">The lock and token, from <see cref="IHeldLock.Fence"/>. It replaces an earlier one.</param>
     /// <returns>A new handle. This handle does not change.</returns>
@@ -34,13 +37,7 @@ public interface ITopic
     ITopic WithFence(LockFence fence);
 
     /// <summary>Publishes one message.</summary>
-    /// <param name="data">
-    /// The content, of at most 1,000,000 bytes. It is copied, so you can reuse the buffer as soon as this method
-    /// returns.
-    /// </param>
-    /// <param name="contentType">
-    /// A type such as <c>application/json</c>, of at most 200 printable ASCII characters. It can be empty.
-    /// </param>
+    /// <param name="message">The message, with its content type and headers.</param>
     /// <param name="idempotencyKey">
     /// A key of 1 to 200 visible ASCII characters, or null. For 7 days, a retry with the same key returns the same
     /// offset in any process.
@@ -55,15 +52,16 @@ public interface ITopic
     /// <inheritdoc cref="PublishAsync(IReadOnlyList{NewMessage}, string?, long?, CancellationToken)"
     ///     path="/exception"/>
     ValueTask<long> PublishAsync(
-        ReadOnlyMemory<byte> data,
-        string contentType = "",
+        NewMessage message,
         string? idempotencyKey = null,
         long? expectedOffset = null,
         CancellationToken cancellationToken = default
     );
 
     /// <summary>Publishes several messages atomically, at consecutive offsets.</summary>
-    /// <param name="messages">1 to 1,000 messages with at most 1,000,000 bytes in total.</param>
+    /// <param name="messages">
+    /// 1 to 1,000 messages with at most 1,010,000 bytes in total, including content types and headers.
+    /// </param>
     /// <param name="idempotencyKey">
     /// A key of 1 to 200 visible ASCII characters, or null. For 7 days, a retry with the same key returns the same
     /// offsets in any process.
@@ -94,16 +92,15 @@ public interface ITopic
         CancellationToken cancellationToken = default
     );
 
-    /// <summary>Reads the stored messages from a cursor, and then each new message as it is published.</summary>
+    /// <summary>Reads the stored messages, and then each new message as it is published.</summary>
     /// <remarks>
     /// If a member fails, the read continues on another member. If no member is available, the read waits. To process
     /// each message exactly once, store <see cref="TopicMessage.NextCursor"/> in the database transaction that
     /// processes the message. After a restart, resume from that cursor.
     /// </remarks>
     /// <param name="from">
-    /// The first message to read. If the last message has offset 10, you can start at 11 but no later. The default is
-    /// the first retained message. A read from the start waits for a missing topic to be created, unless this handle
-    /// was created with <c>mustExist</c>.
+    /// Where to start. The default is the oldest retained message. The read waits for a missing topic to be created,
+    /// unless it starts at an offset above 1, has a topic ID, or this handle was created with <c>mustExist</c>.
     /// </param>
     /// <param name="cancellationToken">Cancels the read.</param>
     /// <returns>The messages in order. The enumeration ends only with an exception, such as a cancellation.</returns>
@@ -116,20 +113,13 @@ public interface ITopic
     /// <exception cref="OrdoUnavailableException">
     /// The read could not begin before the timeout, or the embedded member has stopped.
     /// </exception>
-    IAsyncEnumerable<TopicMessage> ReadAsync(TopicCursor from = default, CancellationToken cancellationToken = default);
+    IAsyncEnumerable<TopicMessage> ReadAsync(TopicStart from = default, CancellationToken cancellationToken = default);
 
     /// <summary>Reads one page of at most 1,000 messages, and optionally waits for the first one.</summary>
-    /// <param name="from">
-    /// Where to begin. The default is the consumer's stored offset, or else the first retained message.
-    /// </param>
+    /// <param name="from">Where to start. The default is the oldest retained message.</param>
     /// <param name="maxCount">The maximum number of messages, at least 1. A page also ends at 256 KiB.</param>
     /// <param name="wait">
     /// How long to wait if there is no message yet, up to 5 minutes. This time is added to the call's timeout.
-    /// </param>
-    /// <param name="consumer">
-    /// The name of a consumer, or null for none. A missing consumer is created. If you also pass
-    /// <paramref name="from"/>, the cluster stores that position as the consumer's offset before reading. This
-    /// acknowledges all earlier messages.
     /// </param>
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <returns>The page. It is empty if no message arrived in time.</returns>
@@ -138,14 +128,11 @@ public interface ITopic
     /// <exception cref="OrdoOffsetOutOfRangeException">
     /// The topic cannot be read from the requested position.
     /// </exception>
-    /// <exception cref="OrdoUnavailableException">
-    /// No member answered in time. The consumer's offset may have been stored nevertheless.
-    /// </exception>
+    /// <exception cref="OrdoUnavailableException">No member answered in time.</exception>
     Task<TopicMessagePage> ReadPageAsync(
-        TopicCursor from = default,
+        TopicStart from = default,
         int maxCount = 1000,
         TimeSpan wait = default,
-        string? consumer = null,
         CancellationToken cancellationToken = default
     );
 
@@ -196,7 +183,7 @@ public interface ITopic
     /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect. A retry is safe.</exception>
     Task<TopicInfo> TrimAsync(TopicCursor before, CancellationToken cancellationToken = default);
 
-    /// <summary>Reads the offsets, retention and consumers of the topic.</summary>
+    /// <summary>Reads the offsets and retention of the topic.</summary>
     /// <param name="readLevel">The consistency of the read.</param>
     /// <param name="cancellationToken">Cancels the read.</param>
     /// <returns>The topic, or null if it does not exist.</returns>
@@ -213,25 +200,18 @@ public interface ITopic
     /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect.</exception>
     Task<bool> RemoveAsync(CancellationToken cancellationToken = default);
 
-    /// <summary>Stores the offset of a named consumer in the cluster.</summary>
-    /// <remarks>The user needs read permission on the topic, and write permission on <c>TOPIC/CONSUMER</c>.</remarks>
-    /// <param name="consumer">The name of the consumer, with the same rules as the name of a topic.</param>
-    /// <param name="cursor">
-    /// The next message to read, usually <see cref="TopicMessage.NextCursor"/>. Offset 0 removes the consumer.
-    /// </param>
-    /// <param name="allowRewind">Whether the offset may decrease. By default, a lower offset changes nothing.</param>
-    /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
-    /// <returns>A task that completes when the offset is stored.</returns>
-    /// <exception cref="ArgumentException">An argument is outside its limits.</exception>
-    /// <exception cref="OrdoRejectedException">The topic does not exist, or the offset is beyond its end.</exception>
-    /// <exception cref="OrdoUnavailableException">The timeout expired, and nothing happened.</exception>
-    /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect. A retry is safe.</exception>
-    Task SetConsumerOffsetAsync(
-        string consumer,
-        TopicCursor cursor,
-        bool allowRewind = false,
-        CancellationToken cancellationToken = default
-    );
+    /// <summary>Returns a handle for a consumer of this topic, without contacting the cluster.</summary>
+    /// <param name="name">The name of the consumer, with the same rules as the name of a topic.</param>
+    /// <returns>The handle.</returns>
+    /// <exception cref="ArgumentException">The name is invalid.</exception>
+    ITopicConsumer GetConsumer(string name);
+
+    /// <summary>Lists the consumers of this topic, in the ordinal order of their names.</summary>
+    /// <param name="cancellationToken">Cancels the read.</param>
+    /// <returns>The consumers. A long list is read in several pages, so it is not a snapshot.</returns>
+    /// <exception cref="OrdoRejectedException">The topic does not exist.</exception>
+    /// <exception cref="OrdoUnavailableException">No member completed the read before the timeout.</exception>
+    IAsyncEnumerable<ConsumerInfo> ListConsumersAsync(CancellationToken cancellationToken = default);
 
     /// <summary>Makes replicas skip a message that they cannot apply.</summary>
     /// <remarks>If any replica has already applied the message, the replicas diverge.</remarks>
@@ -282,11 +262,23 @@ public interface ITopic
 /// <param name="ContentType">
 /// A type such as <c>application/json</c>, of at most 200 printable ASCII characters. It can be empty.
 /// </param>
-public readonly record struct NewMessage(ReadOnlyMemory<byte> Data, string ContentType = "");
+public readonly record struct NewMessage(ReadOnlyMemory<byte> Data, string ContentType = "")
+{
+    /// <summary>Gets the headers, or null for none.</summary>
+    /// <remarks>
+    /// <para>
+    /// Names are case-sensitive and follow the rules for the names of topics. The prefix <c>ordo-dead-letter-</c> is
+    /// reserved. The limit is 8,192 bytes in UTF-8, where each header counts 32 bytes besides its name and value.
+    /// </para>
+    /// <para>
+    /// The client adds <c>traceparent</c> and <c>tracestate</c> from <see cref="Activity.Current"/>, unless you set
+    /// them or they do not fit. A retry with an idempotency key must repeat all other headers.
+    /// </para>
+    /// </remarks>
+    public IReadOnlyDictionary<string, string>? Headers { get; init; }
+}
 
-/// <summary>
-/// The position of a reader. A number converts to a cursor, so <c>ReadAsync(42)</c> starts at offset 42.
-/// </summary>
+/// <summary>The position of a reader. An offset converts to a cursor.</summary>
 /// <param name="Offset">The offset of the next message, or 0 for the oldest retained message.</param>
 /// <param name="TopicId">
 /// The ID of the topic that the offset belongs to. A topic that is removed and created again gets a new ID, so an old
@@ -325,6 +317,17 @@ public sealed record TopicMessage(
     ulong TopicId
 )
 {
+    internal static readonly IReadOnlyDictionary<string, string> NoHeaders = ReadOnlyDictionary<string, string>.Empty;
+
+    /// <summary>Gets the headers. See <see cref="NewMessage.Headers"/>.</summary>
+    public IReadOnlyDictionary<string, string> Headers { get; init; } = NoHeaders;
+
+    /// <summary>Gets the publisher's W3C trace context from the headers, or the default if there is none.</summary>
+    public ActivityContext TraceContext => TraceHeaders.Parse(Headers);
+
+    /// <summary>Gets the ID that acknowledges this message. It is empty unless a consumer has fetched it.</summary>
+    public string AckId { get; init; } = "";
+
     /// <summary>Gets whether replicas skip this message.</summary>
     public bool IsSkipped { get; init; }
 
@@ -363,7 +366,7 @@ public sealed record TopicRetention(
 /// <param name="SizeInBytes">How much of the cluster's memory budget the topic uses.</param>
 /// <param name="Retention">When its messages are trimmed.</param>
 /// <param name="CheckpointOffset">The offset of the newest checkpoint, or 0.</param>
-/// <param name="ConsumerOffsets">The next offset of each consumer.</param>
+/// <param name="ConsumerCount">The number of consumers.</param>
 public sealed record TopicInfo(
     string Name,
     ulong Id,
@@ -372,7 +375,7 @@ public sealed record TopicInfo(
     long SizeInBytes,
     TopicRetention Retention,
     long CheckpointOffset,
-    IReadOnlyDictionary<string, long> ConsumerOffsets
+    int ConsumerCount
 )
 {
     /// <summary>Whether <see cref="ITopic.CreateAsync"/> found that the topic already existed.</summary>

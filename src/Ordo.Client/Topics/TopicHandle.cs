@@ -28,20 +28,19 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
         new TopicHandle(client, name, mustExist) { Fence = FenceHeader.Format(fence) };
 
     public ValueTask<long> PublishAsync(
-        ReadOnlyMemory<byte> data,
-        string contentType = "",
+        NewMessage message,
         string? idempotencyKey = null,
         long? expectedOffset = null,
         CancellationToken cancellationToken = default
     )
     {
-        ClientLimits.CheckMessage(data, contentType);
+        ClientLimits.CheckMessage(message.Data, message.ContentType, message.Headers);
         ClientLimits.CheckIdempotencyKey(idempotencyKey);
         ClientLimits.CheckExpectedOffset(expectedOffset);
         var request = client.EnqueuePayloadRequest(
             name,
             mustExist,
-            ToProtoMessage(data, contentType),
+            ToProtoMessage(message, TraceHeaders.Capture()),
             expectedOffset,
             idempotencyKey,
             Fence,
@@ -60,14 +59,10 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
         ClientLimits.CheckMessageBatch(messages);
         ClientLimits.CheckIdempotencyKey(idempotencyKey);
         ClientLimits.CheckExpectedOffset(expectedOffset);
-        var publication = new Publication
-        {
-            Messages = { messages.Select(static message => ToProtoMessage(message.Data, message.ContentType)) },
-        };
         var request = client.EnqueuePayloadRequest(
             name,
             mustExist,
-            publication,
+            ToPublication(messages),
             expectedOffset,
             idempotencyKey,
             Fence,
@@ -77,32 +72,37 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
     }
 
     public async IAsyncEnumerable<TopicMessage> ReadAsync(
-        TopicCursor from = default,
+        TopicStart from = default,
         [EnumeratorCancellation] CancellationToken cancellationToken = default
     )
     {
-        ClientLimits.CheckOffset(from.Offset, min: 0, nameof(from));
+        var start = from.ToProto(nameof(from));
 
         // Fetch the topic's ID first, and put it in the cursor. Otherwise, a subscription that reconnects before its
         // first message could not detect that the topic was removed and created again in the meantime.
         var topicInfo = await GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
-        var cursor = from.TopicId == 0 ? new TopicCursor(from.Offset, topicInfo?.Id ?? 0) : from;
+        if (from.Cursor is { TopicId: 0 })
+        {
+            start.TopicId = topicInfo?.Id ?? 0;
+        }
+
         var frames = client.StreamInvoker.FollowAsync(
             member =>
                 member.TopicsClient.Subscribe(
                     new SubscribeRequest
                     {
                         Topic = name,
-                        Next = cursor.Offset,
-                        TopicId = cursor.TopicId,
+                        Start = start,
                         WaitForTopic = !mustExist,
+                        // After a reconnection, the end of the topic would be another offset.
+                        ConfirmStart = start.HasLast || start.HasSinceMs,
                     }
                 ),
             cancellationToken
         );
         await foreach (var frame in frames.ConfigureAwait(false))
         {
-            cursor = new TopicCursor(frame.Messages[^1].Offset + 1, frame.TopicId);
+            start = new Protocol.V1.TopicStart { Offset = frame.Next, TopicId = frame.TopicId };
             foreach (var message in frame.Messages)
             {
                 yield return ProtocolMapper.ToTopicMessage(message, frame.TopicId);
@@ -111,39 +111,24 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
     }
 
     public async Task<TopicMessagePage> ReadPageAsync(
-        TopicCursor from = default,
+        TopicStart from = default,
         int maxCount = 1000,
         TimeSpan wait = default,
-        string? consumer = null,
         CancellationToken cancellationToken = default
     )
     {
-        ClientLimits.CheckOffset(from.Offset, min: 0, nameof(from));
-        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(maxCount);
-        ArgumentOutOfRangeException.ThrowIfLessThan(wait, TimeSpan.Zero);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(wait, TimeSpan.FromMinutes(5));
-        if (consumer is not null)
-        {
-            ClientLimits.CheckName(consumer, "consumer");
-        }
-
-        // A read for a consumer stores the consumer's offset, so it needs the fence.
-        var read = FenceHeader.AddTo<ReadMessagesRequest, MessageFrame>(
-            static (member, request, options) => member.TopicsClient.ReadAsync(request, options),
-            Fence
-        );
+        var start = from.ToProto(nameof(from));
+        ClientLimits.CheckPage(maxCount, wait);
         client.UnaryInvoker.ThrowIfClosed();
         var frame = await client
             .UnaryInvoker.InvokePollAsync(
-                read,
+                static (member, request, options) => member.TopicsClient.ReadAsync(request, options),
                 waitMs => new ReadMessagesRequest
                 {
                     Topic = name,
-                    Next = from.Offset,
-                    TopicId = from.TopicId,
+                    Start = start,
                     Limit = (uint)maxCount,
                     WaitMs = (uint)waitMs,
-                    Consumer = consumer ?? "",
                 },
                 wait,
                 cancellationToken
@@ -231,28 +216,33 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
         }
     }
 
-    public Task SetConsumerOffsetAsync(
-        string consumer,
-        TopicCursor cursor,
-        bool allowRewind = false,
-        CancellationToken cancellationToken = default
+    public ITopicConsumer GetConsumer(string name)
+    {
+        ClientLimits.CheckName(name, "consumer");
+        return new ConsumerHandle(client, this, name);
+    }
+
+    public async IAsyncEnumerable<ConsumerInfo> ListConsumersAsync(
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
     )
     {
-        ClientLimits.CheckName(consumer, "consumer");
-        ClientLimits.CheckOffset(cursor.Offset, min: 0, nameof(cursor));
-        return WriteAsync(
-            static (member, request, options) => member.TopicsClient.SetConsumerOffsetAsync(request, options),
-            new SetConsumerOffsetRequest
+        var request = new ListConsumersRequest { Topic = name };
+        ListConsumersReply page;
+        do
+        {
+            page = await client
+                .UnaryInvoker.InvokeReadAsync(
+                    static (member, request, options) => member.ConsumersClient.ListAsync(request, options),
+                    request,
+                    cancellationToken
+                )
+                .ConfigureAwait(false);
+            foreach (var consumer in page.Consumers)
             {
-                Topic = name,
-                Consumer = consumer,
-                Next = cursor.Offset,
-                TopicId = cursor.TopicId,
-                AllowRewind = allowRewind,
-            },
-            static (request, session) => request.Session = session,
-            cancellationToken
-        );
+                request.After = consumer.Name;
+                yield return ProtocolMapper.ToConsumerInfo(consumer);
+            }
+        } while (page.Consumers.Count == ClientLimits.ListPageSize);
     }
 
     public Task SkipAsync(long offset, ulong topicId, CancellationToken cancellationToken = default)
@@ -340,11 +330,40 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
     /// still be needed after the call ends. For example, a canceled request may be resent, and an embedded member keeps
     /// a reference to the bytes.
     /// </summary>
-    private static Protocol.V1.NewMessage ToProtoMessage(ReadOnlyMemory<byte> data, string contentType) =>
-        new() { Data = ByteString.CopyFrom(data.Span), Type = contentType };
+    private static Protocol.V1.NewMessage ToProtoMessage(NewMessage message, Dictionary<string, string>? trace)
+    {
+        var result = new Protocol.V1.NewMessage
+        {
+            Data = ByteString.CopyFrom(message.Data.Span),
+            Type = message.ContentType,
+        };
+        if (TraceHeaders.Merge(message.Headers, trace) is { Count: > 0 } headers)
+        {
+            result.Headers = new MessageHeaders();
+            foreach (var (header, value) in headers)
+            {
+                result.Headers.Values.Add(header, value);
+            }
+        }
+
+        return result;
+    }
+
+    private static Publication ToPublication(IReadOnlyList<NewMessage> messages)
+    {
+        // Tracing must not make a valid batch too large.
+        var trace = TraceHeaders.Capture();
+        var traceBytes = messages.Count * ClientLimits.GetHeadersSize(trace);
+        if (traceBytes > 0 && messages.Sum(ClientLimits.GetMessageSize) + traceBytes > ClientLimits.MaxBatchBytes)
+        {
+            trace = null;
+        }
+
+        return new Publication { Messages = { messages.Select(message => ToProtoMessage(message, trace)) } };
+    }
 
     /// <summary>Sends a unary write with this handle's fence.</summary>
-    private Task<TReply> WriteAsync<TRequest, TReply>(
+    public Task<TReply> WriteAsync<TRequest, TReply>(
         UnaryRpc<TRequest, TReply> method,
         TRequest request,
         Action<TRequest, SessionRequest> setSession,

@@ -131,7 +131,7 @@ internal sealed class RaftLogBackend : ILogBackend
     /// Whether this member leads, has applied all entries of earlier terms, and knows the cluster time.
     /// </summary>
     private bool IsReadyLeader =>
-        IsLeader && _commandAdmission.IsAdmittingInTerm(Raft.Term) && _clusterClock.QuorumTimeMs > 0;
+        IsLeader && _commandAdmission.IsAdmittingInTerm(Raft.Term) && _clusterClock.IsQuorumTimeCurrent(Now);
 
     private bool CanAcceptCommands => IsReadyLeader && Raft.CanAcceptProposals && _hasFreeDiskSpace;
 

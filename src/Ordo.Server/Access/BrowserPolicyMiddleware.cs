@@ -53,18 +53,11 @@ internal static class BrowserPolicyMiddleware
         // The static files of the web pages are exempt from the origin check. They contain no cluster data, and other
         // sites may link to them.
         return
-            policy.CheckOrigin(context.Request, ChangesConsumerOffset) is { } crossOrigin
+            policy.CheckOrigin(context.Request, getChangesState: static _ => false) is { } crossOrigin
             && !ConsoleFiles.IsRequested(context)
             ? crossOrigin
             : null;
     }
-
-    /// <summary>
-    /// Returns whether a request reads a topic as a named consumer. Such a read can store the consumer's offset. No
-    /// other GET request has a side effect.
-    /// </summary>
-    private static bool ChangesConsumerOffset(HttpRequest request) =>
-        request.Query.ContainsKey(MessageEndpoints.ConsumerParameter);
 
     /// <summary>
     /// Returns the names that a request may use in its Host header. The list protects against DNS rebinding. With TLS,

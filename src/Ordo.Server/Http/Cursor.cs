@@ -1,4 +1,5 @@
 using System.Globalization;
+using Ordo.Protocol.V1;
 
 namespace Ordo.Server.Http;
 
@@ -22,6 +23,8 @@ internal readonly record struct Cursor(ulong TopicId, long Next)
         ValueRule.TryParseNumber(text, out var offset) && offset > 0
             ? new Cursor(TopicId: 0, offset)
             : TryParse(text) ?? throw BindingException.InvalidValue(name, text, CursorOrOffset);
+
+    public TopicStart ToStart() => new() { Offset = Next, TopicId = TopicId };
 
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{TopicId}-{Next - 1}");
 

@@ -32,6 +32,11 @@ internal static class LockEndpoints
             .WithName("releaseLock")
             .WithSummary("Release a lock, or remove a lease from its queue");
         routes
+            .MapDelete("/v1/locks/{name}/reservations", DeleteReservationsAsync)
+            .Calls(LockOperations.DeleteReservations)
+            .WithName("deleteLockReservations")
+            .WithSummary("Free a lock that former holders have reserved with holdAtLeast");
+        routes
             .MapGet("/v1/locks/{name}", GetAsync)
             .Calls(LockOperations.Get)
             .WithName("getLock")
@@ -59,6 +64,11 @@ internal static class LockEndpoints
         ]
             long? limit,
         [Description("A text of up to 1,024 bytes that observers can see, such as your address.")] string? value,
+        [Description(
+            "How long after the grant the lock stays taken, even if it is released or the lease ends, such as 5m, up "
+                + "to 30d. The fencing token still ends with the holder."
+        )]
+            string? holdAtLeast,
         RestCall call
     )
     {
@@ -70,8 +80,9 @@ internal static class LockEndpoints
                 Lease = LeaseIdText.Parse(lease),
                 Limit = (uint)(limit ?? 0),
                 Value = value ?? "",
+                HoldAtLeastMs = DurationParameter.ParseMs(holdAtLeast, LockRules.MaxHoldAtLeastMs, nameof(holdAtLeast)),
             },
-            WaitMs = WaitParameter.ParseMs(wait, LockOperations.MaxWaitMs),
+            WaitMs = DurationParameter.ParseMs(wait, LockOperations.MaxWaitMs),
         };
         return call.RunAsync(LockOperations.Acquire, request, grant => new LockGrantResponse(name, grant.Token));
     }
@@ -92,6 +103,9 @@ internal static class LockEndpoints
             }
         );
 
+    private static Task<NoContentResult> DeleteReservationsAsync(string name, SessionHeaders session, RestCall call) =>
+        call.RunAsync(LockOperations.DeleteReservations, new() { Name = name, Session = session.Request });
+
     private static Task<JsonResult<LockResponse>> GetAsync(
         string name,
         [Description("How long to wait until the holders differ from `tokens`, such as 30s, up to 1h.")] string? wait,
@@ -102,7 +116,7 @@ internal static class LockEndpoints
         var request = new GetLockRequest
         {
             Name = name,
-            WaitMs = WaitParameter.ParseMs(wait, LockOperations.MaxWaitMs),
+            WaitMs = DurationParameter.ParseMs(wait, LockOperations.MaxWaitMs),
             KnownTokens = { ParseTokens(tokens ?? "") },
         };
         return call.RunAsync(LockOperations.Get, request, LockResponse.From);
@@ -155,6 +169,12 @@ internal sealed record LockResponse(
             + "has passed."
     )]
         uint RevokedHolderCount,
+    [property: Description(
+        "The number of former holders whose `holdAtLeast` has not passed. They count against the limit."
+    )]
+        uint ReservationCount,
+    [property: Description("When the first reservation ends, in UTC. Present only if there is one.")]
+        string? ReservedUntil = null,
     [property: Description("The holders, in the order of their tokens.")]
         IEnumerable<LockHolderResponse>? Holders = null,
     [property: Description("The first 100 waiters, in the order in which they will be served.")]
@@ -175,7 +195,9 @@ internal sealed record LockResponse(
             status.Holders.Select(LockHolderResponse.From).FirstOrDefault(),
             status.HolderCount,
             status.WaiterCount,
-            status.RevokedHolderCount
+            status.RevokedHolderCount,
+            status.ReservationCount,
+            RestJson.FormatTimeOrNull(status.ReservedUntilMs)
         );
 }
 

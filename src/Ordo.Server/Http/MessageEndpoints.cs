@@ -16,7 +16,7 @@ namespace Ordo.Server.Http;
 /// <summary>The routes that publish and read the messages of topics.</summary>
 internal static class MessageEndpoints
 {
-    public const string ConsumerParameter = "consumer";
+    private const string MessageHeadersHeader = "Ordo-Headers";
 
     /// <summary>A browser sends this header when it reconnects to an event stream.</summary>
     private const string LastEventIdHeader = "Last-Event-ID";
@@ -71,10 +71,19 @@ internal static class MessageEndpoints
         ]
             long? expectOffset,
         [FromHeader(Name = RestHeaders.IdempotencyKey), NotEmpty, Description(NextBody.KeyHelp)] string? key,
+        [
+            FromHeader(Name = MessageHeadersHeader),
+            Description(
+                "The headers of the message, as in `tenant=acme, reason=too%20late`. Values are percent-encoded. "
+                    + "The limit is 8,192 bytes, where each header counts 32 bytes besides its name and value."
+            )
+        ]
+            string? headers,
         SessionHeaders session,
         RestCall call
     )
     {
+        var messageHeaders = headers is null ? null : ParseHeaders(headers);
         var body = await RequestBody.ReadAsync(call.Request, StateMachine.TopicRules.MaxMessageBytes);
         var request = new PublishRequest
         {
@@ -87,11 +96,21 @@ internal static class MessageEndpoints
         foreach (var data in lines == true ? SplitLines(body) : [body])
         {
             request.Publication.Messages.Add(
-                new NewMessage { Data = UnsafeByteOperations.UnsafeWrap(data), Type = call.Request.ContentType ?? "" }
+                new NewMessage
+                {
+                    Data = UnsafeByteOperations.UnsafeWrap(data),
+                    Type = call.Request.ContentType ?? "",
+                    Headers = messageHeaders,
+                }
             );
         }
 
-        // Each line becomes a message of its own, with a copy of the content type.
+        if (MessageOperations.ValidateSharedHeaders(messageHeaders, request.Publication.Messages.Count) is { } error)
+        {
+            throw BindingException.Invalid(error);
+        }
+
+        // Each line becomes a message of its own, with a copy of the content type and the headers.
         RequestBody.Reserve(call.Request, MessageOperations.EstimateBytes(request.Publication));
         if (expectOffset is { } offset)
         {
@@ -103,6 +122,28 @@ internal static class MessageEndpoints
             call.ReportReplayed(reply.Replayed);
             return new PublishResponse(name, reply.First, RestJson.FormatTimeOrNull(reply.KeyExpiresMs));
         });
+    }
+
+    /// <remarks>They share one HTTP header, because HTTP/2 and proxies would change the case of their names.</remarks>
+    private static MessageHeaders ParseHeaders(string text)
+    {
+        var headers = new MessageHeaders();
+        foreach (var pair in text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
+        {
+            if (
+                pair.Split('=', 2) is not [var name, var value]
+                || !headers.Values.TryAdd(name, Uri.UnescapeDataString(value))
+            )
+            {
+                throw BindingException.InvalidValue(
+                    MessageHeadersHeader,
+                    pair,
+                    "NAME=VALUE pairs with different names, separated by commas"
+                );
+            }
+        }
+
+        return headers;
     }
 
     /// <summary>
@@ -125,38 +166,26 @@ internal static class MessageEndpoints
 
     private static async Task<IResult> ReadAsync(
         string name,
-        [Description(
-            "Where to start reading, as an offset or as the `cursor` value of an earlier response. By "
-                + "default, reading starts at the stored offset of `consumer`, or at the oldest message if there is "
-                + "no stored offset."
-        )]
-            string? from,
+        [Description(StartBody.FromHelp + " The default is `oldest`.")] string? from,
+        [Description(StartBody.LastHelp)] long? last,
+        [Description(StartBody.SinceHelp)] string? since,
         [IntegerRange(1), Description("The maximum number of messages to return. A JSON response has at most 1,000.")]
             long? limit,
         [Description("How long to wait for a message, such as 500ms or 30s, up to 5m.")] string? wait,
         [
-            NotEmpty,
-            Description(
-                "The name of a consumer. The cluster remembers how far each consumer has read. If you also "
-                    + "set `from`, the cluster records that the consumer has processed all earlier messages. This "
-                    + "parameter needs the `write` permission on TOPIC/CONSUMER."
-            )
-        ]
-            string? consumer,
-        [
             FromHeader(Name = LastEventIdHeader),
             Description(
                 "The ID of the last server-sent event that you received. Reading continues after that event, "
-                    + "even if `from` is set."
+                    + "even if another start is set."
             )
         ]
             string? lastEventId,
         RestCall call
     )
     {
-        var start = from is null ? default : Cursor.ParseCursorOrOffset(nameof(from), from);
-        start = lastEventId is null ? start : Cursor.Parse(LastEventIdHeader, lastEventId);
-        var waitMs = (uint)WaitParameter.ParseMs(wait, MessageOperations.MaxWaitMs);
+        var start = new StartBody(from, last, since).ToStart() ?? new TopicStart();
+        start = lastEventId is null ? start : Cursor.Parse(LastEventIdHeader, lastEventId).ToStart();
+        var waitMs = (uint)DurationParameter.ParseMs(wait, MessageOperations.MaxWaitMs);
         call.MeasureRepliesWith(frame => ((MessageFrame)frame).Messages.Sum(MessageResponse.EstimateBytes));
 
         if (MessageEventStream.IsRequested(call.Request.HttpContext))
@@ -164,9 +193,7 @@ internal static class MessageEndpoints
             var subscription = new SubscribeRequest
             {
                 Topic = name,
-                Next = start.Next,
-                TopicId = start.TopicId,
-                Consumer = consumer ?? "",
+                Start = start,
                 Level = call.ReadLevel,
                 WaitForTopic = true,
                 ConfirmStart = true,
@@ -178,11 +205,9 @@ internal static class MessageEndpoints
         var request = new ReadMessagesRequest
         {
             Topic = name,
-            Next = start.Next,
-            TopicId = start.TopicId,
+            Start = start,
             Limit = (uint)Math.Min(limit ?? 0, uint.MaxValue),
             WaitMs = waitMs,
-            Consumer = consumer ?? "",
             Level = call.ReadLevel,
         };
         return await call.RunAsync(MessageOperations.Read, request, MessagePageResponse.From);
@@ -242,7 +267,10 @@ internal sealed record MessageResponse(
         string Cursor,
     string? Data = null,
     byte[]? Base64 = null,
-    [property: Description("Present and true if replicas skip this message.")] bool? Skipped = null
+    [property: Description("Present and true if replicas skip this message.")] bool? Skipped = null,
+    [property: Description("Present if the message has headers.")] IDictionary<string, string>? Headers = null,
+    [property: Description("Present if the message was fetched for a consumer, which acknowledges it with this ID.")]
+        string? AckId = null
 )
 {
     /// <summary>
@@ -266,7 +294,8 @@ internal sealed record MessageResponse(
             new Cursor(topicId, message.Offset + 1).ToString(),
             isText ? message.Data.ToStringUtf8() : null,
             isText ? null : message.Data.ToByteArray(),
-            message.Skipped ? true : null
+            message.Skipped ? true : null,
+            message.Headers?.Values
         );
     }
 
@@ -275,9 +304,10 @@ internal sealed record MessageResponse(
     /// </summary>
     public static long EstimateBytes(Message message)
     {
-        const int FieldBytes = 120;
+        const int FieldBytes = 160;
         var escapedCount = IsTextContentType(message.Type) ? CountUnprintableBytes(message.Data.Span) : 0;
-        return FieldBytes + message.Type.Length + (message.Data.Length * 4L / 3) + (5L * escapedCount);
+        var headerBytes = 6L * (message.Headers?.CalculateSize() ?? 0);
+        return FieldBytes + headerBytes + message.Type.Length + (message.Data.Length * 4L / 3) + (5L * escapedCount);
     }
 
     /// <remarks>This runs before a reply is admitted, so it must cost much less than sending the reply.</remarks>

@@ -18,7 +18,7 @@ namespace Ordo.Server.Http;
 /// </param>
 internal sealed class MessageEventStream(
     IAsyncEnumerable<OperationResult<MessageFrame>> frames,
-    Cursor start,
+    TopicStart start,
     Action<OperationError?> onStarted,
     TimeProvider clock
 ) : IResult

@@ -1,16 +1,14 @@
 using System.ComponentModel;
-using System.Text.Json;
 using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
-using Microsoft.OpenApi;
 using Ordo.Protocol.V1;
 using Ordo.Server.Operations;
 
 namespace Ordo.Server.Http;
 
-/// <summary>The routes that manage topics and their consumers.</summary>
+/// <summary>The routes that manage topics.</summary>
 internal static class TopicEndpoints
 {
     public static void Map(IEndpointRouteBuilder routes)
@@ -62,16 +60,6 @@ internal static class TopicEndpoints
             .Calls(TopicOperations.Remove)
             .WithName("removeTopic")
             .WithSummary("Remove a topic with its messages, consumers and checkpoints");
-        routes
-            .MapPut("/v1/topics/{name}/readers/{reader}", SetConsumerOffsetAsync)
-            .Calls(TopicOperations.SetConsumerOffset)
-            .WithName("setConsumerOffset")
-            .WithSummary("Set the offset of the next message that a consumer reads");
-        routes
-            .MapDelete("/v1/topics/{name}/readers/{reader}", RemoveConsumerAsync)
-            .Calls(TopicOperations.SetConsumerOffset)
-            .WithName("removeConsumer")
-            .WithSummary("Remove a consumer and its offset");
     }
 
     private static Task ListAsync(
@@ -146,50 +134,6 @@ internal static class TopicEndpoints
 
     private static Task<NoContentResult> RemoveAsync(string name, SessionHeaders session, RestCall call) =>
         call.RunAsync(TopicOperations.Remove, new() { Name = name, Session = session.Request });
-
-    private static Task<NoContentResult> SetConsumerOffsetAsync(
-        string name,
-        [Description("The consumer. The caller needs the `write` permission on TOPIC/CONSUMER.")] string reader,
-        JsonBody<ConsumerOffsetBody> body,
-        SessionHeaders session,
-        RestCall call
-    )
-    {
-        var next = body.Value.Next;
-        var cursor =
-            next.ValueKind == JsonValueKind.String
-                ? Cursor.Parse("next", next.ToString())
-                : Cursor.ParseCursorOrOffset("next", next.ToString());
-        return call.RunAsync(
-            TopicOperations.SetConsumerOffset,
-            new()
-            {
-                Topic = name,
-                Consumer = reader,
-                Next = cursor.Next,
-                TopicId = cursor.TopicId,
-                AllowRewind = true,
-                Session = session.Request,
-            }
-        );
-    }
-
-    private static Task<NoContentResult> RemoveConsumerAsync(
-        string name,
-        [Description("The consumer. The caller needs the `write` permission on TOPIC/CONSUMER.")] string reader,
-        SessionHeaders session,
-        RestCall call
-    ) =>
-        call.RunAsync(
-            TopicOperations.SetConsumerOffset,
-            new()
-            {
-                Topic = name,
-                Consumer = reader,
-                Next = 0,
-                Session = session.Request,
-            }
-        );
 }
 
 [Description(
@@ -243,11 +187,6 @@ internal sealed record RetentionBody(
     }
 }
 
-[Description("The position of the next message that a consumer reads.")]
-internal sealed record ConsumerOffsetBody(
-    [property: Union(JsonSchemaType.String | JsonSchemaType.Integer, Cursor.CursorOrOffset)] JsonElement Next
-);
-
 [Description("A topic.")]
 internal sealed record TopicResponse(
     string Name,
@@ -261,8 +200,7 @@ internal sealed record TopicResponse(
     RetentionResponse Limits,
     [property: Description("The offset of the newest checkpoint, or 0 if the topic has no checkpoint.")]
         long Checkpoint,
-    [property: Description("For each consumer, the offset of the next message that it reads.")]
-        IDictionary<string, long> Readers
+    uint ConsumerCount
 )
 {
     public static TopicResponse From(Topic topic)
@@ -282,7 +220,7 @@ internal sealed record TopicResponse(
             topic.Bytes,
             limits,
             topic.Checkpoint,
-            topic.Consumers
+            topic.ConsumerCount
         );
     }
 }
@@ -297,6 +235,5 @@ internal sealed record RetentionResponse(long MaxMessages, long MaxBytes, long M
 internal sealed record TopicListResponse(IEnumerable<TopicResponse> Topics);
 
 [JsonSerializable(typeof(RetentionBody))]
-[JsonSerializable(typeof(ConsumerOffsetBody))]
 [JsonSerializable(typeof(TopicListResponse))]
 internal sealed partial class TopicJsonContext : JsonSerializerContext;

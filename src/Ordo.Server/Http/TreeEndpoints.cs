@@ -167,7 +167,7 @@ internal static class TreeEndpoints
         {
             Path = GetNodePath(path, call),
             Recursive = recursive == true,
-            WaitMs = WaitParameter.ParseMs(wait, TreeOperations.MaxWaitMs),
+            WaitMs = DurationParameter.ParseMs(wait, TreeOperations.MaxWaitMs),
         };
         if (after is { } position)
         {

@@ -12,12 +12,12 @@ namespace Ordo.Server.Metrics;
 /// <summary>
 /// Serves the metrics of the member and its process at <c>GET /metrics</c>, in the Prometheus format.
 /// </summary>
-internal sealed partial class MetricsEndpoint(RequestDelegate exporter, FeatureMetrics features)
+internal sealed partial class MetricsEndpoint(RequestDelegate exporter, MemberMetrics member)
 {
-    public static void Map(IEndpointRouteBuilder routes, FeatureMetrics features)
+    public static void Map(IEndpointRouteBuilder routes, MemberMetrics member)
     {
         var exporter = routes.CreateApplicationBuilder().UseOpenTelemetryPrometheusScrapingEndpoint(_ => true).Build();
-        var endpoint = new MetricsEndpoint(exporter, features);
+        var endpoint = new MetricsEndpoint(exporter, member);
         routes
             .MapGet("/metrics", (HttpRequest request) => endpoint.HandleAsync(request.HttpContext))
             .RequireAnyUser()
@@ -42,7 +42,8 @@ internal sealed partial class MetricsEndpoint(RequestDelegate exporter, FeatureM
         var text = buffer.GetBuffer().AsSpan(0, (int)buffer.Length);
         if (context.GetCaller() is { MaySeeOtherUsers: false } caller)
         {
-            text = Encoding.UTF8.GetBytes(HideUserNames(Encoding.UTF8.GetString(text), caller.User?.Name));
+            var withoutUsers = HideUserNames(Encoding.UTF8.GetString(text), caller.User?.Name);
+            text = Encoding.UTF8.GetBytes(HideConsumerNames(withoutUsers, caller));
         }
 
         while (text.IndexOf("{} "u8) is >= 0 and var braces)
@@ -60,12 +61,30 @@ internal sealed partial class MetricsEndpoint(RequestDelegate exporter, FeatureM
     /// </summary>
     private string HideUserNames(string metrics, string? self)
     {
-        var quotas = features.Quotas;
+        var quotas = member.Features.Quotas;
         return UserLabelRegex()
             .Replace(metrics, name =>
                 name.Value == self ? self : $"#{quotas.FirstOrDefault(quota => quota.User == name.Value)?.UserId}"
             );
     }
+
+    /// <summary>Does the same for the topics that the caller may not read, and for their consumers.</summary>
+    private string HideConsumerNames(string metrics, Caller caller) =>
+        ConsumerLabelsRegex()
+            .Replace(metrics, labels =>
+            {
+                var topic = labels.Groups["topic"].Value;
+                if (caller.CheckPermission(StateMachine.Permission.Read, topic) is null)
+                {
+                    return labels.Value;
+                }
+
+                var consumer = member.Consumers.GetPseudonym(topic, labels.Groups["consumer"].Value);
+                return $"consumer=\"{consumer}\",topic=\"{member.Consumers.GetPseudonym(topic, topic)}\"";
+            });
+
+    [GeneratedRegex("consumer=\"(?<consumer>[^\"]+)\",topic=\"(?<topic>[^\"]+)\"")]
+    private static partial Regex ConsumerLabelsRegex();
 
     [GeneratedRegex("(?<=[{,]user=\")[^\"]+")]
     private static partial Regex UserLabelRegex();

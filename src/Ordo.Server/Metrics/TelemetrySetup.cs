@@ -20,6 +20,9 @@ internal static class TelemetrySetup
     /// <summary>A scrape has few quota series, but OpenTelemetry also counts those that have ended.</summary>
     private const int MaxQuotaSeriesPerProcess = 5000;
 
+    /// <summary>The same applies to each metric about consumers.</summary>
+    private const int MaxConsumerSeriesPerProcess = 2000;
+
     /// <param name="otlpEndpoint">The endpoint of the collector, or an empty string for no collector.</param>
     public static void AddServices(
         WebApplicationBuilder builder,
@@ -66,8 +69,8 @@ internal static class TelemetrySetup
     }
 
     /// <summary>
-    /// OpenTelemetry reserves memory for 2,000 time series of every instrument. Only the HTTP metrics and the quotas
-    /// can have that many. Ordo's other instruments have at most as many series as a cluster can have members. If an
+    /// OpenTelemetry reserves memory for 2,000 time series of every instrument. Only the metrics of HTTP, quotas and
+    /// consumers can have that many. The others have at most as many series as a cluster can have members. If an
     /// instrument exceeds its limit, OpenTelemetry combines the further values in one overflow series.
     /// </summary>
     private static MetricStreamConfiguration? LimitSeries(Instrument instrument) =>
@@ -75,6 +78,10 @@ internal static class TelemetrySetup
         {
             { Meter.Name: AspNetCoreMeterName } => null,
             { Name: MemberMetrics.QuotaMetricName } => new() { CardinalityLimit = MaxQuotaSeriesPerProcess },
+            _ when instrument.Name.StartsWith(ConsumerMetrics.NamePrefix, StringComparison.Ordinal) => new()
+            {
+                CardinalityLimit = MaxConsumerSeriesPerProcess,
+            },
             _ => new() { CardinalityLimit = ClusterFile.MaxMembers },
         };
 

@@ -45,7 +45,7 @@ internal static class AccessOperations
             QuotaPercent = ToInt32(request.QuotaPercent),
         },
         Session = request => request.Session,
-        CompleteReply = (request, _, state) =>
+        CompleteReply = (request, _, state, _) =>
             ToUser(
                 state.AccessControl.Users.FirstOrDefault(user => user.Name == request.Name)
                     ?? new AccessUser(request.Name, default, []) // Another admin has just revoked the user.

@@ -68,12 +68,21 @@ internal static class AuditPolicy
             ),
             TrimRequest trim => new(trim.Topic, Join(("before", trim.Before))),
             SkipRequest skip => new(skip.Topic, Join(("offset", skip.Offset))),
-
-            // A consumer that only records its progress neither rewinds nor removes its cursor.
-            SetConsumerOffsetRequest move when move.AllowRewind || move.Next == 0 => new(
+            UpdateConsumerRequest { Start: var start } move => new(
                 move.Topic,
-                Join(("consumer", move.Consumer), ("next", move.Next))
+                Join(
+                    ("consumer", move.Consumer),
+                    ("offset", start is { HasOffset: true } ? start.Offset : null),
+                    ("last", start is { HasLast: true } ? start.Last : null),
+                    ("sinceMs", start is { HasSinceMs: true } ? start.SinceMs : null)
+                )
             ),
+            DeleteConsumerRequest delete => new(delete.Topic, Join(("consumer", delete.Consumer))),
+            ReplayRequest replay => new(
+                replay.Topic,
+                Join(("consumer", replay.Consumer), ("fromOffset", replay.HasFromOffset ? replay.FromOffset : null))
+            ),
+            DeleteLockReservationsRequest delete => new(delete.Name),
 
             // Close revokes the lease if the caller is a cluster admin and not its owner.
             EndLeaseRequest end when operation == LeaseOperations.Revoke || user is { IsClusterAdmin: true } => new(

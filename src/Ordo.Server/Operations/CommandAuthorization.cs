@@ -3,18 +3,13 @@ using Ordo.StateMachine;
 
 namespace Ordo.Server.Operations;
 
-/// <summary>Keeps a command out of the log if its sender lacks the <see cref="Command.ExtraPermission"/>.</summary>
+/// <summary>Keeps a command out of the log if its sender lacks the <see cref="Command.ExtraPermissions"/>.</summary>
 internal static class CommandAuthorization
 {
     /// <summary>Returns null if the command may be submitted. The state machine repeats this check.</summary>
     public static async ValueTask<OperationError?> CheckExtraPermissionAsync(this OperationCall call, Command command)
     {
-        if (command.ExtraPermission is not var (permission, name))
-        {
-            return null;
-        }
-
-        if (call.Caller.CheckPermission(permission, name) is null)
+        if (FindDenial(call, command) is null)
         {
             return null;
         }
@@ -31,6 +26,19 @@ internal static class CommandAuthorization
             return onlyConfirms.Error;
         }
 
-        return onlyConfirms.Value ? null : call.Caller.CheckPermission(permission, name);
+        return onlyConfirms.Value ? null : FindDenial(call, command);
+    }
+
+    private static OperationError? FindDenial(OperationCall call, Command command)
+    {
+        foreach (var (permission, name) in command.ExtraPermissions)
+        {
+            if (call.Caller.CheckPermission(permission, name) is { } denial)
+            {
+                return denial;
+            }
+        }
+
+        return null;
     }
 }

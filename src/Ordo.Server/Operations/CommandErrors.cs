@@ -35,8 +35,17 @@ internal static class CommandErrors
     public static OperationError TopicNotFound(string name) =>
         new(OrdoErrorCode.TopicNotFound, $"There is no topic '{name}'.");
 
+    public static OperationError ConsumerNotFound(string topic, string name) =>
+        new(
+            OrdoErrorCode.ConsumerNotFound,
+            $"The topic '{topic}' has no consumer '{name}'. Check the name, or create the consumer."
+        );
+
     public static OperationError LockHeld(string name) =>
-        new(OrdoErrorCode.LockHeld, $"Another lease holds the lock '{name}'. Wait for the lock, or try again later.");
+        new(
+            OrdoErrorCode.LockHeld,
+            $"Another lease holds or has reserved the lock '{name}'. Wait for the lock, or try again later."
+        );
 
     public static OperationError LockNotHeld(string name) =>
         new(
@@ -86,9 +95,6 @@ internal static class CommandErrors
                 $"The topic '{topic}' was recreated or restored after this cursor was issued.",
             CursorError.BeyondEnd =>
                 $"The offset is beyond the end of the topic '{topic}', which may have been recreated or restored.",
-            CursorError.UnknownConsumer =>
-                $"The topic '{topic}' has no consumer with this name. The topic may have been recreated. To "
-                    + "start a new consumer at a specific offset, set the consumer's offset before you read.",
             _ => $"The topic '{topic}' no longer has the messages at the requested offset.",
         };
         var action =
@@ -367,18 +373,43 @@ internal static class CommandErrors
                 "The topic has no message at this offset. The message was already removed, or has not been "
                     + "published yet."
             ),
-            CommandStatus.ConsumerNotFound => new(
-                OrdoErrorCode.ConsumerNotFound,
-                $"The topic '{name}' has no consumer '{((SetConsumerOffsetCommand)command!).ConsumerName}'."
+            CommandStatus.ConsumerNotFound => ConsumerNotFound(name, ((ConsumerCommand)command!).ConsumerName),
+            CommandStatus.ConsumerMoved => new(
+                OrdoErrorCode.ConsumerMoved,
+                "The consumer was moved, recreated or restored after this message was fetched, so nothing was "
+                    + "changed. Fetch its messages again."
+            ),
+            CommandStatus.NoDeadLetters => new(
+                OrdoErrorCode.MessageNotFound,
+                "The consumer has no dead letters to replay."
+            ),
+            CommandStatus.ReplayInProgress => new(
+                OrdoErrorCode.Rejected,
+                "The consumer has not finished its previous replay. Check that it is running, and try again later."
+            ),
+            CommandStatus.OffsetTrimmed when command is ReplayDeadLettersCommand => new(
+                OrdoErrorCode.MessageNotFound,
+                "Some of these dead letters were trimmed, so nothing was replayed. To replay the rest, start from "
+                    + $"offset {result.GetPayload<NearestOffset>().Offset}."
+            ),
+            CommandStatus.OffsetTrimmed => new(
+                OrdoErrorCode.MessageNotFound,
+                $"The topic '{name}' no longer has the message at this offset. Use at least "
+                    + $"{result.GetPayload<NearestOffset>().Offset}."
+            ),
+            CommandStatus.OffsetBeyondEnd when command is ReplayDeadLettersCommand => new(
+                OrdoErrorCode.MessageNotFound,
+                "The offset is beyond the end of the dead-letter topic. Use at most "
+                    + $"{result.GetPayload<NearestOffset>().Offset}."
             ),
             CommandStatus.OffsetBeyondEnd => new(
                 OrdoErrorCode.MessageNotFound,
                 $"The offset is beyond the end of the topic '{name}'. Use at most "
-                    + $"{result.GetPayload<NextTopicOffset>().NextOffset}, which is the offset of the next message."
+                    + $"{result.GetPayload<NearestOffset>().Offset}, which is the offset of the next message."
             ),
             CommandStatus.OffsetMismatch => new(
                 OrdoErrorCode.OffsetMismatch,
-                $"The next offset of the topic '{name}' is {result.GetPayload<NextTopicOffset>().NextOffset}, which is "
+                $"The next offset of the topic '{name}' is {result.GetPayload<NearestOffset>().Offset}, which is "
                     + "not the offset that the request expected. Nothing was published. Read the new messages, and "
                     + "try again."
             ),
@@ -457,8 +488,10 @@ internal static class CommandErrors
     private static OperationError Forbidden(Command command)
     {
         // The command passed the early check, so a permission or a resource was removed since. The result does not say
-        // which permission is missing, so name the stronger one.
-        var (permission, name) = command.ExtraPermission ?? (command.RequiredPermission, command.TargetName);
+        // which permission is missing, so name the most specific one.
+        var (permission, name) = command.ExtraPermissions.LastOrDefault(
+            (command.RequiredPermission, command.TargetName)
+        );
         return Caller.CreateForbiddenError("The user", permission, name);
     }
 

@@ -48,6 +48,15 @@ internal static class LockOperations
         Errors = [LeaseNotFound, LockNotHeld],
     };
 
+    public static readonly CommandOperation<
+        DeleteLockReservationsRequest,
+        DeleteLockReservationsReply
+    > DeleteReservations = new(Locks.Descriptor, nameof(DeleteReservations))
+    {
+        ToCommand = request => new DeleteLockReservationsCommand(request.Name),
+        Session = request => request.Session,
+    };
+
     public static readonly ActionOperation<GetLockRequest, LockStatus> Get = new(
         Locks.Descriptor,
         nameof(Get),
@@ -76,7 +85,14 @@ internal static class LockOperations
     };
 
     public static AcquireLockCommand ToAcquireCommand(string name, LockAcquisition acquisition) =>
-        new(name, acquisition.Lease, acquisition.Enqueue, ToCount(acquisition.Limit), acquisition.Value);
+        new(
+            name,
+            acquisition.Lease,
+            acquisition.Enqueue,
+            ToCount(acquisition.Limit),
+            acquisition.Value,
+            acquisition.HoldAtLeastMs
+        );
 
     private static string? ValidateWait(long waitMs) =>
         waitMs is >= 0 and <= MaxWaitMs ? null : "The time to wait for a lock must be from 0 to 1 hour.";
@@ -229,6 +245,8 @@ internal static class LockOperations
             HolderCount = (uint)description.Holders.Count,
             WaiterCount = (uint)description.WaiterCount,
             RevokedHolderCount = (uint)description.RevokedHolderCount,
+            ReservationCount = (uint)description.Reservations.Count,
+            ReservedUntilMs = description.Reservations.Select(claim => claim.HoldUntilMs).DefaultIfEmpty().Min(),
         };
 
         LockParticipant ToParticipant(LockClaim claim) =>

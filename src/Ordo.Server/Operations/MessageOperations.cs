@@ -18,6 +18,7 @@ internal static class MessageOperations
     public const int MaxWaitMs = 5 * 60 * 1000;
 
     private const int MessageObjectBytes = 160;
+    private const int HeaderObjectBytes = 200;
 
     public static readonly CommandOperation<PublishRequest, PublishReply> Publish = new(
         Topics.Descriptor,
@@ -55,12 +56,9 @@ internal static class MessageOperations
     {
         Target = request => request.Topic,
         Level = request => request.Level,
-        Validate = request =>
-            request.WaitMs > MaxWaitMs
-                ? $"Invalid wait of {request.WaitMs} ms. Use at most {MaxWaitMs} ms."
-                : MessageRead.From(request).Validate(),
+        Validate = request => ValidateWait(request.WaitMs) ?? MessageRead.From(request).Validate(),
         Run = ReadAsync,
-        Errors = [TopicNotFound, OffsetOutOfRange, TopicQuotaExceeded, OutcomeUnknown, StaleFencingToken],
+        Errors = [TopicNotFound, OffsetOutOfRange],
     };
 
     public static readonly ServerStreamOperation<SubscribeRequest, MessageFrame> Subscribe = new(
@@ -73,7 +71,7 @@ internal static class MessageOperations
         Level = request => request.Level,
         Validate = request => MessageRead.From(request).Validate(),
         Run = (request, call, cancellation) => new Subscription(request, call).RunAsync(cancellation),
-        Errors = [TopicNotFound, OffsetOutOfRange, TopicQuotaExceeded, OutcomeUnknown, StaleFencingToken],
+        Errors = [TopicNotFound, OffsetOutOfRange],
     };
 
     public static readonly CommandOperation<SkipRequest, SkipReply> Skip = new(Topics.Descriptor, nameof(Skip))
@@ -82,6 +80,15 @@ internal static class MessageOperations
         Session = request => request.Session,
         Errors = [TopicNotFound, MessageNotFound, CheckpointOutdated, TopicQuotaExceeded],
     };
+
+    public static string? ValidateWait(uint waitMs) =>
+        waitMs > MaxWaitMs ? $"Invalid wait of {waitMs} ms. Use at most {MaxWaitMs} ms." : null;
+
+    /// <summary>Rejects a small request that would become a huge batch, before any work is done for each copy.</summary>
+    public static string? ValidateSharedHeaders(Protocol.V1.MessageHeaders? headers, int messageCount) =>
+        StateMachine.MessageHeaders.GetSize(headers?.Values) * messageCount > TopicRules.MaxBatchBytes
+            ? "The headers of all messages together are too large. Send fewer messages."
+            : null;
 
     public static PublishCommand ToPublishCommand(NextItem item) =>
         ToPublishCommand(
@@ -95,7 +102,11 @@ internal static class MessageOperations
     /// <summary>Returns how much memory messages hold until they have been published.</summary>
     public static long EstimateBytes(Publication publication) =>
         (CallMemory.CopiesPerMessage * (long)publication.CalculateSize())
-        + (publication.Messages.Count * MessageObjectBytes);
+        + publication.Messages.Sum(static message => MessageObjectBytes + EstimateHeaderObjectBytes(message));
+
+    /// <summary>Returns how much memory the headers of a message hold besides their text.</summary>
+    public static long EstimateHeaderObjectBytes(NewMessage? message) =>
+        message?.Headers is { } headers ? (1L + headers.Values.Count) * HeaderObjectBytes : 0;
 
     private static PublishCommand ToPublishCommand(
         string topic,
@@ -108,7 +119,8 @@ internal static class MessageOperations
     private static MessageContent[] ToContents(Publication? publication) =>
         publication is null ? [] : [.. publication.Messages.Select(ToContent)];
 
-    private static MessageContent ToContent(NewMessage message) => new(message.Data.Memory, message.Type);
+    private static MessageContent ToContent(NewMessage message) =>
+        new(message.Data.Memory, message.Type, message.Headers?.Values);
 
     private static async Task<OperationResult<MessageFrame>> ReadAsync(ReadMessagesRequest request, OperationCall call)
     {
@@ -119,7 +131,7 @@ internal static class MessageOperations
             return start.Error;
         }
 
-        var (cursor, page, _) = start.Value;
+        var (cursor, page) = start.Value;
         var frame = page is null
             ? await WaitForMessagesAsync(read, cursor, request.WaitMs, call)
             : ToFrame(page, read.Topic);
@@ -149,7 +161,7 @@ internal static class MessageOperations
         using var timeout = new TimeoutSource(TimeSpan.FromMilliseconds(waitMs), call.Clock, call.Cancellation);
         try
         {
-            return await (read with { Cursor = cursor }).WaitForFrameAsync(call, waitsForTopic: false, timeout.Token);
+            return await read.WaitForFrameAsync(cursor, call, waitsForTopic: false, timeout.Token);
         }
         catch (OperationCanceledException)
         {
@@ -173,7 +185,7 @@ internal static class MessageOperations
             },
         };
 
-    private static Message ToMessage(StoredMessage message) =>
+    public static Message ToMessage(StoredMessage message) =>
         new()
         {
             Offset = message.Offset,
@@ -182,5 +194,6 @@ internal static class MessageOperations
             // No copy is needed, because the state machine never overwrites a stored message.
             Data = UnsafeByteOperations.UnsafeWrap(message.Data),
             Skipped = message.IsSkippedByReplicas,
+            Headers = message.EncodedHeaders.IsEmpty ? null : new() { Values = { message.DecodeHeaders() } },
         };
 }

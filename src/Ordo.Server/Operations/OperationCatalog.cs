@@ -14,6 +14,7 @@ internal static class OperationCatalog
         .. DeclaredBy(typeof(RegisterOperations)),
         .. DeclaredBy(typeof(TopicOperations)),
         .. DeclaredBy(typeof(MessageOperations)),
+        .. DeclaredBy(typeof(ConsumerOperations)),
         .. DeclaredBy(typeof(CheckpointOperations)),
         .. DeclaredBy(typeof(LeaseOperations)),
         .. DeclaredBy(typeof(LockOperations)),

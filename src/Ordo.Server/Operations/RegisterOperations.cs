@@ -34,7 +34,7 @@ internal static class RegisterOperations
         Session = request => request.Session,
         ToReply = (request, result) =>
             SequenceOperations.ToSequence(request.Name, result.GetPayload<SequenceSettings>()),
-        CompleteReply = (_, reply, state) => AddDetails(reply, state),
+        CompleteReply = (_, reply, state, _) => AddDetails(reply, state),
         Errors = [ConfigurationMismatch, SequenceQuotaExceeded, RegisterQuotaExceeded],
     };
 
@@ -136,7 +136,7 @@ internal static class RegisterOperations
         ToCommand = request => new ChangeFormatCommand(request.Name, request.Format, request.FromPeriod),
         Session = request => request.Session,
         ToReply = (request, result) => ToFormatReply(request, result.GetPayload<ChangedFormat>()),
-        CompleteReply = (_, reply, state) => CompleteFormatReply(reply, state),
+        CompleteReply = (_, reply, state, _) => CompleteFormatReply(reply, state),
         Errors =
         [
             SequenceNotFound,

@@ -189,7 +189,9 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
             { Publication: { } publication } => BytesPerItem + MessageOperations.EstimateBytes(publication),
             { Issue: { } issue } => BytesPerItem
                 + (BytesPerNumber * Math.Min(issue.Count, RegisterCommand.MaxNumbersPerCommand)),
-            _ => BytesPerItem + (CallMemory.CopiesPerMessage * command.PayloadSizeBytes),
+            _ => BytesPerItem
+                + (CallMemory.CopiesPerMessage * command.PayloadSizeBytes)
+                + MessageOperations.EstimateHeaderObjectBytes(item.Message),
         };
 
     private static Command ToCommand(NextItem item) =>

@@ -50,7 +50,7 @@ internal static class SequenceOperations
         ),
         Session = request => request.Session,
         ToReply = (request, result) => ToSequence(request.Name, result.GetPayload<SequenceSettings>()),
-        CompleteReply = (_, reply, state) => RegisterOperations.AddSummary(reply, state),
+        CompleteReply = (_, reply, state, _) => RegisterOperations.AddSummary(reply, state),
         Errors = [ConfigurationMismatch, SequenceQuotaExceeded],
     };
 
@@ -64,7 +64,7 @@ internal static class SequenceOperations
         // Clear AlreadyExisted, because that flag is meaningful only in the reply to a Create request.
         ToReply = (request, result) =>
             ToSequence(request.Name, result.GetPayload<SequenceSettings>() with { AlreadyExisted = false }),
-        CompleteReply = (_, reply, state) => RegisterOperations.AddDetails(reply, state),
+        CompleteReply = (_, reply, state, _) => RegisterOperations.AddDetails(reply, state),
         Errors = [SequenceNotFound],
     };
 

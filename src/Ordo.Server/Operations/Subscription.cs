@@ -9,7 +9,6 @@ namespace Ordo.Server.Operations;
 internal sealed class Subscription(SubscribeRequest request, OperationCall call)
 {
     private readonly MessageRead _read = MessageRead.From(request);
-    private bool _mustCreateConsumer;
 
     public async IAsyncEnumerable<OperationResult<MessageFrame>> RunAsync(
         [EnumeratorCancellation] CancellationToken cancellation
@@ -23,7 +22,7 @@ internal sealed class Subscription(SubscribeRequest request, OperationCall call)
             {
                 yield return start;
             }
-            else if (request.Next == 0 && _read.Consumer is null)
+            else if (_read.Start is StateMachine.TopicStart.At { Cursor.NextOffset: 0 })
             {
                 // The client expects no particular offset, so use 0, which means "the oldest available message". A
                 // fixed offset would fail the stream if retention deleted that message before the next read.
@@ -42,13 +41,6 @@ internal sealed class Subscription(SubscribeRequest request, OperationCall call)
                 continue;
             }
 
-            if (_mustCreateConsumer && await _read.StoreConsumerOffsetAsync(GetStart(frame.Value), call) is { } error)
-            {
-                frame = error;
-                break;
-            }
-
-            _mustCreateConsumer = false;
             var next = new TopicCursor(frame.Value.TopicId, frame.Value.Next);
             yield return frame;
             ReleaseSentFrame(frame.Value);
@@ -69,11 +61,10 @@ internal sealed class Subscription(SubscribeRequest request, OperationCall call)
             return start.Error;
         }
 
-        var (cursor, page, _) = start.Value;
+        var (cursor, page) = start.Value;
         if (page is { Kind: TopicPageKind.TopicNotFound } && request.WaitForTopic && cursor.IsAtStartWithoutTopicId)
         {
             page = null;
-            _mustCreateConsumer = _read.Consumer is not null;
         }
 
         return page is null ? MessageOperations.ToEmptyFrame(cursor) : MessageOperations.ToFrame(page, _read.Topic);
@@ -107,5 +98,5 @@ internal sealed class Subscription(SubscribeRequest request, OperationCall call)
         TopicCursor cursor,
         int limit,
         CancellationToken cancellation
-    ) => (_read with { Cursor = cursor, Limit = limit }).WaitForFrameAsync(call, request.WaitForTopic, cancellation);
+    ) => (_read with { Limit = limit }).WaitForFrameAsync(cursor, call, request.WaitForTopic, cancellation);
 }

@@ -6,7 +6,7 @@ using TopicRetention = Ordo.StateMachine.TopicRetention;
 
 namespace Ordo.Server.Operations;
 
-/// <summary>Manages topics and their consumers.</summary>
+/// <summary>Manages topics.</summary>
 internal static class TopicOperations
 {
     public static readonly CommandOperation<SetTopicRequest, Topic> Set = new(Topics.Descriptor, nameof(Set))
@@ -15,7 +15,7 @@ internal static class TopicOperations
         Session = request => request.Session,
         ToReply = (request, result) =>
             ToRemovedTopic(request.Name, result.GetPayload<ConfiguredTopic>().AlreadyExisted),
-        CompleteReply = (request, reply, state) => Find(request.Name, state, reply.Existed),
+        CompleteReply = (request, reply, state, _) => Find(request.Name, state, reply.Existed),
         Errors = [TopicNotFound, ConfigurationMismatch, TopicQuotaExceeded],
     };
 
@@ -33,7 +33,7 @@ internal static class TopicOperations
         ),
         Session = request => request.Session,
         ToReply = (request, _) => ToRemovedTopic(request.Name),
-        CompleteReply = (request, _, state) => Find(request.Name, state),
+        CompleteReply = (request, _, state, _) => Find(request.Name, state),
         Errors = [TopicNotFound],
     };
 
@@ -42,7 +42,7 @@ internal static class TopicOperations
         ToCommand = request => new TrimTopicCommand(request.Topic, request.Before, request.TopicId),
         Session = request => request.Session,
         ToReply = (request, _) => ToRemovedTopic(request.Topic),
-        CompleteReply = (request, _, state) => Find(request.Topic, state),
+        CompleteReply = (request, _, state, _) => Find(request.Topic, state),
         Errors = [TopicNotFound, MessageNotFound],
     };
 
@@ -51,22 +51,6 @@ internal static class TopicOperations
         ToCommand = request => new RemoveTopicCommand(request.Name),
         Session = request => request.Session,
         Errors = [TopicNotFound],
-    };
-
-    public static readonly CommandOperation<SetConsumerOffsetRequest, SetConsumerOffsetReply> SetConsumerOffset = new(
-        Topics.Descriptor,
-        nameof(SetConsumerOffset)
-    )
-    {
-        ToCommand = request => new SetConsumerOffsetCommand(
-            request.Topic,
-            request.Consumer,
-            request.Next,
-            request.AllowRewind,
-            request.TopicId
-        ),
-        Session = request => request.Session,
-        Errors = [TopicNotFound, ConsumerNotFound, MessageNotFound, TopicQuotaExceeded],
     };
 
     public static readonly ReadOperation<GetTopicRequest, Topic> Get = new(
@@ -136,7 +120,7 @@ internal static class TopicOperations
                 RequireCheckpoint = topic.Retention.RequireCheckpoint,
             },
             Checkpoint = topic.CheckpointOffset,
-            Consumers = { topic.NextOffsetByConsumer.ToDictionary() },
+            ConsumerCount = (uint)topic.ConsumerCount,
             Existed = existed,
         };
 }

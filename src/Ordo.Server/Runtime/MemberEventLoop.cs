@@ -60,6 +60,7 @@ internal sealed class MemberEventLoop(
             var time = services.ReadStepTime();
             var nextStepAt = Step(time);
             _quotaMonitor.UpdateIfDue(member, time.Now);
+            services.Metrics.Consumers.UpdateIfDue(member, time);
             ReportToSupervisor();
             var duration = services.Clock.GetInstant() - time.Now;
             services.Scheduler.OnStepEnded(duration);

@@ -102,6 +102,7 @@ internal sealed class MemberMetrics : IDisposable
         RegisterStateMetrics();
         RegisterQuotaMetrics();
         RegisterActivityMetrics();
+        Consumers = new ConsumerMetrics(Meter, isRunning: () => Statistics is not null);
     }
 
     /// <summary>The member's meter, to which other components can add instruments.</summary>
@@ -138,6 +139,8 @@ internal sealed class MemberMetrics : IDisposable
     }
 
     public FeatureMetrics Features { get; } = new();
+
+    public ConsumerMetrics Consumers { get; }
 
     public void Dispose() => Meter.Dispose();
 

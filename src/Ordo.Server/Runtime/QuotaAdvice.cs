@@ -149,8 +149,8 @@ internal static class QuotaAdvice
                     + "confirm the responses to requests 1 to 7.",
             QuotaResource.Topics => "Remove topics that are no longer needed with 'ordo topic rm NAME'.",
             QuotaResource.Consumers =>
-                "Remove consumers that are no longer needed with 'ordo topic move NAME CONSUMER 0'. Remove skipped "
-                    + "messages with 'ordo topic trim NAME --before OFFSET'.",
+                "Remove consumers that are no longer needed with 'ordo consumer delete NAME CONSUMER'. Remove "
+                    + "skipped messages with 'ordo topic trim NAME --before OFFSET'.",
             QuotaResource.Messages =>
                 "Limit a topic with 'ordo topic set NAME --max-bytes N', or remove it with 'ordo topic rm NAME'. The "
                     + "topic of a replica keeps its checkpoint and all later messages despite a limit.",

@@ -2,63 +2,75 @@ using Ordo.StateMachine;
 
 namespace Ordo.Server.Runtime;
 
-/// <summary>Proposes the deletion of empty containers, expired TTL nodes and archived register entries.</summary>
+/// <summary>
+/// Proposes the deletion of empty containers, expired TTL nodes, ended lock reservations and archived register entries.
+/// </summary>
 /// <remarks>
-/// The state machine decides which nodes are due, by the cluster time of the command. The time in the state advances
-/// only with commands, so the sweeper also adds the time that has passed since its own last sweep. Every member runs a
-/// sweeper, and extra sweeps are harmless.
+/// The state machine decides what is due, by the cluster time of the command. The time in the state advances only with
+/// commands, so the sweeper also adds the time that has passed since its own last sweep. Every member runs a sweeper,
+/// and extra sweeps are harmless.
 /// </remarks>
 internal static class StateSweeper
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
+    /// <summary>A waiter gets a lock up to this long after its reservation has ended.</summary>
+    private static readonly TimeSpan LockSweepInterval = TimeSpan.FromMilliseconds(500);
+
     /// <summary>Runs until the member has stopped.</summary>
-    public static async Task RunAsync(MemberHost host, TimeSpan interval)
+    public static Task RunAsync(MemberHost host, TimeSpan interval) =>
+        Task.WhenAll(
+            SweepAsync(host, interval, new SweepTreeCommand(), state => state.Tree.NextSweepAtMs),
+            SweepAsync(host, LockSweepInterval, new SweepLocksCommand(), state => state.Locks.NextSweepAtMs),
+            PurgeArchivedEntriesAsync(host, interval)
+        );
+
+    /// <param name="getDueAtMs">Returns the cluster time at which the command has work to do, or null.</param>
+    private static async Task SweepAsync(
+        MemberHost host,
+        TimeSpan interval,
+        Command sweep,
+        Func<IStateView, long?> getDueAtMs
+    )
     {
         (long ClusterTimeMs, long Timestamp)? lastSweep = null;
-        while (await Task.WhenAny(host.StopReasonTask, Task.Delay(interval, host.Clock)) != host.StopReasonTask)
+        while (await DelayUnlessStoppedAsync(host, interval))
         {
-            var (dueAtMs, nowMs) = await ReadTimesAsync(host);
+            var (dueAtMs, nowMs) = await ReadTimesAsync();
             var estimatedNowMs = lastSweep is var (sweptAtMs, timestamp)
                 ? sweptAtMs + (long)host.Clock.GetElapsedTime(timestamp).TotalMilliseconds
                 : long.MaxValue;
             nowMs = Math.Max(nowMs, estimatedNowMs);
 
-            // One command deletes a limited number of nodes, so continue until no node is overdue.
-            while (dueAtMs <= nowMs && await TrySubmitAsync(host, new SweepTreeCommand()))
+            // One command deletes a limited number of records, so continue until none is overdue.
+            while (dueAtMs <= nowMs && await TrySubmitAsync(host, sweep))
             {
-                (dueAtMs, nowMs) = await ReadTimesAsync(host);
+                (dueAtMs, nowMs) = await ReadTimesAsync();
                 lastSweep = dueAtMs is null ? null : (nowMs, host.Clock.GetTimestamp());
             }
-
-            await PurgeArchivedEntriesAsync(host, maxDuration: interval);
         }
+
+        Task<(long? DueAtMs, long NowMs)> ReadTimesAsync() =>
+            ReadOrDefaultAsync(host, state => (getDueAtMs(state), state.ClusterTimeMs));
     }
 
-    /// <summary>Purges until nothing is left, or until the tree should be swept again.</summary>
-    private static async Task PurgeArchivedEntriesAsync(MemberHost host, TimeSpan maxDuration)
+    private static async Task PurgeArchivedEntriesAsync(MemberHost host, TimeSpan interval)
     {
-        var start = host.Clock.GetTimestamp();
-        while (host.Clock.GetElapsedTime(start) < maxDuration)
+        while (await DelayUnlessStoppedAsync(host, interval))
         {
-            var pending = await host.ReadAsync(state => state.Registers.HasEntriesToPurge, local: true, RequestTimeout);
-            if (!pending.Value || !await TrySubmitAsync(host, new PurgeArchivedEntriesCommand()))
+            var canContinue = true;
+            while (canContinue && await ReadOrDefaultAsync(host, state => state.Registers.HasEntriesToPurge))
             {
-                return;
+                canContinue = await TrySubmitAsync(host, new PurgeArchivedEntriesCommand());
             }
         }
     }
 
-    /// <summary>Reads when the next node is due. That time is null if no node is waiting or the read fails.</summary>
-    private static async Task<(long? DueAtMs, long NowMs)> ReadTimesAsync(MemberHost host)
-    {
-        var outcome = await host.ReadAsync(
-            state => (state.Tree.NextSweepAtMs, state.ClusterTimeMs),
-            local: true,
-            RequestTimeout
-        );
-        return outcome.Value;
-    }
+    private static async Task<bool> DelayUnlessStoppedAsync(MemberHost host, TimeSpan delay) =>
+        await Task.WhenAny(host.StopReasonTask, Task.Delay(delay, host.Clock)) != host.StopReasonTask;
+
+    private static async Task<T> ReadOrDefaultAsync<T>(MemberHost host, Func<IStateView, T> read)
+        where T : struct => (await host.ReadAsync(read, local: true, RequestTimeout)).Value;
 
     private static async Task<bool> TrySubmitAsync(MemberHost host, Command command)
     {

@@ -1,6 +1,7 @@
 using System;
 using System.Collections.Generic;
 using System.Globalization;
+using System.Linq;
 using System.Text;
 using Ordo.Primitives;
 
@@ -340,8 +341,7 @@ public sealed class OrdoState : IStateView
 
     private bool LacksExtraPermission(AccessUser? user, Command command) =>
         user is not null
-        && command.ExtraPermission is var (permission, name)
-        && !user.HasPermission(permission, name)
+        && !command.ExtraPermissions.All(extra => user.HasPermission(extra.Permission, extra.Name))
         && !command.OnlyConfirms(this);
 
     /// <summary>Executes a request of a session at most once. A repeated request gets the stored result.</summary>

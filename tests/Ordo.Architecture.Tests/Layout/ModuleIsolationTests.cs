@@ -40,11 +40,12 @@ public sealed partial class ModuleIsolationTests
     public void Event_loop_and_waiting_reads_know_no_feature_module() =>
         Assert.Equal(
             // CommandLatencyRecorder and FeatureMetrics choose each feature's name in metrics and traces, and
-            // QuotaList reports their limits. The others belong to services of the features. The event loop does not
-            // refer to them.
+            // QuotaList and ConsumerMetrics report on them. The others belong to services of the features. The event
+            // loop does not refer to them.
             [
                 "ChangeBatch",
                 "CommandLatencyRecorder",
+                "ConsumerMetrics",
                 "FeatureMetrics",
                 "LeaseCountdown",
                 "PublishedTree",

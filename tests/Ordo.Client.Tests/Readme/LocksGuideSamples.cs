@@ -67,25 +67,17 @@ internal static class LocksGuideSamples
     }
     #endregion
 
-    public static void RegisterConsumer(WebApplicationBuilder builder)
+    public static async Task RunScheduledJobAsync(IOrdoClient client)
     {
-        #region Register a consumer
-        var options = new TopicConsumerOptions { DeadLetterTopic = "orders.failed" };
-        builder.Services.AddOrdoClient().AddTopicConsumer<BillingHandler>("orders", "billing", options);
+        #region Scheduled job
+        var options = new LockOptions { HoldAtLeast = TimeSpan.FromMinutes(10) };
+        await using var held = await client.Lock("nightly", options).TryAcquireAsync();
+        if (held is not null)
+        {
+            await BuildReportAsync(held.Lost);
+        }
         #endregion
     }
-
-    #region Handler
-    public sealed class BillingHandler(IOrdoClient client, IHeldLock held) : ITopicMessageHandler
-    {
-        public async Task HandleAsync(TopicMessage message, CancellationToken cancellationToken)
-        {
-            var bills = client.GetTopic("bills").WithFence(held.Fence);
-            var key = $"{message.TopicId}:{message.Offset}"; // The same for a repeated delivery.
-            await bills.PublishAsync(message.Text, idempotencyKey: key, cancellationToken: cancellationToken);
-        }
-    }
-    #endregion
 
     private static Task BuildReportAsync(CancellationToken cancellationToken) => Task.Delay(0, cancellationToken);
 }

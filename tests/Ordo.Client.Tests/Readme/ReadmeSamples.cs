@@ -164,7 +164,7 @@ internal static class ReadmeSamples
     {
         #region Consumers
         // Resumes at the offset that the cluster has stored for this consumer.
-        await foreach (var message in prices.ReadAsync(consumer: "billing", cancellationToken))
+        await foreach (var message in prices.GetConsumer("billing").ReadAsync(cancellationToken))
         {
             // Requesting the next message acknowledges this one. After a crash, recent messages may be repeated.
             await processMessage(message);

@@ -12,6 +12,7 @@ public sealed partial class ReadmeTests
 
     [Theory]
     [InlineData("src/Ordo.Client/README.md", "ReadmeSamples.cs")]
+    [InlineData("docs/guides/consumers.md", "ConsumersGuideSamples.cs")]
     [InlineData("docs/guides/locks.md", "LocksGuideSamples.cs")]
     [InlineData("docs/guides/tree.md", "TreeGuideSamples.cs")]
     public void Code_blocks_match_the_compiled_samples(string page, string samplesFile)

@@ -131,7 +131,9 @@ public sealed class AgingTests
         var topics = _driver.State.Topics;
         var lease = Run(_shop, new GrantLeaseCommand(TtlMs: 10_000)).GetPayload<GrantedLease>().LeaseId;
         Run(_shop, new AcquireLockCommand($"shop.report-{day:O}", lease));
-        Run(_shop, new SetConsumerOffsetCommand(Events, "reports", topics.Find(Events)!.LastOffset + 1));
+        Run(_shop, new CreateConsumerCommand(Events, "reports", TopicStart.Oldest));
+        var epoch = _driver.State.Consumers.Fetch(Events, "reports", limit: 1)!.Epoch;
+        Run(_shop, new AcknowledgeCommand(Events, "reports", new AckId(epoch, topics.Find(Events)!.LastOffset)));
         var upload = (ulong)day.DayNumber;
         Run(_shop, new CheckpointPartCommand(Settings, upload, PartIndex: 0, new byte[10_000]));
         Run(_shop, new SealCheckpointCommand(Settings, upload, PartCount: 1, topics.Find(Settings)!.LastOffset));

@@ -268,18 +268,6 @@ public sealed class BoundedWorkTests
     }
 
     [Fact]
-    public void A_topic_can_be_described_without_its_other_consumers()
-    {
-        AssertOk(PublishBatch);
-        AssertOk(new SetConsumerOffsetCommand("t", "a", 1));
-        AssertOk(new SetConsumerOffsetCommand("t", "b", 2));
-
-        var topic = _driver.State.Topics.Find("t", ["b", "missing"])!;
-
-        Assert.Equal(KeyValuePair.Create("b", 2L), Assert.Single(topic.NextOffsetByConsumer));
-    }
-
-    [Fact]
     public void Large_trims_fit_in_one_step()
     {
         FillAsTwoUsers(PublishBatch);

@@ -89,10 +89,13 @@ public sealed class CommandCodecTests
             new RaiseFeatureLevelCommand(1)
         );
         AssertEncodingAfterHeader(
-            "30" + "0161" + "07" + "01" + "016B" + "02" + "0174" + "03010203" + "00" + "00",
+            "30" + "0161" + "07" + "01" + "016B" + "02" + "0174" + "0401680176" + "03010203" + "000000",
             new PublishCommand(
                 "a",
-                [new MessageContent(new byte[] { 1, 2, 3 }, "t"), new MessageContent(default)],
+                [
+                    new MessageContent(new byte[] { 1, 2, 3 }, "t", new Dictionary<string, string> { ["h"] = "v" }),
+                    new MessageContent(default),
+                ],
                 true,
                 "k",
                 ExpectedOffset: 7
@@ -107,10 +110,6 @@ public sealed class CommandCodecTests
             new UpdateRetentionCommand("a", MaxMessages: 5, RequireCheckpoint: false)
         );
         AssertEncodingAfterHeader("32" + "0161", new RemoveTopicCommand("a"));
-        AssertEncodingAfterHeader(
-            "33" + "0161" + "0172" + "07" + "00" + "09",
-            new SetConsumerOffsetCommand("a", "r", 7, TopicId: 9)
-        );
         AssertEncodingAfterHeader("34" + "0161" + "07" + "00", new SkipMessageCommand("a", 7));
         AssertEncodingAfterHeader("37" + "0161" + "07" + "00", new TrimTopicCommand("a", 7));
         AssertEncodingAfterHeader(
@@ -120,6 +119,35 @@ public sealed class CommandCodecTests
         AssertEncodingAfterHeader(
             "36" + "0161" + "0900000000000000" + "02" + "07" + "05",
             new SealCheckpointCommand("a", 9, 2, 7, TopicId: 5)
+        );
+    }
+
+    [Fact]
+    public void Consumer_command_encoding_matches_the_documented_format()
+    {
+        const string names = "0161" + "0172";
+        AssertEncodingAfterHeader(
+            "39" + names + "01" + "090E",
+            new CreateConsumerCommand("a", "r", new TopicStart.At(new(9, 7)))
+        );
+        AssertEncodingAfterHeader(
+            "39" + names + "02" + "0E",
+            new CreateConsumerCommand("a", "r", new TopicStart.Last(7))
+        );
+        AssertEncodingAfterHeader(
+            "3A" + names + "03" + "0E",
+            new MoveConsumerCommand("a", "r", new TopicStart.Since(7))
+        );
+        AssertEncodingAfterHeader("3B" + names, new DeleteConsumerCommand("a", "r"));
+        AssertEncodingAfterHeader("3C" + names + "010E", new ReplayDeadLettersCommand("a", "r", 7));
+        AssertEncodingAfterHeader("3D" + names + "090E", new AcknowledgeCommand("a", "r", new(9, 7)));
+        AssertEncodingAfterHeader(
+            "3E" + names + "090E" + "020165",
+            new RecordAttemptsCommand("a", "r", new(9, 7), new(2, "e"))
+        );
+        AssertEncodingAfterHeader(
+            "3F" + names + "090E" + "020165" + "0164",
+            new DeadLetterCommand("a", "r", new(9, 7), new(2, "e"), "d")
         );
     }
 
@@ -154,11 +182,13 @@ public sealed class CommandCodecTests
             new GrantLeaseWithIdCommand(LeaseRules.MinRandomId, 1000, new byte[32])
         );
         AssertEncodingAfterHeader(
-            "80" + "0161" + "07" + "01" + "02" + "0176",
-            new AcquireLockCommand("a", 7, true, 2, "v")
+            "80" + "0161" + "07" + "01" + "02" + "0176" + "0A",
+            new AcquireLockCommand("a", 7, true, 2, "v", HoldAtLeastMs: 5)
         );
         AssertEncodingAfterHeader("81" + "0161" + "07", new ReleaseLockCommand("a", 7));
         AssertEncodingAfterHeader("82" + "0161" + "07" + "09", new WithdrawLockClaimCommand("a", 7, 9));
+        AssertEncodingAfterHeader("8300", new SweepLocksCommand());
+        AssertEncodingAfterHeader("84" + "0161", new DeleteLockReservationsCommand("a"));
     }
 
     [Fact]
@@ -265,8 +295,18 @@ public sealed class CommandCodecTests
             new PublishCommand("a", [new MessageContent(new byte[600_000]), new MessageContent(new byte[600_000])])
         );
         AssertEncodeThrows(origin, 0, null, new SetTopicCommand("a", new TopicRetention(-1)));
-        AssertEncodeThrows(origin, 0, null, new SetConsumerOffsetCommand("a", "r", -1));
-        AssertEncodeThrows(origin, 0, null, new SetConsumerOffsetCommand("a", "", 1));
+        AssertEncodeThrows(origin, 0, null, new CreateConsumerCommand("a", "r", new TopicStart.Last(-1)));
+        AssertEncodeThrows(origin, 0, null, new MoveConsumerCommand("a", "r", new TopicStart.At(new(0, -1))));
+        AssertEncodeThrows(origin, 0, null, new AcknowledgeCommand("a", "r", AckId.ParseOrDefault("7")));
+        AssertEncodeThrows(origin, 0, null, new DeadLetterCommand("a", "r", new(1, 1), new(1, ""), "a"));
+        AssertEncodeThrows(origin, 0, null, new AcquireLockCommand("a", 1, HoldAtLeastMs: -1));
+        AssertEncodeThrows(
+            origin,
+            0,
+            null,
+            new AcquireLockCommand("a", 1, HoldAtLeastMs: LockRules.MaxHoldAtLeastMs + 1)
+        );
+        AssertEncodeThrows(origin, 0, null, new CreateConsumerCommand("a", "", TopicStart.Oldest));
         AssertEncodeThrows(origin, 0, null, new SkipMessageCommand("a", 0));
         AssertEncodeThrows(origin, 0, null, new CheckpointPartCommand("a", 1, -1, default));
         AssertEncodeThrows(
@@ -289,7 +329,7 @@ public sealed class CommandCodecTests
     [InlineData("0102030000" + "08" + "0007" + "1000")] // a fence without a lock name
     [InlineData("0102030000" + "00" + "7000" + "D00F" + "0100")] // a password hash of one byte
     [InlineData("0102030000" + "00" + "7100" + "00")] // a renewal of no leases
-    [InlineData("0102030000" + "00" + "80" + "0161" + "07" + "00" + "00" + "00")] // a limit of 0 holders
+    [InlineData("0102030000" + "00" + "80" + "0161" + "07" + "00" + "00" + "0000")] // a limit of 0 holders
     [InlineData("0102030000" + "01000101" + "1000")] // session 0
     [InlineData("0102030000" + "01010102" + "1000")] // lowest pending number above the request number
     [InlineData("0102030000" + "00" + "0000")] // command kind 0
@@ -312,10 +352,14 @@ public sealed class CommandCodecTests
     [InlineData("0102030000" + "00" + "37" + "0161")] // a trim command without its fields
     [InlineData("0102030000" + "00" + "30" + "0161" + "00" + "01" + "00" + "00")] // no message
     // two messages declared, one present
-    [InlineData("0102030000" + "00" + "30" + "0161" + "00" + "01" + "00" + "02" + "00" + "00")]
+    [InlineData("0102030000" + "00" + "30" + "0161" + "00" + "01" + "00" + "02" + "000000")]
     // a newline as content type
-    [InlineData("0102030000" + "00" + "30" + "0161" + "00" + "01" + "00" + "01" + "010A" + "00")]
-    [InlineData("0102030000" + "00" + "33" + "0161" + "00" + "01" + "00" + "00")] // empty consumer name
+    [InlineData("0102030000" + "00" + "30" + "0161" + "00" + "01" + "00" + "01" + "010A" + "0000")]
+    [InlineData("0102030000" + "00" + "3B" + "0161" + "00")] // empty consumer name
+    [InlineData("0102030000" + "00" + "39" + "0161" + "0172" + "04")] // unknown kind of start
+    [InlineData("0102030000" + "00" + "30" + "0161" + "0001000100" + "06016100016100" + "00")] // duplicate header
+    [InlineData("0102030000" + "00" + "30" + "0161" + "0001000100" + "06016200016100" + "00")] // unsorted headers
+    [InlineData("0102030000" + "00" + "30" + "0161" + "0001000100" + "04016101FF" + "00")] // header is not UTF-8
     [InlineData("0102030000" + "00" + "34" + "0161" + "00" + "00")] // offset 0
     [InlineData("0102030000" + "00" + "10" + "0161")] // a name on a command kind that takes no name
     [InlineData("0102030000" + "00" + "9000" + "01" + "012F" + "06" + "0000000000")] // unknown tree operation

@@ -78,7 +78,7 @@ internal static class CommandGenerators
     }
 
     private static Command NextCommand(SeededRandom random) =>
-        random.Next(26) switch
+        random.Next(30) switch
         {
             0 => new NextIdsCommand(
                 NextName(random),
@@ -118,12 +118,7 @@ internal static class CommandGenerators
                 random.NextBool(0.5)
             ),
             8 => new RemoveTopicCommand(NextName(random)),
-            9 => new SetConsumerOffsetCommand(
-                NextName(random),
-                NextName(random),
-                random.NextBool(0.2) ? 0 : NextPositiveInt64(random),
-                random.NextBool(0.5)
-            ),
+            9 or >= 26 => NextConsumerCommand(random),
             10 => new SkipMessageCommand(NextName(random), NextPositiveInt64(random)),
             11 => new CheckpointPartCommand(
                 NextName(random),
@@ -218,7 +213,8 @@ internal static class CommandGenerators
                         .Range(0, 1 + random.Next(5))
                         .Select(_ => new MessageContent(
                             NextBytes(random),
-                            random.NextBool(0.5) ? "" : NextIdempotencyKey(random)
+                            random.NextBool(0.5) ? "" : NextIdempotencyKey(random),
+                            random.NextBool(0.5) ? null : NextHeaders(random)
                         )),
                 ],
                 random.NextBool(0.5),
@@ -227,12 +223,38 @@ internal static class CommandGenerators
             ),
         };
 
+    private static Dictionary<string, string> NextHeaders(SeededRandom random) =>
+        new() { [NextName(random)] = "Zürich", [NextName(random)] = "" };
+
+    private static Command NextConsumerCommand(SeededRandom random)
+    {
+        var (topic, name) = (NextName(random), NextName(random));
+        var ackId = new AckId(NextPositiveUInt64(random), NextPositiveInt64(random));
+        var attempts = new DeliveryAttempts(random.Next(int.MaxValue), random.NextBool(0.5) ? "" : "Zürich");
+        TopicStart start = random.Next(3) switch
+        {
+            0 => new TopicStart.At(new TopicCursor(random.NextUInt64(), NextPositiveInt64(random) - 1)),
+            1 => new TopicStart.Last(NextPositiveInt64(random) - 1),
+            _ => new TopicStart.Since((long)random.NextUInt64()),
+        };
+        return random.Next(7) switch
+        {
+            0 => new CreateConsumerCommand(topic, name, start),
+            1 => new MoveConsumerCommand(topic, name, start),
+            2 => new DeleteConsumerCommand(topic, name),
+            3 => new ReplayDeadLettersCommand(topic, name, random.NextBool(0.5) ? null : ackId.Offset),
+            4 => new AcknowledgeCommand(topic, name, ackId),
+            5 => new RecordAttemptsCommand(topic, name, ackId, attempts),
+            _ => new DeadLetterCommand(topic, name, ackId, attempts, "dead-letters"),
+        };
+    }
+
     private static Command NextLeaseOrLockCommand(SeededRandom random)
     {
         var lease = NextPositiveUInt64(random);
         var ttlMs = random.NextInRange(LeaseRules.MinTtlMs, LeaseRules.MaxTtlMs);
         var passwordHash = SHA256.HashData(NextBytes(random));
-        return random.Next(10) switch
+        return random.Next(12) switch
         {
             0 => new GrantLeaseCommand(ttlMs, random.NextBool(0.5) ? passwordHash : null),
             1 => new RenewLeasesCommand([.. Enumerable.Range(0, 1 + random.Next(5)).Select(_ => random.NextUInt64())]),
@@ -243,12 +265,15 @@ internal static class CommandGenerators
             6 => new ReleaseLockCommand(NextName(random), lease),
             7 => new WithdrawLockClaimCommand(NextName(random), lease, NextPositiveUInt64(random)),
             8 => new GrantLeaseWithIdCommand(LeaseRules.MinRandomId + (lease >> 2), ttlMs, passwordHash),
+            9 => new SweepLocksCommand(),
+            10 => new DeleteLockReservationsCommand(NextName(random)),
             _ => new AcquireLockCommand(
                 NextName(random),
                 lease,
                 random.NextBool(0.5),
                 1 + random.Next(LockRules.MaxHolders),
-                random.NextBool(0.5) ? "" : "Zürich"
+                random.NextBool(0.5) ? "" : "Zürich",
+                random.NextBool(0.5) ? 0 : random.NextInRange(1, LockRules.MaxHoldAtLeastMs)
             ),
         };
     }

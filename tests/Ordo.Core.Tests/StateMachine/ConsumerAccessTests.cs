@@ -17,18 +17,57 @@ public sealed class ConsumerAccessTests
         var user = driver.CreateOrUpdateUserWithPermission("app", Permission.Read).TokenPrincipal;
         driver.Apply(new SetAccessCommand("app", default, [new(Permission.Read, ""), new(Permission.Write, writable)]));
         driver.Apply(new PublishCommand("orders", [new MessageContent(default)]));
-        var create = new SetConsumerOffsetCommand("orders", "billing", NextOffset: 1);
+        var create = new CreateConsumerCommand("orders", "billing", TopicStart.Oldest);
         driver.ApplyAs(admin, create);
         var lease = driver.ApplyAs(user, new GrantLeaseCommand(1000)).GetPayload<GrantedLease>().LeaseId;
 
         var restarted = new StateMachineDriver(SnapshotHelpers.LoadStateFromSnapshot(driver.State.ToSnapshotBytes()));
 
-        Assert.Equal(expected, restarted.ApplyAs(user, create with { NextOffset = 2 }).Status);
-        Assert.Equal(expected, restarted.ApplyAs(user, create with { AllowRewind = true }).Status);
-        Assert.Equal(expected, restarted.ApplyAs(user, create with { NextOffset = 0 }).Status);
-        Assert.Equal(expected, restarted.ApplyAs(user, create).Status);
+        var ackId = new AckId(restarted.State.Consumers.Fetch("orders", "billing")!.Epoch, 1);
+        Command[] commands =
+        [
+            new RecordAttemptsCommand("orders", "billing", ackId, new(1, "")),
+            new AcknowledgeCommand("orders", "billing", ackId),
+            new MoveConsumerCommand("orders", "billing", TopicStart.Oldest),
+            new DeleteConsumerCommand("orders", "billing"),
+            create,
+        ];
+        Assert.All(commands, command => Assert.Equal(expected, restarted.ApplyAs(user, command).Status));
+        Assert.Equal(
+            expected == CommandStatus.Ok ? CommandStatus.NoDeadLetters : expected,
+            restarted.ApplyAs(user, new ReplayDeadLettersCommand("orders", "billing")).Status
+        );
         var acquire = new AcquireLockCommand("orders:consumer:billing", lease);
         Assert.Equal(expected, restarted.ApplyAs(user, acquire).Status);
+    }
+
+    [Theory]
+    [InlineData(null, CommandStatus.Ok)]
+    [InlineData("orders", CommandStatus.Forbidden)]
+    [InlineData("orders/billing", CommandStatus.Forbidden)]
+    [InlineData("dead", CommandStatus.Forbidden)]
+    public void A_dead_letter_needs_permissions_on_both_topics_and_the_consumer(string? missing, CommandStatus expected)
+    {
+        var driver = new StateMachineDriver();
+        driver.CreateOrUpdateUserWithPermission("root", Permission.Admin);
+        var user = driver.CreateOrUpdateUserWithPermission("app", Permission.Read).TokenPrincipal;
+        (Permission Permission, string Name)[] needed =
+        [
+            (Permission.Read, "orders"),
+            (Permission.Write, "orders/billing"),
+            (Permission.Write, "dead"),
+        ];
+        var rules = needed
+            .Where(rule => rule.Name != missing)
+            .Select(rule => new AccessRule(rule.Permission, rule.Name));
+        driver.Apply(new SetAccessCommand("app", default, [.. rules]));
+        driver.Apply(new PublishCommand("orders", [new MessageContent(default)]));
+        driver.Apply(new CreateConsumerCommand("orders", "billing", TopicStart.Oldest));
+        var ackId = new AckId(driver.State.Consumers.Fetch("orders", "billing")!.Epoch, 1);
+
+        var result = driver.ApplyAs(user, new DeadLetterCommand("orders", "billing", ackId, new(1, ""), "dead"));
+
+        Assert.Equal(expected, result.Status);
     }
 
     [Theory]

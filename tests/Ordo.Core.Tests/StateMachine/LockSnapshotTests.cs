@@ -62,6 +62,21 @@ public sealed class LockSnapshotTests
         ["granted in the future"] = [Holder with { Token = SnapshotPosition + 1 }],
         ["queued in the future"] = [Holder, Waiter with { QueuePosition = SnapshotPosition + 1 }],
         ["requested in the future"] = [Holder with { RequestPosition = SnapshotPosition + 1 }],
+        ["negative hold"] = [Holder with { HoldAtLeastMs = -1 }],
+        ["grant time in the future"] = [Holder with { GrantedAtMs = long.MaxValue }],
+        ["waiting reservation"] = [Holder, Waiter with { LeaseId = 0 }],
+        ["two reservations from one command"] =
+        [
+            Holder with
+            {
+                LeaseId = 0,
+            },
+            Holder with
+            {
+                LeaseId = 0,
+                LockName = "b",
+            },
+        ],
         ["waiter without a holder"] = [Waiter],
         ["waiter for a free semaphore"] = [Holder with { Limit = 2 }, Waiter with { Limit = 2 }],
         ["revoked waiter"] = [Holder, Waiter with { LeaseId = 3 }],
@@ -104,10 +119,14 @@ public sealed class LockSnapshotTests
             var command = CreateRandomCommand(random, original.State);
             var snapshot = original.State.CreateSnapshot();
             original.Events.Clear();
+            original.ClusterTimeMs++;
             var result = original.Apply(command);
 
             // The snapshot is written after the command, which must not affect it.
-            var copy = new StateMachineDriver(SnapshotHelpers.LoadStateFromSnapshot(snapshot.ToBytes(), limits));
+            var copy = new StateMachineDriver(SnapshotHelpers.LoadStateFromSnapshot(snapshot.ToBytes(), limits))
+            {
+                ClusterTimeMs = original.ClusterTimeMs,
+            };
             Assert.True(
                 copy.ApplyAs(original.SenderPrincipal, command) == result
                     && copy.Events.SequenceEqual(original.Events)
@@ -124,7 +143,7 @@ public sealed class LockSnapshotTests
         var limit = 1 + random.Next(3);
         var name = $"lock-{limit}";
         var passwordHash = new byte[LeaseRules.PasswordHashLength];
-        return random.Next(20) switch
+        return random.Next(22) switch
         {
             < 3 => new GrantLeaseCommand(1000, random.NextBool(0.5) ? passwordHash : null),
             3 => new RenewLeasesCommand([lease.Id]),
@@ -138,7 +157,16 @@ public sealed class LockSnapshotTests
                 lease.Id,
                 state.Locks.FindClaim(name, lease.Id)?.QueuePosition ?? 0
             ),
-            _ => new AcquireLockCommand(name, lease.Id, Enqueue: random.NextBool(0.8), limit, Value: "Zürich"),
+            12 => new SweepLocksCommand(),
+            13 => new DeleteLockReservationsCommand(name),
+            _ => new AcquireLockCommand(
+                name,
+                lease.Id,
+                Enqueue: random.NextBool(0.8),
+                limit,
+                Value: "Zürich",
+                HoldAtLeastMs: 30 * random.Next(3)
+            ),
         };
     }
 

@@ -131,7 +131,7 @@ public sealed class MemoryCorruptionTests
                 IdempotencyKey: "k"
             )
         );
-        driver.Apply(new SetConsumerOffsetCommand("t", "r", 2));
+        driver.Apply(new CreateConsumerCommand("t", "r", TopicStart.Oldest));
         driver.Apply(new SkipMessageCommand("t", 1));
         driver.Apply(new CheckpointPartCommand("t", 7, 0, new byte[10]));
         driver.Apply(new SealCheckpointCommand("t", 7, 1, 1));

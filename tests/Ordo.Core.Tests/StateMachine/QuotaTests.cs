@@ -69,7 +69,11 @@ public sealed class QuotaTests
             )),
             ["topics"] = (QuotaResource.Topics, n => CreatePublishCommand($"t{n}", bytes: 1)),
             ["checkpoint parts"] = (QuotaResource.Topics, n => new CheckpointPartCommand("events", 1, n - 1, default)),
-            ["consumers"] = (QuotaResource.Consumers, n => new SetConsumerOffsetCommand("events", $"c{n:D10}", 1)),
+            ["consumers"] = (QuotaResource.Consumers, n => new CreateConsumerCommand(
+                "events",
+                $"c{n:D10}",
+                TopicStart.Oldest
+            )),
             ["messages"] = (QuotaResource.Messages, _ => CreatePublishCommand("events", bytes: 100)),
             ["large messages"] = (QuotaResource.Messages, _ => CreatePublishCommand("events", bytes: 66_000)),
         };
@@ -107,6 +111,8 @@ public sealed class QuotaTests
             QuotaScope.Cluster,
             FloodUntilRejected(Principal.System, FloodScenarios[flood].Command).Rejection.ExhaustedScope
         );
+
+        AddErrorAndReplayToEachConsumer();
 
         // Measure a copy of the state that is loaded from a snapshot, because the copy has no temporary buffers. The
         // measurement is still approximate, because the copy does not share equal strings.
@@ -466,6 +472,25 @@ public sealed class QuotaTests
         return bytes;
     }
 
+    /// <summary>Makes the consumers use the space that their footprint reserves.</summary>
+    private void AddErrorAndReplayToEachConsumer()
+    {
+        var consumers = _driver.State.Consumers;
+        var attempts = new DeliveryAttempts(1, new string('x', DeliveryAttempts.MaxErrorLength));
+        foreach (var name in consumers.EnumerateAll().Select(consumer => consumer.Name).ToList())
+        {
+            // Retain only one dead letter, so that messages do not distort the measurement.
+            _driver.SetBudget(2 * SmallBudget);
+            _driver.Apply(new SetTopicCommand("events.dead", new TopicRetention(MaxMessages: 1)));
+            _driver.Apply(new DeadLetterCommand("events", name, FetchAckId(name), attempts, "events.dead"));
+            _driver.Apply(new ReplayDeadLettersCommand("events", name));
+            _driver.Apply(new RecordAttemptsCommand("events", name, FetchAckId(name), attempts));
+            Assert.True(consumers.Find("events", name) is { IsReplaying: true, Attempts.Count: 1 });
+        }
+
+        AckId FetchAckId(string name) => consumers.Fetch("events", name)!.SelectDeliveries(1).AckId!.Value;
+    }
+
     private Command CreateRandomCommand(SeededRandom random)
     {
         var name = $"n{random.Next(3)}";
@@ -489,7 +514,8 @@ public sealed class QuotaTests
             9 => new OpenSessionCommand(),
             10 => new SetTopicCommand(name, new TopicRetention(MaxMessages: random.Next(20)), IsUpdate: true),
             11 when random.NextBool(0.2) => new RemoveTopicCommand(name),
-            12 => new SetConsumerOffsetCommand(name, $"c{random.Next(4)}", random.Next(3)),
+            12 when random.NextBool(0.3) => new DeleteConsumerCommand(name, $"c{random.Next(4)}"),
+            12 => new CreateConsumerCommand(name, $"c{random.Next(4)}", TopicStart.Oldest),
             13 => new CheckpointPartCommand(name, UploadId: 1, random.Next(2), new byte[random.Next(500)]),
             14 => new SealCheckpointCommand(name, UploadId: 1, PartCount: 1, Math.Max(lastOffset, 1)),
             _ => CreatePublishCommand(name, random.Next(2000)) with { IdempotencyKey = key },

@@ -32,12 +32,7 @@ internal sealed class RandomTopicWorkload(ulong seed, bool hasTightBudget)
             1 when _random.NextBool(0.3) => new RemoveTopicCommand(NextName()),
             4 => NextRetentionUpdate(NextRetention()),
             < 5 => new SetTopicCommand(NextName(), NextRetention(), _random.NextBool(0.7)),
-            < 9 => new SetConsumerOffsetCommand(
-                NextName(),
-                NextName(),
-                _random.NextBool(0.2) ? 0 : PickOffsetNearLastPublished(),
-                _random.NextBool(0.3)
-            ),
+            < 9 => NextConsumerCommand(NextName(), NextName()),
             < 12 => new SkipMessageCommand(NextName(), PickOffsetNearLastPublished()),
             < 19 => new CheckpointPartCommand(
                 NextName(),
@@ -59,6 +54,20 @@ internal sealed class RandomTopicWorkload(ulong seed, bool hasTightBudget)
                 _random.NextBool(0.15) ? _lastPublishedOffset + _random.Next(2) : null
             ),
         };
+
+    /// <remarks>Valid ack IDs depend on the state, so <see cref="ConsumerTests"/> generates those commands.</remarks>
+    private ConsumerCommand NextConsumerCommand(string topic, string name)
+    {
+        TopicStart start = _random.NextBool(0.7)
+            ? new TopicStart.At(new TopicCursor(0, PickOffsetNearLastPublished()))
+            : new TopicStart.Last(_random.Next(5));
+        return _random.Next(5) switch
+        {
+            0 => new DeleteConsumerCommand(topic, name),
+            < 3 => new MoveConsumerCommand(topic, name, start),
+            _ => new CreateConsumerCommand(topic, name, start),
+        };
+    }
 
     private long NextBudget()
     {

@@ -43,7 +43,7 @@ public sealed class ReferenceStateModelTests
 
     /// <summary>
     /// Returns whether the reference model can never produce this status. The model has no users, restores, leases,
-    /// locks, registers or tree. Its commands are small and carry no topic IDs.
+    /// locks, registers, deliveries or tree. Its commands are small and carry no topic IDs.
     /// </summary>
     private static bool IsOutsideModel(CommandStatus status) =>
         status
@@ -51,6 +51,7 @@ public sealed class ReferenceStateModelTests
                 or CommandStatus.Forbidden
                 or CommandStatus.CheckpointTooLarge
                 or CommandStatus.TopicReplaced
+                or (>= CommandStatus.ConsumerMoved and <= CommandStatus.ReplayInProgress)
                 or (>= CommandStatus.UserNotFound and < CommandStatus.SequenceNotFound)
                 or (>= CommandStatus.SequenceSuspended and < CommandStatus.TopicNotFound)
                 or (>= CommandStatus.LeaseNotFound and <= CommandStatus.TooManyEphemerals);
@@ -89,7 +90,10 @@ public sealed class ReferenceStateModelTests
             // Other commands affect topics only by expiring messages, so an occasional comparison is enough.
             if (envelope.Command is TopicCommand or SetMemoryBudgetCommand || step % 16 == 0)
             {
-                context.AssertEqual(model.Topics.ToString(), ReferenceTopicTableModel.FormatActualTopics(state.Topics));
+                context.AssertEqual(
+                    model.Topics.ToString(),
+                    ReferenceTopicTableModel.FormatActualTopics(state.Topics, state.Consumers)
+                );
                 foreach (var (resource, bytes) in model.Topics.BytesByResource)
                 {
                     context.AssertEqual((resource, bytes), (resource, state.Quotas.GetUsage(resource).MemoryBytes));

@@ -64,7 +64,7 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
         );
 
     /// <summary>Formats the real topics in the same way as the model, for comparison.</summary>
-    public static string FormatActualTopics(ITopicsView topics) =>
+    public static string FormatActualTopics(ITopicsView topics, IConsumersView consumers) =>
         string.Concat(
             topics
                 .List("", 100)
@@ -83,7 +83,9 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
                         description.LastOffset,
                         description.SizeBytes,
                         description.Retention,
-                        description.NextOffsetByConsumer,
+                        consumers
+                            .EnumerateAfter(description.Name, "")
+                            .ToDictionary(consumer => consumer.Name, consumer => consumer.NextOffset),
                         messages.Select(message => new ModelMessage(
                             message.Offset,
                             message.PublishedAtMs,
@@ -144,8 +146,12 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
                 return CommandResult.FromStatus(
                     _topics.Remove(remove.TopicName) ? CommandStatus.Ok : CommandStatus.TopicNotFound
                 );
-            case SetConsumerOffsetCommand setOffset:
-                return ExecuteOnTopic(setOffset.TopicName, topic => SetConsumerOffset(topic, setOffset));
+            case CreateConsumerCommand create:
+                return ExecuteOnTopic(create.TopicName, topic => CreateConsumer(topic, create));
+            case MoveConsumerCommand move:
+                return ExecuteOnTopic(move.TopicName, topic => topic.MoveConsumer(move));
+            case DeleteConsumerCommand delete:
+                return ExecuteOnTopic(delete.TopicName, topic => topic.DeleteConsumer(delete.ConsumerName));
             case TrimTopicCommand trim:
                 return ExecuteOnTopic(trim.TopicName, topic => topic.TrimBefore(trim.BeforeOffset));
             case SkipMessageCommand skip:
@@ -173,7 +179,7 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
     ) =>
         string.Create(
             CultureInfo.InvariantCulture,
-            $"{name} {id} {firstOffset}..{lastOffset} {bytes} B {retention} readers {string.Join(' ', consumers)} "
+            $"{name} {id} {firstOffset}..{lastOffset} {bytes} B {retention} consumers {string.Join(' ', consumers)} "
         )
         + string.Join(
             ' ',
@@ -187,7 +193,7 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
 
     private static long GetTopicBytes(string name) => 1280 + (4 * name.Length);
 
-    private static long GetConsumerBytes(string name) => 96 + (2 * name.Length);
+    private static long GetConsumerBytes(string name) => 1024 + (2 * name.Length);
 
     private CommandResult RejectAsFull(QuotaResource resource) =>
         new ExceededQuota(
@@ -259,7 +265,7 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
         var nextOffset = (topic?.LastOffset ?? 0) + 1;
         if ((publish.ExpectedOffset ?? nextOffset) != nextOffset)
         {
-            return CommandResult.FromStatus(CommandStatus.OffsetMismatch, new NextTopicOffset(nextOffset));
+            return CommandResult.FromStatus(CommandStatus.OffsetMismatch, new NearestOffset(nextOffset));
         }
 
         if (publish.IdempotencyKey is not null && keys.IsFull)
@@ -312,7 +318,7 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
     /// </summary>
     private bool TryTrimMessagesToFitQuota(ModelTopic? topic, PublishCommand publish, long timeMs)
     {
-        var bytes = publish.Messages.Sum(message => message.ContentType.Length + message.Data.Length + 2);
+        var bytes = publish.Messages.Sum(message => message.ContentType.Length + message.Data.Length + 3);
         var trimCount = topic?.CountMessagesToTrim(publish.Messages.Count, bytes, timeMs) ?? 0;
         if (topic?.Checkpoints.Count > 0)
         {
@@ -390,31 +396,27 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
         return mismatch?.ToResult() ?? CommandResult.Ok(new ConfiguredTopic(AlreadyExisted: true));
     }
 
-    private CommandResult SetConsumerOffset(ModelTopic topic, SetConsumerOffsetCommand setOffset)
+    private CommandResult CreateConsumer(ModelTopic topic, CreateConsumerCommand create)
     {
-        if (setOffset.NextOffset > topic.LastOffset + 1)
+        if (topic.NextOffsetByConsumer.ContainsKey(create.ConsumerName))
         {
-            return CommandResult.FromStatus(CommandStatus.OffsetBeyondEnd, new NextTopicOffset(topic.LastOffset + 1));
+            return CommandResult.Ok(new CreatedConsumer(AlreadyExisted: true));
         }
 
-        var currentOffset = topic.NextOffsetByConsumer.GetValueOrDefault(setOffset.ConsumerName);
-        if (setOffset.NextOffset == 0)
+        var offset = topic.Resolve(create.Start);
+        if (offset > topic.LastOffset + 1)
         {
-            return topic.NextOffsetByConsumer.Remove(setOffset.ConsumerName)
-                ? CommandResult.FromStatus(CommandStatus.Ok)
-                : CommandResult.FromStatus(CommandStatus.ConsumerNotFound);
+            return CommandResult.FromStatus(CommandStatus.OffsetBeyondEnd, new NearestOffset(topic.LastOffset + 1));
         }
 
-        var bytes = GetConsumerBytes(setOffset.ConsumerName);
-        if (currentOffset == 0 && CheckQuota(QuotaResource.Consumers, ConsumerRecordSizes.Count(), bytes) is { } full)
+        var bytes = GetConsumerBytes(create.ConsumerName);
+        if (CheckQuota(QuotaResource.Consumers, ConsumerRecordSizes.Count(), bytes) is { } full)
         {
             return full;
         }
 
-        topic.NextOffsetByConsumer[setOffset.ConsumerName] = setOffset.AllowRewind
-            ? setOffset.NextOffset
-            : Math.Max(currentOffset, setOffset.NextOffset);
-        return CommandResult.FromStatus(CommandStatus.Ok);
+        topic.NextOffsetByConsumer[create.ConsumerName] = offset;
+        return CommandResult.Ok(new CreatedConsumer(AlreadyExisted: false));
     }
 
     private CommandResult AddCheckpointPart(ModelTopic topic, CheckpointPartCommand part)
@@ -509,11 +511,40 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
             return CommandResult.Ok();
         }
 
+        public long Resolve(TopicStart start) =>
+            start is TopicStart.Last last
+                ? Math.Max(FirstOffset, LastOffset + 1 - last.Count)
+                : ((TopicStart.At)start).Cursor.NextOffset;
+
+        public CommandResult MoveConsumer(MoveConsumerCommand move)
+        {
+            if (!NextOffsetByConsumer.ContainsKey(move.ConsumerName))
+            {
+                return CommandResult.FromStatus(CommandStatus.ConsumerNotFound);
+            }
+
+            var offset = Resolve(move.Start);
+            var nearest = Math.Clamp(offset, FirstOffset, LastOffset + 1);
+            if (offset != nearest)
+            {
+                var status = offset < nearest ? CommandStatus.OffsetTrimmed : CommandStatus.OffsetBeyondEnd;
+                return CommandResult.FromStatus(status, new NearestOffset(nearest));
+            }
+
+            NextOffsetByConsumer[move.ConsumerName] = offset;
+            return CommandResult.Ok();
+        }
+
+        public CommandResult DeleteConsumer(string name) =>
+            CommandResult.FromStatus(
+                NextOffsetByConsumer.Remove(name) ? CommandStatus.Ok : CommandStatus.ConsumerNotFound
+            );
+
         public CommandResult TrimBefore(long offset)
         {
             if (offset > LastOffset + 1)
             {
-                return CommandResult.FromStatus(CommandStatus.OffsetBeyondEnd, new NextTopicOffset(LastOffset + 1));
+                return CommandResult.FromStatus(CommandStatus.OffsetBeyondEnd, new NearestOffset(LastOffset + 1));
             }
 
             Messages.RemoveAll(message => message.Offset < offset && CanTrimMessage(message));
@@ -588,7 +619,7 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
             + GetVarIntLength(Offset)
             + GetVarIntLength(WallClockMs)
             + GetVarIntLength(ClusterTimeMs)
-            + 2
+            + 3
             + ContentType.Length
             + Data.Length;
     }

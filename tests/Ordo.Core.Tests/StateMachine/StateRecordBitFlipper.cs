@@ -113,7 +113,10 @@ internal static class StateRecordBitFlipper
         foreach (var (name, consumer) in topic.Consumers)
         {
             yield return (topic.Consumers.GetType(), bit =>
-                topic.Consumers[name] = consumer with { NextOffset = consumer.NextOffset ^ (1L << (bit % 64)) }
+                topic.Consumers[name] = consumer with
+                {
+                    Cursor = consumer.Cursor with { NextOffset = consumer.Cursor.NextOffset ^ (1L << (bit % 64)) },
+                }
             );
         }
 

@@ -270,22 +270,24 @@ public sealed class StateSnapshotTests
         var driver = new StateMachineDriver { ClusterTimeMs = 1000, WallClockMs = 2000 };
         var publish = new PublishCommand(
             "ab",
-            [new MessageContent("x"u8.ToArray(), "t"), new MessageContent(default)],
+            [
+                new MessageContent("x"u8.ToArray(), "t", new Dictionary<string, string> { ["h"] = "v" }),
+                new MessageContent(default),
+            ],
             IdempotencyKey: "k"
         );
         driver.Apply(publish);
         driver.Apply(new SetTopicCommand("ab", new TopicRetention(5, 600, 7000), IsUpdate: true));
-        driver.Apply(new SetConsumerOffsetCommand("ab", "r", 3));
+        driver.Apply(new CreateConsumerCommand("ab", "r", new TopicStart.Last(0)));
         driver.Apply(new SkipMessageCommand("ab", 2));
         driver.Apply(new CheckpointPartCommand("ab", 7, 0, "y"u8.ToArray()));
         driver.Apply(new SealCheckpointCommand("ab", 7, 1, 1));
         driver.Apply(new CheckpointPartCommand("ab", 8, 0, "z"u8.ToArray()));
 
-        var writer = new ByteWriter();
-        writer.WriteVarUInt64(
-            Hash64.Compute(Convert.FromHexString("01" + "016B" + "02" + "0174" + "0178" + "00" + "00"))
+        string[] hashedFields = ["74", "68", "76", "78", "", ""];
+        var digest = FormatVarUInt64AsHex(
+            hashedFields.Aggregate(5UL, (hash, hex) => Hash64.Compute(Convert.FromHexString(hex), hash))
         );
-        var digest = Convert.ToHexString(writer.WrittenSpan);
         AssertSnapshotRecordsHex(
             driver.State,
             SectionHeaderHex("core"),
@@ -296,10 +298,10 @@ public sealed class StateSnapshotTests
             DefaultQuotasRecordHex,
             SectionHeaderHex("topics"),
             $"01 02 6162 {FormatUInt64AsHex(TopicIds.Create(1, 2000))} 0100000000000000 0500000000000000 5802000000000000 581B000000000000 00 00",
-            "02 01 D00F E807 00 0174 78",
-            "02 02 D00F E807 00 00",
+            "02 01 D00F E807 00 0174 0401680176 78",
+            "02 02 D00F E807 00 00 00",
             $"03 {KeyDigestHex} 1D {digest} 01 E88FB2A002 00",
-            "04 0172 0300000000000000 00",
+            $"04 0172 00 {FormatVarUInt64AsHex(TopicIds.Create(3, 2000))} 06 0000 0000 00 00",
             "05 0200000000000000",
             "06 0700000000000000 00000000 0000000000000000 79",
             "07 0700000000000000 0100000000000000",
@@ -312,7 +314,7 @@ public sealed class StateSnapshotTests
     {
         var driver = new StateMachineDriver { ClusterTimeMs = 1000 };
         var (holder, waiter) = (driver.GrantLease(), driver.GrantLease(passwordHash: new byte[32]));
-        driver.Apply(new AcquireLockCommand("a", holder, Value: "v"));
+        driver.Apply(new AcquireLockCommand("a", holder, Value: "v", HoldAtLeastMs: 5));
         driver.Apply(new AcquireLockCommand("a", waiter, Enqueue: true));
         driver.Apply(new AcquireLockCommand("a", waiter, Enqueue: true));
         driver.Apply(new RevokeLeaseCommand(holder));
@@ -329,8 +331,8 @@ public sealed class StateSnapshotTests
             "01 01 00 904E 06 01 00 01 00",
             $"01 02 00 904E 02 00 20 {new string('0', 64)} 02 00",
             SectionHeaderHex("locks"),
-            "01 0161 01 00 01 0176 03 03 03",
-            "01 0161 02 00 01 00 04 05 00"
+            "01 0161 01 00 01 0176 03 03 03 0A D00F",
+            "01 0161 02 00 01 00 04 05 00 00 00"
         );
     }
 
@@ -382,11 +384,18 @@ public sealed class StateSnapshotTests
             .Append($"FF {FormatUInt64AsHex((ulong)records.Length)} {FormatUInt64AsHex(state.Hash.ContentHash)}")
             .Select(record => record.Replace(" ", ""))
             .Select(record => $"{record.Length / 2:X2}{record}");
-        Assert.Equal("0D" + string.Concat(expected), Convert.ToHexString(state.ToSnapshotBytes()));
+        Assert.Equal("0E" + string.Concat(expected), Convert.ToHexString(state.ToSnapshotBytes()));
     }
 
     private static string SectionHeaderHex(string name) =>
         $"00 {name.Length:X2} {Convert.ToHexString(System.Text.Encoding.ASCII.GetBytes(name))} 01";
+
+    private static string FormatVarUInt64AsHex(ulong value)
+    {
+        var writer = new ByteWriter();
+        writer.WriteVarUInt64(value);
+        return Convert.ToHexString(writer.WrittenSpan);
+    }
 
     private static string FormatUInt64AsHex(ulong value) => Convert.ToHexString(BitConverter.GetBytes(value));
 
@@ -415,9 +424,7 @@ public sealed class StateSnapshotTests
                 Math.Min(state.Sequences.Count, state.IdempotencyKeyCount),
                 Math.Min(state.Sessions.Count, state.Sessions.StoredResponseCount)
             ) < 2
-            || !state
-                .Topics.List("", 100)
-                .Any(topic => topic is { CheckpointOffset: > 0, NextOffsetByConsumer.Count: > 0 })
+            || !state.Topics.List("", 100).Any(topic => topic is { CheckpointOffset: > 0, ConsumerCount: > 0 })
         )
         {
             workload.ObserveResult(state.Apply(workload.NextEncodedCommand()).Result);

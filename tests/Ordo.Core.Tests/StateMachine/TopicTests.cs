@@ -76,7 +76,7 @@ public sealed class TopicTests
         Assert.Equal((2, 2), AssertOkAndGetOffsetRange(_topicDriver.Apply(publish)));
 
         static CommandResult Mismatch(long nextOffset) =>
-            CommandResult.FromStatus(CommandStatus.OffsetMismatch, new NextTopicOffset(nextOffset));
+            CommandResult.FromStatus(CommandStatus.OffsetMismatch, new NearestOffset(nextOffset));
     }
 
     [Theory]
@@ -323,7 +323,7 @@ public sealed class TopicTests
     {
         var topics = new TopicDriver(new StateLimits { MaxTopics = 1 });
         topics.Publish("a");
-        topics.Apply(new SetConsumerOffsetCommand("t", "r", 1));
+        topics.Apply(new CreateConsumerCommand("t", "r", TopicStart.Oldest));
         Assert.Equal(
             QuotaResource.Topics,
             topics.GetResultExpectingNoChange(new PublishCommand("u", [new MessageContent(default)])).ExhaustedResource
@@ -334,42 +334,14 @@ public sealed class TopicTests
         );
         Assert.Equal(
             QuotaResource.Consumers,
-            topics.GetResultExpectingNoChange(new SetConsumerOffsetCommand("t", "s", 1)).ExhaustedResource
+            topics.GetResultExpectingNoChange(new CreateConsumerCommand("t", "s", TopicStart.Oldest)).ExhaustedResource
         );
         Assert.Equal(
             CommandStatus.ConsumerNotFound,
-            topics.ApplyExpectingNoChange(new SetConsumerOffsetCommand("t", "s", 0))
+            topics.ApplyExpectingNoChange(new DeleteConsumerCommand("t", "s"))
         );
         Assert.Equal(CommandStatus.Ok, topics.Publish("b").Status);
-        Assert.Equal(CommandStatus.Ok, topics.Apply(new SetConsumerOffsetCommand("t", "r", 2)).Status);
-    }
-
-    [Fact]
-    public void Consumer_offset_moves_backward_only_with_rewind()
-    {
-        _topicDriver.Publish("a", "b", "c");
-        Assert.Equal(3, SetOffset(3));
-        Assert.Equal(3, SetOffset(2));
-        Assert.Equal(2, SetOffset(2, allowRewind: true));
-        Assert.Equal(4, SetOffset(4, allowRewind: true));
-        Assert.Equal(0, SetOffset(0));
-        Assert.Equal(
-            CommandStatus.ConsumerNotFound,
-            _topicDriver.ApplyExpectingNoChange(new SetConsumerOffsetCommand("t", "r", 0))
-        );
-        Assert.Equal(
-            CommandStatus.TopicNotFound,
-            _topicDriver.ApplyExpectingNoChange(new SetConsumerOffsetCommand("u", "r", 1))
-        );
-
-        long SetOffset(long nextOffset, bool allowRewind = false)
-        {
-            Assert.Equal(
-                CommandStatus.Ok,
-                _topicDriver.Apply(new SetConsumerOffsetCommand("t", "r", nextOffset, allowRewind)).Status
-            );
-            return _topicDriver.TopicDescription.NextOffsetByConsumer.GetValueOrDefault("r");
-        }
+        Assert.Equal(CommandStatus.Ok, topics.Apply(new CreateConsumerCommand("t", "r", TopicStart.Oldest)).Status);
     }
 
     [Fact]
@@ -408,7 +380,7 @@ public sealed class TopicTests
     }
 
     [Fact]
-    public void A_cursor_beyond_the_end_is_rejected_for_reads_and_acknowledgments()
+    public void A_cursor_beyond_the_end_is_rejected_for_reads_and_consumers()
     {
         _topicDriver.Publish("a", "b");
         Assert.Null(_topicDriver.ReadPage(3));
@@ -419,13 +391,8 @@ public sealed class TopicTests
         );
         Assert.Equal(
             CommandStatus.OffsetBeyondEnd,
-            _topicDriver.ApplyExpectingNoChange(new SetConsumerOffsetCommand("t", "r", 4))
+            _topicDriver.ApplyExpectingNoChange(new CreateConsumerCommand("t", "r", new TopicStart.At(new(0, 4))))
         );
-        Assert.Equal(
-            CommandStatus.OffsetBeyondEnd,
-            _topicDriver.ApplyExpectingNoChange(new SetConsumerOffsetCommand("t", "r", 4, AllowRewind: true))
-        );
-        Assert.Equal(CommandStatus.Ok, _topicDriver.Apply(new SetConsumerOffsetCommand("t", "r", 3)).Status);
     }
 
     [Theory]
@@ -449,7 +416,7 @@ public sealed class TopicTests
         Assert.Equal(CursorError.TopicIdMismatch, driver.State.Topics.ReadPage("t", cursor)!.CursorError);
         Assert.Equal(
             CommandStatus.TopicReplaced,
-            driver.Apply(new SetConsumerOffsetCommand("t", "r", 3, TopicId: cursor.TopicId)).Status
+            driver.Apply(new CreateConsumerCommand("t", "r", new TopicStart.At(cursor))).Status
         );
         driver.Apply(new CheckpointPartCommand("t", 9, 0, new byte[5]));
         Assert.Equal(
@@ -517,7 +484,7 @@ public sealed class TopicTests
     public void Recreated_topic_has_a_new_ID_and_no_old_consumers_keys_or_offsets()
     {
         _topicDriver.PublishTo("t", "k", "a", "b");
-        _topicDriver.Apply(new SetConsumerOffsetCommand("t", "r", 2));
+        _topicDriver.Apply(new CreateConsumerCommand("t", "r", TopicStart.Oldest));
         _topicDriver.Apply(new SkipMessageCommand("t", 1));
         _topicDriver.SaveCheckpoint(1);
         _topicDriver.Apply(new CheckpointPartCommand("t", 9, 0, new byte[5]));
@@ -540,7 +507,7 @@ public sealed class TopicTests
             (page.Kind, page.NextCursor)
         );
         Assert.NotEqual(cursor.TopicId, _topicDriver.TopicDescription.Id);
-        Assert.Empty(_topicDriver.TopicDescription.NextOffsetByConsumer);
+        Assert.Equal(0, _topicDriver.TopicDescription.ConsumerCount);
         Assert.Equal("1x 2y 3z", _topicDriver.FormatRetainedMessages());
     }
 

@@ -45,7 +45,11 @@ public sealed class ValidationRulesTests
         var largest = new MessageContent(new byte[TopicRules.MaxMessageBytes]);
 
         Assert.Null(new PublishCommand("a", [largest]).Validate());
-        Assert.Contains("in total", new PublishCommand("a", [largest, largest]).Validate(), StringComparison.Ordinal);
+        Assert.Contains(
+            "A batch must be at most",
+            new PublishCommand("a", [largest, largest]).Validate(),
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]

@@ -15,6 +15,9 @@ internal sealed class LockCli(string workingDirectory, string servers, string lo
     /// <summary>The TTL for tests that wait for an expiry. A holder survives a stall of about five seconds.</summary>
     public const string ShortTtl = "8s";
 
+    /// <summary>The exit code if the lock is still taken at the end of the wait.</summary>
+    public const int BusyExitCode = 75;
+
     /// <summary>The exit code of a holder that has lost its lock.</summary>
     public const int LostExitCode = 76;
 
@@ -45,6 +48,10 @@ internal sealed class LockCli(string workingDirectory, string servers, string lo
             Variables
         );
 
+    /// <summary>Runs a command under the lock. The command prints its fence and exits.</summary>
+    public Task<ProcessResult> RunLockedAsync(params string[] options) =>
+        RunAsync(["lock", LockName, .. options, "--", "printenv", "ORDO_FENCE"]);
+
     /// <summary>Runs a command that prints a table. Returns the words of each row, without the header.</summary>
     public async Task<string[][]> ReadTableAsync(params string[] arguments)
     {
@@ -61,7 +68,8 @@ internal sealed class LockCli(string workingDirectory, string servers, string lo
         await Eventually.TrueAsync($"the lock has the states [{string.Join(", ", states)}]", async () =>
         {
             var state = await client.Lock(LockName).GetAsync(TestContext.Current.CancellationToken);
-            return state.HolderCount + state.WaiterCount + state.RevokedHolderCount == states.Length;
+            var count = state.HolderCount + state.WaiterCount + state.RevokedHolderCount + state.ReservationCount;
+            return count == states.Length && state.ReservationCount == states.Count(name => name == "reserved");
         });
         Assert.Equal(states, (await ReadTableAsync("locks", LockName)).Select(row => row[0]));
     }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using static Ordo.EndToEnd.Tests.Locks.LockCli;
 
 namespace Ordo.EndToEnd.Tests.Locks;
@@ -83,7 +84,7 @@ public sealed class LockCommandTests(SharedMember shared)
         await waiter.WaitForErrorLineAsync(line => line.Contains($"held by {holderValue}", StringComparison.Ordinal));
 
         Assert.Equal(130, await interrupted.InterruptAndWaitAsync());
-        Assert.Equal([cli.LockName, "1", "1", "1", "0", holderValue], Assert.Single(await ListOwnLockAsync(cli)));
+        Assert.Equal([cli.LockName, "1", "1", "1", "0", "0", holderValue], Assert.Single(await ListOwnLockAsync(cli)));
         Assert.Empty(interrupted.OutputLines);
         Assert.Empty(waiter.OutputLines);
 
@@ -101,8 +102,70 @@ public sealed class LockCommandTests(SharedMember shared)
         await ReadNumberAsync(second);
 
         var third = await cli.RunAsync("lock", cli.LockName, "--limit", "2", "--no-wait", "--", "false");
-        third.AssertFailedWithOneErrorLine(75, "held by alice", "and 1 more");
+        third.AssertFailedWithOneErrorLine(BusyExitCode, "held by alice", "and 1 more");
         (await cli.RunAsync("lock", cli.LockName, "--", "true")).AssertFailedWithOneErrorLine(1, "limit");
+    }
+
+    [Fact]
+    public async Task Bounded_wait_fails_after_its_time_and_leaves_the_queue()
+    {
+        var cli = await CreateCliAsync();
+        await using var holder = cli.StartLocked();
+        await ReadNumberAsync(holder);
+
+        var waited = Stopwatch.StartNew();
+        var result = await cli.RunLockedAsync("--wait", "5s");
+
+        Assert.True(result is { ExitCode: BusyExitCode, OutputLines: [] }, $"{result}");
+        Assert.InRange(waited.Elapsed, TimeSpan.FromSeconds(5), TimeSpan.MaxValue);
+        await cli.WaitForStatesAsync("holding");
+    }
+
+    [Fact]
+    public async Task Hold_at_least_ends_the_token_and_rejects_other_runs_until_the_reservation_is_deleted()
+    {
+        var cli = await CreateCliAsync();
+        var fence = Assert.Single((await cli.RunLockedAsync("--hold-at-least", "1h")).AssertSuccess());
+        await cli.WaitForStatesAsync("reserved");
+
+        (await cli.RunAsync("next", cli.LockName, "--fence", fence)).AssertFailedWithOneErrorLine(1, "does not hold");
+        var second = await cli.RunLockedAsync("--hold-at-least", "1h");
+        second.AssertFailedWithOneErrorLine(BusyExitCode, "reserved until");
+
+        await using var waiter = cli.StartLocked();
+        await cli.WaitForStatesAsync("reserved", "waiting");
+        Assert.Equal(
+            "holding",
+            Assert.Single(await cli.ReadTableAsync("locks", cli.LockName, "--delete-reservations"))[0]
+        );
+        await ReadNumberAsync(waiter);
+    }
+
+    [Fact]
+    public async Task Hold_at_least_outlasts_the_lease_of_a_killed_holder()
+    {
+        var cli = await CreateCliAsync();
+        await using var holder = cli.StartLocked(ttl: ShortTtl, options: ["--hold-at-least", "1h"]);
+        var fence = $"{cli.LockName}={await ReadNumberAsync(holder)}";
+
+        await holder.KillAndWaitAsync();
+
+        await cli.WaitForStatesAsync("reserved");
+        (await cli.RunAsync("next", cli.LockName, "--fence", fence)).AssertFailedWithOneErrorLine(1, "does not hold");
+        (await cli.RunLockedAsync("--no-wait")).AssertFailedWithOneErrorLine(BusyExitCode, "reserved until");
+    }
+
+    [Fact]
+    public async Task Hold_at_least_with_wait_runs_when_the_previous_reservation_ends()
+    {
+        var cli = await CreateCliAsync();
+        var sinceStart = Stopwatch.StartNew();
+        (await cli.RunLockedAsync("--hold-at-least", "5s", "--wait", "1h")).AssertSuccess();
+
+        Assert.Single((await cli.RunLockedAsync("--hold-at-least", "1h", "--wait", "1h")).AssertSuccess());
+
+        Assert.InRange(sinceStart.Elapsed, TimeSpan.FromSeconds(5), TimeSpan.MaxValue);
+        await cli.WaitForStatesAsync("reserved");
     }
 
     [Fact]

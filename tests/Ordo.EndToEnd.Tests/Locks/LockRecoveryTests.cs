@@ -67,6 +67,35 @@ public sealed class LockRecoveryTests
     }
 
     [Fact]
+    public async Task Standbys_keep_waiting_through_a_loss_of_quorum_that_exceeds_their_timeout()
+    {
+        await using var cluster = await OrdoServeCluster.StartAsync(3);
+        var cli = new LockCli(cluster);
+        await using var holder = cli.StartLocked();
+        var token = await ReadNumberAsync(holder);
+        await using var queued = StartStandby();
+        await cli.WaitForStatesAsync("holding", "waiting");
+
+        int[] members = [2, 3];
+        await Task.WhenAll(members.Select(cluster.KillMemberAsync));
+        await using var late = StartStandby();
+        await Eventually.TrueAsync("the outage has exceeded the timeout and the TTL of the standbys", () =>
+        {
+            late.ThrowIfExited();
+            return late.ErrorLines.Count(line => line.Contains("Still waiting", StringComparison.Ordinal)) >= 4;
+        });
+        Array.ForEach(members, member => cluster.StartMember(member));
+        await cluster.WaitUntilReadyAsync();
+
+        Assert.Empty(queued.OutputLines.Concat(late.OutputLines));
+        Assert.Equal(0, await holder.CloseInputAndWaitAsync());
+        Assert.True(await ReadNumberAsync(queued) > token);
+        Assert.True(await ReadNumberAsync(late) > token);
+
+        TestChildProcess StartStandby() => cli.StartLocked("echo $ORDO_FENCING_TOKEN", ShortTtl, "--timeout", "3s");
+    }
+
+    [Fact]
     public async Task Etcd_backend_hands_over_a_lock_and_expires_it_while_idle_a_full_TTL_after_an_outage()
     {
         await using var etcd = await EtcdTestCluster.StartAsync();

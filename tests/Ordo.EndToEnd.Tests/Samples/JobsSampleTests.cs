@@ -2,7 +2,7 @@ using Ordo.Client;
 
 namespace Ordo.Samples.Tests;
 
-/// <summary>Runs three instances of the Jobs sample as processes.</summary>
+/// <summary>Runs several instances of the Jobs sample as processes.</summary>
 public sealed class JobsSampleTests
 {
     [Fact]
@@ -36,6 +36,25 @@ public sealed class JobsSampleTests
 
         SampleAppProcess StartInstance() =>
             SampleAppProcess.Start("Jobs", folder.Path, $"--Ordo:Endpoints:0={endpoint}");
+    }
+
+    [Fact]
+    public async Task Nightly_job_is_not_repeated_by_an_instance_that_starts_after_it_has_ended()
+    {
+        using var folder = new TemporaryFolder();
+        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
+        var endpoint = cluster.ClientEnvironmentVariables["ORDO_SERVER"];
+        string[] arguments = [$"--Ordo:Endpoints:0={endpoint}", "--Nightly:Cron=* * * * * ?"];
+        await using var first = SampleAppProcess.Start("Jobs", folder.Path, arguments);
+        await first.WaitForOutputLineAsync("published summary");
+        Assert.Equal(0, await first.StopAsync());
+
+        await using var late = SampleAppProcess.Start("Jobs", folder.Path, arguments);
+        await late.WaitForOutputLineAsync("skipped summary");
+        Assert.Single(await cluster.RunOrdoAndGetOutputAsync("topic", "read", "summaries"));
+
+        (await cluster.RunOrdoAsync("locks", "nightly-job", "--delete-reservations")).AssertSuccess();
+        await late.WaitForOutputLineAsync("published summary");
     }
 
     private static Task WaitForTwoStandbysAsync(ILock leaderLock) =>

@@ -1,5 +1,6 @@
 using Microsoft.Playwright;
 using Ordo.Browser;
+using Ordo.Client;
 using static Microsoft.Playwright.Assertions;
 
 namespace Ordo.EndToEnd.Tests.WebConsole;
@@ -181,13 +182,13 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
         await console.Link("Older").ClickAsync();
         await console.ListsAsync("4", "3", "2", "1");
 
-        await CallAsync("PUT topics/orders/readers/mailer", """{"next":5}""");
+        await CallAsync("PUT topics/orders/consumers/mailer", """{"from":"5"}""");
         await CallAsync("PATCH topics/orders", """{"maxMessages":1000}""");
         await CallAsync("PUT topics/orders/checkpoint?offset=1", "state");
         await console.ShowsAsync("Retention 1,000 messages Newest checkpoint at offset 1");
-        await console.ShowsAsync("mailer 5 20");
-        await console.RunAsync("Move cursor mailer", ("Next offset", "2"), ("confirm", "mailer"));
-        await console.ShowsAsync("mailer 2 23");
+        await console.ShowsAsync("mailer behind 5 20");
+        await console.RunAsync("Move mailer", ("Next offset", "2"), ("confirm", "mailer"));
+        await console.ShowsAsync("mailer behind 2 23");
         await console.RunAsync("Skip message 3", ("confirm", "orders"));
         await Cluster.OrdoUpProcess.WaitForErrorLineAsync(line =>
             line.Contains("Topics.Skip outcome=ok", StringComparison.Ordinal)
@@ -198,6 +199,44 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
         await console.RunAsync("Go to offset", ("Offset", "2"));
         await console.ListsAsync("mailer", "2", "1");
         await console.AssertAccessibleAsync();
+    }
+
+    [Fact]
+    public async Task Operator_sees_why_a_consumer_fails_and_replays_its_dead_letters()
+    {
+        const string Error = $"Unknown product {Html}";
+        var token = TestContext.Current.CancellationToken;
+        await using var client = new OrdoClient(new() { Endpoints = { Address }, Timeout = Eventually.DefaultTimeout });
+        await Cluster.RunOrdoAndGetOutputAsync("topic", "publish", "orders", "order 1", "--header", "tenant=acme");
+        await CallAsync("POST topics/orders/messages", "order 2");
+        var billing = client.GetTopic("orders").GetConsumer("billing");
+        await billing.CreateAsync(cancellationToken: token);
+        await billing.DeadLetterAsync((await FetchAsync()).AckId, "orders.dead", 5, Error, token);
+        await billing.RecordAttemptsAsync((await FetchAsync()).AckId, 2, Error, token);
+
+        await using var console = await OpenAsync("topics/orders");
+        await console.ShowsAsync($"billing retrying 2 attempts. {Error}");
+        await console.AssertAccessibleAsync();
+        await console.Link("1 in orders.dead").ClickAsync();
+        foreach (var header in new[] { "topic: orders", "offset: 1", "consumer: billing", "attempts: 5" })
+        {
+            await console.ShowsAsync($"ordo-dead-letter-{header}");
+        }
+
+        await console.ShowsAsync($"ordo-dead-letter-error: {Error}");
+        await console.ShowsAsync("tenant: acme");
+        await console.AssertAccessibleAsync();
+
+        await billing.AcknowledgeAsync((await FetchAsync()).AckId, token);
+        await console.Page.GoBackAsync();
+        await console.RunAsync("Replay billing");
+        await console.ShowsAsync("billing replaying");
+        var replayed = await FetchAsync();
+        Assert.Equal("order 1", replayed.Text);
+        await billing.AcknowledgeAsync(replayed.AckId, token);
+        await console.ShowsAsync("billing caught up");
+
+        async Task<TopicMessage> FetchAsync() => (await billing.FetchAsync(cancellationToken: token)).Messages[0];
     }
 
     [Fact]
@@ -260,6 +299,18 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
         await console.AssertAccessibleAsync();
         await console.RunAsync($"Revoke lease {holder}", ("confirm", "job"));
         await console.ShowsAsync("Revoked holders 1");
+    }
+
+    [Fact]
+    [Part(TestPart.Variants)]
+    public async Task Reservation_of_a_lock_can_be_deleted()
+    {
+        await Cluster.RunOrdoAndGetOutputAsync("lock", "job", "--hold-at-least", "1h", "--", "true");
+        await using var console = await OpenAsync("locks");
+        await console.ShowsAsync("job reserved until");
+        await console.Link("job").ClickAsync();
+        await console.RunAsync("Delete reservations", ("confirm", "job"));
+        await console.ShowsAsync("This lock is not in use.");
     }
 
     [Fact]

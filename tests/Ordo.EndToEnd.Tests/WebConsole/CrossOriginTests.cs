@@ -10,7 +10,6 @@ public sealed class CrossOriginTests(ChromiumFixture chromium) : IClassFixture<C
     {
         var page = await chromium.NewPageAsync();
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
-        await cluster.RunOrdoAndGetOutputAsync("topic", "publish", "news", "one");
         var port = cluster.GetMemberClient(1).ApiPort;
 
         // The test needs a page from another origin that has no content security policy. The member's health endpoint,
@@ -21,9 +20,9 @@ public sealed class CrossOriginTests(ChromiumFixture chromium) : IClassFixture<C
             await page.EvaluateAsync(
                 """
                 async api => {
-                  const options = { mode: 'no-cors', referrerPolicy: 'no-referrer' };
-                  await fetch(`${api}/sequences/burned/next`, { ...options, method: 'POST' }).catch(() => {});
-                  await fetch(`${api}/topics/news/messages?consumer=mailer&from=1`, options).catch(() => {});
+                  const options = { method: 'POST', mode: 'no-cors', referrerPolicy: 'no-referrer' };
+                  await fetch(`${api}/sequences/burned/next`, options).catch(() => {});
+                  await fetch(`${api}/topics/news/messages`, options).catch(() => {});
                 }
                 """,
                 $"http://{host}:{port}/v1"
@@ -31,7 +30,7 @@ public sealed class CrossOriginTests(ChromiumFixture chromium) : IClassFixture<C
         }
 
         Assert.DoesNotContain("burned", await GetAsync("/v1/sequences"), StringComparison.Ordinal);
-        Assert.DoesNotContain("mailer", await GetAsync("/v1/topics/news"), StringComparison.Ordinal);
+        Assert.DoesNotContain("news", await GetAsync("/v1/topics"), StringComparison.Ordinal);
 
         async Task<string> GetAsync(string path) =>
             await (await page.APIRequest.GetAsync($"http://127.0.0.1:{port}{path}")).TextAsync();

@@ -79,6 +79,31 @@ public sealed class AuditLogTests
     }
 
     [Fact]
+    public async Task Interventions_in_consumers_and_reservations_are_recorded_but_progress_is_not()
+    {
+        const string Consumer = "/v1/topics/a/consumers/c";
+        await using var member = await StartWithUsersAsync();
+        await member.Api.SendAsync("POST", "/v1/topics/a/messages", "one", headers: App);
+        await member.Api.PutAsync(Consumer, "{}", App);
+        var ackId = (await member.Api.SendAsync("GET", $"{Consumer}/messages", headers: App)).BodyJson["ackId"];
+        await member.Api.SendAsync("POST", $"{Consumer}/ack", $$"""{"ackId":"{{ackId}}"}""", headers: App);
+        await member.Api.SendAsync("PATCH", Consumer, """{"last":1}""", headers: App);
+        await member.Api.PostAsync($"{Consumer}/replay", App);
+        await member.Api.DeleteAsync(Consumer, App);
+        await member.Api.DeleteAsync("/v1/locks/job/reservations", App);
+
+        Assert.Equal(
+            [
+                "action=Consumers.Update outcome=ok",
+                "action=Consumers.Replay outcome=message-not-found",
+                "action=Consumers.Delete outcome=ok",
+                "action=Locks.DeleteReservations outcome=forbidden",
+            ],
+            GetEntries(member).Select(entry => string.Join(' ', entry.Split(' ')[2..4]))
+        );
+    }
+
+    [Fact]
     public async Task Entries_hide_token_hashes_escape_text_and_name_an_admin_who_revokes_their_own_user()
     {
         await using var member = await StartWithUsersAsync();

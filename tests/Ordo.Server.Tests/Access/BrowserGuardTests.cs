@@ -43,25 +43,6 @@ public sealed class BrowserGuardTests(BrowserGuardTests.AllowlistedMemberFixture
     }
 
     [Theory]
-    [InlineData("GET", "consumer", "Sec-Fetch-Site: cross-site|Sec-Fetch-Mode: no-cors")]
-    [InlineData("GET", "consumer", "Sec-Fetch-Site: cross-site|Sec-Fetch-Mode: navigate")]
-    [InlineData("GET", "consumer", "Sec-Fetch-Site: none")] // A link in an email that redirects here.
-    // Browsers omit Sec-Fetch-Site over HTTP unless the host is localhost. The server therefore cannot rely on that
-    // header to detect a cross-origin request.
-    [InlineData("GET", "consumer", "Host: 0.0.0.0:7410|" + BrowserUserAgentHeader)]
-    [InlineData("HEAD", "CONSUMER", BrowserUserAgentHeader)]
-    public async Task A_cross_origin_page_cannot_move_a_consumer_offset(string method, string parameter, string headers)
-    {
-        var topic = $"/v1/topics/{Guid.NewGuid()}";
-        await _api.SendAsync("POST", $"{topic}/messages", "one");
-
-        var response = await SendWithHeadersAsync(method, $"{topic}/messages?{parameter}=mailer&from=2", headers);
-
-        Assert.Equal(HttpStatusCode.Forbidden, response.Status);
-        Assert.DoesNotContain("mailer", (await _api.GetAsync(topic)).BodyText, StringComparison.Ordinal);
-    }
-
-    [Theory]
     [InlineData("evil.example:7410")]
     [InlineData("localhost.evil.example")]
     [InlineData("127.0.0.1.evil.example")]

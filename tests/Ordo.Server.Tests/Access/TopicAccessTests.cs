@@ -37,16 +37,17 @@ public sealed class TopicAccessTests : IAsyncLifetime
             await _api.SendAsync("POST", "/v1/topics/orders/messages", "order", "text/plain", _admin);
         }
 
-        AssertNoContent(await _api.PutAsync("/v1/topics/orders/readers/billing2", """{"next":1}""", _admin));
+        await _api.PutAsync("/v1/topics/orders/consumers/billing2", "{}", _admin);
     }
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Theory]
-    [InlineData("PUT", "topics/orders/readers/billing2", """{"next":2}""", "'write' permission on 'orders/billing2'")]
-    [InlineData("DELETE", "topics/orders/readers/billing2", null, "'write' permission on 'orders/billing2'")]
-    [InlineData("GET", "topics/orders/messages?consumer=billing2&from=2", null, "on 'orders/billing2'")]
-    [InlineData("GET", "topics/orders/messages?consumer=new", null, "on 'orders/new'")]
+    [InlineData("PATCH", "topics/orders/consumers/billing2", """{"last":0}""", "on 'orders/billing2'")]
+    [InlineData("DELETE", "topics/orders/consumers/billing2", null, "'write' permission on 'orders/billing2'")]
+    [InlineData("GET", "topics/orders/consumers/billing2/messages", null, "on 'orders/billing2'")]
+    [InlineData("POST", "topics/orders/consumers/billing2/replay", "{}", "on 'orders/billing2'")]
+    [InlineData("PUT", "topics/orders/consumers/new", "{}", "on 'orders/new'")]
     [InlineData("PUT", "topics/own.events", "{}", "'admin' permission on 'own.events'")]
     [InlineData("PUT", "sequences/own.ids", "{}", "'admin' permission on 'own.ids'")]
     [InlineData("PUT", "sequences/own.bills", """{"format":"B{id}"}""", "'admin' permission on 'own.bills'")]
@@ -67,29 +68,54 @@ public sealed class TopicAccessTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Metrics_report_all_consumers_but_name_only_those_of_readable_topics()
+    {
+        await _api.SendAsync("POST", "/v1/topics/secret-topic/messages", "plan", "text/plain", _admin);
+        await _api.PutAsync("/v1/topics/secret-topic/consumers/secret-consumer", "{}", _admin);
+
+        await _cluster.Clock.AdvanceUntilAsync(
+            "the lag is reported",
+            async () => (await ScrapeAsync()).Contains("ordo_consumer_lag{consumer=\"#", StringComparison.Ordinal),
+            TestClockExtensions.LongStep
+        );
+
+        var metrics = await ScrapeAsync();
+        Assert.Contains(
+            """ordo_consumer_lag{consumer="billing2",topic="orders"} 3""",
+            metrics,
+            StringComparison.Ordinal
+        );
+        Assert.DoesNotContain("secret", metrics, StringComparison.Ordinal);
+
+        async Task<string> ScrapeAsync() => (await _api.SendAsync("GET", "/metrics", headers: _app)).BodyText;
+    }
+
+    [Fact]
     public async Task A_user_can_use_its_consumer_and_confirm_an_existing_topic()
     {
-        AssertOk(await _api.SendAsync("GET", "/v1/topics/orders/messages?consumer=billing", headers: _app));
-        AssertNoContent(await _api.PutAsync("/v1/topics/orders/readers/billing", """{"next":2}""", _app));
-        AssertNoContent(await _api.DeleteAsync("/v1/topics/orders/readers/billing", _app));
+        const string Billing = "/v1/topics/orders/consumers/billing";
+        await _api.PutAsync(Billing, "{}", _app);
+        AssertOk(await _api.SendAsync("GET", $"{Billing}/messages", headers: _app));
+        AssertOk(await _api.SendAsync("PATCH", Billing, """{"from":"2"}""", headers: _app));
+        AssertNoContent(await _api.DeleteAsync(Billing, _app));
 
         await _api.PutAsync("/v1/topics/own.events", "{}", _admin);
         AssertOk(await _api.PutAsync("/v1/topics/own.events", "{}", _app));
     }
 
     [Fact]
-    public async Task A_subscription_for_a_forbidden_consumer_delivers_nothing()
+    public async Task Dead_lettering_needs_the_write_permission_on_the_dead_letter_topic()
     {
-        using var channel = GrpcChannel.ForAddress(_api.BaseAddress);
-        using var call = new V1.Topics.TopicsClient(channel).Subscribe(
-            new V1.SubscribeRequest { Topic = "orders", Consumer = "billing2" },
-            [new("authorization", "Bearer token-of-app")],
-            cancellationToken: TestToken
+        var billing = _cluster.CreateClient(1, "token-of-app").GetTopic("orders").GetConsumer("billing");
+        await billing.CreateAsync(cancellationToken: TestToken);
+        var ackId = (await billing.FetchAsync(cancellationToken: TestToken)).Messages[0].AckId;
+
+        var rejection = await Assert.ThrowsAsync<OrdoRejectedException>(() =>
+            billing.DeadLetterAsync(ackId, "foreign", 1, "Failed.", TestToken)
         );
 
-        var failure = await Assert.ThrowsAsync<RpcException>(() => call.ResponseStream.MoveNext(TestToken));
-
-        Assert.Equal(StatusCode.PermissionDenied, failure.StatusCode);
+        Assert.Equal(OrdoErrorCode.Forbidden, rejection.ErrorCode);
+        await billing.DeadLetterAsync(ackId, "own.dead", 1, "Failed.", TestToken);
     }
 
     [Fact]
@@ -98,7 +124,7 @@ public sealed class TopicAccessTests : IAsyncLifetime
         var topic = _cluster.CreateClient(1, "token-of-app").GetTopic("orders");
 
         var rejection = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
-            await topic.ReadAsync("billing2", TestToken).Take(2).CountAsync(TestToken)
+            await topic.GetConsumer("billing2").ReadAsync(TestToken).Take(2).CountAsync(TestToken)
         );
 
         Assert.Equal(OrdoErrorCode.Forbidden, rejection.ErrorCode);

@@ -19,23 +19,11 @@ public sealed class UserRevocationTests
         var api = cluster.CreateApiClient(1);
         var admin = await CreateUserAndGetAuthHeaderAsync(api, "root", "admin");
         var reader = await CreateUserAndGetAuthHeaderAsync(api, "reader", "read", admin);
-        await api.PutAsync("/v1/access/reader", """{"read":[""],"write":["news/mailer"]}""", admin);
         await api.SendAsync("POST", TopicMessagesUrlPath, "before", "text/plain", admin);
 
-        // The long poll stores the consumer's offset before it waits for messages. Once that offset is visible, the
-        // test knows that the poll has passed authorization.
-        var cursor = (await api.SendAsync("GET", TopicMessagesUrlPath, headers: reader)).BodyJson["cursor"];
-        var poll = api.SendAsync(
-            "GET",
-            $"{TopicMessagesUrlPath}?consumer=mailer&from={cursor}&wait=5m",
-            headers: reader
-        );
-        await Eventually.TrueAsync("the poll is admitted", async () =>
-            (await api.SendAsync("GET", "/v1/topics/news", headers: admin)).BodyText.Contains(
-                "mailer",
-                StringComparison.Ordinal
-            )
-        );
+        // The poll starts its timer only after it has passed authorization.
+        var poll = api.SendAsync("GET", $"{TopicMessagesUrlPath}?from=2&wait=217s", headers: reader);
+        await cluster.Clock.WaitForTimerAsync(TimeSpan.FromSeconds(217));
         await api.DeleteAsync("/v1/access/reader", admin);
         await api.SendAsync("POST", TopicMessagesUrlPath, "after", "text/plain", admin);
 

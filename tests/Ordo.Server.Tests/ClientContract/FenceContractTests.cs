@@ -92,9 +92,9 @@ public abstract class FenceContractTests : IClassFixture<ClientContractFixture>
         var held = await AcquireAsync("events");
         var fenced = Client.GetTopic("events").WithFence(held.Fence);
         await fenced.PublishAsync("first", cancellationToken: Cancellation);
-        var message = Assert.Single(
-            (await fenced.ReadPageAsync(consumer: "audit", cancellationToken: Cancellation)).Messages
-        );
+        var audit = fenced.GetConsumer("audit");
+        await audit.CreateAsync(cancellationToken: Cancellation);
+        var message = Assert.Single((await audit.FetchAsync(cancellationToken: Cancellation)).Messages);
         await held.DisposeAsync();
 
         await AssertStaleAsync(fenced.PublishAsync("second", cancellationToken: Cancellation).AsTask());
@@ -107,17 +107,18 @@ public abstract class FenceContractTests : IClassFixture<ClientContractFixture>
         await AssertStaleAsync(fenced.TrimAsync(message.NextCursor, Cancellation));
         await AssertStaleAsync(fenced.SkipAsync(1, Cancellation));
         await AssertStaleAsync(fenced.SaveCheckpointAsync(message, message.Data, Cancellation));
-        await AssertStaleAsync(
-            fenced.SetConsumerOffsetAsync("audit", message.NextCursor, cancellationToken: Cancellation)
-        );
-        await AssertStaleAsync(
-            fenced.ReadPageAsync(message.NextCursor, consumer: "audit", cancellationToken: Cancellation)
-        );
-        await AssertStaleAsync(fenced.ReadAsync("audit", Cancellation).ToListAsync(Cancellation).AsTask());
+        await AssertStaleAsync(audit.CreateAsync(cancellationToken: Cancellation));
+        await AssertStaleAsync(audit.UpdateAsync(message.NextCursor, Cancellation));
+        await AssertStaleAsync(audit.AcknowledgeAsync(message.AckId, Cancellation));
+        await AssertStaleAsync(audit.RecordAttemptsAsync(message.AckId, 1, "Failed.", Cancellation));
+        await AssertStaleAsync(audit.DeadLetterAsync(message.AckId, "dead", 1, "Failed.", Cancellation));
+        await AssertStaleAsync(audit.ReplayAsync(cancellationToken: Cancellation));
+        await AssertStaleAsync(audit.ReadAsync(Cancellation).ToListAsync(Cancellation).AsTask());
+        await AssertStaleAsync(audit.DeleteAsync(Cancellation));
         await AssertStaleAsync(fenced.RemoveAsync(Cancellation));
 
         Assert.Single((await fenced.ReadPageAsync(cancellationToken: Cancellation)).Messages);
-        Assert.Equal(1, (await fenced.GetAsync(cancellationToken: Cancellation))!.ConsumerOffsets["audit"]);
+        Assert.Equal(1, (await audit.GetAsync(Cancellation))!.NextOffset);
     }
 
     [Fact]

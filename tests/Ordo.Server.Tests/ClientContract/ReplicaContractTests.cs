@@ -41,6 +41,18 @@ public sealed class ReplicaContractTests(ClientContractFixture clients) : IClass
         );
     }
 
+    [Fact]
+    public async Task Commands_have_a_plain_content_type()
+    {
+        var topic = clients.GetClient(Transport.Network).GetTopic("plain");
+        await using var replica = await topic.JoinAsync<CounterState>(cancellationToken: TestCancellationToken);
+        await replica.SubmitAsync(new IncrementCommand("a", 1), TestCancellationToken);
+        await replica.SubmitAsync(new IncrementCommand("a", 1), "key", TestCancellationToken);
+
+        var page = await topic.ReadPageAsync(cancellationToken: TestCancellationToken);
+        Assert.Equal(["application/json", "application/json"], page.Messages.Select(message => message.ContentType));
+    }
+
     [Theory]
     [ClassData(typeof(AllTransports))]
     public async Task Skipped_command_ends_the_wait_of_its_submitter(Transport transport)

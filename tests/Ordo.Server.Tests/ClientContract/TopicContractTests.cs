@@ -151,7 +151,7 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
     [ClassData(typeof(AllTransports))]
     public async Task Consumer_resumes_from_its_stored_offset(Transport transport)
     {
-        var topic = clients.GetClient(transport).GetTopic($"readers-{transport}");
+        var topic = clients.GetClient(transport).GetTopic($"consumers-{transport}");
         await topic.PublishAsync(
             [.. Enumerable.Range(1, 5).Select(number => new NewMessage(BitConverter.GetBytes(number)))],
             cancellationToken: TestCancellationToken
@@ -159,9 +159,14 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
         Assert.Equal("1 2 3", await ReadAsConsumerAndJoinValuesAsync(topic, 3));
         // Message 3 is delivered again, because a message is acknowledged only when the next one is requested.
         Assert.Equal("3 4", await ReadAsConsumerAndJoinValuesAsync(topic, 2));
-        Assert.Equal(4, (await topic.GetAsync(cancellationToken: TestCancellationToken))!.ConsumerOffsets["billing"]);
-        await topic.SetConsumerOffsetAsync("billing", 2, allowRewind: true, TestCancellationToken);
+        var info = await topic.ListConsumersAsync(TestCancellationToken).SingleAsync(TestCancellationToken);
+        Assert.Equal(("billing", 4, 2), (info.Name, info.NextOffset, info.Lag));
+        var billing = topic.GetConsumer("billing");
+        await billing.UpdateAsync(2, TestCancellationToken);
         Assert.Equal("2", await ReadAsConsumerAndJoinValuesAsync(topic, 1));
+        Assert.True(await billing.DeleteAsync(TestCancellationToken));
+        Assert.False(await billing.DeleteAsync(TestCancellationToken));
+        Assert.Null(await billing.GetAsync(TestCancellationToken));
     }
 
     [Theory]
@@ -232,7 +237,7 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
     {
         var topic = clients.GetClient(transport).GetTopic($"later-{transport}-{isConsumer}");
         var messages = isConsumer
-            ? topic.ReadAsync("billing", TestCancellationToken)
+            ? topic.GetConsumer("billing").ReadAsync(TestCancellationToken)
             : topic.ReadAsync(1, TestCancellationToken);
         var first = messages.FirstAsync(TestCancellationToken).AsTask();
         for (var roundTrip = 0; roundTrip < 20; roundTrip++)
@@ -261,7 +266,7 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
         Assert.Contains("beyond the end", outOfRange.Message, StringComparison.Ordinal);
         Assert.Equal(1, outOfRange.ResumeCursor.Offset);
         var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(() =>
-            topic.SetConsumerOffsetAsync("billing", 3, cancellationToken: TestCancellationToken)
+            topic.GetConsumer("billing").CreateAsync(3, TestCancellationToken)
         );
         Assert.Equal(OrdoErrorCode.MessageNotFound, rejected.ErrorCode);
     }
@@ -288,8 +293,8 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
         var topic = clients.GetClient(transport).GetTopic($"pages-{transport}");
         await topic.CreateAsync(new TopicRetention(MaxBytes: 1_000_000), token);
         await topic.PublishAsync([new("a"u8.ToArray()), new("b"u8.ToArray())], cancellationToken: token);
-        var first = await topic.ReadPageAsync(maxCount: 1, consumer: "mailer", cancellationToken: token);
-        var second = await topic.ReadPageAsync(first.NextCursor, consumer: "mailer", cancellationToken: token);
+        var first = await topic.ReadPageAsync(maxCount: 1, cancellationToken: token);
+        var second = await topic.ReadPageAsync(first.NextCursor, cancellationToken: token);
         Assert.Equal(("a", "b"), (first.Messages.Single().Text, second.Messages.Single().Text));
 
         var waiting = topic.ReadPageAsync(second.NextCursor, wait: TimeSpan.FromMinutes(1), cancellationToken: token);
@@ -297,7 +302,7 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
         Assert.Equal("c", (await waiting).Messages.Single().Text);
 
         var updated = await topic.UpdateRetentionAsync(new TopicRetentionUpdate { MaxMessages = 1 }, token);
-        Assert.Equal((new TopicRetention(1, 1_000_000), 2), (updated.Retention, updated.ConsumerOffsets["mailer"]));
+        Assert.Equal(new TopicRetention(1, 1_000_000), updated.Retention);
         var trimmed = await Assert.ThrowsAsync<OrdoOffsetOutOfRangeException>(() =>
             topic.ReadPageAsync(first.NextCursor, cancellationToken: token)
         );
@@ -337,7 +342,8 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
         string.Join(
             ' ',
             await topic
-                .ReadAsync("billing", TestCancellationToken)
+                .GetConsumer("billing")
+                .ReadAsync(TestCancellationToken)
                 .Take(count)
                 .Select(message => BitConverter.ToInt32(message.Data.Span))
                 .ToListAsync(TestCancellationToken)

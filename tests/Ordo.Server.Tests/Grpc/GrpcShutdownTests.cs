@@ -79,7 +79,11 @@ public sealed class GrpcShutdownTests
         // The member sends the response headers when it starts to write the message. The write then blocks, because the
         // message is larger than the response buffer.
         using var call = topics.Subscribe(
-            new SubscribeRequest { Topic = "a", Next = 1 },
+            new SubscribeRequest
+            {
+                Topic = "a",
+                Start = new() { Offset = 1 },
+            },
             cancellationToken: TestCancellationToken
         );
         await call.ResponseHeadersAsync;

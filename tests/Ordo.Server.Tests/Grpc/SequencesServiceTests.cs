@@ -415,14 +415,15 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
                 CommandStatus.PeriodClosed => new ClosedPeriod(ClosedAtMs: 0),
                 CommandStatus.NumberVoided => new IssuedIds(1, 1),
                 CommandStatus.NumberAlreadyVoided => new VoidedNumber(1, 0, new NumberTemplate(default, "", 1, "")),
-                CommandStatus.OffsetMismatch or CommandStatus.OffsetBeyondEnd => new NextTopicOffset(1),
+                CommandStatus.OffsetMismatch or CommandStatus.OffsetBeyondEnd or CommandStatus.OffsetTrimmed =>
+                    new NearestOffset(1),
                 >= CommandStatus.NodeNotFound and <= CommandStatus.TooManyEphemerals => new FailedTreeOperation(0),
                 _ => null,
             };
             Command command = status switch
             {
                 CommandStatus.UserNotFound => new SetAccessCommand("user", default, []),
-                CommandStatus.ConsumerNotFound => new SetConsumerOffsetCommand("g:x", "consumer", 1),
+                CommandStatus.ConsumerNotFound => new DeleteConsumerCommand("g:x", "consumer"),
                 _ when payload is FailedTreeOperation => new UpdateTreeCommand(
                     [new DeleteNode("/a")],
                     AclIdentity.Anyone

@@ -31,7 +31,7 @@ public sealed class FailoverTests : IAsyncLifetime
         ["subscription"] = client => client.GetTopic("news").ReadAsync(new TopicCursor(2, 0)).FirstAsync().AsTask(),
         ["subscription with a backlog"] = async client =>
             Assert.Equal(2, (await client.GetTopic("news").ReadAsync().ElementAtAsync(1)).Offset),
-        ["consumer"] = client => client.GetTopic("empty").ReadAsync(consumer: "billing").FirstAsync().AsTask(),
+        ["consumer"] = client => client.GetTopic("empty").GetConsumer("billing").ReadAsync().FirstAsync().AsTask(),
         ["page"] = client => client.GetTopic("empty").ReadPageAsync(wait: TimeSpan.FromMinutes(5)),
         ["lock"] = client => client.Lock("job", LongLease).AcquireAsync(),
         ["lock observer"] = client => client.Lock("job").ObserveAsync().ElementAtAsync(1).AsTask(),

@@ -42,7 +42,7 @@ public sealed class FenceHeaderTests(ListeningMemberFixture member) : IClassFixt
     [InlineData("POST", "/v1/sequences/{name}/next", null)]
     [InlineData("PUT", "/v1/sequences/{name}", "{}")]
     [InlineData("POST", "/v1/topics/{name}/messages", "{}")]
-    [InlineData("GET", "/v1/topics/{name}/messages?consumer=audit", null)]
+    [InlineData("PUT", "/v1/topics/{name}/consumers/{consumer}", "{}")]
     [InlineData("PUT", "/v1/topics/{name}/checkpoint?offset=1", "{}")]
     [InlineData("DELETE", "/v1/topics/{name}", null)]
     [InlineData("POST", "/v1/sessions", null)]
@@ -51,7 +51,9 @@ public sealed class FenceHeaderTests(ListeningMemberFixture member) : IClassFixt
     public async Task A_stale_token_gets_the_412_that_OpenAPI_declares(string method, string route, string? body)
     {
         await _api.PutAsync("/v1/topics/stale", "{}");
-        var path = route.Replace("{name}", "stale", StringComparison.Ordinal);
+        var path = route
+            .Replace("{name}", "stale", StringComparison.Ordinal)
+            .Replace("{consumer}", "audit", StringComparison.Ordinal);
 
         var response = await _api.SendAsync(method, path, body, headers: ("Ordo-Fence", "free=1"));
 

@@ -136,7 +136,7 @@ public sealed class LockEndpointsTests(SingleMemberFixture member) : IClassFixtu
     public async Task An_unused_lock_has_no_holder() =>
         Assert.Equal(
             """{"name":"unused","limit":0,"holder":null,"holderCount":0,"waiterCount":0,"revokedHolderCount":0,"""
-                + "\"holders\":[],\"waiters\":[]}",
+                + "\"reservationCount\":0,\"holders\":[],\"waiters\":[]}",
             (await _api.GetAsync("/v1/locks/unused")).BodyText
         );
 

@@ -185,43 +185,37 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
         using var connection = await RawTcpConnection.ConnectAsync(
             new IPEndPoint(IPAddress.Loopback, cluster.MemberConfigEntries[0].ApiPort)
         );
-        await connection.SendAsync(
-            "GET /v1/topics/quiet/messages?wait=5m&consumer=reader&from=1 HTTP/1.1\r\nHost: localhost\r\n\r\n"
-        );
-        await Eventually.TrueAsync("the long poll has stored the consumer's offset", async () =>
-            (await api.GetAsync("/v1/topics/quiet")).BodyText.Contains("\"reader\":1", StringComparison.Ordinal)
-        );
+        await connection.SendAsync("GET /v1/topics/quiet/messages?wait=217s HTTP/1.1\r\nHost: localhost\r\n\r\n");
+        await cluster.Clock.WaitForTimerAsync(TimeSpan.FromSeconds(217));
         await cluster.StopMemberAsync(1);
         Assert.StartsWith("HTTP/1.1 503 ", await connection.ReceiveAsync(13), StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Consumer_resumes_from_its_acknowledged_offset()
+    public async Task Headers_keep_their_case_and_are_copied_to_each_line()
     {
-        await PublishNumberedMessagesAsync("kept", 5);
-        Assert.Equal(
-            5,
-            GetMessageTexts((await _api.GetAsync("/v1/topics/kept/messages?consumer=mailer")).BodyJson).Count
-        );
-        Assert.Equal(
-            ["3"],
-            GetMessageTexts((await _api.GetAsync("/v1/topics/kept/messages?consumer=mailer&from=3&limit=1")).BodyJson)
-        );
-        Assert.Equal(
-            ["3", "4", "5"],
-            GetMessageTexts((await _api.GetAsync("/v1/topics/kept/messages?consumer=mailer")).BodyJson)
-        );
-        // A late acknowledgment does not move the offset back.
-        await _api.GetAsync("/v1/topics/kept/messages?consumer=mailer&from=2");
-        Assert.Equal("""{"mailer":3}""", (await _api.GetAsync("/v1/topics/kept")).BodyJson["readers"]!.ToJsonString());
+        const string Path = "/v1/topics/headers/messages";
+        await _api.SendAsync("POST", $"{Path}?lines=true", "1\n2", headers: ("Ordo-Headers", "Why=a%2C%20b, c="));
+        await PublishAsync("headers", "3");
+
+        var messages = (await _api.GetAsync(Path)).BodyJson["messages"]!.AsArray();
+        Assert.Equal(["a, b", "a, b", null], messages.Select(message => (string?)message!["headers"]?["Why"]));
     }
+
+    [Theory]
+    [InlineData("a")]
+    [InlineData("a=1,a=2")]
+    [InlineData("a b=1")]
+    [InlineData("ordo-dead-letter-consumer=forged")]
+    public async Task Rejects_invalid_headers(string headers) =>
+        Assert.Equal("invalid", (await PublishAsync("any", "x", "", ("Ordo-Headers", headers))).ErrorCode);
 
     [Fact]
     public async Task Reading_trimmed_messages_returns_410_with_the_resume_offset()
     {
         await _api.PutAsync("/v1/topics/short", """{"maxMessages":2}""");
         await PublishNumberedMessagesAsync("short", 5);
-        var response = await _api.GetAsync("/v1/topics/short/messages?from=2&consumer=late");
+        var response = await _api.GetAsync("/v1/topics/short/messages?from=2");
         Assert.Equal(
             (HttpStatusCode.Gone, "offset-out-of-range", 0, 4),
             (
@@ -234,11 +228,6 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
         Assert.Equal(
             "The topic 'short' no longer has the messages at the requested offset. Continue from offset 4.",
             (string?)response.BodyJson["detail"]
-        );
-        // The rejected read did not store a consumer offset.
-        Assert.Equal(
-            ["4", "5"],
-            GetMessageTexts((await _api.GetAsync("/v1/topics/short/messages?consumer=late")).BodyJson)
         );
     }
 
@@ -311,7 +300,8 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
     [InlineData("wait=30", "Invalid wait '30'. Use a time such as 500ms, 30s or 2m, up to 5m.")]
     [InlineData("wait=6m", "Invalid wait '6m'. Use a time such as 500ms, 30s or 2m, up to 5m.")]
     [InlineData("wait=s", "Invalid wait 's'. Use a time such as 500ms, 30s or 2m, up to 5m.")]
-    [InlineData("consumer=a%20b", "A consumer name must be 1 to 200 characters out of A-Z a-z 0-9 . _ : -")]
+    [InlineData("from=1&last=1", "Send only one of 'from', 'last' and 'since'.")]
+    [InlineData("since=2030-01-01", "Invalid since '2030-01-01'. Use a time such as 2026-12-31T08:00:00Z.")]
     [InlineData("from=1", "Invalid Last-Event-ID 'x-1'. Use the cursor of an earlier response.", "x-1")]
     public async Task Rejects_invalid_read_parameters(string query, string detail, string? lastEventId = null)
     {

@@ -48,6 +48,41 @@ public sealed class MessageSseStreamerTests
         Assert.Empty(await resumed.ReadNextEventLinesAsync());
     }
 
+    [Theory]
+    [InlineData("from=oldest", 1)]
+    [InlineData("from=end", 4)]
+    [InlineData("last=1", 3)]
+    [InlineData("last=99", 1)]
+    [InlineData("since=NOW", 2)]
+    [InlineData("since=2999-01-01T00:00:00%2B01:00", 4)]
+    public async Task Pages_and_streams_start_at_the_requested_position(string query, int first)
+    {
+        const string Path = "/v1/topics/live/messages";
+        await using var cluster = new TestCluster(1);
+        await cluster.StartMemberAsync(1);
+        var api = cluster.CreateApiClient(1);
+        await api.SendAsync("POST", Path, "1");
+        cluster.Clock.Advance(TestClockExtensions.ShortStep);
+        await api.SendAsync("POST", $"{Path}?lines=true", "2\n3");
+        var url = $"{Path}?{query}".Replace(
+            "NOW",
+            $"{cluster.Clock.GetUtcNow().UtcDateTime:O}",
+            StringComparison.Ordinal
+        );
+
+        var page = (await api.GetAsync(url)).BodyJson;
+        Assert.Equal((4 - first, 4), (page["messages"]!.AsArray().Count, (int)page["next"]!));
+
+        using var stream = await ServerSentEventReader.OpenAsync(api, url);
+        await api.SendAsync("POST", Path, "4");
+        if (first == 4)
+        {
+            Assert.Equal([$"id: {page["cursor"]}"], await stream.ReadNextEventLinesAsync());
+        }
+
+        Assert.EndsWith($"-{first}", (await stream.ReadNextEventLinesAsync())[0], StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Offset_out_of_range_ends_the_stream_with_a_resumable_event_ID()
     {
@@ -155,7 +190,7 @@ public sealed class MessageSseStreamerTests
         context.Features.Set<IHttpResponseBodyFeature>(new StreamResponseBodyFeature(responsePipe.Writer.AsStream()));
         var sendTask = new MessageEventStream(
             IdleTopicAsync(CancellationToken.None),
-            start: default,
+            start: new(),
             onStarted: _ => { },
             clock
         ).ExecuteAsync(context);

@@ -14,7 +14,6 @@ public sealed class TopicCursorTests(SingleMemberFixture member) : IClassFixture
     [Theory]
     [InlineData("page", "")]
     [InlineData("poll", "&wait=5m")]
-    [InlineData("consumer", "&consumer=mailer")]
     [InlineData("local", "&read=local")]
     public async Task Rejects_a_cursor_from_before_the_topic_was_recreated(string name, string query)
     {
@@ -25,28 +24,13 @@ public sealed class TopicCursorTests(SingleMemberFixture member) : IClassFixture
 
         var rejected = await _api.GetAsync($"{topic}/messages?from={page["cursor"]}{query}");
         Assert.Equal((HttpStatusCode.Gone, "offset-out-of-range"), (rejected.Status, rejected.ErrorCode));
-        Assert.Equal("{}", (await _api.GetAsync(topic)).BodyJson["readers"]!.ToJsonString());
         var resumed = await _api.GetAsync($"{topic}/messages?from={rejected.BodyJson["cursor"]}{query}");
         Assert.Equal("new 1", (string?)resumed.BodyJson["messages"]![0]!["data"]);
-    }
-
-    [Fact]
-    public async Task A_consumer_that_continues_with_a_plain_offset_in_a_recreated_topic_is_rejected()
-    {
-        var topic = await PublishAndGetTopicPathAsync("recreated-offset", "old");
-        var next = (await _api.GetAsync($"{topic}/messages?consumer=mailer")).BodyJson["next"];
-        Assert.Equal(HttpStatusCode.OK, (await _api.GetAsync($"{topic}/messages?consumer=mailer&from={next}")).Status);
-        await RecreateTopicWithMessagesAsync(topic);
-
-        var rejected = await _api.GetAsync($"{topic}/messages?consumer=mailer&from={next}");
-
-        Assert.Equal((HttpStatusCode.Gone, 1), (rejected.Status, (int)rejected.BodyJson["next"]!));
     }
 
     [Theory]
     [InlineData("")]
     [InlineData("&wait=5m")]
-    [InlineData("&consumer=mailer")]
     [InlineData("&read=local")]
     public async Task An_offset_beyond_the_end_is_rejected(string query)
     {
@@ -55,27 +39,26 @@ public sealed class TopicCursorTests(SingleMemberFixture member) : IClassFixture
         Assert.Equal((HttpStatusCode.Gone, 1), (rejected.Status, (int)rejected.BodyJson["next"]!));
         Assert.Equal(
             "message-not-found",
-            (await _api.PutAsync($"{topic}/readers/mailer", """{"next":99}""")).ErrorCode
+            (await _api.PutAsync($"{topic}/consumers/mailer", """{"from":"99"}""")).ErrorCode
         );
-        Assert.Equal("{}", (await _api.GetAsync(topic)).BodyJson["readers"]!.ToJsonString());
     }
 
     [Fact]
-    public async Task Acknowledgments_and_checkpoints_require_a_cursor_of_the_current_topic()
+    public async Task Consumers_and_checkpoints_require_a_cursor_of_the_current_topic()
     {
-        var topic = await PublishAndGetTopicPathAsync("acknowledged", "old");
+        var topic = await PublishAndGetTopicPathAsync("current", "old");
         var cursor = (string)(await _api.GetAsync($"{topic}/messages")).BodyJson["cursor"]!;
-        Assert.Equal(HttpStatusCode.NoContent, (await AcknowledgeAsync()).Status);
+        Assert.Equal(HttpStatusCode.Created, (await CreateConsumerAsync()).Status);
         Assert.Equal(HttpStatusCode.NoContent, (await SaveCheckpointAsync()).Status);
         var checkpoint = await _api.GetAsync($"{topic}/checkpoint");
         Assert.Equal(("1", cursor), (checkpoint.GetHeader("Ordo-Offset"), checkpoint.GetHeader("Ordo-Cursor")));
 
         await RecreateTopicWithMessagesAsync(topic);
-        Assert.Equal("topic-not-found", (await AcknowledgeAsync()).ErrorCode);
+        Assert.Equal("topic-not-found", (await CreateConsumerAsync()).ErrorCode);
         Assert.Equal("topic-not-found", (await SaveCheckpointAsync()).ErrorCode);
 
-        Task<TestHttpResponse> AcknowledgeAsync() =>
-            _api.PutAsync($"{topic}/readers/mailer", $$"""{"next":"{{cursor}}"}""");
+        Task<TestHttpResponse> CreateConsumerAsync() =>
+            _api.PutAsync($"{topic}/consumers/mailer", $$"""{"from":"{{cursor}}"}""");
         Task<TestHttpResponse> SaveCheckpointAsync() =>
             _api.SendAsync("PUT", $"{topic}/checkpoint?offset={cursor}", "state");
     }

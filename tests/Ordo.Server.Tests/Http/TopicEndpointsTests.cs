@@ -14,7 +14,7 @@ public sealed partial class TopicEndpointsTests(SingleMemberFixture member) : IC
         var created = await _api.PutAsync("/v1/topics/news", """{"maxMessages":3,"maxAgeMs":60000}""");
         Assert.Equal((HttpStatusCode.Created, "/v1/topics/news"), (created.Status, created.GetHeader("Location")));
         Assert.Equal(
-            """{"name":"news","id":N,"first":1,"last":0,"bytes":0,"limits":{"maxMessages":3,"maxBytes":0,"maxAgeMs":60000,"onlyCovered":false},"checkpoint":0,"readers":{}}""",
+            """{"name":"news","id":N,"first":1,"last":0,"bytes":0,"limits":{"maxMessages":3,"maxBytes":0,"maxAgeMs":60000,"onlyCovered":false},"checkpoint":0,"consumerCount":0}""",
             TopicIdRegex().Replace(created.BodyText, "\"id\":N")
         );
         var retry = await _api.PutAsync("/v1/topics/news", """{"maxMessages":3,"maxAgeMs":60000}""");
@@ -87,47 +87,14 @@ public sealed partial class TopicEndpointsTests(SingleMemberFixture member) : IC
         );
     }
 
-    [Fact]
-    public async Task Consumer_offset_can_be_advanced_rewound_and_removed()
-    {
-        await _api.SendAsync("POST", "/v1/topics/read/messages?lines=true", "1\n2\n3\n4\n5\n6");
-        Assert.Equal(
-            HttpStatusCode.NoContent,
-            (await _api.PutAsync("/v1/topics/read/readers/mailer", """{"next":7}""")).Status
-        );
-        Assert.Equal(
-            HttpStatusCode.NoContent,
-            (await _api.PutAsync("/v1/topics/read/readers/mailer", """{"next":4}""")).Status
-        );
-        Assert.Equal("""{"mailer":4}""", (await _api.GetAsync("/v1/topics/read")).BodyJson["readers"]!.ToJsonString());
-        Assert.Equal(HttpStatusCode.NoContent, (await _api.DeleteAsync("/v1/topics/read/readers/mailer")).Status);
-        Assert.Equal("consumer-not-found", (await _api.DeleteAsync("/v1/topics/read/readers/mailer")).ErrorCode);
-        Assert.Equal("""{}""", (await _api.GetAsync("/v1/topics/read")).BodyJson["readers"]!.ToJsonString());
-    }
-
-    [Theory]
-    [InlineData(
-        "{}",
-        "The field 'next' is missing. Use the cursor of an earlier response, or an offset of at least 1."
-    )]
-    [InlineData(
-        """{"next":0}""",
-        "Invalid next '0'. Use the cursor of an earlier response, or an offset of at least 1."
-    )]
-    public async Task Rejects_a_missing_or_invalid_consumer_offset(string body, string detail)
-    {
-        var response = await _api.PutAsync("/v1/topics/read/readers/mailer", body);
-        Assert.Equal(("invalid", detail), (response.ErrorCode, (string?)response.BodyJson["detail"]));
-    }
-
     [Theory]
     [InlineData("GET", "/v1/topics/a%20b")]
     [InlineData("PUT", "/v1/topics/a%20b")]
     [InlineData("PATCH", "/v1/topics/a%20b")]
     [InlineData("DELETE", "/v1/topics/a%20b")]
-    [InlineData("DELETE", "/v1/topics/a%20b/readers/r")]
-    [InlineData("DELETE", "/v1/topics/a/readers/r%20r")]
-    [InlineData("PUT", "/v1/topics/a/readers/r%20r")]
+    [InlineData("DELETE", "/v1/topics/a%20b/consumers/r")]
+    [InlineData("DELETE", "/v1/topics/a/consumers/r%20r")]
+    [InlineData("PUT", "/v1/topics/a/consumers/r%20r")]
     [InlineData("GET", "/v1/topics/a%20b/messages")]
     [InlineData("POST", "/v1/topics/a%20b/messages")]
     [InlineData("POST", "/v1/topics/a%20b/messages/1/skip")]

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -19,12 +20,16 @@ public sealed class TopicConsumerTests : IAsyncLifetime
         DeadLetterAfterAttempts = 2,
     };
 
+    private static readonly TopicConsumerOptions WithDeadLetters = FastRetries with { DeadLetterTopic = "dead" };
+
     private readonly Inbox<Delivery> _deliveries = new();
     private LeadershipHarness _harness = null!;
 
     private static CancellationToken TestToken => TestContext.Current.CancellationToken;
 
     private ITopic Orders => _harness.Client.GetTopic("orders");
+
+    private ITopicConsumer Billing => Orders.GetConsumer("billing");
 
     public async ValueTask InitializeAsync() => _harness = await LeadershipHarness.StartAsync();
 
@@ -55,7 +60,7 @@ public sealed class TopicConsumerTests : IAsyncLifetime
     public async Task Shutdown_commits_a_message_only_if_its_handler_finishes(bool finishes, string expectedNext)
     {
         await PublishAsync("a", "b");
-        var host = await StartConsumerAsync(FastRetries with { DeadLetterTopic = "dead", DeadLetterAfterAttempts = 1 });
+        var host = await StartConsumerAsync(WithDeadLetters with { DeadLetterAfterAttempts = 1 });
         (await ExpectAsync("a")).SucceedsWhenCanceled = finishes;
 
         await host.StopAsync(TestToken);
@@ -71,7 +76,7 @@ public sealed class TopicConsumerTests : IAsyncLifetime
     public async Task Host_that_has_not_noticed_its_loss_can_neither_commit_nor_dead_letter(bool succeeds)
     {
         await PublishAsync("a", "b");
-        await StartConsumerAsync(FastRetries with { DeadLetterTopic = "dead", DeadLetterAfterAttempts = 1 });
+        await StartConsumerAsync(WithDeadLetters with { DeadLetterAfterAttempts = 1 });
         var delivery = await ExpectAsync("a");
         await _harness.Client.Admin.RevokeLeaseAsync(delivery.Held.LeaseId, TestToken);
 
@@ -79,7 +84,7 @@ public sealed class TopicConsumerTests : IAsyncLifetime
         finish();
 
         await Eventually.TrueAsync("the term ends", () => !delivery.Held.IsHeld);
-        Assert.Empty((await Orders.GetAsync(cancellationToken: TestToken))!.ConsumerOffsets);
+        Assert.Equal(1, (await Billing.GetAsync(TestToken))!.NextOffset);
         Assert.Null(await _harness.Client.GetTopic("dead").GetAsync(cancellationToken: TestToken));
         Assert.True(_deliveries.IsEmpty);
     }
@@ -107,31 +112,192 @@ public sealed class TopicConsumerTests : IAsyncLifetime
         await StartConsumerAsync();
         var delivery = await ExpectAsync("a");
 
-        await Orders.SetConsumerOffsetAsync("billing", 2, cancellationToken: TestToken);
+        await Billing.UpdateAsync(2, TestToken);
         delivery.Fail();
 
         await ExpectAsync("b");
     }
 
     [Fact]
-    public async Task Failing_messages_are_dead_lettered_once_even_if_they_are_delivered_again()
+    public async Task Dead_letter_names_its_origin_and_keeps_its_headers()
+    {
+        var headers = new Dictionary<string, string> { ["tenant"] = "acme" };
+        await Orders.PublishAsync(
+            new NewMessage("a"u8.ToArray(), "x/y") { Headers = headers },
+            cancellationToken: TestToken
+        );
+        await StartConsumerAsync(WithDeadLetters);
+
+        await FailAsync("a", times: 2);
+
+        await WaitForOffsetAsync(2);
+        var letter = await GetDeadLetterAsync();
+        string[] names = ["topic", "offset", "consumer", "attempts", "error"];
+        Assert.Equal(("a", "x/y", "acme"), (letter.Text, letter.ContentType, letter.Headers["tenant"]));
+        Assert.Equal(
+            ["orders", "1", "billing", "2", "IOException: The handler failed."],
+            names.Select(name => letter.Headers[$"ordo-dead-letter-{name}"])
+        );
+    }
+
+    [Fact]
+    public async Task Replay_delivers_only_the_dead_letters_of_one_consumer_and_only_to_it()
     {
         await PublishAsync("a", "b");
-        for (var run = 0; run < 2; run++)
+        await StartConsumerAsync(WithDeadLetters);
+        (await ExpectAsync("a")).Succeed();
+        await FailAsync("b", times: 2);
+        await WaitForOffsetAsync(3);
+        var shipping = Orders.GetConsumer("shipping");
+        await shipping.CreateAsync(cancellationToken: TestToken);
+        foreach (var message in (await shipping.FetchAsync(cancellationToken: TestToken)).Messages)
         {
-            await Orders.SetConsumerOffsetAsync("billing", 1, allowRewind: true, TestToken);
-            var host = await StartConsumerAsync(FastRetries with { DeadLetterTopic = "dead" });
-            await FailAsync("a", times: 2);
-            await FailAsync("b", times: 2);
-            await WaitForOffsetAsync(3);
-            await host.StopAsync(TestToken);
+            await shipping.DeadLetterAsync(message.AckId, "dead", 1, "Failed.", TestToken);
         }
 
-        var page = await _harness.Client.GetTopic("dead").ReadPageAsync(cancellationToken: TestToken);
-        Assert.Equal(
-            [("a", "text/plain"), ("b", "text/plain")],
-            page.Messages.Select(message => (message.Text, message.ContentType))
+        await Billing.ReplayAsync(cancellationToken: TestToken);
+
+        var replayed = await ExpectAsync("b");
+        Assert.Equal((2, 0), (replayed.Message.Offset, replayed.Message.Headers.Count));
+        Assert.Empty((await shipping.FetchAsync(cancellationToken: TestToken)).Messages);
+        replayed.Succeed();
+        await PublishAsync("c");
+        await ExpectAsync("c");
+        Assert.True(await Billing.GetAsync(TestToken) is { DeadLetterCount: 0, IsReplaying: false });
+    }
+
+    [Fact]
+    public async Task Message_that_keeps_ending_the_term_is_dead_lettered()
+    {
+        await PublishAsync("a", "b");
+        await StartConsumerAsync(WithDeadLetters);
+
+        // Nothing is suspected during the first delivery, so it is not counted.
+        for (var attempts = 0; attempts <= 2; attempts++)
+        {
+            await ExpectAsync("a");
+            Assert.Equal(attempts, await GetAttemptsAsync());
+            await _harness.Member.Faults.LoseLockAsync(LockName);
+        }
+
+        await ExpectAsync("b");
+        Assert.Contains(
+            "crashed",
+            (await GetDeadLetterAsync()).Headers["ordo-dead-letter-error"],
+            StringComparison.Ordinal
         );
+    }
+
+    [Fact]
+    public async Task Attempts_are_recorded_before_delivery_only_until_the_term_has_progressed()
+    {
+        await PublishAsync("a", "b");
+        await Billing.CreateAsync(cancellationToken: TestToken);
+        await StartConsumerAsync(WithDeadLetters);
+
+        var first = await ExpectAsync("a");
+        Assert.Equal(1, await GetAttemptsAsync());
+        first.Succeed();
+
+        await ExpectAsync("b");
+        Assert.Equal(0, await GetAttemptsAsync());
+    }
+
+    [Fact]
+    public async Task Clean_shutdown_does_not_count_as_an_attempt()
+    {
+        await PublishAsync("a");
+        for (var run = 0; run < 3; run++)
+        {
+            var host = await StartConsumerAsync(WithDeadLetters);
+            await ExpectAsync("a");
+            await host.StopAsync(TestToken);
+            Assert.Equal(0, await GetAttemptsAsync());
+        }
+    }
+
+    [Fact]
+    public async Task Stale_fence_of_another_lock_is_an_ordinary_failure()
+    {
+        var ids = _harness.Client.GetSequence("ids").WithFence(new LockFence("other", 1));
+        var stale = await Assert.ThrowsAsync<OrdoRejectedException>(async () => await ids.NextAsync(TestToken));
+        await PublishAsync("a", "b");
+        await StartConsumerAsync(WithDeadLetters);
+
+        var first = await ExpectAsync("a");
+        first.FailWith(stale);
+        (await ExpectAsync("a")).FailWith(stale);
+
+        Assert.Equal(first.Held.Fence, (await ExpectAsync("b")).Held.Fence);
+        Assert.Equal("a", (await GetDeadLetterAsync()).Text);
+    }
+
+    [Fact]
+    public async Task New_consumer_is_blocked_if_its_failing_first_message_is_trimmed()
+    {
+        await PublishAsync("a", "b", "c");
+        var host = await StartConsumerAsync();
+        var delivery = await ExpectAsync("a");
+
+        await Orders.TrimAsync(3, TestToken);
+        delivery.Fail();
+
+        await _harness.WaitForLogAsync("Failed to consume the next message");
+        Assert.Equal(HealthStatus.Degraded, await GetHealthAsync(host));
+        Assert.Equal(2, (await Billing.GetAsync(TestToken))!.TrimmedCount);
+        Assert.True(_deliveries.IsEmpty);
+    }
+
+    [Fact]
+    public async Task Running_consumer_can_be_rewound_while_idle_and_while_handling_a_message()
+    {
+        await PublishAsync("a", "b");
+        await StartConsumerAsync();
+        (await ExpectAsync("a")).Succeed();
+        (await ExpectAsync("b")).Succeed();
+        await WaitForOffsetAsync(3);
+
+        await Billing.UpdateAsync(2, TestToken);
+        var running = await ExpectAsync("b");
+        await Billing.UpdateAsync(1, TestToken);
+        running.Succeed();
+
+        await ExpectAsync("a");
+    }
+
+    [Fact]
+    public async Task Start_applies_only_to_a_new_consumer()
+    {
+        var options = FastRetries with { Start = TopicStart.End };
+        await PublishAsync("old");
+        var host = await StartConsumerAsync(options);
+        await WaitForOffsetAsync(2);
+        await host.StopAsync(TestToken);
+
+        await PublishAsync("new");
+        await StartConsumerAsync(options);
+
+        await ExpectAsync("new");
+    }
+
+    [Fact]
+    public async Task Handler_runs_in_the_trace_of_the_publisher()
+    {
+        await StartConsumerAsync();
+        using var publisher = new Activity("publish").Start();
+        using var listener = new ActivityListener
+        {
+            ShouldListenTo = source => source.Name == OrdoClientTelemetry.Name,
+            Sample = (ref options) =>
+                options.Parent.TraceId == publisher.TraceId
+                    ? ActivitySamplingResult.AllData
+                    : ActivitySamplingResult.None,
+        };
+        ActivitySource.AddActivityListener(listener);
+
+        await PublishAsync("a");
+
+        Assert.Equal(publisher.TraceId, (await ExpectAsync("a")).TraceId);
     }
 
     [Fact]
@@ -167,15 +333,15 @@ public sealed class TopicConsumerTests : IAsyncLifetime
     public async Task Trimmed_unread_messages_block_the_consumer_until_its_offset_is_moved()
     {
         await PublishAsync("a", "b", "c");
-        await Orders.SetConsumerOffsetAsync("billing", 1, cancellationToken: TestToken);
+        await Billing.CreateAsync(1, TestToken);
         await Orders.TrimAsync(3, TestToken);
 
         var host = await StartConsumerAsync();
 
-        await _harness.WaitForLogAsync("Failed to consume offset 1");
+        await _harness.WaitForLogAsync("Failed to consume the next message");
         Assert.Equal(HealthStatus.Degraded, await GetHealthAsync(host));
         Assert.True(_deliveries.IsEmpty);
-        await Orders.SetConsumerOffsetAsync("billing", 3, cancellationToken: TestToken);
+        await Billing.UpdateAsync(3, TestToken);
         await ExpectAsync("c");
     }
 
@@ -234,7 +400,7 @@ public sealed class TopicConsumerTests : IAsyncLifetime
     private async Task<Delivery> ExpectAsync(string text)
     {
         var delivery = await _deliveries.NextAsync();
-        Assert.Equal(text, delivery.Text);
+        Assert.Equal(text, delivery.Message.Text);
         return delivery;
     }
 
@@ -246,11 +412,15 @@ public sealed class TopicConsumerTests : IAsyncLifetime
         }
     }
 
-    private Task WaitForOffsetAsync(long offset) => Eventually.TrueAsync($"the stored offset is {offset}", async () =>
-        {
-            var info = await Orders.GetAsync(cancellationToken: TestToken);
-            return info!.ConsumerOffsets.GetValueOrDefault("billing") == offset;
-        });
+    private Task WaitForOffsetAsync(long offset) =>
+        Eventually.TrueAsync($"the stored offset is {offset}", async () =>
+            (await Billing.GetAsync(TestToken))?.NextOffset == offset
+        );
+
+    private async Task<int> GetAttemptsAsync() => (await Billing.GetAsync(TestToken))!.Attempts;
+
+    private async Task<TopicMessage> GetDeadLetterAsync() =>
+        Assert.Single((await _harness.Client.GetTopic("dead").ReadPageAsync(cancellationToken: TestToken)).Messages);
 
     /// <summary>Handles one message by waiting for the test to choose the outcome.</summary>
     private sealed class Delivery(Inbox<Delivery> deliveries, IHeldLock held) : ITopicMessageHandler
@@ -259,17 +429,22 @@ public sealed class TopicConsumerTests : IAsyncLifetime
 
         public IHeldLock Held => held;
 
-        public string? Text { get; private set; }
+        public TopicMessage Message { get; private set; } = null!;
+
+        public ActivityTraceId? TraceId { get; private set; }
 
         public bool SucceedsWhenCanceled { get; set; }
 
         public void Succeed() => _outcome.SetResult();
 
-        public void Fail() => _outcome.SetException(new IOException("The handler failed."));
+        public void Fail() => FailWith(new IOException("The handler failed."));
+
+        public void FailWith(Exception failure) => _outcome.SetException(failure);
 
         public async Task HandleAsync(TopicMessage message, CancellationToken cancellationToken)
         {
-            Text = message.Text;
+            Message = message;
+            TraceId = Activity.Current?.TraceId;
             deliveries.Add(this);
             try
             {

@@ -55,6 +55,7 @@ public sealed class TwoMemberTlsFixture : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         await _cluster.StartAllAsync();
+        await CreateConsumerAsync();
         using var response = await _httpClient.PostAsync(
             GetMemberUri(1, "/v1/sequences/mine/next"),
             content: null,
@@ -82,6 +83,20 @@ public sealed class TwoMemberTlsFixture : IAsyncLifetime
 
     private Uri GetMemberUri(int memberId, string path) =>
         new($"https://127.0.0.1:{_cluster.MemberConfigEntries[memberId - 1].ApiPort}{path}");
+
+    /// <summary>The metrics about consumers have no series until a member has sampled a consumer.</summary>
+    private async Task CreateConsumerAsync()
+    {
+        var api = new TestApiClient(_httpClient);
+        await api.PutAsync($"{GetMemberUri(1, "/v1/topics/orders")}", "{}");
+        await api.PutAsync($"{GetMemberUri(1, "/v1/topics/orders/consumers/billing")}", "{}");
+        await _cluster.Clock.AdvanceUntilAsync(
+            "the consumer is sampled",
+            async () =>
+                (await GetMetricLinesAsync(1)).Any(line => line.StartsWith("ordo_consumer_", StringComparison.Ordinal)),
+            TestClockExtensions.ShortStep
+        );
+    }
 }
 
 [Kind(TestKind.RealTime)]

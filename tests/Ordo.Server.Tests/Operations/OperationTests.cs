@@ -238,40 +238,35 @@ public abstract class OperationTests(SingleMemberFixture member) : IClassFixture
     }
 
     [Fact]
-    public async Task A_consumer_continues_at_its_stored_offset()
+    public async Task A_consumer_continues_after_its_acknowledged_messages()
     {
-        var topics = new TopicsClient(Invoker);
-        await PublishAsync(topics, "jobs", count: 3);
-        var first = await topics.ReadAsync(
-            new ReadMessagesRequest
-            {
-                Topic = "jobs",
-                Consumer = "c",
-                Limit = 2,
-            },
-            Options
+        var consumers = new Consumers.ConsumersClient(Invoker);
+        await PublishAsync(new TopicsClient(Invoker), "jobs", count: 3);
+        var fetch = new FetchRequest
+        {
+            Topic = "jobs",
+            Consumer = "c",
+            Limit = 2,
+        };
+        await AssertFailsAsync(
+            StatusCode.NotFound,
+            "consumer-not-found",
+            consumers.FetchAsync(fetch, Options).ResponseAsync
         );
-        Assert.Equal((2, 3), (first.Messages.Count, first.Next));
-        await topics.ReadAsync(
-            new ReadMessagesRequest
+        await consumers.CreateAsync(new() { Topic = "jobs", Consumer = "c" }, Options);
+        var first = await consumers.FetchAsync(fetch, Options);
+
+        await consumers.AcknowledgeAsync(
+            new()
             {
                 Topic = "jobs",
                 Consumer = "c",
-                Next = first.Next,
-                TopicId = first.TopicId,
+                AckId = first.AckId,
             },
             Options
         );
 
-        using var call = topics.Subscribe(new SubscribeRequest { Topic = "jobs", Consumer = "c" }, Options);
-        Assert.True(await call.ResponseStream.MoveNext(Cancellation));
-        Assert.Equal(3, Assert.Single(call.ResponseStream.Current.Messages).Offset);
-        var remove = new SetConsumerOffsetRequest { Topic = "jobs", Consumer = "unknown" };
-        await AssertFailsAsync(
-            StatusCode.NotFound,
-            "consumer-not-found",
-            topics.SetConsumerOffsetAsync(remove, Options).ResponseAsync
-        );
+        Assert.Equal(3, Assert.Single((await consumers.FetchAsync(fetch, Options)).Deliveries).Message.Offset);
     }
 
     [Fact]
@@ -284,7 +279,7 @@ public abstract class OperationTests(SingleMemberFixture member) : IClassFixture
             new SubscribeRequest
             {
                 Topic = "live",
-                Next = 2,
+                Start = new() { Offset = 2 },
                 ConfirmStart = true,
             },
             cancellationToken: cancellation.Token
@@ -295,7 +290,7 @@ public abstract class OperationTests(SingleMemberFixture member) : IClassFixture
             new ReadMessagesRequest
             {
                 Topic = "live",
-                Next = 2,
+                Start = new() { Offset = 2 },
                 WaitMs = 60_000,
             },
             Options
@@ -328,7 +323,16 @@ public abstract class OperationTests(SingleMemberFixture member) : IClassFixture
         var failure = await AssertFailsAsync(
             StatusCode.OutOfRange,
             "offset-out-of-range",
-            topics.ReadAsync(new ReadMessagesRequest { Topic = "short", Next = 1 }, Options).ResponseAsync
+            topics
+                .ReadAsync(
+                    new ReadMessagesRequest
+                    {
+                        Topic = "short",
+                        Start = new() { Offset = 1 },
+                    },
+                    Options
+                )
+                .ResponseAsync
         );
         Assert.Equal(
             ("3", $"{topic.Id}"),
@@ -365,13 +369,13 @@ public abstract class OperationTests(SingleMemberFixture member) : IClassFixture
     }
 
     [Fact]
-    public async Task A_subscription_that_waits_for_its_topic_creates_its_consumer()
+    public async Task A_subscription_that_waits_for_its_topic_starts_at_the_first_message()
     {
         var topics = new TopicsClient(Invoker);
         var request = new SubscribeRequest
         {
             Topic = "awaited",
-            Consumer = "worker",
+            Start = new() { Last = 0 },
             WaitForTopic = true,
             ConfirmStart = true,
         };
@@ -380,8 +384,7 @@ public abstract class OperationTests(SingleMemberFixture member) : IClassFixture
         await PublishAsync(topics, "awaited", count: 1);
         Assert.True(await call.ResponseStream.MoveNext(Cancellation));
 
-        var topic = await topics.GetAsync(new GetTopicRequest { Name = "awaited" }, Options);
-        Assert.Equal(1, topic.Consumers["worker"]);
+        Assert.Equal(1, Assert.Single(call.ResponseStream.Current.Messages).Offset);
     }
 
     [Fact]

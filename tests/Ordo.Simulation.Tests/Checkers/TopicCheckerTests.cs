@@ -154,7 +154,7 @@ public sealed class TopicCheckerTests
     public void Detects_a_wrong_decision_about_an_expected_offset()
     {
         var offsets = new TopicOffsetChecker();
-        var mismatch = CommandResult.FromStatus(CommandStatus.OffsetMismatch, new NextTopicOffset(1));
+        var mismatch = CommandResult.FromStatus(CommandStatus.OffsetMismatch, new NearestOffset(1));
         var publish = CreatePublishCommand("a") with { ExpectedOffset = 2 };
         offsets.OnCommandApplied(CreateCommandExecution(1, publish, result: mismatch));
         AssertViolation(nameof(TopicOffsetChecker), () =>
@@ -179,7 +179,7 @@ public sealed class TopicCheckerTests
         new("t", [.. messages.Select(message => new MessageContent(Encoding.ASCII.GetBytes(message)))]);
 
     private static TopicDescription CreateTopicDescription(long first) =>
-        new("t", 1, first, 9, 0, default, 0, new Dictionary<string, long>());
+        new("t", 1, first, 9, 0, default, 0, ConsumerCount: 0);
 
     private static TopicPage CreatePage(long first, params string[] messages) =>
         new(
@@ -192,6 +192,7 @@ public sealed class TopicCheckerTests
                             first + index,
                             0,
                             "",
+                            EncodedHeaders: default,
                             Encoding.ASCII.GetBytes(message),
                             IsSkippedByReplicas: false
                         )

@@ -59,6 +59,8 @@ public sealed class EtcdSimulationTests
         Assert.True(counters.LockHandovers > count, $"Only {counters.LockHandovers} waiters got a lock.");
         Assert.True(counters.ExpiriesAfterInterruption > 0, "No lease expired after an outage, pause or restart.");
         Assert.True(counters.FencedWritesRejected > 0, "No client wrote after it had lost its lock.");
+        Assert.True(counters.LockReservationsEnded > 0, "No lock was reserved.");
+        Assert.True(counters.DeadLettersReplayed > 0, "No consumer replayed a dead letter.");
         Assert.True(counters.WatchEventsReceived > 0, "No client saw a change of the tree.");
     }
 
@@ -68,6 +70,7 @@ public sealed class EtcdSimulationTests
             FaultTheme = EtcdFaultTheme,
             HasRollingUpgrade = false,
             HasLockClients = seed % 2 == 0,
+            HasTopicClients = seed % 4 != 0,
         };
 
     private static SimulatedEtcd Simulate(ulong seed, SimulationProfile profile)

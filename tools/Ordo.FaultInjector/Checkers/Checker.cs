@@ -15,6 +15,7 @@ internal sealed record Checker(string Name, Func<History, IEnumerable<string>> F
         new("one-order", OrderChecker.Check),
         new("mutual-exclusion", LockCheckers.CheckMutualExclusion),
         new("fencing", LockCheckers.CheckFencing),
+        new("job-runs-once", LockCheckers.CheckJobsRunOnce),
         new("watches", WatchChecker.Check),
         new("revocation", ServiceCheckers.CheckRevocation),
         new("one-cluster", ServiceCheckers.CheckOneCluster),

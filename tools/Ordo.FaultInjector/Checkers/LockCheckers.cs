@@ -1,6 +1,6 @@
 namespace Ordo.FaultInjector;
 
-/// <summary>Checks the one lock that all lock clients compete for.</summary>
+/// <summary>Checks the lock that all lock clients compete for, and the locks of scheduled jobs.</summary>
 internal static class LockCheckers
 {
     /// <summary>Each hold begins after the previous one has ended, and has a higher fencing token.</summary>
@@ -19,6 +19,13 @@ internal static class LockCheckers
             }
         }
     }
+
+    /// <summary>No occurrence of a job runs twice, however long a fault has delayed the requests.</summary>
+    public static IEnumerable<string> CheckJobsRunOnce(History history) =>
+        from runs in history.All<JobRun>().OrderBy(run => run.FiredAt).GroupBy(run => run.Lock)
+        from pair in runs.Zip(runs.Skip(1))
+        where pair.Second.FiredAt - pair.First.FiredAt <= JobRun.MaxSkewSeconds
+        select $"A job ran twice: {pair.First} and {pair.Second}.";
 
     /// <summary>No write is applied after a higher token has been granted or used.</summary>
     public static IEnumerable<string> CheckFencing(History history)

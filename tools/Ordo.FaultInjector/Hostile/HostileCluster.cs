@@ -93,6 +93,7 @@ internal sealed class HostileCluster(HostileOptions options) : IAsyncDisposable
             await admin.CallAsync("POST", $"/v1/tree/nodes/{name.Replace('.', '/')}", data);
             await admin.CallAsync("POST", $"/v1/topics/{name}/messages", data);
             await admin.CallAsync("PUT", $"/v1/topics/{name}/checkpoint?offset=1", data);
+            await admin.CallAsync("PUT", $"/v1/topics/{name}/consumers/{name}");
             await admin.CallAsync("POST", $"/v1/sequences/{name}/next");
             await admin.CallAsync("PUT", $"/v1/sequences/{name}.register", new { format = "{id}" });
             await admin.CallAsync(

@@ -115,6 +115,7 @@ internal static class RunReport
             ("watch events in .NET", history.All<WatchLog>().Sum(watch => watch.Positions.Count)),
             ("watch events in ZooKeeper", history.All<OneTimeWatch>().Count(watch => watch.Fired)),
             ("lock grants", history.All<LockHold>().Count()),
+            ("scheduled jobs that ran", history.All<JobRun>().Count()),
             ("revoked users", history.All<Revocation>().Count()),
             ("seconds for the longest recovery", recoveryTimes.DefaultIfEmpty().Max()),
         ];

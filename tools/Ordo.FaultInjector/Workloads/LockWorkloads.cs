@@ -81,6 +81,33 @@ internal static class LockWorkloads
         }
     }
 
+    /// <summary>Keeps trying to run a job that ends at once, under a lock of its own that stays reserved.</summary>
+    public static async Task RunJobAsync(WorkloadClient client)
+    {
+        await using var api = new DotNetApi(client.Cluster, client.Cluster.Application);
+        var options = new LockOptions
+        {
+            Ttl = TimeSpan.FromSeconds(TtlSeconds),
+            HoldAtLeast = TimeSpan.FromSeconds(JobRun.HoldSeconds),
+        };
+
+        // A restore forgets the reservations since the backup, so each cluster has its own lock.
+        var job = api.Client.Lock($"job-{client.Cluster.Number}", options);
+        await client.RepeatAsync(() => client.TryAsync(TryRunAsync));
+
+        async Task<bool> TryRunAsync()
+        {
+            var firedAt = client.History.Now;
+            await using var held = await job.TryAcquireAsync(cancellationToken: client.Set.Aborted);
+            if (held is not null)
+            {
+                client.History.Add(new JobRun(client.Name, job.Name, firedAt));
+            }
+
+            return true;
+        }
+    }
+
     private static Task<Attempt> WriteAsync(WorkloadClient client, IApi api, LockFence fence) =>
         client.WriteAsync(api, new Write(client.Set.FencedTopic, HasKey: false, fence));
 }

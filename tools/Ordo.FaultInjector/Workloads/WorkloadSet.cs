@@ -73,6 +73,8 @@ internal sealed class WorkloadSet(Cluster cluster, History history, Func<DateOnl
             );
             Start($"replica-{number}", ReplicaWorkload.RunAsync);
             Start($"dotnet-lock-{number}", LockWorkloads.RunDotNetAsync);
+            Start($"job-{number}", LockWorkloads.RunJobAsync);
+            Start($"dead-letters-{number}", client => new DeadLetterWorkload(client, Topic).RunAsync());
         }
 
         Start("zookeeper", client => CounterWorkload.RunAsync(client, new ZooKeeperApi(cluster, user), [() => Node]));

@@ -25,6 +25,8 @@ internal sealed class SampleLog
             CreateWithPendingPurge(),
             CreateWithFullBudget(),
             CreateWithTopic(),
+            CreateWithConsumers(),
+            CreateWithReservations(),
             .. Enumerable.Range(1, GeneratedLogCount).Select(Generate),
         ];
 
@@ -155,11 +157,45 @@ internal sealed class SampleLog
         var message = new MessageContent(new byte[1]);
         log.Append(new SetTopicCommand("t", new TopicRetention(MaxAgeMs: TtlMs)));
         log.Append(new PublishCommand("t", [message, message, message], IdempotencyKey: "key"));
-        log.Append(new SetConsumerOffsetCommand("t", "reader", NextOffset: 2));
+        log.Append(new CreateConsumerCommand("t", "reader", TopicStart.Oldest));
         log.Append(new SkipMessageCommand("t", Offset: 3));
         log.Append(new CheckpointPartCommand("t", UploadId: 1, PartIndex: 0, new byte[1]));
         log.Append(new SealCheckpointCommand("t", UploadId: 1, PartCount: 1, LastCoveredOffset: 2));
         log.Append(new TrimTopicCommand("t", BeforeOffset: 2));
+        return log;
+    }
+
+    /// <summary>Ends during a replay, with a recorded attempt.</summary>
+    private static SampleLog CreateWithConsumers()
+    {
+        var log = new SampleLog();
+        var message = new MessageContent(new byte[1], Headers: new Dictionary<string, string> { ["h"] = "v" });
+        var attempts = new DeliveryAttempts(Count: 2, "error");
+        log.Append(new PublishCommand("t", [message, message, message], IdempotencyKey: "key"));
+        log.Append(new CreateConsumerCommand("t", "c", TopicStart.Oldest));
+        log.Append(new DeleteConsumerCommand("t", "c"));
+        log.Append(new CreateConsumerCommand("t", "c", new TopicStart.Last(1)));
+        log.Append(new MoveConsumerCommand("t", "c", new TopicStart.Since(1)));
+        log.Append(new AcknowledgeCommand("t", "c", FetchAckId()));
+        log.Append(new DeadLetterCommand("t", "c", FetchAckId(), attempts, "dead"));
+        log.Append(new ReplayDeadLettersCommand("t", "c"));
+        log.Append(new RecordAttemptsCommand("t", "c", FetchAckId(), attempts));
+        return log;
+
+        AckId FetchAckId() => log.State.Consumers.Fetch("t", "c")!.SelectDeliveries(limit: 1).AckId!.Value;
+    }
+
+    private static SampleLog CreateWithReservations()
+    {
+        var log = new SampleLog();
+        var lease = log.GrantLease();
+        log.Append(new AcquireLockCommand("kept", lease, HoldAtLeastMs: TtlMs));
+        log.Append(new AcquireLockCommand("deleted", lease, HoldAtLeastMs: TtlMs));
+        log.Append(new AcquireLockCommand("swept", lease, HoldAtLeastMs: 2));
+        log.Append(new CloseLeaseCommand(lease));
+        log.Append(new AcquireLockCommand("kept", log.GrantLease(), Enqueue: true));
+        log.Append(new DeleteLockReservationsCommand("deleted"));
+        log.Append(new SweepLocksCommand());
         return log;
     }
 

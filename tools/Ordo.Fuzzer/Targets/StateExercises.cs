@@ -23,6 +23,18 @@ internal static class StateExercises
         }
 
         yield return new PurgeArchivedEntriesCommand();
+        yield return new SweepLocksCommand();
+        foreach (var consumer in state.Consumers.EnumerateAll())
+        {
+            var (topic, name) = (consumer.TopicName, consumer.Name);
+            if (state.Consumers.Fetch(topic, name)!.SelectDeliveries(limit: 1).AckId is { } ackId)
+            {
+                yield return new DeadLetterCommand(topic, name, ackId, consumer.Attempts, "dead");
+            }
+
+            yield return new ReplayDeadLettersCommand(topic, name);
+        }
+
         foreach (var topic in state.Topics.List("", int.MaxValue))
         {
             _ = state.Topics.ReadPage(topic.Name, default);

@@ -48,6 +48,7 @@ internal sealed class InvariantCheckers
         );
         ClusterTimeChecker = new ClusterTimeChecker(members.Count, isRestored: restored is not null);
         TopicReadChecker = new TopicReadChecker(TopicOffsetChecker);
+        ConsumerChecker = new ConsumerChecker(TopicOffsetChecker, counters);
         ReplicaStateChecker = new ReplicaStateChecker(TopicOffsetChecker);
         StateConsistencyChecker.AddReferenceHash(_referenceState.Hash);
         if (restored is not null)
@@ -90,6 +91,8 @@ internal sealed class InvariantCheckers
     public TopicOffsetChecker TopicOffsetChecker { get; } = new();
 
     public TopicReadChecker TopicReadChecker { get; }
+
+    public ConsumerChecker ConsumerChecker { get; }
 
     public RetentionChecker RetentionChecker { get; } = new();
 
@@ -195,6 +198,7 @@ internal sealed class InvariantCheckers
         RegisterNumberChecker.OnCommandApplied(execution);
         FeatureLevelChecker.OnCommandApplied(execution, MembershipChangeChecker.CommittedMembership.AllMembers);
         TopicOffsetChecker.OnCommandApplied(execution);
+        ConsumerChecker.OnCommandApplied(execution, _referenceState);
         if (GetTopicName(execution.Envelope.Command) is { } name && _referenceState.Topics.Find(name) is { } topic)
         {
             RetentionChecker.OnCommandApplied(execution, topic);

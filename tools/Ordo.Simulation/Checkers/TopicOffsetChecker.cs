@@ -93,7 +93,7 @@ internal sealed class TopicOffsetChecker
         var isCorrect = result.Status switch
         {
             CommandStatus.Ok => !isMismatch,
-            CommandStatus.OffsetMismatch => isMismatch && result.Payload == new NextTopicOffset(next),
+            CommandStatus.OffsetMismatch => isMismatch && result.Payload == new NearestOffset(next),
             _ => true,
         };
         if (!isCorrect)

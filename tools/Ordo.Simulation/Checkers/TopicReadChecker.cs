@@ -5,6 +5,19 @@ namespace Ordo.Simulation;
 /// <summary>Checks that all readers see the same message at each offset, without gaps or duplicates.</summary>
 internal sealed class TopicReadChecker(TopicOffsetChecker offsets)
 {
+    /// <summary>Derives the headers of a message from its text, so that every reader can check them.</summary>
+    public static Dictionary<string, string>? GetHeaders(string text) =>
+        text.EndsWith('7') ? new() { ["text"] = text } : null;
+
+    public static void CheckHeaders(StoredMessage message)
+    {
+        var text = TopicOffsetChecker.DecodeMessageText(message.Data);
+        if (!message.DecodeHeaders().SequenceEqual(GetHeaders(text) ?? []))
+        {
+            throw CreateViolation($"message {text} has the headers {string.Join(", ", message.DecodeHeaders())}");
+        }
+    }
+
     /// <summary>Checks the messages and the next cursor of a page.</summary>
     public void CheckPage(TopicCursor from, TopicPage page)
     {
@@ -20,6 +33,7 @@ internal sealed class TopicReadChecker(TopicOffsetChecker offsets)
                 );
             }
 
+            CheckHeaders(message);
             next++;
         }
 

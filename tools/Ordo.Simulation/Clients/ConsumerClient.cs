@@ -3,111 +3,84 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// A client that reads a topic as a named consumer, while retention limits delete the topic's old messages. The client
-/// commits its offset to the cluster, and sometimes resumes from the stored offset.
+/// Reads a topic as a consumer, while retention limits delete its old messages. It also acts as an
+/// operator, who moves the consumer or replays its dead letters between a fetch and its acknowledgment.
 /// </summary>
-internal sealed class ConsumerClient(SimulationWorld world, int number, string topic)
-    : TopicReaderClient(world, number, topic)
+internal sealed class ConsumerClient(SimulationWorld world, int number, string topic) : SimulatedClient(world, number)
 {
-    private readonly string _consumerName = $"reader-{number}";
-    private TopicCursor _lastCommitSentCursor;
-    private TopicCursor _lastCommitAcknowledgedCursor;
-    private bool _isTopicCreated;
+    private readonly string _consumerName = $"consumer-{number}";
+    private AckId? _lastAckId;
 
-    protected override void SendNextRequest()
+    protected override void SendNextRequest() =>
+        new StateReadAttempt(World, PickHost(), Fetch, onFailed: ScheduleNextRequest).Start(PickRequestTimeout());
+
+    private Action Fetch(IStateView state)
     {
-        if (!_isTopicCreated)
+        var commands = state.Consumers.Fetch(topic, _consumerName) switch
         {
-            SendCommand(
-                PickHost(),
-                new SetTopicCommand(TopicName, PickRetention()),
-                sessionRequestId: null,
-                (_, outcome, result) =>
-                {
-                    _isTopicCreated = outcome == AttemptOutcome.Completed && !result.ExceedsBudget;
-                    ScheduleNextRequest();
-                }
-            );
+            null => [new CreateConsumerCommand(topic, _consumerName, PickStart())],
+            { Consumer.TrimmedCount: > 0 } => [new MoveConsumerCommand(topic, _consumerName, PickStart())],
+            var page => Process(page, state.Position).ToArray(),
+        };
+        return () => SendInTurn(commands);
+    }
+
+    private IEnumerable<Command> Process(ConsumerPage page, ulong position)
+    {
+        if (Random.NextBool(0.2))
+        {
+            yield return PickInterference();
         }
-        else if (Random.NextBool(0.05))
+
+        var fails = Random.NextBool(0.3);
+        if (page.SelectDeliveries(limit: fails ? 1 : 20) is not (var deliveries, { } ackId))
         {
-            ReadTopics(
-                topics =>
-                {
-                    var description = topics.Find(TopicName);
-                    return () =>
-                        CheckAndResumeFromStoredCursor(
-                            new TopicCursor(
-                                description?.Id ?? 0,
-                                description?.NextOffsetByConsumer.GetValueOrDefault(_consumerName) ?? 0
-                            )
-                        );
-                },
-                isLocal: false
+            yield break;
+        }
+
+        _lastAckId = ackId;
+        World.Checkers.ConsumerChecker.OnFetched(ackId, position, page.IsReplay);
+        if (fails && deliveries.Count > 0)
+        {
+            var attempts = new DeliveryAttempts(page.Consumer.Attempts.Count + 1, "failed");
+            var deadLetter = new DeadLetterCommand(
+                topic,
+                _consumerName,
+                ackId,
+                attempts,
+                ConsumerChecker.DeadLetterTopic
             );
+            yield return new RecordAttemptsCommand(topic, _consumerName, ackId, attempts);
+            yield return deadLetter;
+            yield return deadLetter; // The repetition must not create a second dead letter.
         }
         else
         {
-            base.SendNextRequest();
+            yield return new AcknowledgeCommand(topic, _consumerName, ackId);
         }
     }
 
-    protected override void HandleMessages(TopicPage page)
+    private Command PickInterference() =>
+        Random.Next(10) switch
+        {
+            0 => new DeleteConsumerCommand(topic, _consumerName),
+            1 when _lastAckId is { } late => new AcknowledgeCommand(topic, _consumerName, late),
+            < 5 => new MoveConsumerCommand(topic, _consumerName, PickStart()),
+            _ => new ReplayDeadLettersCommand(topic, _consumerName),
+        };
+
+    private TopicStart.Last PickStart() => new(Random.Next(30));
+
+    /// <summary>Ignores the outcomes, so a command whose attempt has timed out can arrive after later ones.</summary>
+    private void SendInTurn(Command[] commands)
     {
-        NextReadCursor = page.NextCursor;
-        if (!Random.NextBool(0.3))
+        if (commands is [var first, .. var rest])
+        {
+            SendCommand(PickHost(), first, sessionRequestId: null, (_, _, _) => SendInTurn(rest));
+        }
+        else
         {
             ScheduleNextRequest();
-            return;
         }
-
-        var cursor = NextReadCursor;
-        _lastCommitSentCursor = GetLaterCursor(_lastCommitSentCursor, cursor);
-        SendCommand(
-            PickHost(),
-            new SetConsumerOffsetCommand(TopicName, _consumerName, cursor.NextOffset, TopicId: cursor.TopicId),
-            sessionRequestId: null,
-            (_, outcome, result) =>
-            {
-                _lastCommitAcknowledgedCursor =
-                    outcome == AttemptOutcome.Completed && result.Status == CommandStatus.Ok
-                        ? GetLaterCursor(_lastCommitAcknowledgedCursor, cursor)
-                        : _lastCommitAcknowledgedCursor;
-                ScheduleNextRequest();
-            }
-        );
-    }
-
-    private TopicCursor GetLaterCursor(TopicCursor a, TopicCursor b) =>
-        (GetTopicCreationPosition(a.TopicId), a.NextOffset).CompareTo(
-            (GetTopicCreationPosition(b.TopicId), b.NextOffset)
-        ) > 0
-            ? a
-            : b;
-
-    /// <summary>
-    /// Checks the cursor that the cluster stored for this consumer, and resumes reading there. The cursor must lie
-    /// between the last offset that the cluster acknowledged and the last offset that this client sent. Offsets of an
-    /// earlier topic with the same name do not count.
-    /// </summary>
-    private void CheckAndResumeFromStoredCursor(TopicCursor stored)
-    {
-        if (
-            (
-                stored.TopicId == _lastCommitAcknowledgedCursor.TopicId
-                && stored.NextOffset < _lastCommitAcknowledgedCursor.NextOffset
-            )
-            || stored.NextOffset
-                > (stored.TopicId == _lastCommitSentCursor.TopicId ? _lastCommitSentCursor.NextOffset : 0)
-        )
-        {
-            throw new InvariantViolationException(
-                nameof(ConsumerClient),
-                $"{_consumerName} of {TopicName} committed {_lastCommitAcknowledgedCursor}, sent {_lastCommitSentCursor} last, but its stored cursor is {stored}"
-            );
-        }
-
-        NextReadCursor = stored with { NextOffset = Math.Max(stored.NextOffset, 1) };
-        ScheduleNextRequest();
     }
 }

@@ -106,11 +106,12 @@ internal abstract class SimulatedClient
             IdempotencyKey: key
         );
 
-    protected MessageContent GenerateMessage() =>
-        new(
-            Encoding.ASCII.GetBytes($"{(Random.NextBool(0.01) ? "!" : "")}{ClientNumber}.{++_generatedMessageCount}"),
-            Random.NextBool(0.1) ? "text/plain" : ""
-        );
+    protected MessageContent GenerateMessage()
+    {
+        var text = $"{(Random.NextBool(0.01) ? "!" : "")}{ClientNumber}.{++_generatedMessageCount}";
+        var contentType = Random.NextBool(0.1) ? "text/plain" : "";
+        return new MessageContent(Encoding.ASCII.GetBytes(text), contentType, TopicReadChecker.GetHeaders(text));
+    }
 
     protected TopicRetention PickRetention() =>
         Random.Next(3) switch

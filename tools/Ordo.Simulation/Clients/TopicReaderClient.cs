@@ -24,13 +24,13 @@ internal abstract class TopicReaderClient(SimulationWorld world, int number, str
 
     /// <summary>Reads from the current member.</summary>
     protected void ReadTopics(Func<ITopicsView, Action> read, bool isLocal = true) =>
-        new StateReadAttempt(
-            World,
-            _currentReadHost ??= PickHost(),
-            state => read(state.Topics),
-            SwitchHostAndContinue,
-            isLocal
-        ).Start(PickRequestTimeout());
+        ReadState(state => read(state.Topics), isLocal);
+
+    /// <inheritdoc cref="ReadTopics"/>
+    protected void ReadState(Func<IStateView, Action> read, bool isLocal) =>
+        new StateReadAttempt(World, _currentReadHost ??= PickHost(), read, SwitchHostAndContinue, isLocal).Start(
+            PickRequestTimeout()
+        );
 
     protected abstract void HandleMessages(TopicPage page);
 

@@ -115,6 +115,7 @@ internal sealed class LabExperiment
             MaxAppliedEntriesPerStep = 4096,
             MaxWorkPerStep = MemberOptions.DefaultMaxWorkPerStep,
             HasTopicClients = true,
+            HasConsumers = false,
             HasRollingUpgrade = false,
             HasIdleSessions = false,
             StressesDocumentKeys = false,

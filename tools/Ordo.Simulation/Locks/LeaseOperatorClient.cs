@@ -4,7 +4,7 @@ namespace Ordo.Simulation;
 
 /// <summary>
 /// Revokes the leases of other clients, and tries to resume them with a wrong password. It also uses revoked leases and
-/// their tokens, as the clients of a lost cluster would after a restore.
+/// their tokens, as the clients of a lost cluster would after a restore. Finally, it ends the reservations of locks.
 /// </summary>
 internal sealed class LeaseOperatorClient(SimulationWorld world, int number) : SimulatedClient(world, number)
 {
@@ -35,6 +35,8 @@ internal sealed class LeaseOperatorClient(SimulationWorld world, int number) : S
                 new CommandFence(claim.LockName, claim.Token),
                 key: null
             ),
+            20 => new DeleteLockReservationsCommand(LockWorkload.Locks[Random.Next(LockWorkload.Locks.Count)].Name),
+            > 20 when state.Locks.NextSweepAtMs is not null => new SweepLocksCommand(),
             _ => null,
         };
     }

@@ -66,7 +66,8 @@ internal sealed class LockCheckers
             checker.OnCommandApplied(
                 execution,
                 holders.FindAll(holder => holder.LockName == name),
-                wakeUps.Select(wakeUp => wakeUp.LeaseId)
+                wakeUps.Select(wakeUp => wakeUp.LeaseId),
+                state.ClusterTimeMs
             );
         }
 

@@ -25,7 +25,8 @@ internal sealed class LockClient(SimulationWorld world, int number) : SimulatedC
                 leaseId,
                 Enqueue: Random.NextBool(0.9),
                 limit,
-                $"client {ClientNumber}"
+                $"client {ClientNumber}",
+                HoldAtLeastMs: Random.NextBool(0.2) ? Random.Next(2500) : 0
             );
             new LockAcquisition(World, Random, process, grant, sentAt, acquire, onEnded: ScheduleNextRequest).Start();
         }

@@ -5,7 +5,7 @@ namespace Ordo.Simulation;
 /// <summary>
 /// Checks the grants of one lock. The checker lists the requests in log order, and exactly the first
 /// <paramref name="limit"/> of them must hold the lock. A grant must go to a valid lease, have its log position as its
-/// token, and wake no other waiter.
+/// token, and wake no other waiter. A holder that ends early keeps its place until its minimum time has passed.
 /// </summary>
 internal sealed class LockQueueChecker(string name, int limit, LeaseChecker leases, SimulationCounters counters)
 {
@@ -21,23 +21,30 @@ internal sealed class LockQueueChecker(string name, int limit, LeaseChecker leas
     {
         LastToken = lastToken;
         _requests.AddRange(
-            holdersInBackup.Select(holder => new Request(holder.LeaseId, holder.Value) { Token = holder.Token })
+            holdersInBackup.Select(holder => new Request(holder.LeaseId, holder.Value, holder.HoldAtLeastMs)
+            {
+                Token = holder.Token,
+                HoldUntilMs = holder.HoldUntilMs,
+            })
         );
     }
 
     /// <summary>Checks a command that the lease checker has already seen.</summary>
     /// <param name="execution">The command, which need not concern this lock.</param>
-    /// <param name="holders">The lock's holders after the command, including those with revoked leases.</param>
+    /// <param name="holders">The lock's holders after the command, including revoked ones and reservations.</param>
     /// <param name="wokenLeaseIds">The lock's waiters that the command has woken.</param>
+    /// <param name="nowMs">The cluster time of the command.</param>
     public void OnCommandApplied(
         CommandExecution execution,
         IReadOnlyList<LockClaim> holders,
-        IEnumerable<ulong> wokenLeaseIds
+        IEnumerable<ulong> wokenLeaseIds,
+        long nowMs = 0
     )
     {
         var formerWaiters = _requests.Skip(limit).ToList();
-        UpdateRequests(execution);
-        RemoveRequestsOfEndedLeases();
+        RemoveEndedReservations(execution.Envelope.Command, holders, nowMs);
+        UpdateRequests(execution, nowMs);
+        RemoveRequestsOfEndedLeases(nowMs);
         if (holders.Count > limit)
         {
             throw CreateViolation($"has {holders.Count} holders, but its limit is {limit}");
@@ -45,7 +52,7 @@ internal sealed class LockQueueChecker(string name, int limit, LeaseChecker leas
 
         foreach (var holder in holders)
         {
-            CheckHolder(holder, execution.Position);
+            CheckHolder(holder, execution.Position, nowMs);
         }
 
         if (holders.Count < Math.Min(limit, _requests.Count))
@@ -57,7 +64,41 @@ internal sealed class LockQueueChecker(string name, int limit, LeaseChecker leas
         counters.LockHandovers += formerWaiters.Count(waiter => waiter.Token != 0);
     }
 
-    private void UpdateRequests(CommandExecution execution)
+    /// <summary>
+    /// No reservation may end early. A sweep or a request must end at least one of those that are due.
+    /// </summary>
+    private void RemoveEndedReservations(Command command, IReadOnlyList<LockClaim> holders, long nowMs)
+    {
+        var reservations = _requests.FindAll(request => request.IsReservation);
+        if (command is DeleteLockReservationsCommand && command.TargetName == name)
+        {
+            reservations.ForEach(request => request.HoldUntilMs = 0);
+        }
+
+        var ended = reservations.FindAll(request => holders.All(holder => holder.Token != request.Token));
+        if (ended.Find(request => request.HoldUntilMs > nowMs) is { } early)
+        {
+            throw CreateViolation($"lost a reservation {early.HoldUntilMs - nowMs} ms early");
+        }
+
+        var isRequest =
+            command is AcquireLockCommand acquire && acquire.LockName == name && leases.IsValid(acquire.LeaseId);
+        var isAnyDue = reservations.Exists(request => request.HoldUntilMs <= nowMs);
+        if ((isRequest || command is SweepLocksCommand) && isAnyDue && ended.Count == 0)
+        {
+            throw CreateViolation("kept a reservation whose time has passed");
+        }
+
+        counters.LockReservationsEnded += _requests.RemoveAll(ended.Contains);
+    }
+
+    private void EndRequests(Predicate<Request> hasEnded, long nowMs)
+    {
+        _requests.RemoveAll(request => hasEnded(request) && request.HoldUntilMs <= nowMs);
+        _requests.FindAll(hasEnded).ForEach(request => request.LeaseId = 0);
+    }
+
+    private void UpdateRequests(CommandExecution execution, long nowMs)
     {
         if (execution.Envelope.Command.TargetName != name)
         {
@@ -70,10 +111,12 @@ internal sealed class LockQueueChecker(string name, int limit, LeaseChecker leas
                 OnAcquire(acquire, execution.Position);
                 break;
             case ReleaseLockCommand release when leases.IsValid(release.LeaseId):
-                _requests.RemoveAll(request => request.LeaseId == release.LeaseId);
+                EndRequests(request => request.LeaseId == release.LeaseId, nowMs);
                 break;
             case WithdrawLockClaimCommand withdraw:
-                _requests.RemoveAll(request => request.LastPosition == withdraw.RequestPosition);
+                _requests.RemoveAll(request =>
+                    !request.IsReservation && request.LastPosition == withdraw.RequestPosition
+                );
                 break;
         }
     }
@@ -86,22 +129,24 @@ internal sealed class LockQueueChecker(string name, int limit, LeaseChecker leas
         }
         else if (command.Enqueue || _requests.Count < limit)
         {
-            _requests.Add(new Request(command.LeaseId, command.Value) { LastPosition = position });
+            _requests.Add(
+                new Request(command.LeaseId, command.Value, command.HoldAtLeastMs) { LastPosition = position }
+            );
         }
     }
 
     /// <summary>A waiter leaves as soon as its lease ends. A revoked holder stays until its TTL has passed.</summary>
-    private void RemoveRequestsOfEndedLeases()
+    private void RemoveRequestsOfEndedLeases(long nowMs)
     {
         counters.LeasesEndedWhileWaiting += _requests.RemoveAll(request =>
             request.Token == 0 && !leases.IsValid(request.LeaseId)
         );
-        _requests.RemoveAll(request => !leases.Exists(request.LeaseId));
+        EndRequests(request => !request.IsReservation && !leases.Exists(request.LeaseId), nowMs);
     }
 
-    private void CheckHolder(LockClaim holder, ulong position)
+    private void CheckHolder(LockClaim holder, ulong position, long nowMs)
     {
-        if (_requests.Take(limit).FirstOrDefault(request => request.LeaseId == holder.LeaseId) is not { } request)
+        if (_requests.Take(limit).FirstOrDefault(request => request.Matches(holder)) is not { } request)
         {
             var reason = leases.IsValid(holder.LeaseId) ? "is not next in the queue" : "has ended";
             throw CreateViolation($"was granted to lease {holder.LeaseId}, which {reason}");
@@ -115,6 +160,7 @@ internal sealed class LockQueueChecker(string name, int limit, LeaseChecker leas
             }
 
             LastToken = request.Token = position;
+            request.HoldUntilMs = nowMs + request.HoldAtLeastMs;
             counters.LocksGranted++;
             counters.SharedSemaphoreGrants += request == _requests[0] ? 0 : 1;
         }
@@ -145,9 +191,15 @@ internal sealed class LockQueueChecker(string name, int limit, LeaseChecker leas
     private InvariantViolationException CreateViolation(string description) =>
         new(nameof(LockQueueChecker), $"the lock '{name}' {description}");
 
-    private sealed class Request(ulong leaseId, string value)
+    private sealed class Request(ulong leaseId, string value, long holdAtLeastMs)
     {
-        public ulong LeaseId => leaseId;
+        public ulong LeaseId { get; set; } = leaseId;
+
+        public bool IsReservation => LeaseId == 0;
+
+        public long HoldAtLeastMs => holdAtLeastMs;
+
+        public long HoldUntilMs { get; set; }
 
         public string Value => value;
 
@@ -156,5 +208,7 @@ internal sealed class LockQueueChecker(string name, int limit, LeaseChecker leas
 
         /// <summary>The position of the grant, or 0 while the request waits.</summary>
         public ulong Token { get; set; }
+
+        public bool Matches(LockClaim claim) => claim.LeaseId == LeaseId && (!IsReservation || claim.Token == Token);
     }
 }

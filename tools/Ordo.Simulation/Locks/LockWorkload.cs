@@ -31,7 +31,7 @@ internal static class LockWorkload
                 Fence = fence,
             };
 
-    /// <summary>Lists the holders of all locks, including those whose leases were revoked.</summary>
+    /// <summary>Lists the holders of all locks, including revoked holders and reservations.</summary>
     public static List<LockClaim> ListHolders(IStateView state) =>
         [
             .. state
@@ -39,5 +39,6 @@ internal static class LockWorkload
                 .SelectMany(lease => Locks.Select(item => state.Locks.FindClaim(item.Name, lease.Id)))
                 .OfType<LockClaim>()
                 .Where(claim => claim.IsGranted),
+            .. Locks.SelectMany(item => state.Locks.Find(item.Name)?.Reservations ?? []),
         ];
 }

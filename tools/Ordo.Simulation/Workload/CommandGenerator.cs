@@ -90,12 +90,7 @@ internal sealed partial class CommandGenerator
             (2, _ => new SetTopicCommand(PickTopicName(), PickRetention(), IsUpdate: _random.NextBool(0.7))),
             (1, _ => new UpdateRetentionCommand(PickTopicName(), MaxMessages: PickOneOf(0, 2, 10))),
             (1, _ => new RemoveTopicCommand(PickTopicName())),
-            (1, _ => new SetConsumerOffsetCommand(
-                PickTopicName(),
-                PickOneOf("a", "b"),
-                _random.Next(9),
-                AllowRewind: _random.NextBool(0.3)
-            )),
+            (7, GenerateConsumerCommand),
             (1, state => GenerateCommandNearTopicEnd(state, (name, last) => new SkipMessageCommand(name, last))),
             (1, state => GenerateCommandNearTopicEnd(state, (name, last) => new TrimTopicCommand(name, last))),
             (3, _ => new CheckpointPartCommand(
@@ -376,6 +371,35 @@ internal sealed partial class CommandGenerator
     {
         var name = PickTopicName();
         return create(name, Math.Max(1, (state.Topics.Find(name)?.LastOffset ?? 0) - _random.Next(2)));
+    }
+
+    private Command GenerateConsumerCommand(IStateView state)
+    {
+        const string Name = "consumer";
+        var topic = PickTopicName();
+        var start = new TopicStart.Last(_random.Next(9));
+        if (state.Consumers.Fetch(topic, Name) is not { } page)
+        {
+            return new CreateConsumerCommand(topic, Name, start);
+        }
+
+        var ackId = page.SelectDeliveries(limit: 1).AckId ?? new AckId(page.Epoch, Offset: 1);
+        var attempts = new DeliveryAttempts(1, "failed");
+        return _random.Next(10) switch
+        {
+            0 => new DeleteConsumerCommand(topic, Name),
+            1 => new AcknowledgeCommand(topic, Name, ackId),
+            2 => new RecordAttemptsCommand(topic, Name, ackId, attempts),
+            < 6 when page.Consumer.DeadLetterCount > 0 => new ReplayDeadLettersCommand(topic, Name),
+            < 9 when PickTopicName() is var other && other != topic => new DeadLetterCommand(
+                topic,
+                Name,
+                ackId,
+                attempts,
+                other
+            ),
+            _ => new MoveConsumerCommand(topic, Name, start),
+        };
     }
 
     /// <summary>

@@ -44,19 +44,28 @@ internal static class StateReads
         new("IRegistersView.HasEntriesToPurge", (state, _) => $"{state.Registers.HasEntriesToPurge}"),
         new("IRegistersView.Preview", PreviewAsText),
         new("IRegistersView.ReadPage", ReadRegisterPageAsText),
-        new("ITopicsView.List", (state, _) =>
-            JoinWithCommas(state.Topics.List("", MaxListedNames).Select(FormatTopic))
-        ),
+        new("ITopicsView.List", (state, _) => JoinWithCommas(state.Topics.List("", MaxListedNames))),
         new("ITopicsView.EnumerateAfter", (state, _) =>
-            JoinWithCommas(state.Topics.EnumerateAfter("").Take(MaxListedNames).Select(FormatTopic))
+            JoinWithCommas(state.Topics.EnumerateAfter("").Take(MaxListedNames))
         ),
         new("ITopicsView.Contains", (state, random) => $"{state.Topics.Contains(PickTopicName(random))}"),
-        new("ITopicsView.Find", (state, random) => FormatTopic(state.Topics.Find(PickTopicName(random)))),
+        new("ITopicsView.Find", (state, random) => $"{state.Topics.Find(PickTopicName(random))}"),
         new("ITopicsView.BindCursorToTopicId", (state, random) =>
             $"{state.Topics.BindCursorToTopicId(PickTopicName(random), new TopicCursor(0, 1))}"
         ),
+        new("ITopicsView.Resolve", (state, random) =>
+            $"{state.Topics.Resolve(PickTopicName(random), new TopicStart.Since(state.ClusterTimeMs - 1000))}"
+        ),
         new("ITopicsView.ReadPage", ReadTopicPageAsText),
         new("ITopicsView.FindCheckpoint", FindCheckpointAsText),
+        new("IConsumersView.EnumerateAll", (state, _) => JoinWithCommas(state.Consumers.EnumerateAll())),
+        new("IConsumersView.EnumerateAfter", (state, random) =>
+            JoinWithCommas(state.Consumers.EnumerateAfter(PickTopicName(random), after: ""))
+        ),
+        new("IConsumersView.Find", (state, random) => $"{state.Consumers.Find(PickTopicName(random), "consumer")}"),
+        new("IConsumersView.Fetch", (state, random) =>
+            JoinWithCommas(state.Consumers.Fetch(PickTopicName(random), "consumer")?.SelectDeliveries(5).Deliveries)
+        ),
         new("ISessionsView.PrecheckRequest", (state, random) =>
             $"{state.Sessions.PrecheckRequest(PickSessionRequestId(state, random))}"
         ),
@@ -103,6 +112,7 @@ internal static class StateReads
         new("ILocksView.Find", (state, _) =>
             JoinWithCommas(LockWorkload.Locks.Select(item => FormatLock(state.Locks.Find(item.Name))))
         ),
+        new("ILocksView.NextSweepAtMs", (state, _) => $"{state.Locks.NextSweepAtMs}"),
         new("ILocksView.FindClaim", (state, _) => JoinWithCommas(LockWorkload.ListHolders(state))),
         new("ILocksView.CountClaims", (state, _) =>
             JoinWithCommas(state.Leases.EnumerateAfter(0).Select(lease => state.Locks.CountClaims(lease.Id)))
@@ -219,9 +229,6 @@ internal static class StateReads
 
     private static string FormatLock(LockDescription? description) =>
         $"{description?.RevokedHolderCount} {JoinWithCommas(description?.Holders.Concat(description.Waiters))}";
-
-    private static string FormatTopic(TopicDescription? topic) =>
-        $"{topic} {JoinWithCommas(topic?.NextOffsetByConsumer)}";
 
     private static string JoinWithCommas(IEnumerable? values) => string.Join(", ", values?.Cast<object>() ?? []);
 }

@@ -49,6 +49,8 @@ internal sealed class SimulationCounters
     public long StateReadsServed;
     public long TopicMessagesRead;
     public long OffsetOutOfRangeReads;
+    public long AcknowledgmentsAfterMove;
+    public long DeadLettersReplayed;
     public long CheckpointsSaved;
     public long CheckpointsLoaded;
     public long NumbersArchived;
@@ -69,6 +71,7 @@ internal sealed class SimulationCounters
     public long LocksGranted;
     public long LockHandovers;
     public long SharedSemaphoreGrants;
+    public long LockReservationsEnded;
     public long LockHoldersPaused;
     public long LockHoldersPartitioned;
     public long LockHoldersKilled;

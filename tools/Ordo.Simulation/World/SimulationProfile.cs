@@ -94,6 +94,9 @@ internal sealed record SimulationProfile
     /// <summary>Whether some clients use topics.</summary>
     public required bool HasTopicClients { get; init; }
 
+    /// <summary>Whether the topic clients include consumers that fail on messages and replay them.</summary>
+    public bool HasConsumers { get; init; } = true;
+
     /// <summary>
     /// Whether the run upgrades the members one at a time. Meanwhile, a client sends commands that only the new version
     /// supports.

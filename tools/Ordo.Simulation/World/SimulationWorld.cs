@@ -271,11 +271,18 @@ internal sealed partial class SimulationWorld
         {
             var next = Profile.ClientCount + 1;
             _clients.AddRange([
-                new ConsumerClient(this, next, SimulatedClient.RetentionTopicName),
-                new ConsumerClient(this, next + 1, SimulatedClient.ShortLivedTopicName),
+                new ResumingReaderClient(this, next, SimulatedClient.RetentionTopicName),
+                new ResumingReaderClient(this, next + 1, SimulatedClient.ShortLivedTopicName),
                 new TopicReplicaClient(this, next + 2),
                 new TopicReplicaClient(this, next + 3),
             ]);
+        }
+
+        if (Profile is { HasTopicClients: true, HasConsumers: true })
+        {
+            _clients.Add(new ConsumerClient(this, 501, SimulatedClient.RetentionTopicName));
+            _clients.Add(new ConsumerClient(this, 502, SimulatedClient.RetentionTopicName));
+            _clients.Add(new ConsumerClient(this, 503, SimulatedClient.ShortLivedTopicName));
         }
 
         if (CreateNamedRandom("documents").NextBool(0.4))
@@ -414,7 +421,7 @@ internal sealed partial class SimulationWorld
         Checkers.LivenessChecker.CheckConverged(CountActiveClientsAndMemberFaults(), GetAppliedIndexes());
     }
 
-    /// <summary>Checks that each member has every retained message.</summary>
+    /// <summary>Checks that each member has every retained message that a client has published.</summary>
     private void CheckFinalTopics()
     {
         foreach (var topics in Hosts.Select(host => host.ProcessWithStartedMember!.Member!.State.Topics))
@@ -422,6 +429,7 @@ internal sealed partial class SimulationWorld
             foreach (
                 var topic in topics
                     .List(after: "", limit: 100)
+                    .Where(topic => topic.Name != ConsumerChecker.DeadLetterTopic)
                     .Where(topic =>
                         !topic.Name.StartsWith(CommandGenerator.GeneratedNamePrefix, StringComparison.Ordinal)
                     )

@@ -33,13 +33,13 @@ def publish(topic, text, key):
 
 def read(topic):
     """Yields each message once, in order. The cursor (next offset and topic ID) is valid on every member."""
-    cursor, attempt = topics.SubscribeRequest(topic=topic), 0
+    cursor, attempt = topics.TopicStart(), 0
     while True:
         try:
-            for frame in stubs[attempt % len(stubs)].Subscribe(cursor):
+            for frame in stubs[attempt % len(stubs)].Subscribe(topics.SubscribeRequest(topic=topic, start=cursor)):
                 for message in frame.messages:
                     yield message
-                cursor.next, cursor.topic_id = frame.messages[-1].offset + 1, frame.topic_id
+                cursor.offset, cursor.topic_id = frame.messages[-1].offset + 1, frame.topic_id
         except grpc.RpcError as error:
             if reason(error) not in (None, "unavailable", "outcome-unknown"):
                 raise  # For offset-out-of-range, the trailers contain the offset at which to resume.

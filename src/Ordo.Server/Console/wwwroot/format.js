@@ -25,6 +25,12 @@ export function formatDuration(ms) {
   return plural(Number(ms) / size, unit);
 }
 
+/** Rounds a duration down to its largest unit, such as "3 hours". */
+export function formatAge(ms) {
+  const [unit, size] = timeUnits.find(([, size]) => Math.max(ms, 1000) >= size);
+  return plural(Math.floor(ms / size), unit);
+}
+
 /** Parses a duration such as "7 days" or "12h" to milliseconds. */
 export function parseDuration(text) {
   const [, count, name] = /^(\d+) *([a-z]+)$/.exec(text.replaceAll(',', '')) ?? [];

@@ -16,6 +16,7 @@ internal static class RestApi
         (MessageEndpoints.Map, MessageJsonContext.Default),
         (CheckpointEndpoints.Map, null),
         (LeaseEndpoints.Map, LeaseJsonContext.Default),
+        (ConsumerEndpoints.Map, ConsumerJsonContext.Default),
         (LockEndpoints.Map, LockJsonContext.Default),
         (TreeEndpoints.Map, TreeJsonContext.Default),
         (ClusterEndpoints.Map, ClusterJsonContext.Default),

@@ -64,7 +64,7 @@ internal sealed class CommandOperation<TRequest, TReply>(ServiceDescriptor servi
     /// This function can fail if a later command has already removed the resource. The client then receives the reply
     /// of <see cref="ToReply"/> unchanged, because an error would wrongly suggest that its own command had no effect.
     /// </remarks>
-    public Func<TRequest, TReply, IStateView, OperationResult<TReply>>? CompleteReply { get; init; }
+    public Func<TRequest, TReply, IStateView, OperationCall, OperationResult<TReply>>? CompleteReply { get; init; }
 
     /// <summary>
     /// Improves the error message for one error code. If the command fails with <c>Code</c>, then <c>GetMessage</c>
@@ -106,7 +106,7 @@ internal sealed class CommandOperation<TRequest, TReply>(ServiceDescriptor servi
     }
 
     private ValueTask<OperationResult<TReply>> CompleteAsync(TRequest request, TReply reply, OperationCall call) =>
-        call.ReadAfterCommandAsync(state => CompleteReply!(request, reply, state).Value ?? reply);
+        call.ReadAfterCommandAsync(state => CompleteReply!(request, reply, state, call).Value ?? reply);
 
     private async ValueTask<OperationError> ExplainAsync(OperationError error, TRequest request, OperationCall call)
     {

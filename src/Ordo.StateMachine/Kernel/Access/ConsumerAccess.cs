@@ -12,7 +12,7 @@ public static class ConsumerAccess
     /// <summary>Clients elect the active process of a consumer with the lock <c>TOPIC:consumer:CONSUMER</c>.</summary>
     private const string LockSeparator = ":consumer:";
 
-    /// <summary>Returns the permission that is needed to create, move or remove a consumer.</summary>
+    /// <summary>Returns the permission that is needed to change a consumer or to fetch for it.</summary>
     public static (Permission Permission, string Name) GetRequiredPermission(string topic, string consumer) =>
         (Permission.Write, $"{topic}/{consumer}");
 

@@ -26,14 +26,14 @@ public abstract record Command
     public Permission RequiredPermission => GetDefinition().RequiredPermission;
 
     /// <summary>
-    /// A permission that the sender needs besides <see cref="RequiredPermission"/>, or null. The sender does not need
-    /// it if the command <see cref="OnlyConfirms"/> a resource.
+    /// The permissions that the sender needs besides <see cref="RequiredPermission"/>. The sender does not need
+    /// them if the command <see cref="OnlyConfirms"/> a resource.
     /// </summary>
     /// <remarks>
     /// Declare such a permission here instead of checking it in the handler, so that members can keep a forbidden
     /// command out of the log. A command that is validated in place cannot have one.
     /// </remarks>
-    public virtual (Permission Permission, string Name)? ExtraPermission => null;
+    public virtual IReadOnlyList<(Permission Permission, string Name)> ExtraPermissions => [];
 
     /// <summary>
     /// The lowest feature level at which the cluster can apply this command. The feature level is the version of the

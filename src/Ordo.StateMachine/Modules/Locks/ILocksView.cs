@@ -7,6 +7,9 @@ public interface ILocksView
 {
     int Count { get; }
 
+    /// <summary>The cluster time at which the next reservation ends, or null if there is none.</summary>
+    long? NextSweepAtMs { get; }
+
     LockDescription? Find(string name);
 
     /// <summary>Returns the locks whose names follow <paramref name="after"/>, in ordinal order.</summary>
@@ -23,12 +26,14 @@ public interface ILocksView
 /// <param name="RevokedHolderCount">
 /// The number of former holders whose leases were revoked. They count against the limit until their TTL has passed.
 /// </param>
+/// <param name="Reservations">The former holders that keep the lock taken. They count against the limit.</param>
 /// <param name="Waiters">The waiters in order. The sequence reads the live state, so it must not be kept.</param>
 public sealed record LockDescription(
     string Name,
     int Limit,
     IReadOnlyList<LockClaim> Holders,
     int RevokedHolderCount,
+    IReadOnlyList<LockClaim> Reservations,
     IEnumerable<LockClaim> Waiters,
     int WaiterCount
 );

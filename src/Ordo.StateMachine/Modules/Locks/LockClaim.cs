@@ -3,6 +3,7 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>The record of a lease that holds a lock or waits for it. A lease has at most one claim per lock.</summary>
+/// <param name="LeaseId">The lease, or 0 if the claim <see cref="IsReservation"/>.</param>
 /// <param name="OwnerUserId">The owner of the lease when the claim was made, whose quota it counts against.</param>
 /// <param name="Limit">How many leases may hold the lock at once. It is equal in all claims on one lock.</param>
 /// <param name="Value">The text that the client has attached for observers.</param>
@@ -24,10 +25,24 @@ public readonly record struct LockClaim(
 {
     internal const byte RecordKind = 1;
 
+    /// <summary>How long after the grant the lock stays taken, even if this holder is gone.</summary>
+    public long HoldAtLeastMs { get; init; }
+
+    /// <summary>The cluster time of the grant. It is 0 while the lease waits.</summary>
+    public long GrantedAtMs { get; init; }
+
+    public long HoldUntilMs => GrantedAtMs + HoldAtLeastMs;
+
     public bool IsGranted => Token != 0;
 
+    /// <summary>
+    /// Whether the holder is gone, and the claim only keeps the lock taken until <see cref="HoldUntilMs"/>. Its token
+    /// is no longer valid.
+    /// </summary>
+    public bool IsReservation => LeaseId == 0;
+
     /// <summary>The estimated memory of the claim, if it is the only claim of its lock and of its lease.</summary>
-    internal QuotaUsage Footprint => new(1, 640 + (2 * (LockName.Length + Value.Length)));
+    internal QuotaUsage Footprint => new(1, 656 + (2 * (LockName.Length + Value.Length)));
 
     void IStateRecord.WriteTo(ByteWriter writer)
     {
@@ -40,6 +55,8 @@ public readonly record struct LockClaim(
         writer.WriteVarUInt64(QueuePosition);
         writer.WriteVarUInt64(RequestPosition);
         writer.WriteVarUInt64(Token);
+        writer.WriteVarInt64(HoldAtLeastMs);
+        writer.WriteVarInt64(GrantedAtMs);
     }
 
     internal static LockClaim Read(ref ByteReader reader) =>
@@ -52,5 +69,9 @@ public readonly record struct LockClaim(
             QueuePosition: reader.ReadVarUInt64(),
             RequestPosition: reader.ReadVarUInt64(),
             Token: reader.ReadVarUInt64()
-        );
+        )
+        {
+            HoldAtLeastMs = reader.ReadVarInt64(),
+            GrantedAtMs = reader.ReadVarInt64(),
+        };
 }

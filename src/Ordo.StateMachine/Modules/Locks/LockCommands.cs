@@ -6,7 +6,7 @@ namespace Ordo.StateMachine;
 /// <summary>Acquires a lock for a lease. The payload of a success is <see cref="ClaimedLock"/>.</summary>
 /// <remarks>
 /// The command can be repeated. A lease that holds the lock keeps its token and value, and a lease that waits keeps its
-/// place in the queue.
+/// place in the queue. A repetition can raise the minimum time to hold the lock, but cannot lower it.
 /// </remarks>
 /// <param name="Enqueue">
 /// Whether the lease joins the queue if the lock is not free. Otherwise, the command is rejected.
@@ -15,12 +15,14 @@ namespace Ordo.StateMachine;
 /// How many leases may hold the lock at once. All holders and waiters must state the same limit.
 /// </param>
 /// <param name="Value">A text that observers of the lock can see, such as the address of the holder.</param>
+/// <param name="HoldAtLeastMs">See <see cref="LockClaim.HoldAtLeastMs"/>.</param>
 public sealed record AcquireLockCommand(
     string LockName,
     ulong LeaseId,
     bool Enqueue = false,
     int Limit = 1,
-    string Value = ""
+    string Value = "",
+    long HoldAtLeastMs = 0
 ) : Command
 {
     internal static CommandDefinition<AcquireLockCommand> Definition { get; } =
@@ -30,7 +32,8 @@ public sealed record AcquireLockCommand(
                 reader.ReadVarUInt64(),
                 reader.ReadBool(),
                 reader.ReadBoundedVarInt32(int.MaxValue),
-                reader.ReadString()
+                reader.ReadString(),
+                reader.ReadVarInt64()
             )
         )
         {
@@ -40,7 +43,10 @@ public sealed record AcquireLockCommand(
     public override string TargetName => LockName;
 
     public override string? Validate() =>
-        LockRules.ValidateName(LockName) ?? LockRules.ValidateLimit(Limit) ?? LockRules.ValidateValue(Value);
+        LockRules.ValidateName(LockName)
+        ?? LockRules.ValidateLimit(Limit)
+        ?? LockRules.ValidateValue(Value)
+        ?? LockRules.ValidateHoldAtLeast(HoldAtLeastMs);
 
     public override IEnumerable<(string Name, object Value)> DescribeFields() =>
         [("lease", (long)LeaseId), ("enqueue", Enqueue), ("limit", (long)Limit)];
@@ -56,6 +62,7 @@ public sealed record AcquireLockCommand(
         writer.WriteBool(Enqueue);
         writer.WriteVarUInt64((ulong)Limit);
         writer.WriteString(Value);
+        writer.WriteVarInt64(HoldAtLeastMs);
     }
 }
 
@@ -116,6 +123,32 @@ public sealed record WithdrawLockClaimCommand(string LockName, ulong LeaseId, ul
         writer.WriteVarUInt64(LeaseId);
         writer.WriteVarUInt64(RequestPosition);
     }
+}
+
+/// <summary>Removes some of the reservations whose time has passed. Only members propose this command.</summary>
+public sealed record SweepLocksCommand : Command
+{
+    internal static CommandDefinition<SweepLocksCommand> Definition { get; } =
+        new(kind: 131, Permission.Admin, static (_, ref _) => new()) { NotifiesAllMembers = true };
+
+    public override string? Validate() => null;
+
+    public override long EstimateWork(IStateView state) => CommandWork.IndexChange * LockRules.MaxReservationsPerSweep;
+
+    internal override CommandDefinition GetDefinition() => Definition;
+}
+
+/// <summary>Ends the reservations of a lock early. Its current holders and waiters are not affected.</summary>
+public sealed record DeleteLockReservationsCommand(string LockName) : Command
+{
+    internal static CommandDefinition<DeleteLockReservationsCommand> Definition { get; } =
+        new(kind: 132, Permission.Admin, static (name, ref _) => new(name)) { NotifiesAllMembers = true };
+
+    public override string TargetName => LockName;
+
+    public override string? Validate() => LockRules.ValidateName(LockName);
+
+    internal override CommandDefinition GetDefinition() => Definition;
 }
 
 /// <summary>The result of a successful <see cref="AcquireLockCommand"/>.</summary>

@@ -11,6 +11,8 @@ namespace Ordo.StateMachine;
 /// has its maximum number of holders, and a new request cannot overtake the queue.</para>
 /// <para>The command that ends a lease also removes the lease from all queues, so a lock is never granted to a lease
 /// that ended while it waited. Jepsen's analysis of etcd 3.4.3 describes what happens without this rule.</para>
+/// <para>A holder that ends before its <see cref="LockClaim.HoldUntilMs"/> leaves a reservation in its place. Unlike a
+/// lease, a reservation is measured in cluster time, so a leader change does not start it again.</para>
 /// </remarks>
 internal sealed class LockTable(ModuleServices services, LeaseTable leases)
     : StateModule,
@@ -21,9 +23,19 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
     private readonly SortedNameMap<LockState> _locks = new();
     private readonly Dictionary<ulong, Dictionary<string, LinkedListNode<LockClaim>>> _claimsByLease = [];
 
+    /// <summary>The reservations of all locks, in the order in which they end.</summary>
+    private readonly SortedSet<LinkedListNode<LockClaim>> _reservations = new(
+        Comparer<LinkedListNode<LockClaim>>.Create(
+            static (x, y) =>
+                (x.Value.HoldUntilMs, x.Value.QueuePosition).CompareTo((y.Value.HoldUntilMs, y.Value.QueuePosition))
+        )
+    );
+
     public override string SectionName => "locks";
 
     public int Count => _locks.Count;
+
+    public long? NextSweepAtMs => _reservations.Min?.Value.HoldUntilMs;
 
     public LockDescription? Find(string name) => _locks.TryGet(name, out var state) ? Describe(state) : null;
 
@@ -42,6 +54,8 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
         registry.AddCommand(AcquireLockCommand.Definition, Acquire);
         registry.AddCommand(ReleaseLockCommand.Definition, Release);
         registry.AddCommand(WithdrawLockClaimCommand.Definition, Withdraw);
+        registry.AddCommand(SweepLocksCommand.Definition, (_, context) => Sweep(context));
+        registry.AddCommand(DeleteLockReservationsCommand.Definition, DeleteReservations);
         registry.AddResults(ClaimedLock.Definition);
         registry.AddView<ILocksView>(this);
         registry.AddView<ILockFenceView>(this);
@@ -70,7 +84,7 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
         services.ContentHash.Work.CountRecords(CountClaims(leaseId));
         foreach (var node in CopyClaimsOf(leaseId))
         {
-            RemoveAndGrantNext(node, context);
+            EndClaim(node, context);
         }
     }
 
@@ -109,9 +123,10 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
             && services.Quotas.GetUsage(QuotaResource.Locks).RecordCount < services.Limits.MaxLockClaims
             && claim.QueuePosition <= claim.RequestPosition
             && Math.Max(claim.RequestPosition, claim.Token) <= context.LogPosition
-            && leases.Find(claim.LeaseId) is { } lease
-            // A lease can get its owner after it has made a claim. See ResumeLeaseCommand.
-            && (claim.OwnerUserId == 0 || claim.OwnerUserId == lease.OwnerUserId)
+            && LockRules.ValidateHoldAtLeast(claim.HoldAtLeastMs) is null
+            && claim.GrantedAtMs >= 0
+            && claim.GrantedAtMs <= context.ClusterTimeMs
+            && (claim.IsReservation ? !_reservations.Contains(new(claim)) : HasLeaseOfOwner(claim))
             && (claim.IsGranted || HasValidLease(claim))
             && FindNode(claim.LockName, claim.LeaseId) is null
             && (_locks.TryGet(claim.LockName, out var state) ? state.CanAppend(claim) : claim.IsGranted);
@@ -123,11 +138,21 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
         return isValid;
     }
 
+    /// <remarks>A lease can get its owner after it has made a claim. See <see cref="ResumeLeaseCommand"/>.</remarks>
+    private bool HasLeaseOfOwner(LockClaim claim) =>
+        leases.Find(claim.LeaseId) is { } lease && (claim.OwnerUserId == 0 || claim.OwnerUserId == lease.OwnerUserId);
+
     private CommandResult Acquire(AcquireLockCommand command, CommandContext context)
     {
         if (!leases.TryFindUsable(command.LeaseId, context, out var lease))
         {
             return LeaseTable.NotFound;
+        }
+
+        // A lock without waiters is free as soon as a reservation ends, even before the next sweep.
+        if (NextSweepAtMs <= context.ClusterTimeMs)
+        {
+            RemoveEndedReservation(command.LockName, context);
         }
 
         if (
@@ -148,7 +173,8 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
         var position = context.LogPosition;
         if (existing is not null)
         {
-            Update(existing, existing.Value with { RequestPosition = position });
+            var holdAtLeastMs = Math.Max(existing.Value.HoldAtLeastMs, command.HoldAtLeastMs);
+            Update(existing, existing.Value with { RequestPosition = position, HoldAtLeastMs = holdAtLeastMs });
             if (mustWait)
             {
                 context.Emit(new LockWaiterChanged(command.LockName, lease.Id));
@@ -171,7 +197,11 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
             QueuePosition: position,
             RequestPosition: position,
             Token: mustWait ? 0 : position
-        );
+        )
+        {
+            HoldAtLeastMs = command.HoldAtLeastMs,
+            GrantedAtMs = mustWait ? 0 : context.ClusterTimeMs,
+        };
         if (services.Quotas.CheckQuota(QuotaResource.Locks, context.User, claim.Footprint) is { } rejection)
         {
             return rejection;
@@ -198,10 +228,11 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
             return CommandResult.FromStatus(CommandStatus.LockNotHeld);
         }
 
-        RemoveAndGrantNext(node, context);
+        EndClaim(node, context);
         return CommandResult.Ok();
     }
 
+    /// <remarks>This leaves no reservation, because the client has never learned of a grant.</remarks>
     private CommandResult Withdraw(WithdrawLockClaimCommand command, CommandContext context)
     {
         if (
@@ -213,6 +244,68 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
         }
 
         return CommandResult.Ok();
+    }
+
+    private CommandResult Sweep(CommandContext context)
+    {
+        var ended = _reservations
+            .TakeWhile(node => node.Value.HoldUntilMs <= context.ClusterTimeMs)
+            .Take(LockRules.MaxReservationsPerSweep);
+        RemoveReservations([.. ended], context);
+        return CommandResult.Ok();
+    }
+
+    private CommandResult DeleteReservations(DeleteLockReservationsCommand command, CommandContext context)
+    {
+        // Mark all reservations as ended, so that the next sweep removes those that this command has to leave.
+        var reservations = CopyReservationsOf(command.LockName);
+        foreach (var node in reservations)
+        {
+            Reindex(node, node.Value with { HoldAtLeastMs = 0 });
+        }
+
+        RemoveReservations(reservations, context);
+        return CommandResult.Ok();
+    }
+
+    /// <summary>Frees one place of a lock for the first waiter, or else for the current request.</summary>
+    private void RemoveEndedReservation(string name, CommandContext context)
+    {
+        if (CopyReservationsOf(name).Find(node => node.Value.HoldUntilMs <= context.ClusterTimeMs) is { } ended)
+        {
+            RemoveAndGrantNext(ended, context);
+        }
+    }
+
+    /// <remarks>
+    /// A token is a log position, so one command may grant each lock only once. After a grant, the other reservations
+    /// of that lock are left for the next sweep.
+    /// </remarks>
+    private void RemoveReservations(List<LinkedListNode<LockClaim>> reservations, CommandContext context)
+    {
+        foreach (var node in reservations)
+        {
+            var newestHolder = node.List!.Last!.Value;
+            if (newestHolder.Token != context.LogPosition)
+            {
+                RemoveAndGrantNext(node, context);
+            }
+        }
+    }
+
+    /// <summary>Removes a claim, or turns it into a reservation if the lock must stay taken.</summary>
+    private void EndClaim(LinkedListNode<LockClaim> node, CommandContext context)
+    {
+        var claim = node.Value;
+        if (claim.IsGranted && claim.HoldUntilMs > context.ClusterTimeMs)
+        {
+            Reindex(node, claim with { LeaseId = 0 });
+            context.Emit(new LockHoldersChanged(claim.LockName));
+        }
+        else
+        {
+            RemoveAndGrantNext(node, context);
+        }
     }
 
     private void RemoveAndGrantNext(LinkedListNode<LockClaim> node, CommandContext context)
@@ -248,7 +341,7 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
 
         state.Waiters.Remove(waiter);
         state.Holders.AddLast(waiter);
-        Update(waiter, waiter.Value with { Token = context.LogPosition });
+        Update(waiter, waiter.Value with { Token = context.LogPosition, GrantedAtMs = context.ClusterTimeMs });
         context.Emit(new LockWaiterChanged(state.Name, waiter.Value.LeaseId));
     }
 
@@ -260,14 +353,8 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
             _locks.Add(claim.LockName, state);
         }
 
-        if (!_claimsByLease.TryGetValue(claim.LeaseId, out var claimsOfLease))
-        {
-            claimsOfLease = [];
-            _claimsByLease.Add(claim.LeaseId, claimsOfLease);
-        }
-
         var list = claim.IsGranted ? state.Holders : state.Waiters;
-        claimsOfLease.Add(claim.LockName, list.AddLast(claim));
+        AddToIndex(list.AddLast(claim));
         services.ContentHash.Add(claim);
         services.Quotas.AddUsage(QuotaResource.Locks, claim.OwnerUserId, claim.Footprint);
     }
@@ -281,6 +368,43 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
         node.List!.Remove(node);
         services.ContentHash.Remove(claim);
         services.Quotas.SubtractUsage(QuotaResource.Locks, claim.OwnerUserId, claim.Footprint);
+        RemoveFromIndex(node);
+    }
+
+    /// <summary>Updates the lease or the end of a claim, by which it is indexed.</summary>
+    private void Reindex(LinkedListNode<LockClaim> node, in LockClaim claim)
+    {
+        RemoveFromIndex(node);
+        Update(node, claim);
+        AddToIndex(node);
+    }
+
+    private void AddToIndex(LinkedListNode<LockClaim> node)
+    {
+        var claim = node.Value;
+        if (claim.IsReservation)
+        {
+            _reservations.Add(node);
+            return;
+        }
+
+        if (!_claimsByLease.TryGetValue(claim.LeaseId, out var claimsOfLease))
+        {
+            claimsOfLease = [];
+            _claimsByLease.Add(claim.LeaseId, claimsOfLease);
+        }
+
+        claimsOfLease.Add(claim.LockName, node);
+    }
+
+    private void RemoveFromIndex(LinkedListNode<LockClaim> node)
+    {
+        var claim = node.Value;
+        if (claim.IsReservation)
+        {
+            _reservations.Remove(node);
+            return;
+        }
 
         var claimsOfLease = _claimsByLease[claim.LeaseId];
         claimsOfLease.Remove(claim.LockName);
@@ -303,13 +427,38 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
             ? [.. claims.Values.OrderBy(node => node.Value.QueuePosition)]
             : [];
 
+    private List<LinkedListNode<LockClaim>> CopyReservationsOf(string name)
+    {
+        List<LinkedListNode<LockClaim>> reservations = [];
+        var first = _locks.TryGet(name, out var state) ? state.Holders.First : null;
+        for (var node = first; node is not null; node = node.Next)
+        {
+            services.ContentHash.Work.CountScan(1);
+            if (node.Value.IsReservation)
+            {
+                reservations.Add(node);
+            }
+        }
+
+        return reservations;
+    }
+
     private bool HasValidLease(LockClaim claim) => leases.Find(claim.LeaseId) is { IsRevoked: false };
 
     private LockDescription Describe(LockState state)
     {
         var holders = state.Holders.Where(HasValidLease).ToList();
-        var revokedCount = state.Holders.Count - holders.Count;
-        return new LockDescription(state.Name, state.Limit, holders, revokedCount, state.Waiters, state.Waiters.Count);
+        var reservations = state.Holders.Where(claim => claim.IsReservation).ToList();
+        var revokedCount = state.Holders.Count - holders.Count - reservations.Count;
+        return new LockDescription(
+            state.Name,
+            state.Limit,
+            holders,
+            revokedCount,
+            reservations,
+            state.Waiters,
+            state.Waiters.Count
+        );
     }
 
     private sealed class LockState(string name, int limit)

@@ -49,7 +49,8 @@ public sealed record CreateRegisterCommand(
     internal static CommandDefinition<CreateRegisterCommand> Definition { get; } =
         new(kind: 80, Permission.Write, Read);
 
-    public override (Permission Permission, string Name)? ExtraPermission => (Permission.Admin, RegisterName);
+    public override IReadOnlyList<(Permission Permission, string Name)> ExtraPermissions =>
+        [(Permission.Admin, RegisterName)];
 
     public override bool OnlyConfirms(IStateView state) => state.Sequences.TryGet(RegisterName, out _);
 

@@ -82,7 +82,7 @@ public sealed record CreateSequenceCommand(
             )
         );
 
-    public override (Permission Permission, string Name)? ExtraPermission => (Permission.Admin, Name);
+    public override IReadOnlyList<(Permission Permission, string Name)> ExtraPermissions => [(Permission.Admin, Name)];
 
     public override bool OnlyConfirms(IStateView state) => state.Sequences.TryGet(Name, out _);
 

@@ -14,14 +14,17 @@ public interface ITopicsView
 
     TopicDescription? Find(string name);
 
-    /// <summary>Describes a topic, but omits all consumers except the given ones. A topic can have thousands.</summary>
-    TopicDescription? Find(string name, IEnumerable<string> consumers);
-
     /// <summary>Returns the topics whose names follow <paramref name="after"/>, in ordinal order.</summary>
     IReadOnlyList<TopicDescription> List(string after, int limit);
 
     /// <summary>Works like <see cref="List"/>, but reads each item only when it is needed.</summary>
     IEnumerable<TopicDescription> EnumerateAfter(string after);
+
+    /// <summary>
+    /// Returns the cursor at which a read starts. A topic that does not exist yet is read from its oldest message,
+    /// unless the start is a cursor.
+    /// </summary>
+    TopicCursor Resolve(string name, TopicStart start);
 
     /// <summary>
     /// If the cursor has no topic ID, fills in the ID of the topic that currently has this name. A read calls this

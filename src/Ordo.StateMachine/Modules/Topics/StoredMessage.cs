@@ -1,4 +1,5 @@
 using System;
+using System.Collections.Generic;
 using System.Text;
 using Ordo.Primitives;
 
@@ -13,6 +14,7 @@ public readonly record struct StoredMessage(
     long Offset,
     long PublishedAtMs,
     string ContentType,
+    ReadOnlyMemory<byte> EncodedHeaders,
     ReadOnlyMemory<byte> Data,
     bool IsSkippedByReplicas
 )
@@ -20,17 +22,18 @@ public readonly record struct StoredMessage(
     /// <summary>
     /// The maximum encoded size of a message's record kind, offset, wall clock, cluster time and owner.
     /// </summary>
-    internal const int MaxHeaderBytes = 1 + 9 + 7 + 7 + 8;
+    internal const int MaxPrefixBytes = 1 + 9 + 7 + 7 + 8;
 
-    /// <summary>Writes the kind, offset, wall clock, cluster time, owner, content type and data.</summary>
+    public Dictionary<string, string> DecodeHeaders() => MessageHeaders.Decode(EncodedHeaders.Span);
+
+    /// <summary>Writes the kind, offset, wall clock, cluster time, owner, content type, headers and data.</summary>
     internal static void WriteRecord(
         ByteWriter writer,
         long offset,
         long wallClockMs,
         long timeMs,
         ulong owner,
-        ReadOnlySpan<byte> type,
-        ReadOnlySpan<byte> data
+        in MessageFields message
     )
     {
         writer.WriteByte((byte)TopicRecordKind.Message);
@@ -38,8 +41,9 @@ public readonly record struct StoredMessage(
         writer.WriteVarUInt64((ulong)wallClockMs);
         writer.WriteVarUInt64((ulong)timeMs);
         writer.WriteVarUInt64(owner);
-        writer.WriteLengthPrefixedBytes(type);
-        writer.WriteBytes(data);
+        writer.WriteLengthPrefixedBytes(message.ContentType);
+        writer.WriteLengthPrefixedBytes(message.Headers);
+        writer.WriteBytes(message.Data);
     }
 
     internal static StoredMessage FromRecord(ReadOnlyMemory<byte> record, bool skipped)
@@ -50,11 +54,14 @@ public readonly record struct StoredMessage(
         fields.ReadVarUInt64(); // The cluster time.
         fields.ReadVarUInt64(); // The owner.
         var type = fields.ReadLengthPrefixedBytes();
+        var headersLength = fields.ReadLengthPrefixedBytes().Length;
+        var dataStart = record.Length - fields.RemainingBytes;
         return new StoredMessage(
             offset,
             wallClockMs,
             DecodeContentType(type),
-            record[^fields.RemainingBytes..],
+            record[(dataStart - headersLength)..dataStart],
+            record[dataStart..],
             skipped
         );
     }
@@ -64,6 +71,13 @@ public readonly record struct StoredMessage(
 
     internal static RecordSummary Summarize(ReadOnlySpan<byte> record, ulong hashSeed, ulong owner) =>
         new(owner, IncrementalStateHash.ComputeRecordHash(record, hashSeed), TopicFootprint.ForMessages(record.Length));
+
+    internal static long ReadPublishedAtMs(ReadOnlySpan<byte> record)
+    {
+        var fields = CreateFieldReader(record);
+        fields.ReadVarUInt64();
+        return (long)fields.ReadVarUInt64();
+    }
 
     /// <summary>Returns the cluster time at which a message was published.</summary>
     internal static long ReadClusterTimeMs(ReadOnlySpan<byte> record)
@@ -100,6 +114,7 @@ public readonly record struct StoredMessage(
         var isValid =
             hasValidTimes
             && TopicRules.IsValidContentType(fields.ReadLengthPrefixedBytes())
+            && MessageHeaders.MeasureEncoded(fields.ReadLengthPrefixedBytes()) is not null
             && !fields.HasFailed
             && fields.RemainingBytes <= TopicRules.MaxMessageBytes;
         return isValid ? offset : 0;

@@ -1,15 +1,19 @@
 using System;
 using System.Buffers.Binary;
 using System.Collections.Generic;
+using System.Diagnostics;
 using System.Linq;
 using System.Text;
 using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>One topic in memory. Only <see cref="TopicTable"/> changes it.</summary>
+/// <summary>One topic in memory. Only <see cref="TopicTable"/> and <see cref="ConsumerTable"/> change it.</summary>
 internal sealed class Topic(TopicRow row)
 {
+    /// <summary>How many messages before the result of a search by time are checked for a later timestamp.</summary>
+    private const int MaxReorderedMessages = 1000;
+
     /// <summary>The topic's snapshot record. Code that changes it must also update the state's content hash.</summary>
     public TopicRow Row = row;
 
@@ -72,6 +76,29 @@ internal sealed class Topic(TopicRow row)
         : Row.Retention.RequireCheckpoint ? 0
         : long.MaxValue;
 
+    public TopicReference Reference => new(Row.Name, Row.Id);
+
+    public long GetPublishedAtMs(long offset) => StoredMessage.ReadPublishedAtMs(Messages[offset].Span);
+
+    /// <summary>Returns a cursor with an offset and a topic ID. An invalid cursor stays invalid.</summary>
+    public TopicCursor Resolve(TopicStart start) =>
+        start switch
+        {
+            TopicStart.At(var (id, offset)) => new(id == 0 ? Row.Id : id, offset == 0 ? Messages.FirstOffset : offset),
+            TopicStart.Last last => new(Row.Id, Messages.NextOffset - Math.Min(last.Count, Messages.Count)),
+            TopicStart.Since since => new(Row.Id, FindFirstOffsetSince(since.UnixMs)),
+            _ => throw new UnreachableException(),
+        };
+
+    public CursorError ValidateCursor(TopicCursor cursor) =>
+        cursor switch
+        {
+            _ when cursor.TopicId != 0 && cursor.TopicId != Row.Id => CursorError.TopicIdMismatch,
+            _ when cursor.NextOffset < Messages.FirstOffset => CursorError.Trimmed,
+            _ when cursor.NextOffset > Messages.NextOffset => CursorError.BeyondEnd,
+            _ => CursorError.None,
+        };
+
     public IdempotencyKeyTable GetOrCreateIdempotencyKeys() =>
         IdempotencyKeys ??= new IdempotencyKeyTable(GetIdempotencyScopeName(Row.Name), Row.OwnerUserId);
 
@@ -80,12 +107,24 @@ internal sealed class Topic(TopicRow row)
     /// name, so a leading slash keeps their keys apart. No resource name can contain a slash.
     /// </summary>
     private static string GetIdempotencyScopeName(string name) => "/" + name;
-}
 
-/// <summary>The stored cursor of a consumer.</summary>
-/// <param name="NextOffset">The offset that the consumer reads next.</param>
-/// <param name="OwnerUserId">The user whose quota the consumer counts against, or 0.</param>
-internal readonly record struct ConsumerState(long NextOffset, ulong OwnerUserId);
+    /// <remarks>
+    /// Timestamps are only roughly sorted, because each member stamps the messages that it receives. The binary search
+    /// can therefore end too late, and a scan of the preceding messages corrects it.
+    /// </remarks>
+    private long FindFirstOffsetSince(long unixMs)
+    {
+        var first = Messages.FirstOffset;
+        var found = first + Messages.CountFirstWhile(index => GetPublishedAtMs(first + index) < unixMs);
+        var offset = Math.Max(first, found - MaxReorderedMessages);
+        while (offset < found && GetPublishedAtMs(offset) < unixMs)
+        {
+            offset++;
+        }
+
+        return offset;
+    }
+}
 
 /// <summary>
 /// A snapshot of an application's state after all messages up to <see cref="LastCoveredOffset"/>. A client uploads the

@@ -1,12 +1,24 @@
 using System;
 using System.Collections.Generic;
-using System.Text;
 using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
 /// <summary>The data of a message and its media type (RFC 9110, section 8.3), which is empty if unspecified.</summary>
-public readonly record struct MessageContent(ReadOnlyMemory<byte> Data, string ContentType = "");
+/// <param name="Headers">The headers, or null for none. See <see cref="MessageHeaders"/>.</param>
+public readonly record struct MessageContent(
+    ReadOnlyMemory<byte> Data,
+    string ContentType = "",
+    IReadOnlyDictionary<string, string>? Headers = null
+)
+{
+    public long SizeBytes => Data.Length + ContentType.Length + MessageHeaders.GetSize(Headers);
+
+    internal string? Validate() =>
+        TopicRules.ValidateContentType(ContentType)
+        ?? TopicRules.ValidateMessageSize(Data.Length)
+        ?? MessageHeaders.Validate(Headers);
+}
 
 /// <summary>A command on one topic.</summary>
 public abstract record TopicCommand(string TopicName) : Command
@@ -64,7 +76,7 @@ public sealed record PublishCommand(
         long bytes = 0;
         for (var i = 0; i < Messages.Count; i++)
         {
-            bytes += Messages[i].Data.Length + Messages[i].ContentType.Length;
+            bytes += Messages[i].SizeBytes;
         }
 
         return CommandWork.Simple + (CommandWork.PerItem * Messages.Count) + CommandWork.ForPayload(bytes);
@@ -75,18 +87,13 @@ public sealed record PublishCommand(
     internal override void WriteFields(ByteWriter writer)
     {
         writer.WriteVarUInt64((ulong)(ExpectedOffset ?? 0));
-        WriteFingerprintedFields(writer);
-    }
-
-    /// <summary>Writes the fields that a retry with the same idempotency key must repeat.</summary>
-    internal void WriteFingerprintedFields(ByteWriter writer)
-    {
         writer.WriteBool(CreateIfMissing);
         writer.WriteString(IdempotencyKey ?? "");
         writer.WriteVarUInt64((ulong)Messages.Count);
         foreach (var message in Messages)
         {
             writer.WriteString(message.ContentType);
+            writer.WriteLengthPrefixedBytes(MessageHeaders.Encode(message.Headers));
             writer.WriteLengthPrefixedBytes(message.Data.Span);
         }
     }
@@ -98,7 +105,7 @@ public sealed record PublishCommand(
             long total = 0;
             for (var i = 0; i < Messages.Count; i++)
             {
-                total += Messages[i].Data.Length;
+                total += Messages[i].Data.Length + MessageHeaders.GetSize(Messages[i].Headers);
             }
 
             return total;
@@ -110,23 +117,17 @@ public sealed record PublishCommand(
         long bytes = 0;
         foreach (var message in Messages)
         {
-            if (
-                (
-                    TopicRules.ValidateContentType(message.ContentType)
-                    ?? TopicRules.ValidateMessageSize(message.Data.Length)
-                ) is
-                { } error
-            )
+            if (message.Validate() is { } error)
             {
                 return error;
             }
 
-            bytes += message.Data.Length + message.ContentType.Length;
+            bytes += message.SizeBytes;
         }
 
-        return bytes <= TopicRules.MaxMessageBytes + 1000
+        return bytes <= TopicRules.MaxBatchBytes
             ? null
-            : $"The messages of a batch must be at most {TopicRules.MaxMessageBytes} bytes in total, not {bytes}.";
+            : $"A batch must be at most {TopicRules.MaxBatchBytes} bytes with content types and headers, not {bytes}.";
     }
 }
 
@@ -157,8 +158,8 @@ public sealed record SetTopicCommand(string TopicName, TopicRetention Retention,
 
     // Retention needs an admin, because it can delete messages. The topic of a replica is an exception, because it
     // deletes only messages that a checkpoint covers. A writer can already save checkpoints and create topics.
-    public override (Permission Permission, string Name)? ExtraPermission =>
-        IsUpdate || !Retention.RequireCheckpoint ? (Permission.Admin, TopicName) : null;
+    public override IReadOnlyList<(Permission Permission, string Name)> ExtraPermissions =>
+        IsUpdate || !Retention.RequireCheckpoint ? [(Permission.Admin, TopicName)] : [];
 
     public override bool OnlyConfirms(IStateView state) => !IsUpdate && state.Topics.Contains(TopicName);
 
@@ -271,46 +272,6 @@ public sealed record TrimTopicCommand(string TopicName, long BeforeOffset, ulong
     }
 }
 
-/// <summary>Stores the offset that a consumer reads next. Pass the offset 0 to remove the consumer.</summary>
-/// <param name="AllowRewind">
-/// Whether the stored offset may decrease. Acknowledgments pass false, so that a late acknowledgment cannot move the
-/// consumer back.
-/// </param>
-/// <param name="TopicId">The ID of the topic that the offset belongs to, or 0 for whichever topic has the name.</param>
-public sealed record SetConsumerOffsetCommand(
-    string TopicName,
-    string ConsumerName,
-    long NextOffset,
-    bool AllowRewind = false,
-    ulong TopicId = 0
-) : TopicCommand(TopicName)
-{
-    internal static CommandDefinition<SetConsumerOffsetCommand> Definition { get; } =
-        new(kind: 51, Permission.Read, static (name, ref reader) =>
-            new(name, reader.ReadString(), (long)reader.ReadVarUInt64(), reader.ReadBool(), reader.ReadVarUInt64())
-        );
-
-    public override (Permission Permission, string Name)? ExtraPermission =>
-        ConsumerAccess.GetRequiredPermission(TopicName, ConsumerName);
-
-    public override string? Validate() =>
-        TopicRules.ValidateName(TopicName)
-        ?? TopicRules.ValidateConsumerName(ConsumerName)
-        ?? (NextOffset == 0 ? null : TopicRules.ValidateOffset(NextOffset));
-
-    public override long EstimateWork(IStateView state) => CommandWork.Simple;
-
-    internal override CommandDefinition GetDefinition() => Definition;
-
-    internal override void WriteFields(ByteWriter writer)
-    {
-        writer.WriteString(ConsumerName);
-        writer.WriteVarUInt64((ulong)NextOffset);
-        writer.WriteBool(AllowRewind);
-        writer.WriteVarUInt64(TopicId);
-    }
-}
-
 /// <summary>Marks a message so that replicas skip it. Use this for a message that replicas fail to apply.</summary>
 /// <param name="TopicId">The ID of the topic that the offset belongs to, or 0 for whichever topic has the name.</param>
 public sealed record SkipMessageCommand(string TopicName, long Offset, ulong TopicId = 0) : TopicCommand(TopicName)
@@ -412,87 +373,5 @@ public sealed record SealCheckpointCommand(
         writer.WriteVarUInt64((ulong)PartCount);
         writer.WriteVarUInt64((ulong)LastCoveredOffset);
         writer.WriteVarUInt64(TopicId);
-    }
-}
-
-/// <summary>
-/// The fields of a <see cref="PublishCommand"/>, read directly from the encoded bytes without allocating.
-/// </summary>
-internal readonly ref struct PublishFields
-{
-    /// <summary>The offset that the first message must get, or 0 for any.</summary>
-    public long ExpectedOffset { get; private init; }
-
-    /// <summary>The bytes that <see cref="PublishCommand.WriteFingerprintedFields"/> wrote.</summary>
-    public ReadOnlySpan<byte> FingerprintedFields { get; private init; }
-
-    public bool CreateIfMissing { get; private init; }
-
-    /// <summary>The idempotency key of the request, or empty if the request has none.</summary>
-    public ReadOnlySpan<byte> IdempotencyKey { get; private init; }
-
-    public int MessageCount { get; private init; }
-
-    /// <summary>The encoded messages. Read them with <see cref="ReadMessage"/>.</summary>
-    public ReadOnlySpan<byte> Payload { get; private init; }
-
-    public static PublishFields Read(scoped ref ByteReader reader)
-    {
-        var expectedOffset = (long)reader.ReadVarUInt64();
-        var lookahead = reader;
-        return new PublishFields
-        {
-            ExpectedOffset = expectedOffset,
-            FingerprintedFields = lookahead.ReadBytes(lookahead.RemainingBytes),
-            CreateIfMissing = reader.ReadBool(),
-            IdempotencyKey = reader.ReadLengthPrefixedBytes(),
-            MessageCount = reader.ReadBoundedVarInt32(TopicRules.MaxMessagesPerPublish),
-            Payload = reader.ReadBytes(reader.RemainingBytes),
-        };
-    }
-
-    public static void ReadMessage(
-        scoped ref ByteReader reader,
-        out ReadOnlySpan<byte> type,
-        out ReadOnlySpan<byte> data
-    )
-    {
-        type = reader.ReadLengthPrefixedBytes();
-        data = reader.ReadLengthPrefixedBytes();
-        if (!TopicRules.IsValidContentType(type) || data.Length > TopicRules.MaxMessageBytes)
-        {
-            reader.MarkFailed();
-        }
-    }
-
-    public static bool IsValid(ReadOnlySpan<byte> name, ReadOnlySpan<byte> fields)
-    {
-        var reader = new ByteReader(fields);
-        var request = Read(ref reader);
-        var messages = new ByteReader(request.Payload);
-        for (var remaining = request.MessageCount; remaining > 0; remaining--)
-        {
-            ReadMessage(ref messages, out _, out _);
-        }
-
-        return reader.IsFullyConsumed
-            && messages.IsFullyConsumed
-            && ResourceNameRules.IsValid(name)
-            && request is { ExpectedOffset: >= 0, MessageCount: > 0 }
-            && (request.IdempotencyKey.IsEmpty || IdempotencyKeyRules.IsValid(request.IdempotencyKey));
-    }
-
-    public PublishCommand ToCommand(string name)
-    {
-        var messages = new MessageContent[MessageCount];
-        var reader = new ByteReader(Payload);
-        for (var index = 0; index < messages.Length; index++)
-        {
-            ReadMessage(ref reader, out var type, out var data);
-            messages[index] = new MessageContent(data.ToArray(), Encoding.ASCII.GetString(type));
-        }
-
-        var key = IdempotencyKey.IsEmpty ? null : Encoding.ASCII.GetString(IdempotencyKey);
-        return new PublishCommand(name, messages, CreateIfMissing, key, ExpectedOffset == 0 ? null : ExpectedOffset);
     }
 }

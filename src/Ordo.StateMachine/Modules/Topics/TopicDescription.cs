@@ -20,7 +20,7 @@ public sealed record TopicDescription(
     long SizeBytes,
     TopicRetention Retention,
     long CheckpointOffset,
-    IReadOnlyDictionary<string, long> NextOffsetByConsumer
+    int ConsumerCount
 );
 
 /// <summary>
@@ -75,12 +75,6 @@ public enum CursorError
     /// that are published between the current end and the cursor.
     /// </summary>
     BeyondEnd,
-
-    /// <summary>
-    /// The request names a consumer that the topic does not have, and gives an offset without a topic ID. That offset
-    /// may belong to a deleted topic with the same name.
-    /// </summary>
-    UnknownConsumer,
 }
 
 public enum TopicPageKind

@@ -15,5 +15,8 @@ public sealed record MessagesPublished(string TopicName, long FirstOffset, int C
 /// <summary>A message was marked as skipped, so replicas will not apply it.</summary>
 public sealed record MessageSkipped(string TopicName, long Offset) : TopicEvent(TopicName);
 
+/// <summary>A consumer was moved or deleted, or has begun a replay.</summary>
+public sealed record ConsumerChanged(string TopicName) : TopicEvent(TopicName);
+
 /// <summary>A topic was removed.</summary>
 public sealed record TopicRemoved(string TopicName) : TopicEvent(TopicName);

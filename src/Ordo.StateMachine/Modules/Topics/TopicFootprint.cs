@@ -17,7 +17,11 @@ internal static class TopicFootprint
 
     public static QuotaUsage ForTopic(int nameLength) => new(1, 1280 + (4 * nameLength));
 
-    public static QuotaUsage ForConsumer(int nameLength) => new(1, 96 + (2 * nameLength));
+    /// <summary>
+    /// Includes space for an error and a replay, so that a full quota cannot block an existing consumer.
+    /// </summary>
+    public static QuotaUsage ForConsumer(int nameLength) =>
+        new(1, 512 + (2 * (nameLength + DeliveryAttempts.MaxErrorLength)));
 
     public static QuotaUsage ForMessages(long bytes) => new(0, bytes);
 }

@@ -23,20 +23,17 @@ public sealed record PublishedOffsets(long FirstOffset, long LastOffset, long Ke
         new(reader.ReadVarInt64(), reader.ReadVarInt64(), reader.ReadVarInt64());
 }
 
-/// <summary>
-/// Tells the client where a topic ends. The state machine returns this result when it rejects a command for a wrong
-/// offset.
-/// </summary>
-/// <param name="NextOffset">The offset that the next message will get. It is 1 if the topic does not exist.</param>
-public sealed record NextTopicOffset(long NextOffset) : ResultPayload
+/// <summary>Accompanies the rejection of a wrong offset.</summary>
+/// <param name="Offset">The nearest offset that the command would have accepted.</param>
+public sealed record NearestOffset(long Offset) : ResultPayload
 {
     internal static ResultDefinition Definition { get; } = new(kind: 49, Read);
 
     internal override ResultDefinition GetDefinition() => Definition;
 
-    internal override void WriteFields(ByteWriter writer) => writer.WriteVarInt64(NextOffset);
+    internal override void WriteFields(ByteWriter writer) => writer.WriteVarInt64(Offset);
 
-    private static NextTopicOffset Read(ref ByteReader reader) => new(reader.ReadVarInt64());
+    private static NearestOffset Read(ref ByteReader reader) => new(reader.ReadVarInt64());
 }
 
 /// <summary>The result of a successful <see cref="SetTopicCommand"/>.</summary>

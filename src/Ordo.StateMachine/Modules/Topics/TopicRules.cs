@@ -8,11 +8,13 @@ namespace Ordo.StateMachine;
 /// </summary>
 public static class TopicRules
 {
-    /// <summary>
-    /// The maximum size of a message. The limit leaves space in the publish command for a content type and an
-    /// idempotency key.
-    /// </summary>
+    /// <summary>The maximum size of the data of a message.</summary>
     public const int MaxMessageBytes = 1_000_000;
+
+    /// <summary>
+    /// The maximum size of the data, content types and headers of a batch. Any single valid message is smaller.
+    /// </summary>
+    public const int MaxBatchBytes = 1_010_000;
 
     public const int MaxMessagesPerPublish = 1000;
 

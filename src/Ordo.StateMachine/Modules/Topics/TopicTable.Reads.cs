@@ -14,6 +14,9 @@ internal sealed partial class TopicTable
 
     private Topic? _lastLoadedTopic;
 
+    public TopicCursor Resolve(string name, TopicStart start) =>
+        FindTopic(name)?.Resolve(start) ?? (start as TopicStart.At)?.Cursor ?? default;
+
     public TopicCursor BindCursorToTopicId(string name, TopicCursor cursor) =>
         cursor.TopicId == 0 && _topics.TryGet(name, out var topic) ? cursor with { TopicId = topic.Row.Id } : cursor;
 
@@ -26,7 +29,7 @@ internal sealed partial class TopicTable
 
         var log = topic.Messages;
         cursor = cursor.NextOffset == 0 ? cursor with { NextOffset = log.FirstOffset } : cursor;
-        var error = ValidateCursor(topic, cursor);
+        var error = topic.ValidateCursor(cursor);
         if (error != CursorError.None)
         {
             var checkpoint = topic.Checkpoints.Count > 0 ? topic.Checkpoints[^1].LastCoveredOffset : 0;
@@ -54,8 +57,11 @@ internal sealed partial class TopicTable
         )
         {
             var record = log[next];
-            bytes += record.Length;
-            messages.Add(StoredMessage.FromRecord(record, topic.OwnersBySkippedOffset.ContainsKey(next)));
+            var message = StoredMessage.FromRecord(record, topic.OwnersBySkippedOffset.ContainsKey(next));
+            messages.Add(message);
+
+            // Headers count again with their overhead, because each of them becomes several objects in the reply.
+            bytes += record.Length + MessageHeaders.MeasureEncoded(message.EncodedHeaders.Span).GetValueOrDefault();
         }
 
         return new TopicPage(TopicPageKind.Messages, topic.Row.Id, messages)
@@ -74,25 +80,11 @@ internal sealed partial class TopicTable
 
     public TopicDescription? Find(string name) => _topics.TryGet(name, out var topic) ? Describe(topic) : null;
 
-    public TopicDescription? Find(string name, IEnumerable<string> consumers) =>
-        _topics.TryGet(name, out var topic) ? Describe(topic, consumers.Where(topic.Consumers.ContainsKey)) : null;
-
     public IReadOnlyList<TopicDescription> List(string after, int limit) => [.. EnumerateAfter(after).Take(limit)];
 
     public IEnumerable<TopicDescription> EnumerateAfter(string after) => _topics.EnumerateAfter(after).Select(Describe);
 
-    private static CursorError ValidateCursor(Topic topic, TopicCursor cursor) =>
-        cursor switch
-        {
-            _ when cursor.TopicId != 0 && cursor.TopicId != topic.Row.Id => CursorError.TopicIdMismatch,
-            _ when cursor.NextOffset < topic.Messages.FirstOffset => CursorError.Trimmed,
-            _ when cursor.NextOffset > topic.Messages.NextOffset => CursorError.BeyondEnd,
-            _ => CursorError.None,
-        };
-
-    private static TopicDescription Describe(Topic topic) => Describe(topic, topic.Consumers.Keys);
-
-    private static TopicDescription Describe(Topic topic, IEnumerable<string> consumers) =>
+    private static TopicDescription Describe(Topic topic) =>
         new(
             topic.Row.Name,
             topic.Row.Id,
@@ -101,10 +93,7 @@ internal sealed partial class TopicTable
             topic.SizeBytes,
             topic.Row.Retention,
             topic.Checkpoints.Count > 0 ? topic.Checkpoints[^1].LastCoveredOffset : 0,
-            new SortedDictionary<string, long>(
-                consumers.ToDictionary(name => name, name => topic.Consumers[name].NextOffset),
-                StringComparer.Ordinal
-            )
+            topic.Consumers.Count
         );
 
     public override CommandResult? FindResultByIdempotencyKey(Command command, long clusterTimeMs)
@@ -114,7 +103,7 @@ internal sealed partial class TopicTable
             || !_topics.TryGet(publish.TopicName, out var topic)
             || topic.IdempotencyKeys is not { } keys
             || !keys.TryFind(KeyDigest.Of(key), clusterTimeMs, out var keyRecord)
-            || keyRecord.Fingerprint != ComputeFingerprint(publish)
+            || keyRecord.Fingerprint != PublishFields.Of(publish).ComputeFingerprint()
         )
         {
             return null;
@@ -124,13 +113,6 @@ internal sealed partial class TopicTable
         {
             Replay = ReplaySource.None,
         };
-    }
-
-    private static ulong ComputeFingerprint(PublishCommand publish)
-    {
-        var writer = new ByteWriter();
-        publish.WriteFingerprintedFields(writer);
-        return Hash64.Compute(writer.WrittenSpan);
     }
 
     public override void CaptureSnapshot(ICollection<ISnapshotPart> parts)
@@ -175,7 +157,7 @@ internal sealed partial class TopicTable
             {
                 TopicRecordKind.Message => TryLoadMessage(topic, record, ref fields),
                 TopicRecordKind.TopicIdempotencyKey => TryLoadIdempotencyKey(topic, record, ref fields),
-                TopicRecordKind.Consumer => TryLoadConsumer(topic, ref fields),
+                TopicRecordKind.Consumer => Consumers.TryLoad(topic, ref fields),
                 TopicRecordKind.SkippedMessage => TryLoadSkippedOffset(topic, ref fields),
                 TopicRecordKind.CheckpointPart => TryLoadCheckpointPart(topic, record, ref fields),
                 TopicRecordKind.CheckpointSeal => TryLoadCheckpointSeal(
@@ -227,23 +209,6 @@ internal sealed partial class TopicTable
         fields.ReadBytes(fields.RemainingBytes);
         return IdempotencyRecord.TryRead(record, out var key)
             && _idempotencyKeys.TryLoad(topic.GetOrCreateIdempotencyKeys(), key);
-    }
-
-    private bool TryLoadConsumer(Topic topic, ref ByteReader fields)
-    {
-        var name = fields.ReadString();
-        var consumer = new ConsumerState((long)fields.ReadUInt64(), fields.ReadVarUInt64());
-        var isValid =
-            !fields.HasFailed
-            && TopicRules.ValidateConsumerName(name) is null
-            && consumer.NextOffset > 0
-            && !topic.Consumers.ContainsKey(name);
-        if (isValid)
-        {
-            AddConsumer(topic, name, consumer);
-        }
-
-        return isValid;
     }
 
     private bool TryLoadSkippedOffset(Topic topic, ref ByteReader fields)

@@ -35,6 +35,20 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
 
     public long TotalSizeBytes => _quotas.GetUsage(QuotaResource.Messages).MemoryBytes;
 
+    /// <summary>The topics, in the ordinal order of their names.</summary>
+    public IEnumerable<Topic> All => _topics.EnumerateAfter("");
+
+    private ConsumerTable Consumers => field ??= new ConsumerTable(services, this);
+
+    public Topic? FindTopic(string name) => _topics.TryGet(name, out var topic) ? topic : null;
+
+    /// <summary>Publishes messages as a part of another command.</summary>
+    public CommandResult Publish(PublishCommand command, CommandContext context)
+    {
+        _contentHash.Work.CountBytes(command.PayloadSizeBytes);
+        return Publish(Encoding.ASCII.GetBytes(command.TopicName), PublishFields.Of(command), context);
+    }
+
     public override void RemoveExpired(CommandContext context)
     {
         for (
@@ -57,12 +71,12 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         registry.AddCommand(UpdateRetentionCommand.Definition, UpdateRetention);
         registry.AddCommand(RemoveTopicCommand.Definition, Remove);
         registry.AddCommand(TrimTopicCommand.Definition, Trim);
-        registry.AddCommand(SetConsumerOffsetCommand.Definition, SetConsumerOffset);
         registry.AddCommand(SkipMessageCommand.Definition, SkipMessage);
         registry.AddCommand(CheckpointPartCommand.Definition, AddCheckpointPart);
         registry.AddCommand(SealCheckpointCommand.Definition, SealCheckpoint);
-        registry.AddResults(PublishedOffsets.Definition, NextTopicOffset.Definition, ConfiguredTopic.Definition);
+        registry.AddResults(PublishedOffsets.Definition, NearestOffset.Definition, ConfiguredTopic.Definition);
         registry.AddView<ITopicsView>(this);
+        Consumers.Register(registry);
     }
 
     /// <summary>
@@ -73,16 +87,15 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         // Each new topic ID needs a log position that no command uses. A restore leaves a range of positions unused,
         // just below the restored cluster's first position. Take one position per topic from that range.
         var position = context.LogPosition - (ulong)Count;
-        foreach (var topic in _topics.EnumerateAfter(""))
+        var restoredTopics = new Dictionary<TopicReference, TopicReference>();
+        foreach (var topic in All)
         {
-            _contentHash.ReplaceRecordAndUpdateHash(
-                ref topic.Row,
-                topic.Row with
-                {
-                    Id = TopicIds.Create(position++, context.WallClockMs),
-                }
-            );
+            var id = TopicIds.Create(position++, context.WallClockMs);
+            restoredTopics.Add(topic.Reference, topic.Reference with { Id = id });
+            _contentHash.ReplaceRecordAndUpdateHash(ref topic.Row, topic.Row with { Id = id });
         }
+
+        Consumers.OnRestore(restoredTopics, context);
     }
 
     /// <summary>
@@ -101,15 +114,19 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         return _topics.TryGet(name, out topic) && (topicId == 0 || topicId == topic.Row.Id);
     }
 
-    /// <summary>
-    /// Appends messages to a topic, or returns the stored result if the idempotency key was used before.
-    /// </summary>
     private CommandResult Publish(in EncodedCommand command, CommandContext context)
     {
         var reader = new ByteReader(command.Fields);
-        var request = PublishFields.Read(ref reader);
-        var fingerprint = request.IdempotencyKey.IsEmpty ? 0 : Hash64.Compute(request.FingerprintedFields);
-        var topic = _topics.Find(command.TargetName);
+        return Publish(command.TargetName, PublishFields.Read(ref reader), context);
+    }
+
+    /// <summary>
+    /// Appends messages to a topic, or returns the stored result if the idempotency key was used before.
+    /// </summary>
+    private CommandResult Publish(ReadOnlySpan<byte> name, in PublishFields request, CommandContext context)
+    {
+        var fingerprint = request.IdempotencyKey.IsEmpty ? 0 : request.ComputeFingerprint();
+        var topic = _topics.Find(name);
         var key = KeyDigest.Of(request.IdempotencyKey);
         if (topic?.IdempotencyKeys is { } keys && keys.TryFind(key, context.ClusterTimeMs, out var keyRecord))
         {
@@ -129,11 +146,11 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         var first = topic?.Messages.NextOffset ?? 1;
         if (request.ExpectedOffset != 0 && request.ExpectedOffset != first)
         {
-            return CommandResult.FromStatus(CommandStatus.OffsetMismatch, new NextTopicOffset(first));
+            return CommandResult.FromStatus(CommandStatus.OffsetMismatch, new NearestOffset(first));
         }
 
         var keyUsage = key is null ? default : MemoryFootprint.ForIdempotencyKeys(1);
-        var topicUsage = topic is null ? TopicFootprint.ForTopic(command.TargetName.Length) : default;
+        var topicUsage = topic is null ? TopicFootprint.ForTopic(name.Length) : default;
 
         // Check the maximum counts first. The memory is checked together with the messages, because trimming frees it.
         var quotaResult = _quotas.CheckQuota(QuotaResource.Keys, context.User, keyUsage with { MemoryBytes = 0 })
@@ -144,7 +161,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
             return rejection;
         }
 
-        topic ??= AddNewTopic(Encoding.ASCII.GetString(command.TargetName), retention: default, context);
+        topic ??= AddNewTopic(Encoding.ASCII.GetString(name), retention: default, context);
         AppendMessages(topic, request, context);
         var excess = CountMessagesExceedingRetention(topic, 0, 0, context.ClusterTimeMs);
         if (excess > 0 || topic.Messages.Count == request.MessageCount)
@@ -168,7 +185,6 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         var bytesBefore = topic.Messages.SizeBytes;
         for (var remaining = request.MessageCount; remaining > 0; remaining--)
         {
-            PublishFields.ReadMessage(ref reader, out var type, out var data);
             _scratch.Clear();
             StoredMessage.WriteRecord(
                 _scratch,
@@ -176,8 +192,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
                 context.WallClockMs,
                 context.ClusterTimeMs,
                 context.OwnerUserId,
-                type,
-                data
+                MessageFields.Read(ref reader)
             );
             var summary = StoredMessage.Summarize(_scratch.WrittenSpan, topic.HashSeed, context.OwnerUserId);
             AddToContentHash(topic, summary.HashSum);
@@ -312,74 +327,13 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         var messages = topic.Messages;
         if (request.BeforeOffset > messages.NextOffset)
         {
-            return CommandResult.FromStatus(CommandStatus.OffsetBeyondEnd, new NextTopicOffset(messages.NextOffset));
+            return CommandResult.FromStatus(CommandStatus.OffsetBeyondEnd, new NearestOffset(messages.NextOffset));
         }
 
         // A replica rebuilds its state from a checkpoint and all later messages, so those messages must not be trimmed.
         var lastOffsetToTrim = Math.Min(request.BeforeOffset - 1, topic.MaxTrimmableOffset);
         TrimMessages(topic, (int)Math.Max(0, lastOffsetToTrim - messages.FirstOffset + 1));
         return CommandResult.Ok();
-    }
-
-    /// <summary>
-    /// Stores a consumer's offset, and creates the consumer if necessary. An offset of 0 removes the consumer.
-    /// </summary>
-    private CommandResult SetConsumerOffset(SetConsumerOffsetCommand request, CommandContext context)
-    {
-        if (!TryFindTopic(request.TopicName, request.TopicId, out var topic, out var notFound))
-        {
-            return notFound;
-        }
-
-        if (request.NextOffset > topic.Messages.NextOffset)
-        {
-            return CommandResult.FromStatus(
-                CommandStatus.OffsetBeyondEnd,
-                new NextTopicOffset(topic.Messages.NextOffset)
-            );
-        }
-
-        var name = request.ConsumerName;
-        if (!topic.Consumers.TryGetValue(name, out var consumer))
-        {
-            if (request.NextOffset == 0)
-            {
-                return CommandResult.FromStatus(CommandStatus.ConsumerNotFound);
-            }
-
-            if (
-                _quotas.CheckQuota(QuotaResource.Consumers, context.User, TopicFootprint.ForConsumer(name.Length)) is
-                { } rejection
-            )
-            {
-                return rejection;
-            }
-
-            AddConsumer(topic, name, new ConsumerState(request.NextOffset, context.OwnerUserId));
-            return CommandResult.Ok();
-        }
-
-        if (!request.AllowRewind && request.NextOffset <= consumer.NextOffset && request.NextOffset > 0)
-        {
-            return CommandResult.Ok(); // Ignore a late or repeated acknowledgment.
-        }
-
-        topic.Consumers.Remove(name);
-        RemoveFromContentHash(topic, ComputeRecordHash(topic, name, consumer));
-        _quotas.SubtractUsage(QuotaResource.Consumers, consumer.OwnerUserId, TopicFootprint.ForConsumer(name.Length));
-        if (request.NextOffset > 0)
-        {
-            AddConsumer(topic, name, consumer with { NextOffset = request.NextOffset });
-        }
-
-        return CommandResult.Ok();
-    }
-
-    private void AddConsumer(Topic topic, string name, ConsumerState consumer)
-    {
-        topic.Consumers.Add(name, consumer);
-        AddToContentHash(topic, ComputeRecordHash(topic, name, consumer));
-        _quotas.AddUsage(QuotaResource.Consumers, consumer.OwnerUserId, TopicFootprint.ForConsumer(name.Length));
     }
 
     private CommandResult SkipMessage(SkipMessageCommand request, CommandContext context)
@@ -621,7 +575,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         CommandContext context
     )
     {
-        var bytes = otherBytes + request.Payload.Length + (request.MessageCount * StoredMessage.MaxHeaderBytes);
+        var bytes = otherBytes + request.Payload.Length + (request.MessageCount * StoredMessage.MaxPrefixBytes);
         if (topic is null)
         {
             return TrimToFitQuota(topic, bytes, bytes, context);
@@ -835,13 +789,13 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         return topic;
     }
 
-    private void AddToContentHash(Topic topic, ulong hashSum)
+    public void AddToContentHash(Topic topic, ulong hashSum)
     {
         _contentHash.Add(hashSum);
         topic.RecordHashSum += hashSum;
     }
 
-    private void RemoveFromContentHash(Topic topic, ulong hashSum)
+    public void RemoveFromContentHash(Topic topic, ulong hashSum)
     {
         _contentHash.Remove(hashSum);
         topic.RecordHashSum -= hashSum;
@@ -884,12 +838,6 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         {
             Replay = ReplaySource.IdempotencyKey,
         };
-    }
-
-    private ulong ComputeRecordHash(Topic topic, string name, ConsumerState consumer)
-    {
-        TopicsSnapshotPart.WriteConsumer(_scratch, name, consumer);
-        return IncrementalStateHash.ComputeRecordHash(_scratch.WrittenSpan, topic.HashSeed);
     }
 
     private ulong ComputeRecordHash(Topic topic, long skipped, ulong owner)

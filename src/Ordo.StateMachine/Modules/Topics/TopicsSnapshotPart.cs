@@ -20,9 +20,9 @@ internal sealed class TopicsSnapshotPart(List<TopicsSnapshotPart.TopicSnapshotEn
             writer.WriteRecord(row.Topic);
             row.Messages.WriteTo(writer, row.HashSeed);
             row.IdempotencyKeys.WriteTo(writer, row.HashSeed);
-            foreach (var (name, consumer) in row.Consumers)
+            foreach (var consumer in row.Consumers)
             {
-                WriteConsumer(_scratch, name, consumer);
+                consumer.WriteRecord(_scratch);
                 writer.WriteRecord(_scratch.WrittenSpan, row.HashSeed);
             }
 
@@ -37,15 +37,6 @@ internal sealed class TopicsSnapshotPart(List<TopicsSnapshotPart.TopicSnapshotEn
                 WriteCheckpoint(writer, row.HashSeed, checkpoint, parts);
             }
         }
-    }
-
-    public static void WriteConsumer(ByteWriter writer, string name, ConsumerState consumer)
-    {
-        writer.Clear();
-        writer.WriteByte((byte)TopicRecordKind.Consumer);
-        writer.WriteString(name);
-        writer.WriteUInt64((ulong)consumer.NextOffset);
-        writer.WriteVarUInt64(consumer.OwnerUserId);
     }
 
     public static void WriteSkippedOffset(ByteWriter writer, long offset, ulong owner)
@@ -90,7 +81,7 @@ internal sealed class TopicsSnapshotPart(List<TopicsSnapshotPart.TopicSnapshotEn
         ulong HashSeed,
         RecordLog.RecordLogSnapshot Messages,
         IdempotencyKeyTable.Snapshot IdempotencyKeys,
-        KeyValuePair<string, ConsumerState>[] Consumers,
+        ConsumerState[] Consumers,
         KeyValuePair<long, ulong>[] OwnersBySkippedOffset,
         (Checkpoint, byte[][])[] Checkpoints
     )
@@ -101,7 +92,7 @@ internal sealed class TopicsSnapshotPart(List<TopicsSnapshotPart.TopicSnapshotEn
                 topic.HashSeed,
                 topic.Messages.CaptureSnapshot(),
                 topic.IdempotencyKeys?.CaptureSnapshot() ?? default,
-                [.. topic.Consumers],
+                [.. topic.Consumers.Values],
                 [.. topic.OwnersBySkippedOffset],
                 [
                     .. topic

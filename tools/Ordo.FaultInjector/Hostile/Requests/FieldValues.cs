@@ -62,7 +62,7 @@ internal sealed class FieldValues(Scene scene, string role, string target, Mutat
     public string? GetText(string field) =>
         field switch
         {
-            "name" or "topic" or "reader" or "user" => Vary(BaseName + _nameSuffix),
+            "name" or "topic" or "user" => Vary(BaseName + _nameSuffix),
             "path" => NextPath(),
             "prefix" => "own",
             "consumer" or "key" when ContainsAny(target, field) => Vary(BaseName),

@@ -1,7 +1,7 @@
 import { get, segment, send } from '../api.js';
 import { Card, Page, badge, button, empty, facts, html, loaded, table } from '../components.js';
 import { openDialog } from '../dialog.js';
-import { formatCount } from '../format.js';
+import { formatCount, formatTime } from '../format.js';
 import { NameList } from '../name-list.js';
 import { useQuery } from '../query.js';
 import { link } from '../router.js';
@@ -11,10 +11,17 @@ const timeLeft = ({ remainingMs }) => `${formatCount(Math.ceil(remainingMs / 100
 const revokeButton = (name, { lease }) =>
   button('Revoke lease', () => revokeLease(name, lease), { subject: lease, style: 'danger' });
 
+function firstHolder({ holder, reservedUntil }) {
+  if (holder) {
+    return holder.value || `lease ${holder.lease}`;
+  }
+  return reservedUntil ? badge(`reserved until ${formatTime(reservedUntil)}`) : badge('revoked', 'warning');
+}
+
 export function Locks(props) {
   const whenEmpty = empty('No lock is in use. Run a command under a lock:', 'ordo lock nightly -- sleep 60');
   const columns = [
-    ['First holder', ({ holder }) => (holder ? holder.value || `lease ${holder.lease}` : badge('revoked', 'warning'))],
+    ['First holder', firstHolder],
     ['Time left', ({ holder }) => holder && timeLeft(holder), 'number'],
     ['Holders', lock => `${lock.holderCount} of ${lock.limit}`, 'number'],
     ['Waiters', lock => formatCount(lock.waiterCount), 'number'],
@@ -50,7 +57,11 @@ export function Lock({ name, permissions }) {
     <//>
   `;
   const render = lock => (lock.limit > 0 ? renderInUse(lock) : empty('This lock is not in use.'));
-  return html`<${Page} title=${name} parents=${[['Locks', link(['locks'])]]}>${loaded(result, render)}<//>`;
+  const mayFree = result.data?.reservationCount > 0 && permissions.has('admin', name);
+  const actions = mayFree && button('Delete reservations', () => deleteReservations(name), { style: 'danger' });
+  return html`
+    <${Page} title=${name} parents=${[['Locks', link(['locks'])]]} actions=${actions}>${loaded(result, render)}<//>
+  `;
 }
 
 const summary = lock =>
@@ -58,6 +69,8 @@ const summary = lock =>
     Holders: `${lock.holderCount} of ${lock.limit}`,
     Waiters: formatCount(lock.waiterCount),
     'Revoked holders': lock.revokedHolderCount > 0 && `${lock.revokedHolderCount}, until their TTL has passed`,
+    Reservations: lock.reservationCount > 0 && formatCount(lock.reservationCount),
+    'Reserved until': formatTime(lock.reservedUntil),
   });
 
 function revokeLease(name, lease) {
@@ -71,6 +84,19 @@ function revokeLease(name, lease) {
     run: async () => {
       await send('POST', `v1/leases/${segment(lease)}/revoke`);
       return `Revoked lease ${lease}.`;
+    },
+  });
+}
+
+function deleteReservations(name) {
+  openDialog({
+    title: `Delete the reservations of ${name}`,
+    description: 'Former holders no longer keep the lock taken, so a job that has just run can run again.',
+    confirmText: name,
+    submitText: 'Delete',
+    run: async () => {
+      await send('DELETE', `v1/locks/${segment(name)}/reservations`);
+      return `Deleted the reservations of ${name}.`;
     },
   });
 }

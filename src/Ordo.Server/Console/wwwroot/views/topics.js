@@ -1,31 +1,18 @@
 import { useRef, useState } from 'preact/hooks';
 import { get, segment, send } from '../api.js';
-import {
-  Card,
-  Page,
-  badge,
-  button,
-  empty,
-  facts,
-  html,
-  linkButton,
-  loaded,
-  pageSize,
-  pager,
-  table,
-} from '../components.js';
+import { Card, Page, badge, button, empty, facts, html, linkButton, loaded, table } from '../components.js';
 import { openDialog } from '../dialog.js';
 import { formatBytes, formatCount, formatDuration, formatTime, plural, randomHex } from '../format.js';
 import { NameList } from '../name-list.js';
 import { useQuery } from '../query.js';
 import { link, linkWith } from '../router.js';
+import { Consumers } from './consumers.js';
 
 const messagesPerPage = 20;
 const previewLength = 300;
 
 const topicPath = name => `v1/topics/${segment(name)}`;
 const messageCount = topic => topic.last - topic.first + 1;
-const lagOf = (topic, next) => topic.last + 1 - next;
 
 function retention({ limits: { maxMessages, maxBytes, maxAgeMs, onlyCovered } }) {
   const limits = [
@@ -46,7 +33,7 @@ export function Topics(props) {
     ['Retention', retention],
     ['Messages', topic => formatCount(messageCount(topic)), 'number'],
     ['Size', topic => formatBytes(topic.bytes), 'number'],
-    ['Consumers', topic => formatCount(Object.keys(topic.readers).length), 'number'],
+    ['Consumers', topic => formatCount(topic.consumerCount), 'number'],
   ];
   return html`
     <${Page} title="Topics" actions=${actions}>
@@ -61,7 +48,7 @@ export function Topic({ name, query, permissions }) {
   const upTo = parseInt(query.upTo) || null;
   const render = topic => html`
     <${Card}>${summary(topic)}<//>
-    <${Card} title="Consumers">${consumers(topic, query.after, permissions)}<//>
+    <${Consumers} topic=${topic} after=${query.after} permissions=${permissions} />
     <${Messages} key=${topic.id} topic=${topic} upTo=${upTo} maySkip=${permissions.has('admin', name)} />
   `;
   return html`
@@ -78,29 +65,6 @@ const summary = topic =>
     'Newest checkpoint': topic.checkpoint ? `at offset ${topic.checkpoint}` : 'none',
   });
 
-function consumers(topic, after = '', permissions) {
-  const names = Object.keys(topic.readers).sort();
-  if (names.length === 0) {
-    return empty('No consumer has stored a cursor yet.', `ordo topic read ${topic.name} --consumer mailer`);
-  }
-  const mayMove = name => permissions.has('write', `${topic.name}/${name}`);
-  const remaining = names.filter(name => name > after);
-  const nextOffset = next => (next < topic.first ? html`<span>${badge('trimmed', 'warning')} ${next}</span>` : next);
-  return [
-    table(remaining.slice(0, pageSize), name => name, [
-      ['Name', name => name],
-      ['Next offset', name => nextOffset(topic.readers[name]), 'number'],
-      ['Lag', name => formatCount(lagOf(topic, topic.readers[name])), 'number'],
-      names.some(mayMove) && [
-        'Actions',
-        name => mayMove(name) && button('Move cursor', () => moveCursor(topic, name), { subject: name }),
-        'buttons',
-      ],
-    ]),
-    pager(after, remaining.length > pageSize && remaining[pageSize - 1]),
-  ];
-}
-
 /** Shows the messages up to an offset, or follows the end of the topic if `upTo` is null. */
 function Messages({ topic, upTo, maySkip }) {
   // Pausing keeps the messages that are shown, even after retention has removed them from the topic.
@@ -115,6 +79,7 @@ function Messages({ topic, upTo, maySkip }) {
     !upTo && !result.error && badge('live', 'good'),
     upTo ? linkButton('Follow', linkWith({ upTo: '' })) : newest && linkButton('Pause', linkWith({ upTo: newest })),
     button('Go to offset', () => goToOffset(topic)),
+    button('Go to time', () => goToTime(topic)),
   ];
   const skipButton = message =>
     !message.skipped &&
@@ -166,7 +131,7 @@ async function loadMessages(name, upTo, known = [], signal) {
   return messages;
 }
 
-function Content({ data, base64, skipped }) {
+function Content({ data, base64, skipped, headers = {} }) {
   const [isExpanded, setExpanded] = useState(false);
   const text = data ?? base64;
   const isCut = !isExpanded && text.length > previewLength;
@@ -175,6 +140,7 @@ function Content({ data, base64, skipped }) {
       ${skipped && badge('skipped', 'warning')}
       ${base64 !== undefined && badge('Base64')} <code>${isCut ? `${text.slice(0, previewLength)}… ` : text}</code>
       ${isCut && button('Show all', () => setExpanded(true))}
+      ${Object.entries(headers).map(([name, value]) => html`<div class="muted">${name}: ${value}</div>`)}
     </div>
   `;
 }
@@ -191,6 +157,28 @@ function goToOffset({ first, last }) {
   });
 }
 
+function goToTime({ name }) {
+  openDialog({
+    title: 'Go to a time',
+    fields: { time: { label: 'Time', value: formatTime(Date.now()), required: true, hint: 'In your time zone.' } },
+    submitText: 'Show',
+    run: async ({ time = '' }) => {
+      const since = new Date(time.replace(' ', 'T')).toJSON();
+      if (!since) {
+        throw new Error(`Invalid time '${time}'. Use a time such as 2026-12-31 08:00.`);
+      }
+      const [first] = (await get(`${topicPath(name)}/messages`, { since, limit: 1 })).messages;
+      if (!first) {
+        throw new Error(`No message was published since ${time}.`);
+      }
+      location.assign(linkWith({ upTo: first.offset }));
+      return `The first message since ${time} has offset ${first.offset}.`;
+    },
+  });
+}
+
+const encodeHeaders = pairs => encodeURI(pairs.replaceAll(/ *, */g, ','));
+
 function publish(defaultName, { mayCreate = false } = {}) {
   // With the same key, submitting again after a lost response does not publish a second message.
   const key = `console-${randomHex(16)}`;
@@ -200,29 +188,14 @@ function publish(defaultName, { mayCreate = false } = {}) {
       name: { label: 'Topic name', value: defaultName, required: true },
       type: { label: 'Content type', value: 'text/plain', required: true },
       body: { label: 'Message', type: 'textarea' },
+      pairs: { label: 'Headers', hint: 'For example: tenant=acme, reason=retry' },
       create: { label: 'Create the topic if it does not exist', type: 'checkbox', value: mayCreate },
     },
     submitText: 'Publish',
-    run: async ({ name = '', type = '', body, create }) => {
-      const headers = { 'Content-Type': type, 'Idempotency-Key': key };
+    run: async ({ name = '', type = '', body, pairs = '', create }) => {
+      const headers = { 'Content-Type': type, 'Idempotency-Key': key, 'Ordo-Headers': encodeHeaders(pairs) };
       const { offset } = await send('POST', `${topicPath(name)}/messages`, { headers, body, query: { create } });
       return `Published to ${name} at offset ${offset}.`;
-    },
-  });
-}
-
-function moveCursor({ name, first, last, readers }, consumer) {
-  const hint = `${first} is the oldest message, and ${last + 1} is the next new one.`;
-  openDialog({
-    title: `Move the cursor of ${consumer}`,
-    description:
-      'The consumer will miss or repeat messages. Stop it first, because it reads its cursor when it starts.',
-    fields: { next: { label: 'Next offset', type: 'integer', value: readers[consumer], required: true, hint } },
-    confirmText: consumer,
-    submitText: 'Move',
-    run: async json => {
-      await send('PUT', `${topicPath(name)}/readers/${segment(consumer)}`, { json });
-      return `${consumer} continues at offset ${json.next}.`;
     },
   });
 }

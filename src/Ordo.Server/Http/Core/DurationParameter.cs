@@ -1,7 +1,7 @@
 namespace Ordo.Server.Http;
 
-/// <summary>Parses the query parameter <c>wait</c>, which is a whole number followed by a unit.</summary>
-internal static class WaitParameter
+/// <summary>Parses a query parameter such as <c>wait</c>, which is a whole number followed by a unit.</summary>
+internal static class DurationParameter
 {
     private const int MinuteMs = 60_000;
 
@@ -11,11 +11,12 @@ internal static class WaitParameter
         ("s", 1000),
         ("m", MinuteMs),
         ("h", 60 * MinuteMs),
+        ("d", 24 * 60 * MinuteMs),
     ];
 
     /// <summary>Returns the time in milliseconds, or 0 if the request does not have the parameter.</summary>
     /// <exception cref="BindingException">The text is malformed, or the time exceeds the maximum.</exception>
-    public static long ParseMs(string? text, long maxMs)
+    public static long ParseMs(string? text, long maxMs, string name = "wait")
     {
         if (text is null)
         {
@@ -23,12 +24,13 @@ internal static class WaitParameter
         }
 
         var (suffix, unitMs) = Array.Find(Units, unit => text.EndsWith(unit.Suffix, StringComparison.Ordinal));
+        var maxUnit = Array.FindLast(Units, unit => maxMs % unit.Ms == 0);
         return unitMs > 0 && ValueRule.TryParseNumber(text[..^suffix.Length], out var count) && count <= maxMs / unitMs
             ? count * unitMs
             : throw BindingException.InvalidValue(
-                "wait",
+                name,
                 text,
-                $"a time such as 500ms, 30s or 2m, up to {maxMs / MinuteMs}m"
+                $"a time such as 500ms, 30s or 2m, up to {maxMs / maxUnit.Ms}{maxUnit.Suffix}"
             );
     }
 }

@@ -1,0 +1,94 @@
+using System.Runtime.CompilerServices;
+
+namespace Ordo.Client;
+
+/// <summary>Implements <see cref="ITopicConsumer.ReadAsync"/> by fetching and acknowledging pages.</summary>
+internal sealed class AcknowledgingReader(OrdoClient client, ITopic topic, ITopicConsumer consumer)
+{
+    private static readonly TimeSpan FetchWait = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan AcknowledgeInterval = TimeSpan.FromSeconds(1);
+
+    private TimeSpan Now => client.Settings.ElapsedSinceCreation;
+
+    public async IAsyncEnumerable<TopicMessage> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken)
+    {
+        if (await consumer.GetAsync(cancellationToken).ConfigureAwait(false) is null)
+        {
+            await ConsumerCreation
+                .CreateWhenTopicExistsAsync(topic, consumer.Name, TopicStart.Oldest, cancellationToken)
+                .ConfigureAwait(false);
+        }
+
+        // The ack ID of what the caller has processed, until it is acknowledged.
+        string? processed = null;
+        try
+        {
+            while (true)
+            {
+                var page = await RetryAsync(FetchAsync, cancellationToken).ConfigureAwait(false);
+                var acknowledgeAt = Now + AcknowledgeInterval;
+                processed = page.Messages.Count == 0 ? page.AckId : null;
+
+                // A slow caller gets only a part of the page. The next fetch then also shows a move or a replay.
+                foreach (var message in page.Messages.TakeWhile(_ => Now < acknowledgeAt))
+                {
+                    yield return message;
+                    processed = message.AckId;
+                    cancellationToken.ThrowIfCancellationRequested();
+                }
+
+                if (processed is { } ackId)
+                {
+                    await RetryAsync(token => TryAcknowledgeAsync(ackId, token), cancellationToken)
+                        .ConfigureAwait(false);
+                    processed = null;
+                }
+            }
+        }
+        finally
+        {
+            if (processed is not null)
+            {
+                // The read is already ending, and a failure here must not hide the reason.
+                Task last = TryAcknowledgeAsync(processed, CancellationToken.None);
+                await last.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+    }
+
+    private Task<ConsumerMessagePage> FetchAsync(CancellationToken cancellationToken) =>
+        consumer.FetchAsync(wait: FetchWait, cancellationToken: cancellationToken);
+
+    /// <summary>Returns false if the consumer was moved. The next fetch then continues at its new position.</summary>
+    private async Task<bool> TryAcknowledgeAsync(string ackId, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await consumer.AcknowledgeAsync(ackId, cancellationToken).ConfigureAwait(false);
+            return true;
+        }
+        catch (OrdoRejectedException rejection) when (rejection.ErrorCode == OrdoErrorCode.ConsumerMoved)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Repeats a call until the cluster is available again.</summary>
+    private async Task<T> RetryAsync<T>(Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken)
+    {
+        for (var failureCount = 0; ; failureCount++)
+        {
+            try
+            {
+                return await call(cancellationToken).ConfigureAwait(false);
+            }
+            catch (OrdoException failure)
+                when (failure is OrdoUnavailableException or OrdoOutcomeUnknownException
+                    && client.ConnectionManager.PermanentError is null
+                )
+            {
+                await client.UnaryInvoker.DelayBeforeRetryAsync(failureCount, cancellationToken).ConfigureAwait(false);
+            }
+        }
+    }
+}

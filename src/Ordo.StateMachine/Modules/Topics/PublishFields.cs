@@ -1,0 +1,120 @@
+using System;
+using System.Text;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>
+/// The fields of a <see cref="PublishCommand"/>, read directly from the encoded bytes without allocating.
+/// </summary>
+internal readonly ref struct PublishFields
+{
+    /// <summary>The offset that the first message must get, or 0 for any.</summary>
+    public long ExpectedOffset { get; private init; }
+
+    public bool CreateIfMissing { get; private init; }
+
+    /// <summary>The idempotency key of the request, or empty if the request has none.</summary>
+    public ReadOnlySpan<byte> IdempotencyKey { get; private init; }
+
+    public int MessageCount { get; private init; }
+
+    /// <summary>The encoded messages. Read them with <see cref="MessageFields.Read"/>.</summary>
+    public ReadOnlySpan<byte> Payload { get; private init; }
+
+    public static PublishFields Read(scoped ref ByteReader reader) =>
+        new()
+        {
+            ExpectedOffset = (long)reader.ReadVarUInt64(),
+            CreateIfMissing = reader.ReadBool(),
+            IdempotencyKey = reader.ReadLengthPrefixedBytes(),
+            MessageCount = reader.ReadBoundedVarInt32(TopicRules.MaxMessagesPerPublish),
+            Payload = reader.ReadBytes(reader.RemainingBytes),
+        };
+
+    public static PublishFields Of(PublishCommand command)
+    {
+        var writer = new ByteWriter();
+        command.WriteFields(writer);
+        var reader = new ByteReader(writer.WrittenSpan);
+        return Read(ref reader);
+    }
+
+    public static bool IsValid(ReadOnlySpan<byte> name, ReadOnlySpan<byte> fields)
+    {
+        var reader = new ByteReader(fields);
+        var request = Read(ref reader);
+        var messages = new ByteReader(request.Payload);
+        for (var remaining = request.MessageCount; remaining > 0; remaining--)
+        {
+            if (!MessageFields.Read(ref messages).IsValid)
+            {
+                return false;
+            }
+        }
+
+        return reader.IsFullyConsumed
+            && messages.IsFullyConsumed
+            && ResourceNameRules.IsValid(name)
+            && request is { ExpectedOffset: >= 0, MessageCount: > 0 }
+            && (request.IdempotencyKey.IsEmpty || IdempotencyKeyRules.IsValid(request.IdempotencyKey));
+    }
+
+    /// <summary>Hashes the fields that a retry with the same idempotency key must repeat.</summary>
+    public ulong ComputeFingerprint()
+    {
+        var fingerprint = ((ulong)MessageCount << 1) | (CreateIfMissing ? 1UL : 0);
+        for (var reader = new ByteReader(Payload); reader.RemainingBytes > 0; )
+        {
+            var message = MessageFields.Read(ref reader);
+            fingerprint = Hash64.Compute(message.ContentType, fingerprint);
+            fingerprint = MessageHeaders.AddToFingerprint(message.Headers, fingerprint);
+            fingerprint = Hash64.Compute(message.Data, fingerprint);
+        }
+
+        return fingerprint;
+    }
+
+    public PublishCommand ToCommand(string name)
+    {
+        var messages = new MessageContent[MessageCount];
+        var reader = new ByteReader(Payload);
+        for (var index = 0; index < messages.Length; index++)
+        {
+            messages[index] = MessageFields.Read(ref reader).ToContent();
+        }
+
+        var key = IdempotencyKey.IsEmpty ? null : Encoding.ASCII.GetString(IdempotencyKey);
+        return new PublishCommand(name, messages, CreateIfMissing, key, ExpectedOffset == 0 ? null : ExpectedOffset);
+    }
+}
+
+/// <summary>One encoded message of a <see cref="PublishCommand"/>.</summary>
+internal readonly ref struct MessageFields
+{
+    public ReadOnlySpan<byte> ContentType { get; private init; }
+
+    public ReadOnlySpan<byte> Headers { get; private init; }
+
+    public ReadOnlySpan<byte> Data { get; private init; }
+
+    public bool IsValid =>
+        TopicRules.IsValidContentType(ContentType)
+        && MessageHeaders.MeasureEncoded(Headers) <= MessageHeaders.MaxBytes
+        && Data.Length <= TopicRules.MaxMessageBytes;
+
+    public static MessageFields Read(scoped ref ByteReader reader) =>
+        new()
+        {
+            ContentType = reader.ReadLengthPrefixedBytes(),
+            Headers = reader.ReadLengthPrefixedBytes(),
+            Data = reader.ReadLengthPrefixedBytes(),
+        };
+
+    public MessageContent ToContent() =>
+        new(
+            Data.ToArray(),
+            Encoding.ASCII.GetString(ContentType),
+            Headers.IsEmpty ? null : MessageHeaders.Decode(Headers)
+        );
+}

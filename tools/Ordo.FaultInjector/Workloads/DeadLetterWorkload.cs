@@ -1,0 +1,75 @@
+using Ordo.Client;
+
+namespace Ordo.FaultInjector;
+
+/// <summary>
+/// Consumes a topic from the position that the cluster stores, dead-letters some messages, and replays them. In the
+/// end, it must have processed every message exactly once, because its client retries each write until it is answered.
+/// </summary>
+internal sealed class DeadLetterWorkload(WorkloadClient client, Counter topic)
+{
+    private readonly List<Delivery> _processed = [];
+
+    public async Task RunAsync()
+    {
+        await using var api = new DotNetApi(client.Cluster, client.Cluster.Application);
+        var consumer = api.Client.GetTopic(topic.Name).GetConsumer(client.Name);
+        await consumer.CreateAsync();
+        double completeAsOf = 0;
+        await client.RepeatAsync(async () =>
+        {
+            completeAsOf = client.History.Now;
+            await CatchUpAsync(consumer);
+            return true;
+        });
+
+        // Replayed messages arrive late. Once sorted, a lost or repeated one breaks the consecutive offsets.
+        var deliveries = _processed.OrderBy(delivery => delivery.Offset).ToList();
+        client.History.Add(new ConsumerLog(client.Name, topic.Name, deliveries, completeAsOf));
+    }
+
+    /// <summary>Processes the messages that exist now, including those that first become dead letters.</summary>
+    private async Task CatchUpAsync(ITopicConsumer consumer)
+    {
+        var page = await FetchAsync();
+        var endOffset = page.Consumer.NextOffset + page.Consumer.Lag;
+        if (page.Messages is [var first, ..])
+        {
+            // All workloads share the dead-letter topic, so each replay must pass over the letters of the others.
+            await consumer.DeadLetterAsync(first.AckId, $"{topic.Name}.failed", attempts: 1, "Failed on purpose.");
+            await client.Set.PauseAsync();
+            await consumer.ReplayAsync();
+            page = await FetchAsync();
+        }
+
+        while (page.Consumer.IsReplaying || page.Consumer.NextOffset < endOffset)
+        {
+            if (!page.Consumer.IsReplaying && Random.Shared.OneIn(5))
+            {
+                await MoveBeforeAcknowledgingAsync(consumer, page);
+            }
+            else
+            {
+                _processed.AddRange(page.Messages.Select(message => new Delivery(message.Offset, message.Text)));
+                await consumer.AcknowledgeAsync(page.AckId!);
+            }
+
+            page = await FetchAsync();
+        }
+
+        Task<ConsumerMessagePage> FetchAsync() => consumer.FetchAsync(cancellationToken: client.Set.Aborted);
+    }
+
+    /// <summary>If this acknowledgment took effect, the page would be missing from the processed messages.</summary>
+    private async Task MoveBeforeAcknowledgingAsync(ITopicConsumer consumer, ConsumerMessagePage page)
+    {
+        await consumer.UpdateAsync(page.Consumer.NextOffset);
+        await client.TryAsync(AcknowledgeAsync, nameof(OrdoErrorCode.ConsumerMoved));
+
+        async Task<bool> AcknowledgeAsync()
+        {
+            await consumer.AcknowledgeAsync(page.AckId!);
+            return true;
+        }
+    }
+}
