@@ -112,7 +112,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: ordo, topic: orders, consumer: billing, severity: ticket }
             exp_annotations:
-              summary: "A consumer in cluster ordo is 15m 0s behind."
+              summary: "Consumer billing of topic orders in cluster ordo is 15m 0s behind."
               action: "Find it with 'ordo consumer list', and see its last error with 'ordo consumer get TOPIC CONSUMER'."
       - { alertname: OrdoConsumerLagging, eval_time: 12m }
       - alertname: OrdoConsumerBlocked
@@ -120,7 +120,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: ordo, topic: orders, consumer: billing, severity: ticket }
             exp_annotations:
-              summary: "A consumer in cluster ordo is blocked by 7 trimmed messages."
+              summary: "Consumer billing of topic orders in cluster ordo is blocked by 7 trimmed messages."
               action: "Find it with 'ordo consumer list'. To accept the loss, run 'ordo consumer update TOPIC CONSUMER --from oldest'."
       - { alertname: OrdoConsumerBlocked, eval_time: 12m }
       - alertname: OrdoConsumerHasDeadLetters
@@ -128,7 +128,7 @@ tests:
         exp_alerts:
           - exp_labels: { job: ordo, topic: orders, consumer: billing, severity: ticket }
             exp_annotations:
-              summary: "A consumer in cluster ordo has 2 dead letters."
+              summary: "Consumer billing of topic orders in cluster ordo has 2 dead letters."
               action: "Find it with 'ordo consumer list', read the errors in the console, and fix the handler. Then run 'ordo consumer replay TOPIC CONSUMER'."
       - { alertname: OrdoConsumerHasDeadLetters, eval_time: 12m }
 

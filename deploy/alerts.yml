@@ -98,7 +98,8 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: >-
-            A consumer in cluster {{ $labels.job }} is {{ $value | humanizeDuration }} behind.
+            Consumer {{ $labels.consumer }} of topic {{ $labels.topic }} in cluster {{ $labels.job }}
+            is {{ $value | humanizeDuration }} behind.
           action: >-
             Find it with 'ordo consumer list', and see its last error with 'ordo consumer get TOPIC CONSUMER'.
 
@@ -108,7 +109,8 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: >-
-            A consumer in cluster {{ $labels.job }} is blocked by {{ $value }} trimmed messages.
+            Consumer {{ $labels.consumer }} of topic {{ $labels.topic }} in cluster {{ $labels.job }}
+            is blocked by {{ $value }} trimmed messages.
           action: >-
             Find it with 'ordo consumer list'.
             To accept the loss, run 'ordo consumer update TOPIC CONSUMER --from oldest'.
@@ -119,7 +121,8 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: >-
-            A consumer in cluster {{ $labels.job }} has {{ $value }} dead letters.
+            Consumer {{ $labels.consumer }} of topic {{ $labels.topic }} in cluster {{ $labels.job }}
+            has {{ $value }} dead letters.
           action: >-
             Find it with 'ordo consumer list', read the errors in the console, and fix the handler.
             Then run 'ordo consumer replay TOPIC CONSUMER'.

@@ -58,7 +58,8 @@ internal static class ConsumerCliCommand
     {
         var command = new CliCommand(
             "get",
-            "Shows a consumer with its lag, its last error and its dead letters.",
+            "Shows a consumer with its lag, its last error and its dead letters. To see the errors of dead letters, "
+                + "read their topic with 'ordo topic read NAME --json'.",
             "ordo consumer get orders billing"
         );
         command.Aliases.Add("show");

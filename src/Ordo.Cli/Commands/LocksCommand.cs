@@ -16,7 +16,7 @@ internal static partial class LocksCommand
         name.Arity = ArgumentArity.ZeroOrOne;
         var deleteReservations = new Option<bool>("--delete-reservations")
         {
-            Description = "First end the reservations that earlier runs have left with --hold-at-least.",
+            Description = "End the reservations that earlier runs have left with --hold-at-least.",
         };
         var command = new CliCommand(
             "locks",
@@ -45,6 +45,8 @@ internal static partial class LocksCommand
                 if (parsed.GetValue(deleteReservations))
                 {
                     await client.Lock(lockName).DeleteReservationsAsync();
+                    parsed.PrintResult($"deleted the reservations of {lockName}");
+                    return;
                 }
 
                 PrintLock(await client.Lock(lockName).GetAsync(), parsed.WantsJson);

@@ -134,10 +134,7 @@ public sealed class LockCommandTests(SharedMember shared)
 
         await using var waiter = cli.StartLocked();
         await cli.WaitForStatesAsync("reserved", "waiting");
-        Assert.Equal(
-            "holding",
-            Assert.Single(await cli.ReadTableAsync("locks", cli.LockName, "--delete-reservations"))[0]
-        );
+        (await cli.RunAsync("locks", cli.LockName, "--delete-reservations")).AssertSuccess();
         await ReadNumberAsync(waiter);
     }
 

@@ -10,6 +10,7 @@ import { Consumers } from './consumers.js';
 
 const messagesPerPage = 20;
 const previewLength = 300;
+const originHeader = 'ordo-dead-letter-topic';
 
 const topicPath = name => `v1/topics/${segment(name)}`;
 const messageCount = topic => topic.last - topic.first + 1;
@@ -83,6 +84,7 @@ function Messages({ topic, upTo, maySkip }) {
   ];
   const skipButton = message =>
     !message.skipped &&
+    !message.headers?.[originHeader] &&
     button('Skip', () => skipMessage(topic, message), { subject: `message ${message.offset}`, style: 'danger' });
   const columns = [
     ['Offset', message => message.offset, 'compact'],
@@ -134,6 +136,7 @@ async function loadMessages(name, upTo, known = [], signal) {
 function Content({ data, base64, skipped, headers = {} }) {
   const [isExpanded, setExpanded] = useState(false);
   const text = data ?? base64;
+  const origin = headers[originHeader];
   const isCut = !isExpanded && text.length > previewLength;
   return html`
     <div>
@@ -141,6 +144,7 @@ function Content({ data, base64, skipped, headers = {} }) {
       ${base64 !== undefined && badge('Base64')} <code>${isCut ? `${text.slice(0, previewLength)}… ` : text}</code>
       ${isCut && button('Show all', () => setExpanded(true))}
       ${Object.entries(headers).map(([name, value]) => html`<div class="muted">${name}: ${value}</div>`)}
+      ${origin && html`<a href=${link(['topics', origin])}>Replay it on the page of ${origin}</a>`}
     </div>
   `;
 }
