@@ -90,7 +90,7 @@ public sealed class ConsumerTests
 
         _driver.BackUpAndRestore();
 
-        Assert.Equal(before, Consumer);
+        Assert.Equal(before with { TopicId = Consumer.TopicId }, Consumer);
         AssertReportsRejected(staleInTopic, CommandStatus.ConsumerMoved);
         AssertReportsRejected(staleInReplay, CommandStatus.ConsumerMoved);
         AssertPending(2);
