@@ -85,7 +85,7 @@ public sealed class ConsoleAccessTests(ChromiumFixture chromium) : ConsoleTest(c
         {
             await shop.GoToAsync(view);
             await shop.ShowsAsync(text);
-            await Expect(shop.Main.GetByRole(AriaRole.Button).Filter(new() { HasNotText = "Go to offset" }))
+            await Expect(shop.Main.GetByRole(AriaRole.Button).Filter(new() { HasNotText = "Go to" }))
                 .ToHaveCountAsync(0);
         }
 
