@@ -26,7 +26,7 @@ public sealed record ConsumerInfo
     /// <summary>Gets the recorded number of attempts to handle the next message.</summary>
     public int Attempts { get; init; }
 
-    /// <summary>Gets why the last attempt failed, or null if there is none or it has not ended.</summary>
+    /// <summary>Gets why the last attempt failed, or null before the first attempt and during a recorded one.</summary>
     public string? Error { get; init; }
 
     /// <summary>Gets the topic of the latest dead letters, or null.</summary>

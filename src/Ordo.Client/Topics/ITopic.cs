@@ -322,7 +322,7 @@ public sealed record TopicMessage(
     /// <summary>Gets the headers. See <see cref="NewMessage.Headers"/>.</summary>
     public IReadOnlyDictionary<string, string> Headers { get; init; } = NoHeaders;
 
-    /// <summary>Gets the publisher's W3C trace context from the headers, or the default if there is none.</summary>
+    /// <summary>Gets the publisher's W3C trace context from the headers, or the default if they lack one.</summary>
     public ActivityContext TraceContext => TraceHeaders.Parse(Headers);
 
     /// <summary>Gets the ID that acknowledges this message. It is empty unless a consumer has fetched it.</summary>

@@ -8,7 +8,7 @@ internal static class TraceHeaders
     private const string Parent = "traceparent";
     private const string State = "tracestate";
 
-    /// <summary>Returns the headers for the current activity, or null if there is none.</summary>
+    /// <summary>Returns the headers for the current activity, or null without a W3C activity.</summary>
     public static Dictionary<string, string>? Capture()
     {
         if (Activity.Current is not { IdFormat: ActivityIdFormat.W3C, Id: { } id } activity)

@@ -12,7 +12,7 @@ namespace Ordo.Server.Http;
 /// <param name="Next">The offset of the next message.</param>
 internal readonly record struct Cursor(ulong TopicId, long Next)
 {
-    public const string CursorOrOffset = "the cursor of an earlier response, or an offset of at least 1";
+    private const string CursorOrOffset = "the cursor of an earlier response, or an offset of at least 1";
 
     /// <param name="name">The name of the parameter or JSON field. Error messages quote this name.</param>
     public static Cursor Parse(string name, string text) =>

@@ -267,12 +267,6 @@ internal static class OpenApiSetup
             return;
         }
 
-        if (member.AttributeProvider.FindAttribute<UnionAttribute>() is { } union)
-        {
-            schema.Type = union.Types;
-            schema.Description = $"Use {union.Allowed}.";
-        }
-
         // A C# default of null means that the JSON omits the field, so remove null from the schema. Fields marked with
         // [WrittenWith] stay nullable, because a response can contain them with the value null.
         if (member.IsOptional() && member.AssociatedParameter!.DefaultValue is null)

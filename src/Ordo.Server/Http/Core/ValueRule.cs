@@ -4,7 +4,6 @@ using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Reflection;
 using System.Text.Json;
-using Microsoft.OpenApi;
 
 namespace Ordo.Server.Http;
 
@@ -44,7 +43,6 @@ internal sealed record ValueRule(string Allowed, Func<string, bool> AllowsText, 
                     json.ValueKind == JsonValueKind.Object
                     && json.EnumerateObject().All(entry => IsInteger(entry.Value))
             ),
-            _ when attributes.FindAttribute<UnionAttribute>() is { } union => Json(union.Allowed, union.Matches),
             _ => null,
         };
 
@@ -54,13 +52,14 @@ internal sealed record ValueRule(string Allowed, Func<string, bool> AllowsText, 
     private static bool IsDate(string text) =>
         DateOnly.TryParseExact(text, "yyyy-MM-dd", CultureInfo.InvariantCulture, DateTimeStyles.None, out _);
 
-    public static bool IsInteger(JsonElement json) => json.ValueKind == JsonValueKind.Number && json.TryGetInt64(out _);
+    private static bool IsInteger(JsonElement json) =>
+        json.ValueKind == JsonValueKind.Number && json.TryGetInt64(out _);
 
     private static bool IsStringArray(JsonElement json) =>
         json.ValueKind == JsonValueKind.Array && json.EnumerateArray().All(IsString);
 
     /// <exception cref="InvalidOperationException">The string contains half of a surrogate pair.</exception>
-    public static bool IsString(JsonElement json) =>
+    private static bool IsString(JsonElement json) =>
         json.ValueKind == JsonValueKind.String && json.GetString() is not null;
 
     private static ValueRule Integer(IntegerRangeAttribute range) =>
@@ -121,18 +120,3 @@ internal sealed class IntegerRangeAttribute(long min, long max = long.MaxValue)
 [AttributeUsage(AttributeTargets.Property | AttributeTargets.Parameter)]
 [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "The base class only supplies OpenAPI metadata.")]
 internal sealed class NotEmptyAttribute() : MinLengthAttribute(1);
-
-/// <summary>Marks a JSON field that can have several types: an integer or a string.</summary>
-/// <param name="types">The JSON types that the field accepts.</param>
-/// <param name="allowed">Describes the allowed values. Error messages insert this text after the word "Use".</param>
-[AttributeUsage(AttributeTargets.Property)]
-internal sealed class UnionAttribute(JsonSchemaType types, string allowed) : Attribute
-{
-    public JsonSchemaType Types => types;
-
-    public string Allowed => allowed;
-
-    public bool Matches(JsonElement json) =>
-        (types.HasFlag(JsonSchemaType.Integer) && ValueRule.IsInteger(json))
-        || (types.HasFlag(JsonSchemaType.String) && ValueRule.IsString(json));
-}

@@ -7,7 +7,7 @@ public interface ILocksView
 {
     int Count { get; }
 
-    /// <summary>The cluster time at which the next reservation ends, or null if there is none.</summary>
+    /// <summary>The cluster time at which the next reservation ends, or null if no lock is reserved.</summary>
     long? NextSweepAtMs { get; }
 
     LockDescription? Find(string name);
