@@ -63,12 +63,12 @@ public sealed partial class RaftMachine
 
         if (!CanCampaign)
         {
-            ForgetLeaderAndFailForwardedReads();
+            ForgetLeader();
             ResetElectionTimer();
             return;
         }
 
-        ForgetLeaderAndFailForwardedReads();
+        ForgetLeader();
         ResetPreVoteTimer();
         if (!_options.PreVote)
         {
@@ -88,7 +88,7 @@ public sealed partial class RaftMachine
 
     private void StartElection(bool isTransfer)
     {
-        ForgetLeaderAndFailForwardedReads();
+        ForgetLeader();
         ResetElectionTimer();
         Role = RaftRole.Candidate;
         _isLeadershipTransferCampaign = isTransfer;
@@ -199,14 +199,14 @@ public sealed partial class RaftMachine
             progress.ResetForNewTerm(_log.LastIndex);
         }
 
-        ResetReadsAndHeartbeatRound();
+        ResetReadRounds();
         _log.Append(new RaftEntry(_log.LastIndex + 1, Term, EntryKind.NoOp, default));
         _termStartIndex = _log.LastIndex;
     }
 
     private void ClearOwnLeadershipState()
     {
-        FailOwnReadsAndDropFollowerReads();
+        AbandonLeaderReads();
         CloseOutgoingSnapshot();
         _leadershipTransferTarget = MemberId.None;
         _lastIndexMatchingLeader = default;
@@ -216,7 +216,7 @@ public sealed partial class RaftMachine
 
     private void TickLeader()
     {
-        if (_now >= _quorumCheckDeadline && !CheckQuorumAndResetActivity() && _options.CheckQuorum)
+        if (_now >= _quorumCheckDeadline && !CheckQuorum() && _options.CheckQuorum)
         {
             BecomeFollower(Term, MemberId.None);
             return;
@@ -238,7 +238,7 @@ public sealed partial class RaftMachine
         }
     }
 
-    private bool CheckQuorumAndResetActivity()
+    private bool CheckQuorum()
     {
         var activeVoters = CountVotersWhere(voter => voter.IsRecentlyActive);
         Array.ForEach(_peerProgress, progress => progress.StartNewQuorumCheckPeriod());
@@ -320,7 +320,7 @@ public sealed partial class RaftMachine
         ResetElectionTimer();
     }
 
-    private void ForgetLeaderAndFailForwardedReads()
+    private void ForgetLeader()
     {
         FailForwardedReads();
         Leader = MemberId.None;

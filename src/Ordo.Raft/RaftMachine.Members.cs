@@ -86,7 +86,7 @@ public sealed partial class RaftMachine
         if (entry.Kind == EntryKind.ConfigurationChange)
         {
             _membershipHistory.Add((entry.Index, Membership.Read(entry.Command.Span)));
-            RebuildVotersAndProgress();
+            ActivateMembership();
         }
     }
 
@@ -95,7 +95,7 @@ public sealed partial class RaftMachine
     {
         if (_membershipHistory.RemoveAll(membership => membership.Since > lastIndex) > 0)
         {
-            RebuildVotersAndProgress();
+            ActivateMembership();
         }
     }
 
@@ -104,10 +104,10 @@ public sealed partial class RaftMachine
     {
         _membershipHistory.RemoveAll(membership => membership.Since <= index || membership.Since > _log.LastIndex);
         _membershipHistory.Insert(0, (index, members));
-        RebuildVotersAndProgress();
+        ActivateMembership();
     }
 
-    private void RebuildVotersAndProgress()
+    private void ActivateMembership()
     {
         _voters = new VoterSet(Membership.Voters);
         _memberProgress = [.. Membership.AllMembers.Select(GetOrCreateFollowerProgress)];

@@ -53,7 +53,7 @@ public sealed partial class RaftMachine
         }
     }
 
-    private void ResetReadsAndHeartbeatRound()
+    private void ResetReadRounds()
     {
         _heartbeatRound = 0;
         _readBarriersAwaitingNextRound.Clear();
@@ -152,13 +152,13 @@ public sealed partial class RaftMachine
     }
 
     /// <summary>Fails local barriers when leadership ends. Followers retry theirs with the next leader.</summary>
-    private void FailOwnReadsAndDropFollowerReads()
+    private void AbandonLeaderReads()
     {
-        FailOwnReadsAndClearList(_readBarriersAwaitingNextRound);
-        FailOwnReadsAndClearList(_readBarriersInCurrentRound);
+        AbandonReads(_readBarriersAwaitingNextRound);
+        AbandonReads(_readBarriersInCurrentRound);
     }
 
-    private void FailOwnReadsAndClearList(List<(MemberId From, long BarrierId)> reads)
+    private void AbandonReads(List<(MemberId From, long BarrierId)> reads)
     {
         foreach (var (from, barrierId) in reads)
         {

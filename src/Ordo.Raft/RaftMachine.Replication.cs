@@ -207,7 +207,7 @@ public sealed partial class RaftMachine
             return;
         }
 
-        TruncateConflictsAndAppend(entries);
+        AcceptEntries(entries);
         _lastIndexMatchingLeader = LogIndex.Max(_lastIndexMatchingLeader, previous + entries.Length);
         _isAppendAckDue = true;
         AdvanceCommit(LogIndex.Min(LogIndex.Max(request.LeaderCommit, _leaderCommitIndex), _lastIndexMatchingLeader));
@@ -232,7 +232,7 @@ public sealed partial class RaftMachine
         }
     }
 
-    private void TruncateConflictsAndAppend(ReadOnlySpan<RaftEntry> entries)
+    private void AcceptEntries(ReadOnlySpan<RaftEntry> entries)
     {
         foreach (var entry in entries)
         {

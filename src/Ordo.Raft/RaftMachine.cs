@@ -43,7 +43,7 @@ public sealed record RaftRecoveredState(
 /// <remarks>
 /// <para>
 /// In each step, the caller passes in messages, proposals and the time, and then calls
-/// <see cref="EndStepAndCollectEffects"/>. The caller must handle the effects as follows.
+/// <see cref="EndStep"/>. The caller must handle the effects as follows.
 /// </para>
 /// <list type="number">
 /// <item>Write and flush <see cref="RaftEffects.BatchToPersist"/>, and only then call <see cref="OnPersisted"/>. At
@@ -93,7 +93,7 @@ public sealed partial class RaftMachine
         _votedFor = recovery.VotedFor;
         _log = new RaftLog(recovery.SnapshotIndex, recovery.SnapshotTerm, recovery.Entries.Span);
         _membershipHistory.Add((recovery.SnapshotIndex, recovery.Membership ?? new Membership(options.Voters)));
-        RebuildVotersAndProgress();
+        ActivateMembership();
         foreach (var entry in recovery.Entries.Span)
         {
             TrackMembershipChange(entry);
@@ -221,7 +221,7 @@ public sealed partial class RaftMachine
         // The connection to the leader is lost, so start an election early. Each voter uses a different delay, because
         // a split vote would cost a full election timeout. Even the first voter waits briefly, because the others
         // reject pre-votes until they also notice the lost connection.
-        ForgetLeaderAndFailForwardedReads();
+        ForgetLeader();
         (_disconnectedLeaderId, _staggeredElectionPeriodEnd) = (peer, now + _options.ElectionTimeoutMin);
         _electionDeadline = Instant.Min(
             _electionDeadline,
@@ -276,7 +276,7 @@ public sealed partial class RaftMachine
     /// <remarks>
     /// The caller must handle the effects and call <see cref="ClearEffects"/> before calling any other method.
     /// </remarks>
-    public RaftEffects EndStepAndCollectEffects(bool diskIdle)
+    public RaftEffects EndStep(bool diskIdle)
     {
         if (Role == RaftRole.Leader)
         {
@@ -312,7 +312,7 @@ public sealed partial class RaftMachine
         _lastApplied -= count;
     }
 
-    /// <summary>Clears the effects returned by <see cref="EndStepAndCollectEffects"/>.</summary>
+    /// <summary>Clears the effects returned by <see cref="EndStep"/>.</summary>
     public void ClearEffects() => _effects.Clear();
 
     private void DispatchMessage(MemberId from, RaftMessage message)

@@ -25,7 +25,7 @@ public static class BackupFile
         Magic.CopyTo(header);
         clusterId.TryWriteBytes(header[Magic.Length..], bigEndian: true, out _);
         WriteChunk(header);
-        snapshot.VerifyAndWriteInChunks(WriteChunk);
+        snapshot.WriteTo(WriteChunk);
         Span<byte> trailer = stackalloc byte[ChecksumBytes];
         BinaryPrimitives.WriteUInt32LittleEndian(trailer, checksum);
         sink(trailer);
@@ -49,7 +49,7 @@ public static class BackupFile
             loader.LoadChunk(chunk.Span);
         }
 
-        return (clusterId, loader.VerifyCompleteAndGetState());
+        return (clusterId, loader.Complete());
     }
 
     /// <summary>Verifies the checksum of a backup and returns the ID of its cluster.</summary>

@@ -113,7 +113,7 @@ public static class ClusterRestore
         var identity = new StorageIdentity(configuration.ClusterId, entry.Id);
         SnapshotStore
             .Open(disk, identity)
-            .Save(index: 1, SnapshotTerm, writer => state.CreateSnapshot().VerifyAndWriteInChunks(writer.Write));
+            .Save(index: 1, SnapshotTerm, writer => state.CreateSnapshot().WriteTo(writer.Write));
         MemberStorage.Open(disk, identity, options, random, modules: state.Modules).Dispose(); // Creates the log.
         return new DirectoryIdentity(entry.Id, entry.DirectoryId, configuration) { HasEverStarted = true };
     }

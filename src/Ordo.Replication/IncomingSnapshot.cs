@@ -25,7 +25,7 @@ internal sealed class IncomingSnapshot(SnapshotWriter writer, ModuleSet modules)
         }
 
         // Verify before committing, so that an unreadable snapshot never replaces a valid one.
-        var state = _loader.VerifyCompleteAndGetState();
+        var state = _loader.Complete();
         writer.Commit();
         return state;
     }

@@ -281,7 +281,7 @@ public sealed class MemberStorage : IDisposable
         }
 
         _snapshotStore.Save((ulong)snapshot.Index.Value, (ulong)snapshot.Term.Value, writer =>
-            snapshot.StateSnapshot.VerifyAndWriteInChunks(chunk =>
+            snapshot.StateSnapshot.WriteTo(chunk =>
             {
                 stop.ThrowIfCancellationRequested();
                 writer.Write(chunk);
@@ -419,7 +419,7 @@ public sealed class MemberStorage : IDisposable
             offset += count;
         }
 
-        return loader.VerifyCompleteAndGetState();
+        return loader.Complete();
     }
 
     private bool IsCoveredBySnapshot(LogIndex index) =>

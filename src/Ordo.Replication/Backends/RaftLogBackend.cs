@@ -213,7 +213,7 @@ internal sealed class RaftLogBackend : ILogBackend
 
     public void CollectEffects(MemberEffects effects, ref MemberMetadata metadata)
     {
-        _raftEffects = Raft.EndStepAndCollectEffects(diskIdle: true);
+        _raftEffects = Raft.EndStep(diskIdle: true);
         foreach (var (to, message) in _raftEffects.MessagesToSend)
         {
             effects.MessagesToSend.Add((to, message));

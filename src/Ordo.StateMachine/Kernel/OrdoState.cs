@@ -302,14 +302,14 @@ public sealed class OrdoState : IStateView
             module.RemoveExpired(context);
         }
 
-        var result = AuthorizeAndExecute(command, context);
+        var result = ExecuteIfAuthorized(command, context);
         _quotas.EndCommand();
         AdvancePosition(context.ClusterTimeMs, result);
         return result;
     }
 
     /// <summary>Checks the sender's current permissions, and then executes the command.</summary>
-    private CommandResult AuthorizeAndExecute(in EncodedCommand command, CommandContext context)
+    private CommandResult ExecuteIfAuthorized(in EncodedCommand command, CommandContext context)
     {
         var definition = command.Definition;
         if (definition.RequiredFeatureLevel > ClusterFeatureLevel)

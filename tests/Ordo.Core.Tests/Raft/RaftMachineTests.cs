@@ -16,7 +16,7 @@ public sealed class RaftMachineTests
     public void Conflict_with_a_compacted_entry_violates_an_invariant()
     {
         var machine = CreateFollowerWithCommitIndex(commit: 4, 1, 1, 1, 1);
-        machine.EndStepAndCollectEffects(diskIdle: true);
+        machine.EndStep(diskIdle: true);
         machine.CompactLog(new LogIndex(4), retainEntries: 0, retainBytes: 0);
         Assert.Null(machine.TermAt(new LogIndex(2)));
 
@@ -36,7 +36,7 @@ public sealed class RaftMachineTests
         foreach (var entry in entries)
         {
             Assert.Equal(StartTime, machine.NextTickAt);
-            Assert.Equal([entry], machine.EndStepAndCollectEffects(diskIdle: true).CommittedEntries);
+            Assert.Equal([entry], machine.EndStep(diskIdle: true).CommittedEntries);
             machine.ClearEffects();
         }
     }
@@ -66,7 +66,7 @@ public sealed class RaftMachineTests
         machine.Receive(LocalMemberId, new Heartbeat(new Term(5), default, 1), StartTime);
 
         Assert.Equal(new Term(1), machine.Term);
-        Assert.Empty(machine.EndStepAndCollectEffects(diskIdle: true).MessagesToSend);
+        Assert.Empty(machine.EndStep(diskIdle: true).MessagesToSend);
     }
 
     [Fact]
@@ -94,7 +94,7 @@ public sealed class RaftMachineTests
         machine.Tick(StartTime);
         Assert.Equal((RaftRole.Candidate, new Term(4)), (machine.Role, machine.Term));
         // The candidate counts its own vote only after it has flushed the vote to disk.
-        machine.OnPersisted(machine.EndStepAndCollectEffects(diskIdle: true).BatchToPersist!.PersistId);
+        machine.OnPersisted(machine.EndStep(diskIdle: true).BatchToPersist!.PersistId);
         Assert.Equal(RaftRole.Leader, machine.Role);
     }
 
@@ -137,7 +137,7 @@ public sealed class RaftMachineTests
     public void Persisted_commit_index_survives_a_restart() =>
         Assert.Equal(
             [CreateEntry(1, 1), CreateEntry(2, 1)],
-            CreateFollowerWithCommitIndex(commit: 2, 1, 1, 1).EndStepAndCollectEffects(diskIdle: true).CommittedEntries
+            CreateFollowerWithCommitIndex(commit: 2, 1, 1, 1).EndStep(diskIdle: true).CommittedEntries
         );
 
     [Theory]
@@ -171,16 +171,16 @@ public sealed class RaftMachineTests
     {
         var machine = CreateFollowerWithEntryTerms(1);
         machine.Receive(Member2Id, new Heartbeat(new Term(2), default, 1), StartTime);
-        Assert.Null(machine.EndStepAndCollectEffects(diskIdle: false).BatchToPersist);
+        Assert.Null(machine.EndStep(diskIdle: false).BatchToPersist);
 
-        var first = machine.EndStepAndCollectEffects(diskIdle: true).BatchToPersist;
+        var first = machine.EndStep(diskIdle: true).BatchToPersist;
         Assert.Equal(new Term(2), first!.Term);
         machine.ClearEffects();
         machine.Receive(Member2Id, new Heartbeat(new Term(3), default, 1), StartTime);
-        Assert.Null(machine.EndStepAndCollectEffects(diskIdle: true).BatchToPersist);
+        Assert.Null(machine.EndStep(diskIdle: true).BatchToPersist);
 
         machine.OnPersisted(first.PersistId);
-        Assert.Equal(new Term(3), machine.EndStepAndCollectEffects(diskIdle: true).BatchToPersist!.Term);
+        Assert.Equal(new Term(3), machine.EndStep(diskIdle: true).BatchToPersist!.Term);
     }
 
     [Fact]
@@ -188,14 +188,14 @@ public sealed class RaftMachineTests
     {
         var machine = CreateFollowerWithEntryTerms(1);
         machine.Receive(Member2Id, new Heartbeat(new Term(2), default, 4), StartTime);
-        var batch = machine.EndStepAndCollectEffects(diskIdle: true).BatchToPersist!;
-        Assert.Empty(machine.EndStepAndCollectEffects(diskIdle: false).MessagesToSend);
+        var batch = machine.EndStep(diskIdle: true).BatchToPersist!;
+        Assert.Empty(machine.EndStep(diskIdle: false).MessagesToSend);
 
         machine.OnPersisted(batch.PersistId);
 
         Assert.Equal(
             [(Member2Id, new HeartbeatReply(new Term(2), 4, default, default))],
-            machine.EndStepAndCollectEffects(diskIdle: true).MessagesToSend
+            machine.EndStep(diskIdle: true).MessagesToSend
         );
     }
 

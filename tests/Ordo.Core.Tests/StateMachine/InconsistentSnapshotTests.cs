@@ -215,7 +215,7 @@ public sealed class InconsistentSnapshotTests
             loader.LoadChunk(chunk.WrittenSpan);
         }
 
-        loader.VerifyCompleteAndGetState();
+        loader.Complete();
     }
 
     private sealed class RawRecord(Action<ByteWriter> write) : IStateRecord

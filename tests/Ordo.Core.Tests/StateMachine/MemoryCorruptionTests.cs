@@ -48,7 +48,7 @@ public sealed class MemoryCorruptionTests
                 var snapshot = state.CreateSnapshot();
                 Assert.True(
                     ThrowsStateCorrupt(snapshot.VerifyContentHash)
-                        && ThrowsStateCorrupt(() => snapshot.VerifyAndWriteInChunks(_ => { })),
+                        && ThrowsStateCorrupt(() => snapshot.WriteTo(_ => { })),
                     $"seed {seed}: bit {bit} of {records[index].Type.Name} {index}"
                 );
             }
@@ -82,9 +82,7 @@ public sealed class MemoryCorruptionTests
         var driver = CreatePopulatedDriver();
         FlipBit<SequenceState>(driver, 0, bit: (3 * 64) + 20);
         var writer = new Primitives.ByteWriter();
-        Assert.Throws<StateCorruptException>(() =>
-            driver.State.CreateSnapshot().VerifyAndWriteInChunks(writer.WriteBytes)
-        );
+        Assert.Throws<StateCorruptException>(() => driver.State.CreateSnapshot().WriteTo(writer.WriteBytes));
         Assert.Throws<StateCorruptException>(() => SnapshotHelpers.LoadStateFromSnapshot(writer.ToArray()));
     }
 

@@ -129,7 +129,7 @@ internal static class SnapshotHelpers
     public static byte[] ToBytes(this StateSnapshot snapshot)
     {
         var writer = new ByteWriter();
-        snapshot.VerifyAndWriteInChunks(writer.WriteBytes);
+        snapshot.WriteTo(writer.WriteBytes);
         return writer.ToArray();
     }
 
@@ -137,14 +137,14 @@ internal static class SnapshotHelpers
     {
         var loader = new StateSnapshotLoader(modules);
         loader.LoadChunk(snapshot);
-        return loader.VerifyCompleteAndGetState();
+        return loader.Complete();
     }
 
     public static OrdoState LoadStateFromSnapshot(byte[] snapshot, StateLimits limits)
     {
         var loader = new StateSnapshotLoader(limits);
         loader.LoadChunk(snapshot);
-        return loader.VerifyCompleteAndGetState();
+        return loader.Complete();
     }
 }
 

@@ -125,7 +125,7 @@ public sealed class StateSnapshotTests
                 offset += length;
             }
 
-            Assert.True(state.Hash == loader.VerifyCompleteAndGetState().Hash, $"seed {seed}, round {round}");
+            Assert.True(state.Hash == loader.Complete().Hash, $"seed {seed}, round {round}");
         }
     }
 
@@ -207,7 +207,7 @@ public sealed class StateSnapshotTests
         }
 
         var sizes = new List<int>();
-        driver.State.CreateSnapshot().VerifyAndWriteInChunks(chunk => sizes.Add(chunk.Length));
+        driver.State.CreateSnapshot().WriteTo(chunk => sizes.Add(chunk.Length));
 
         Assert.True(sizes.Count > 3);
         Assert.All(sizes, size => Assert.InRange(size, 1, StateSnapshot.TargetChunkSizeBytes + 1024));

@@ -52,7 +52,7 @@ internal static class TestStorage
     public static SnapshotPart[] CreateSnapshotParts(long index)
     {
         var snapshotBytes = new List<byte>();
-        new OrdoState().CreateSnapshot().VerifyAndWriteInChunks(chunk => snapshotBytes.AddRange(chunk));
+        new OrdoState().CreateSnapshot().WriteTo(chunk => snapshotBytes.AddRange(chunk));
         var bytes = snapshotBytes.ToArray();
         return
         [

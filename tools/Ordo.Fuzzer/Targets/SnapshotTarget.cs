@@ -21,11 +21,11 @@ internal sealed class SnapshotTarget : FuzzTarget
             loader.LoadChunk(chunk);
         }
 
-        return loader.VerifyCompleteAndGetState();
+        return loader.Complete();
     }
 
     public static byte[] Save(OrdoState state) =>
-        FuzzInput.Write(writer => state.CreateSnapshot().VerifyAndWriteInChunks(writer.WriteBytes));
+        FuzzInput.Write(writer => state.CreateSnapshot().WriteTo(writer.WriteBytes));
 
     public override IEnumerable<byte[]> CreateSeeds()
     {
@@ -89,7 +89,7 @@ internal sealed class SnapshotTarget : FuzzTarget
         end.WriteUInt64((ulong)records.Count);
         end.WriteUInt64(loader.ContentHash);
         LoadRecord(end.ToArray());
-        return loader.VerifyCompleteAndGetState();
+        return loader.Complete();
 
         void LoadRecord(byte[] record) =>
             loader.LoadChunk(FuzzInput.Write(writer => writer.WriteLengthPrefixedBytes(record)));

@@ -74,8 +74,8 @@ internal sealed class SnapshotEquivalenceChecker(Func<OrdoState> createState, Se
     private void ReloadSnapshotAndCompareReads()
     {
         var loader = new StateSnapshotLoader(_reloadedState.Modules);
-        _reloadedState.CreateSnapshot().VerifyAndWriteInChunks(loader.LoadChunk);
-        _reloadedState = loader.VerifyCompleteAndGetState();
+        _reloadedState.CreateSnapshot().WriteTo(loader.LoadChunk);
+        _reloadedState = loader.Complete();
 
         // Run the reads after only a quarter of the reloads. A command might wrongly rely on a cache that is empty
         // after a reload. A read could fill that cache and hide the bug.

@@ -92,7 +92,7 @@ internal sealed partial class SessionTable(
 
     private CommandResult CloseSession(CloseSessionCommand command, CommandContext context)
     {
-        if (!TryFindSessionAndRemoveIfExpired(command.SessionId, context, out var session))
+        if (!TryFindLiveSession(command.SessionId, context, out var session))
         {
             return CommandResult.FromStatus(CommandStatus.SessionNotFound);
         }
@@ -103,7 +103,7 @@ internal sealed partial class SessionTable(
 
     private CommandResult AcknowledgeResponses(AcknowledgeResponsesCommand command, CommandContext context)
     {
-        if (!TryFindSessionAndRemoveIfExpired(command.SessionId, context, out var session))
+        if (!TryFindLiveSession(command.SessionId, context, out var session))
         {
             return CommandResult.FromStatus(CommandStatus.SessionNotFound);
         }
@@ -123,7 +123,7 @@ internal sealed partial class SessionTable(
         out CommandResult result
     )
     {
-        if (!TryFindSessionAndRemoveIfExpired(request.SessionId, context, out var session))
+        if (!TryFindLiveSession(request.SessionId, context, out var session))
         {
             result = CommandResult.FromStatus(CommandStatus.SessionNotFound);
             return null;
@@ -312,11 +312,7 @@ internal sealed partial class SessionTable(
     /// Finds a session that belongs to the sender of the command. If the session has expired, removes it and returns
     /// false.
     /// </summary>
-    private bool TryFindSessionAndRemoveIfExpired(
-        ulong id,
-        CommandContext context,
-        [NotNullWhen(true)] out Session? session
-    )
+    private bool TryFindLiveSession(ulong id, CommandContext context, [NotNullWhen(true)] out Session? session)
     {
         if (!_byId.TryGetValue(id, out session) || session.Row.OwnerUserId != context.OwnerUserId)
         {

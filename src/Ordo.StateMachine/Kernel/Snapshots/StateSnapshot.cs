@@ -60,14 +60,14 @@ public sealed class StateSnapshot
     /// <exception cref="StateCorruptException">
     /// The records do not match the hash. The end record is then not written, so the output cannot be loaded.
     /// </exception>
-    public void VerifyAndWriteInChunks(Action<ReadOnlySpan<byte>> sink)
+    public void WriteTo(Action<ReadOnlySpan<byte>> sink)
     {
         ArgumentNullException.ThrowIfNull(sink);
         var writer = new StateSnapshotWriter(sink);
         writer.WriteRawByte(FormatVersion);
         WriteSections(writer);
         ThrowIfContentHashDiffers(writer.RecordHashSum);
-        writer.WriteEndRecordAndFlush();
+        writer.Complete();
     }
 
     /// <summary>Computes the sum of the hashes of all records.</summary>

@@ -67,7 +67,7 @@ public sealed class StateSnapshotLoader
 
     /// <summary>Returns the state, after all chunks have been loaded.</summary>
     /// <exception cref="StateCorruptException">The snapshot is incomplete or inconsistent.</exception>
-    public OrdoState VerifyCompleteAndGetState()
+    public OrdoState Complete()
     {
         if (_lastKind != StateSnapshot.EndKind || _partialRecord.Length > 0)
         {

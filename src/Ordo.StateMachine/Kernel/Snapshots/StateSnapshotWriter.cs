@@ -54,7 +54,7 @@ internal sealed class StateSnapshotWriter(Action<ReadOnlySpan<byte>>? sink)
     }
 
     /// <summary>Writes the end record, which is not hashed, and passes on the last chunk.</summary>
-    public void WriteEndRecordAndFlush()
+    public void Complete()
     {
         _recordBuffer.Clear();
         _recordBuffer.WriteByte(StateSnapshot.EndKind);

@@ -156,7 +156,7 @@ internal sealed class LeaseTable(ModuleServices services) : StateModule, ILeases
         {
             if (TryFindUsable(command.LeaseIds[i], context, out var lease))
             {
-                UpdateAndRestartTtl(lease, context);
+                RestartTtl(lease, context);
                 ttlsMs[i] = lease.TtlMs;
             }
         }
@@ -197,7 +197,7 @@ internal sealed class LeaseTable(ModuleServices services) : StateModule, ILeases
         }
 
         var newConnection = new ConnectionWrite(context.LogPosition, Number: 0);
-        UpdateAndRestartTtl(lease with { TtlMs = command.TtlMs, LastWrite = newConnection }, context);
+        RestartTtl(lease with { TtlMs = command.TtlMs, LastWrite = newConnection }, context);
         return CommandResult.Ok();
     }
 
@@ -224,7 +224,7 @@ internal sealed class LeaseTable(ModuleServices services) : StateModule, ILeases
             return NotFound;
         }
 
-        UpdateAndRestartTtl(lease with { IsRevoked = true }, context);
+        RestartTtl(lease with { IsRevoked = true }, context);
         _observers.ForEach(observer => observer.OnLeaseRevoked(id, context));
         return CommandResult.Ok();
     }
@@ -247,7 +247,7 @@ internal sealed class LeaseTable(ModuleServices services) : StateModule, ILeases
         services.Quotas.AddUsage(QuotaResource.Leases, lease.OwnerUserId, Footprint);
     }
 
-    private void UpdateAndRestartTtl(in LeaseState lease, CommandContext context)
+    private void RestartTtl(in LeaseState lease, CommandContext context)
     {
         Replace(lease with { RenewalPosition = context.LogPosition });
         context.Emit(new LeaseChanged(lease.Id));

@@ -74,7 +74,7 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
             }
             else
             {
-                RemoveAndGrantNext(node, context);
+                Vacate(node, context);
             }
         }
     }
@@ -240,7 +240,7 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
             && node.Value.RequestPosition == command.RequestPosition
         )
         {
-            RemoveAndGrantNext(node, context);
+            Vacate(node, context);
         }
 
         return CommandResult.Ok();
@@ -273,7 +273,7 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
     {
         if (CopyReservationsOf(name).Find(node => node.Value.HoldUntilMs <= context.ClusterTimeMs) is { } ended)
         {
-            RemoveAndGrantNext(ended, context);
+            Vacate(ended, context);
         }
     }
 
@@ -288,7 +288,7 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
             var newestHolder = node.List!.Last!.Value;
             if (newestHolder.Token != context.LogPosition)
             {
-                RemoveAndGrantNext(node, context);
+                Vacate(node, context);
             }
         }
     }
@@ -304,11 +304,11 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
         }
         else
         {
-            RemoveAndGrantNext(node, context);
+            Vacate(node, context);
         }
     }
 
-    private void RemoveAndGrantNext(LinkedListNode<LockClaim> node, CommandContext context)
+    private void Vacate(LinkedListNode<LockClaim> node, CommandContext context)
     {
         var claim = node.Value;
         Remove(node);

@@ -155,7 +155,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         // Check the maximum counts first. The memory is checked together with the messages, because trimming frees it.
         var quotaResult = _quotas.CheckQuota(QuotaResource.Keys, context.User, keyUsage with { MemoryBytes = 0 })
             ?? _quotas.CheckQuota(QuotaResource.Topics, context.User, topicUsage with { MemoryBytes = 0 })
-            ?? TrimAndCheckQuotaForPublish(topic, request, keyUsage.Plus(topicUsage).MemoryBytes, context);
+            ?? FreeSpaceForPublish(topic, request, keyUsage.Plus(topicUsage).MemoryBytes, context);
         if (quotaResult is { } rejection)
         {
             return rejection;
@@ -568,7 +568,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
     /// </summary>
     /// <param name="otherBytes">The memory for a new key and a new topic. Trimming makes space for these too.</param>
     /// <returns>The result that rejects the command, or null if the messages fit.</returns>
-    private CommandResult? TrimAndCheckQuotaForPublish(
+    private CommandResult? FreeSpaceForPublish(
         Topic? topic,
         in PublishFields request,
         long otherBytes,

@@ -73,7 +73,7 @@ internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
     public void OnLeaseRemoved(ulong leaseId, CommandContext context)
     {
         DraftLeaseRemoval(leaseId, context, workLimit: long.MaxValue);
-        CommitAndEmit(context);
+        PublishDraft(context);
     }
 
     public override void CaptureSnapshot(ICollection<ISnapshotPart> parts) => parts.Add(new SnapshotPart(_committed));
@@ -212,7 +212,7 @@ internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
             return exceeded;
         }
 
-        CommitAndEmit(context);
+        PublishDraft(context);
         return CommandResult.Ok(new UpdatedTree(results));
     }
 
@@ -235,7 +235,7 @@ internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
     private CommandResult Sweep(CommandContext context)
     {
         DraftSweep(context, workLimit: long.MaxValue);
-        CommitAndEmit(context);
+        PublishDraft(context);
         return CommandResult.Ok();
     }
 
@@ -315,7 +315,7 @@ internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
         return true;
     }
 
-    private void CommitAndEmit(CommandContext context)
+    private void PublishDraft(CommandContext context)
     {
         if (!ReferenceEquals(_draft.Tree, Current))
         {

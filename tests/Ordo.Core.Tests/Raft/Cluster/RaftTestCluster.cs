@@ -217,7 +217,7 @@ internal sealed class RaftTestCluster
 
     private void EndStep(RaftTestMember member)
     {
-        var effects = member.RaftMachine.EndStepAndCollectEffects(diskIdle: member.FlushingBatch is null);
+        var effects = member.RaftMachine.EndStep(diskIdle: member.FlushingBatch is null);
         foreach (var observer in _observers)
         {
             observer.OnStepEnded(this, member, effects);

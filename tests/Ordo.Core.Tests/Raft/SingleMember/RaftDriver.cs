@@ -73,11 +73,11 @@ internal sealed class RaftDriver
     {
         Machine.ClearEffects();
         input(Machine);
-        if (Machine.EndStepAndCollectEffects(diskIdle: true).BatchToPersist is { } batch)
+        if (Machine.EndStep(diskIdle: true).BatchToPersist is { } batch)
         {
             Machine.OnPersisted(batch.PersistId);
         }
 
-        return Machine.EndStepAndCollectEffects(diskIdle: false);
+        return Machine.EndStep(diskIdle: false);
     }
 }

@@ -82,7 +82,7 @@ public sealed class RaftElectionTests
     {
         var follower = CreateFollower();
         follower.Machine.RequestCommitIndexPersist();
-        follower.Machine.EndStepAndCollectEffects(diskIdle: true); // This flush never completes.
+        follower.Machine.EndStep(diskIdle: true); // This flush never completes.
 
         follower.FireNextTimer();
 
