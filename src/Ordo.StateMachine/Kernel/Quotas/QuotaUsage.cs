@@ -12,22 +12,3 @@ public readonly record struct QuotaUsage(long RecordCount, long MemoryBytes)
 
     internal QuotaUsage Times(long factor) => new(RecordCount * factor, MemoryBytes * factor);
 }
-
-/// <summary>
-/// Estimates how much memory the state machine's core records, such as client sessions, use on a 64-bit runtime.
-/// </summary>
-/// <remarks>
-/// Each module has a similar class for its own records. The estimates decide whether a command is rejected, so they
-/// must be equal on all members. They depend only on data that snapshots store. Changing an estimate requires a new
-/// feature level (version of the command set). <c>QuotaTests</c> compares the estimates with measured memory use.
-/// </remarks>
-internal static class MemoryFootprint
-{
-    public static QuotaUsage PerSession => new(1, 256);
-
-    public static QuotaUsage ForIdempotencyKeys(int count) => new(count, 64L * count);
-
-    public static QuotaUsage ForKeyQueues(int count) => new(0, 768L * count);
-
-    public static QuotaUsage ForStoredResponse(int recordLength) => new(1, 40 + recordLength);
-}

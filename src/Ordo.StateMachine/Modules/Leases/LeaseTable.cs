@@ -6,16 +6,6 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>A module whose records belong to leases, and end with them.</summary>
-internal interface ILeaseObserver
-{
-    /// <summary>Clients can no longer use the lease, but its owner may still believe that it is valid.</summary>
-    void OnLeaseRevoked(ulong leaseId, CommandContext context);
-
-    /// <summary>The lease was closed or has expired, so its owner no longer relies on it.</summary>
-    void OnLeaseRemoved(ulong leaseId, CommandContext context);
-}
-
 /// <summary>The leases (Gray and Cheriton, "Leases", SOSP 1989).</summary>
 /// <remarks>
 /// This module uses no clock. Members measure the TTLs, and propose an <see cref="ExpireLeaseCommand"/> when one has

@@ -1,0 +1,36 @@
+using System;
+
+namespace Ordo.StateMachine;
+
+/// <summary>Selects numbers of a register by period, ID range and date range.</summary>
+/// <param name="FormattedNumber">If not empty, selects only this number, regardless of the other filters.</param>
+public sealed record RegisterQuery(
+    string PeriodName = "",
+    long FromId = 0,
+    long ToId = long.MaxValue,
+    DateOnly? FromDate = null,
+    DateOnly? ToDate = null,
+    string FormattedNumber = ""
+)
+{
+    /// <summary>If not empty, selects the numbers that were issued with this key.</summary>
+    public string IdempotencyKey { get; init; } = "";
+
+    /// <summary>If not empty, selects the numbers of this series.</summary>
+    public string Series { get; init; } = "";
+
+    /// <summary>Selects only the void numbers, or only the others. Null selects both.</summary>
+    public bool? IsVoid { get; init; }
+
+    /// <summary>Whether to start with the last number of the newest period.</summary>
+    public bool IsDescending { get; init; }
+
+    /// <summary>If not empty, the first page starts after this formatted number.</summary>
+    public string AfterNumber { get; init; } = "";
+
+    internal bool Matches(in IssuedNumberRow number, bool isVoid) =>
+        (IsVoid is null || IsVoid == isVoid) && MatchesDate(number.IsRange ? default : number.DocumentDate);
+
+    private bool MatchesDate(DateOnly date) =>
+        (FromDate is not { } from || date >= from) && (ToDate is not { } to || (date <= to && date != default));
+}

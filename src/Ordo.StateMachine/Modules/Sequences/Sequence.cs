@@ -1,0 +1,31 @@
+namespace Ordo.StateMachine;
+
+/// <summary>One sequence in memory, with its idempotency keys and its register.</summary>
+internal sealed class Sequence(SequenceState row)
+{
+    /// <summary>
+    /// The sequence's snapshot record. Code that changes it must also update the state's content hash.
+    /// </summary>
+    public SequenceState Row = row;
+
+    /// <summary>The keys of a plain sequence, or the unexpired keys of a register's archived entries.</summary>
+    public IdempotencyKeyTable? IdempotencyKeys { get; private set; }
+
+    /// <summary>The register of a sequence with a format. Null for a sequence of plain IDs.</summary>
+    public Register? NumberRegister { get; set; }
+
+    /// <summary>
+    /// The sequence's state as Ordo reports it to clients. If the sequence has a register, the last ID comes from the
+    /// latest period that has issued a number.
+    /// </summary>
+    public SequenceState RowWithEffectiveLastId =>
+        NumberRegister?.LatestUsedOrNewestPeriod is { } newest ? Row with { LastId = newest.LastIssuedId } : Row;
+
+    public bool HasIssuedNumbers => NumberRegister?.HasIssuedNumbers ?? Row.LastId >= Row.StartId;
+
+    public SequenceSettings GetSettings(bool alreadyExisted) =>
+        new(Row.StartId, Row.Step, RowWithEffectiveLastId.LastId, Row.IdempotencyKeyRetentionMs, alreadyExisted);
+
+    public IdempotencyKeyTable GetOrCreateIdempotencyKeys() =>
+        IdempotencyKeys ??= new IdempotencyKeyTable(Row.Name, Row.OwnerUserId);
+}

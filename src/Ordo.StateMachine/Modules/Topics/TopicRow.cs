@@ -1,0 +1,61 @@
+using System.Text;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>
+/// The snapshot record of a topic. Its ID comes from <see cref="TopicIds"/>.
+/// </summary>
+/// <param name="FirstRetainedOffset">
+/// The offset of the oldest message, or of the next message if the topic is empty. Only trimming changes it.
+/// </param>
+internal readonly record struct TopicRow(
+    string Name,
+    ulong Id,
+    long FirstRetainedOffset,
+    TopicRetention Retention,
+    ulong OwnerUserId
+) : IStateRecord
+{
+    public void WriteTo(ByteWriter writer)
+    {
+        writer.WriteByte((byte)TopicRecordKind.Topic);
+        writer.WriteByte((byte)Name.Length);
+        Encoding.ASCII.GetBytes(Name, writer.AppendSpan(Name.Length));
+        writer.WriteUInt64(Id);
+        writer.WriteUInt64((ulong)FirstRetainedOffset);
+        writer.WriteUInt64((ulong)Retention.MaxMessages);
+        writer.WriteUInt64((ulong)Retention.MaxBytes);
+        writer.WriteUInt64((ulong)Retention.MaxAgeMs);
+        writer.WriteBool(Retention.RequireCheckpoint);
+        writer.WriteVarUInt64(OwnerUserId);
+    }
+
+    public static TopicRow Read(ref ByteReader reader)
+    {
+        var name = reader.ReadBytes(reader.ReadByte());
+        var row = new TopicRow(
+            Encoding.ASCII.GetString(name),
+            reader.ReadUInt64(),
+            (long)reader.ReadUInt64(),
+            new TopicRetention(
+                (long)reader.ReadUInt64(),
+                (long)reader.ReadUInt64(),
+                (long)reader.ReadUInt64(),
+                reader.ReadBool()
+            ),
+            reader.ReadVarUInt64()
+        );
+        if (
+            !ResourceNameRules.IsValid(name)
+            || row.Id is 0 or > TopicIds.Max
+            || row.FirstRetainedOffset is < 1 or > StateSnapshot.MaxCounter
+            || row.Retention.Validate() is not null
+        )
+        {
+            reader.MarkFailed();
+        }
+
+        return row;
+    }
+}
