@@ -12,17 +12,34 @@ public sealed partial class ModuleIsolationTests
     private static readonly Type[] StateMachineTypes = ProjectAssembly.Load("Ordo.StateMachine").GetTypes();
 
     /// <summary>The names of the top-level types in the directory <c>src/Ordo.StateMachine/Modules</c>.</summary>
-    private static readonly HashSet<string> FeatureTypeNames =
-    [
-        .. Directory
-            .EnumerateFiles(
-                Path.Combine(Repository.Root, "src/Ordo.StateMachine/Modules"),
-                "*.cs",
-                SearchOption.AllDirectories
-            )
-            .SelectMany(file => TypeDeclaration().Matches(File.ReadAllText(file)))
-            .Select(match => $"Ordo.StateMachine.{match.Groups["name"]}"),
-    ];
+    private static readonly HashSet<string> FeatureTypeNames = FindTypeNames(ModulesDirectory);
+
+    private static string ModulesDirectory => Path.Combine(Repository.Root, "src/Ordo.StateMachine/Modules");
+
+    [Fact]
+    public void Dependencies_between_modules_are_acyclic()
+    {
+        Assert.Empty(Directory.GetFiles(ModulesDirectory)); // A file outside all modules could hide a cycle.
+        var modules = Directory
+            .GetDirectories(ModulesDirectory)
+            .ToDictionary(path => Path.GetFileName(path), FindTypeNames);
+        var dependencies = (
+            from user in modules
+            from used in modules
+            where user.Key != used.Key && References(user.Value, used.Value)
+            select (User: user.Key, Used: used.Key)
+        ).ToList();
+        Assert.Contains(("Registers", "Sequences"), dependencies);
+
+        // A module without dependencies is in no cycle. Remove such modules until none is left.
+        foreach (var _ in modules)
+        {
+            var users = dependencies.Select(dependency => dependency.User).ToHashSet();
+            dependencies.RemoveAll(dependency => !users.Contains(dependency.Used));
+        }
+
+        Assert.Empty(dependencies);
+    }
 
     [Fact]
     public void Only_the_composition_root_knows_the_feature_modules() =>
@@ -69,10 +86,25 @@ public sealed partial class ModuleIsolationTests
                 .Order(StringComparer.Ordinal),
         ];
 
-    private static bool IsFeatureType(Type type)
+    private static HashSet<string> FindTypeNames(string directory) =>
+        [
+            .. Directory
+                .EnumerateFiles(directory, "*.cs", SearchOption.AllDirectories)
+                .SelectMany(file => TypeDeclaration().Matches(File.ReadAllText(file)))
+                .Select(match => $"Ordo.StateMachine.{match.Groups["name"]}"),
+        ];
+
+    private static bool References(HashSet<string> userNames, HashSet<string> usedNames) =>
+        ILReferenceScanner
+            .Scan(StateMachineTypes.Where(type => IsListed(type, userNames)))
+            .ReferencedTypes.Any(type => IsListed(type, usedNames));
+
+    private static bool IsFeatureType(Type type) => IsListed(type, FeatureTypeNames);
+
+    private static bool IsListed(Type type, HashSet<string> names)
     {
         var outermost = GetOutermostType(type);
-        return FeatureTypeNames.Contains($"{outermost.Namespace}.{outermost.Name.Split('`')[0]}");
+        return names.Contains($"{outermost.Namespace}.{outermost.Name.Split('`')[0]}");
     }
 
     private static Type GetOutermostType(Type type) => type.DeclaringType is { } outer ? GetOutermostType(outer) : type;

@@ -114,6 +114,9 @@ internal static class StateReads
         ),
         new("ILocksView.NextSweepAtMs", (state, _) => $"{state.Locks.NextSweepAtMs}"),
         new("ILocksView.FindClaim", (state, _) => JoinWithCommas(LockWorkload.ListHolders(state))),
+        new("ILeasesView.EstimateWorkToEnd", (state, _) =>
+            JoinWithCommas(state.Leases.EnumerateAfter(0).Select(lease => state.Leases.EstimateWorkToEnd(lease.Id)))
+        ),
         new("ILocksView.CountClaims", (state, _) =>
             JoinWithCommas(state.Leases.EnumerateAfter(0).Select(lease => state.Locks.CountClaims(lease.Id)))
         ),

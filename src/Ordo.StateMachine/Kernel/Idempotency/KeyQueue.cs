@@ -1,5 +1,6 @@
 using System;
 using System.Collections.Generic;
+using System.Linq;
 using System.Runtime.InteropServices;
 using Ordo.Primitives;
 
@@ -35,6 +36,9 @@ internal sealed class KeyQueue(IdempotencyKeyTable table, byte id)
 
     /// <summary>The oldest record. The queue must not be empty.</summary>
     public IdempotencyRecord Oldest => IdempotencyRecord.Read(Records[Records.FirstOffset].Span);
+
+    public IEnumerable<IdempotencyRecord> All =>
+        Enumerable.Range(0, Count).Select(index => IdempotencyRecord.Read(Records[Records.FirstOffset + index].Span));
 
     /// <summary>Returns the record of a key, or null if the key is unknown or has expired.</summary>
     public IdempotencyRecord? Find(KeyDigest key, long timeMs)

@@ -8,4 +8,7 @@ internal interface ILeaseObserver
 
     /// <summary>The lease was closed or has expired, so its owner no longer relies on it.</summary>
     void OnLeaseRemoved(ulong leaseId, CommandContext context);
+
+    /// <summary>Counts the records that end with the lease.</summary>
+    int CountRecords(ulong leaseId);
 }

@@ -11,6 +11,9 @@ public interface ILeasesView
 
     /// <summary>Returns the leases whose IDs are greater than <paramref name="after"/>, in ascending order.</summary>
     IEnumerable<LeaseState> EnumerateAfter(ulong after);
+
+    /// <summary>Estimates the work of ending a lease, which also removes its records in other modules.</summary>
+    long EstimateWorkToEnd(ulong id);
 }
 
 /// <summary>Adds the leases to <see cref="IStateView"/>.</summary>

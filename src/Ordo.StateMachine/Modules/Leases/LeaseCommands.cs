@@ -173,7 +173,7 @@ public sealed record CloseLeaseCommand(ulong LeaseId, ConnectionWrite? Connectio
 
     public override IEnumerable<(string Name, object Value)> DescribeFields() => [("lease", (long)LeaseId)];
 
-    public override long EstimateWork(IStateView state) => LeaseEndWork.Estimate(state, LeaseId);
+    public override long EstimateWork(IStateView state) => state.Leases.EstimateWorkToEnd(LeaseId);
 
     internal override CommandDefinition GetDefinition() => Definition;
 
@@ -197,7 +197,7 @@ public sealed record RevokeLeaseCommand(ulong LeaseId) : Command
 
     public override IEnumerable<(string Name, object Value)> DescribeFields() => [("lease", (long)LeaseId)];
 
-    public override long EstimateWork(IStateView state) => LeaseEndWork.Estimate(state, LeaseId);
+    public override long EstimateWork(IStateView state) => state.Leases.EstimateWorkToEnd(LeaseId);
 
     internal override CommandDefinition GetDefinition() => Definition;
 
@@ -225,7 +225,7 @@ public sealed record ExpireLeaseCommand(ulong LeaseId, ulong RenewalPosition) : 
     public override IEnumerable<(string Name, object Value)> DescribeFields() =>
         [("lease", (long)LeaseId), ("renewal", (long)RenewalPosition)];
 
-    public override long EstimateWork(IStateView state) => LeaseEndWork.Estimate(state, LeaseId);
+    public override long EstimateWork(IStateView state) => state.Leases.EstimateWorkToEnd(LeaseId);
 
     public override ulong? FindCleanupUserId(IStateView state) => state.Leases.Find(LeaseId)?.OwnerUserId ?? 0;
 

@@ -30,6 +30,9 @@ internal sealed class LeaseTable(ModuleServices services) : StateModule, ILeases
 
     public LeaseState? Find(ulong id) => _leasesById.TryGetValue(id, out var lease) ? lease : null;
 
+    public long EstimateWorkToEnd(ulong id) =>
+        CommandWork.IndexChange * (1 + _observers.Sum(observer => observer.CountRecords(id)));
+
     public IEnumerable<LeaseState> EnumerateAfter(ulong after) =>
         _sortedIds.GetViewBetween(after, ulong.MaxValue).Where(id => id != after).Select(id => _leasesById[id]);
 

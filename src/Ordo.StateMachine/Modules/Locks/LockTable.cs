@@ -45,6 +45,8 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
 
     public int CountClaims(ulong leaseId) => _claimsByLease.GetValueOrDefault(leaseId)?.Count ?? 0;
 
+    int ILeaseObserver.CountRecords(ulong leaseId) => CountClaims(leaseId);
+
     public bool IsHeld(CommandFence fence) =>
         _locks.TryGet(fence.LockName, out var state)
         && state.Holders.Any(holder => holder.Token == fence.Token && HasValidLease(holder));

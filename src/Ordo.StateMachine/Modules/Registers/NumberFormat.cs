@@ -14,10 +14,10 @@ namespace Ordo.StateMachine;
 /// </remarks>
 public sealed partial class NumberFormat
 {
-    public const int MaxPatternLength = 100;
+    public const int MaxPatternLength = MaxNumberLength / 2;
 
     /// <summary>An upper bound for the length of a number in any format.</summary>
-    public const int MaxNumberLength = 2 * MaxPatternLength;
+    public const int MaxNumberLength = SequenceRules.MaxNumberLength;
 
     private const int MaxIdDigits = 19;
     private const string AllowedPlaceholdersHint =

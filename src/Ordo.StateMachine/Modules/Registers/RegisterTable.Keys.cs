@@ -105,14 +105,14 @@ internal sealed partial class RegisterTable
             return null;
         }
 
-        var (fingerprint, firstId, expiresAtMs) = record.ReadSequenceFields();
+        var fingerprint = new ArchivedFingerprint(record.Fingerprint);
         var series = register.Series.GetName(fingerprint.SeriesIndex);
         return new KeyedRequest(
             fingerprint.DocumentDate,
             series,
-            firstId,
+            record.First,
             fingerprint.IdCount,
-            expiresAtMs,
+            record.ExpiresAtMs,
             fingerprint.IsVoided
         );
     }
@@ -179,7 +179,7 @@ internal sealed partial class RegisterTable
                 (byte)SequenceRecordKind.SequenceIdempotencyKey,
                 KeyDigest.Of(key)!.Value,
                 IdempotencyRecord.GetArchivedQueueId(request.KeyExpiresAtMs - context.ClusterTimeMs),
-                new RequestFingerprint(request.Count, request.DocumentDate, seriesIndex, request.IsVoided).PackedValue,
+                new ArchivedFingerprint(request.Count, request.DocumentDate, seriesIndex, request.IsVoided).PackedValue,
                 request.FirstId,
                 request.KeyExpiresAtMs,
                 owner

@@ -59,7 +59,8 @@ internal sealed partial class RegisterTable
             };
     }
 
-    public override bool AreLoadedRecordsConsistent() => AllRegisters.All(IsConsistent);
+    public override bool AreLoadedRecordsConsistent() =>
+        AllRegisters.All(IsConsistent) && _sequences.All.All(HasValidArchivedKeys);
 
     public override void FinishLoading()
     {
@@ -74,6 +75,11 @@ internal sealed partial class RegisterTable
         register.FormatRows.Count > 0
         && register.FormatRows.All(row => register.GetFormat(row.EffectiveFromDate).HasSeries == register.HasSeries)
         && register.Periods.Active.All(HasAllEntries);
+
+    private static bool HasValidArchivedKeys(Sequence sequence) =>
+        sequence is not { NumberRegister: not null, IdempotencyKeys: { } keys }
+        || keys.Queues.SelectMany(static queue => queue.All)
+            .All(static key => new ArchivedFingerprint(key.Fingerprint).IsValid);
 
     private static bool HasAllEntries(Period period) => period.NextStoredId == period.Row.LastIssuedId + 1;
 

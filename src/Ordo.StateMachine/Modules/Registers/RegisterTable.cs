@@ -24,7 +24,6 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
     {
         (_contentHash, _limits, _quotas, _idempotencyKeys) = services;
         _sequences = sequences;
-        sequences.Registers = this;
     }
 
     public override string SectionName => "registers";
@@ -60,11 +59,17 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
         registry.AddView<IRegistersView>(this);
     }
 
-    /// <summary>Forgets the register of a sequence that is being removed. All its numbers must be archived.</summary>
-    internal void Remove(Register register)
+    /// <inheritdoc cref="INumbering.TryDelete"/>
+    internal bool TryDelete(Register register)
     {
+        if (register.HasRetainedNumbers)
+        {
+            return false;
+        }
+
         register.RemoveFromContentHashAndQuotas();
         _registersToPurge.Remove(register.Row.RegisterName);
+        return true;
     }
 
     /// <summary>Returns a handler that rejects the command if its register does not exist.</summary>
@@ -201,8 +206,12 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
     private CommandResult? CheckQuota(QuotaUsage additional, CommandContext context) =>
         _quotas.CheckQuota(QuotaResource.Registers, context.User, additional);
 
-    private Register AddRegister(Sequence sequence, RegisterRow row) =>
-        sequence.NumberRegister = new Register(_contentHash, _quotas, row, sequence.Row);
+    private Register AddRegister(Sequence sequence, RegisterRow row)
+    {
+        var register = new Register(_contentHash, _quotas, row, sequence.Row);
+        sequence.Numbering = new RegisterNumbering(this, sequence, register);
+        return register;
+    }
 
     private static SettingMismatch? FindMismatch(Sequence sequence, CreateRegisterCommand create)
     {

@@ -68,7 +68,7 @@ public sealed record NumberTemplate(DateOnly DocumentDate, string Prefix, int Mi
 
     internal static NumberTemplate Read(ref ByteReader reader)
     {
-        var date = NumberFormatRow.ReadDate(ref reader);
+        var date = DateOnly.FromDayNumber(reader.ReadBoundedVarInt32(DateOnly.MaxValue.DayNumber));
         var template = new NumberTemplate(date, reader.ReadString(), reader.ReadByte(), reader.ReadString())
         {
             Series = reader.ReadString(),

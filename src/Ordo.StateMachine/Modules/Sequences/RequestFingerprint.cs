@@ -1,5 +1,3 @@
-using System;
-
 namespace Ordo.StateMachine;
 
 /// <summary>The fingerprint of a request for IDs or numbers, which is stored with its idempotency key.</summary>
@@ -11,35 +9,12 @@ internal readonly record struct RequestFingerprint(ulong PackedValue)
     public RequestFingerprint(int count, bool createIfMissing)
         : this(((ulong)count << 1) | (createIfMissing ? 1UL : 0UL)) { }
 
-    private const int IdCountBits = 20;
-    private const int DateShift = 1 + IdCountBits;
-    private const int VoidedShift = DateShift + 20;
-    private const int SeriesShift = VoidedShift + 1;
-    private const ulong IdCountOrDateMask = (1 << IdCountBits) - 1;
+    /// <summary>How many low bits are used here. An <see cref="INumbering"/> may use the others.</summary>
+    public const int BitCount = 21;
 
-    /// <summary>Creates the fingerprint that keeps the details of archived document numbers.</summary>
-    public RequestFingerprint(int count, DateOnly date, int seriesIndex, bool isVoided)
-        : this(
-            ((ulong)count << 1)
-                | ((ulong)date.DayNumber << DateShift)
-                | (isVoided ? 1UL << VoidedShift : 0)
-                | ((ulong)seriesIndex << SeriesShift)
-        ) { }
+    public int IdCount => (int)(PackedValue & ((1 << BitCount) - 1)) >> 1;
 
-    public int IdCount => (int)((PackedValue >> 1) & IdCountOrDateMask);
-
-    public DateOnly DocumentDate => DateOnly.FromDayNumber((int)((PackedValue >> DateShift) & IdCountOrDateMask));
-
-    /// <summary>Whether one of the numbers has been voided, so that a retry must not receive them.</summary>
-    public bool IsVoided => ((PackedValue >> VoidedShift) & 1) == 1;
-
-    /// <summary>The index of the series in the register's <see cref="SeriesTable"/>.</summary>
-    public int SeriesIndex => (int)(PackedValue >> SeriesShift);
-
-    public bool IsValid =>
-        IdCount is >= 1 and <= SequenceRules.MaxIdsPerCommand
-        && SeriesIndex <= SeriesRules.MaxSeriesPerRegister
-        && (int)((PackedValue >> DateShift) & IdCountOrDateMask) <= PeriodRule.MaxDocumentDate.DayNumber;
+    public bool IsValid => IdCount is >= 1 and <= SequenceRules.MaxIdsPerCommand;
 }
 
 internal static class SequenceIdempotencyRecords

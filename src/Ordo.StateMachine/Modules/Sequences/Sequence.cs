@@ -11,17 +11,16 @@ internal sealed class Sequence(SequenceState row)
     /// <summary>The keys of a plain sequence, or the unexpired keys of a register's archived entries.</summary>
     public IdempotencyKeyTable? IdempotencyKeys { get; private set; }
 
-    /// <summary>The register of a sequence with a format. Null for a sequence of plain IDs.</summary>
-    public Register? NumberRegister { get; set; }
+    /// <summary>The counters of a sequence with a format. Null for a sequence of plain IDs.</summary>
+    public INumbering? Numbering { get; set; }
 
     /// <summary>
     /// The sequence's state as Ordo reports it to clients. If the sequence has a register, the last ID comes from the
     /// latest period that has issued a number.
     /// </summary>
-    public SequenceState RowWithEffectiveLastId =>
-        NumberRegister?.LatestUsedOrNewestPeriod is { } newest ? Row with { LastId = newest.LastIssuedId } : Row;
+    public SequenceState RowWithEffectiveLastId => Row with { LastId = Numbering?.LastId ?? Row.LastId };
 
-    public bool HasIssuedNumbers => NumberRegister?.HasIssuedNumbers ?? Row.LastId >= Row.StartId;
+    public bool HasIssuedNumbers => Numbering?.HasIssuedNumbers ?? Row.LastId >= Row.StartId;
 
     public SequenceSettings GetSettings(bool alreadyExisted) =>
         new(Row.StartId, Row.Step, RowWithEffectiveLastId.LastId, Row.IdempotencyKeyRetentionMs, alreadyExisted);

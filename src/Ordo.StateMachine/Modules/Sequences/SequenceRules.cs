@@ -16,6 +16,9 @@ public static class SequenceRules
 
     public const int MaxUsedNumbersPerCommand = 1000;
 
+    /// <summary>An upper bound for the length of an ID or a formatted number.</summary>
+    internal const int MaxNumberLength = 200;
+
     /// <summary>Parses an ID. Returns null unless the text has only decimal digits and the ID is in range.</summary>
     public static long? ParseId(ReadOnlySpan<char> text) =>
         !text.ContainsAnyExceptInRange('0', '9') && long.TryParse(text, CultureInfo.InvariantCulture, out var id)
@@ -24,9 +27,9 @@ public static class SequenceRules
 
     /// <summary>Checks the length of a number. Only the state machine knows whether it suits its sequence.</summary>
     public static string? ValidateNumber(string? number) =>
-        number is { Length: > 0 and <= NumberFormat.MaxNumberLength }
+        number is { Length: > 0 and <= MaxNumberLength }
             ? null
-            : $"A number must be 1 to {NumberFormat.MaxNumberLength} characters, such as 41 or INV-2026-00041.";
+            : $"A number must be 1 to {MaxNumberLength} characters, such as 41 or INV-2026-00041.";
 
     public static string? ValidateName(string? name) => ResourceNameRules.Validate(name, "sequence");
 

@@ -53,9 +53,9 @@ internal sealed partial class SequenceTable
             return DescribeMissing(command.Name);
         }
 
-        if (sequence.NumberRegister is not null)
+        if (sequence.Numbering is not null)
         {
-            return Registers.Advance(sequence.NumberRegister, command.AfterNumber, context);
+            return sequence.Numbering.Advance(command.AfterNumber, context);
         }
 
         var previousNext = sequence.Row.NextId.ToString(CultureInfo.InvariantCulture);
@@ -73,8 +73,8 @@ internal sealed partial class SequenceTable
 
         var result = command.Evidence switch
         {
-            ResumeEvidence.UsedNumbers used => sequence.NumberRegister is { } register
-                ? Registers.RecordUsedNumbers(register, used.Numbers, context)
+            ResumeEvidence.UsedNumbers used => sequence.Numbering is { } numbering
+                ? numbering.RecordUsedNumbers(used.Numbers, context)
                 : RecordUsedIds(sequence, used.Numbers),
             _ when !sequence.Row.IsSuspended => ResumeOutcome.Unchanged,
             ResumeEvidence.NoNumbers => sequence.HasIssuedNumbers
@@ -112,7 +112,7 @@ internal sealed partial class SequenceTable
             return CommandResult.FromStatus(CommandStatus.SequenceMustBeNamed);
         }
 
-        if (sequence.NumberRegister is not null)
+        if (sequence.Numbering is not null)
         {
             return ResumeOutcome.Unchanged; // A margin would be a gap in the document numbers.
         }

@@ -24,9 +24,6 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
 
     public bool IsAutoCreateEnabled { get; private set; } = true;
 
-    /// <summary>The module that raises the counters of registers. It sets this property in its constructor.</summary>
-    internal RegisterTable Registers { get; set; } = null!;
-
     public override void Register(ModuleRegistry registry)
     {
         registry.AddInPlaceCommand(NextIdsCommand.Definition, AllocateIds);
@@ -60,14 +57,14 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         var sequence = _byName.Find(command.TargetName);
         var key = KeyDigest.Of(request.IdempotencyKey);
         if (
-            sequence is { NumberRegister: null, IdempotencyKeys: { } keys }
+            sequence is { Numbering: null, IdempotencyKeys: { } keys }
             && keys.TryFind(key, context.ClusterTimeMs, out var keyRecord)
         )
         {
             return ReplayResultOrRejectKeyReuse(sequence.Row, keyRecord, request);
         }
 
-        if (sequence?.NumberRegister is not null)
+        if (sequence?.Numbering is not null)
         {
             return CommandResult.FromStatus(CommandStatus.DateRequired);
         }
@@ -154,7 +151,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         if (Find(name) is { } sequence)
         {
             var row = sequence.Row;
-            var format = sequence.NumberRegister?.FormatRows[^1].FormatPattern;
+            var format = sequence.Numbering?.FormatPattern;
             var requestedMs = request.IdempotencyKeyRetentionMs ?? row.IdempotencyKeyRetentionMs;
             var mismatch = SettingMismatch.Find(ResourceSetting.Format, format, requested: null)
                 ?? SettingMismatch.Find(ResourceSetting.Start, row.StartId, request.StartId)
@@ -248,7 +245,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
             return CommandResult.FromStatus(CommandStatus.SequenceNotFound);
         }
 
-        if (sequence.NumberRegister is { HasRetainedNumbers: true })
+        if (sequence.Numbering?.TryDelete() == false)
         {
             return CommandResult.FromStatus(CommandStatus.RegisterNotEmpty);
         }
@@ -259,10 +256,6 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         }
 
         var nextId = sequence.RowWithEffectiveLastId.NextId;
-        if (sequence.NumberRegister is { } register)
-        {
-            Registers.Remove(register);
-        }
 
         SuspendedCount -= sequence.Row.IsSuspended ? 1 : 0;
         _contentHash.Remove(sequence.Row);
@@ -286,9 +279,9 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
     public bool TryGetIdempotencyKeyInfo(string name, string key, long timeMs, out IdempotencyKeyInfo info)
     {
         info = default;
-        if (Find(name) is { NumberRegister: not null } withRegister)
+        if (Find(name)?.Numbering is { } numbering)
         {
-            return RegisterTable.TryGetIdempotencyKeyInfo(withRegister, key, timeMs, out info);
+            return numbering.TryGetIdempotencyKeyInfo(key, timeMs, out info);
         }
 
         if (!TryFindIdempotencyRecord(name, key, timeMs, out var sequence, out var record))

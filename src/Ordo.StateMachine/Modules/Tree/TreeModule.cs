@@ -76,6 +76,8 @@ internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
         PublishDraft(context);
     }
 
+    public int CountRecords(ulong leaseId) => Current.GetEphemerals(leaseId).Count;
+
     public override void CaptureSnapshot(ICollection<ISnapshotPart> parts) => parts.Add(new SnapshotPart(_committed));
 
     public override bool TryLoadRecord(

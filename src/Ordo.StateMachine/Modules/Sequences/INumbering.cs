@@ -1,0 +1,27 @@
+using System.Collections.Generic;
+
+namespace Ordo.StateMachine;
+
+/// <summary>The counters of a sequence whose numbers another module issues.</summary>
+internal interface INumbering
+{
+    /// <summary>The newest format of the numbers.</summary>
+    string FormatPattern { get; }
+
+    /// <summary>The last ID that is reported for the sequence, or null if there is no counter yet.</summary>
+    long? LastId { get; }
+
+    bool HasIssuedNumbers { get; }
+
+    /// <summary>Executes an <see cref="AdvanceSequenceCommand"/>.</summary>
+    CommandResult Advance(string afterNumber, CommandContext context);
+
+    /// <summary>Raises the counters past numbers that are in use.</summary>
+    CommandResult RecordUsedNumbers(IReadOnlyList<string> numbers, CommandContext context);
+
+    /// <inheritdoc cref="ISequencesView.TryGetIdempotencyKeyInfo"/>
+    bool TryGetIdempotencyKeyInfo(string key, long timeMs, out IdempotencyKeyInfo info);
+
+    /// <summary>Deletes the counters. Returns false, and changes nothing, if some numbers are not archived.</summary>
+    bool TryDelete();
+}
