@@ -24,7 +24,7 @@ public sealed class OrdoState : IStateView
     /// </summary>
     private const int RestoredPositionsPerSecond = 1 << 20;
 
-    private readonly IncrementalStateHash _contentHash = new();
+    private readonly Ledger _ledger = new();
     private readonly ByteWriter _scratch = new();
     private readonly CoreModule _core;
     private readonly QuotaTable _quotas;
@@ -50,13 +50,13 @@ public sealed class OrdoState : IStateView
     internal OrdoState(ModuleSet modules, StateLimits limits)
     {
         Modules = modules;
-        _core = new CoreModule(_contentHash, modules.MaxFeatureLevel);
-        _quotas = new QuotaTable(_contentHash, limits);
-        _idempotencyKeys = new IdempotencyKeyStore(_contentHash, limits, _quotas);
-        _sessions = new SessionTable(_contentHash, limits, _quotas, Registry.Results);
-        _access = new AccessTable(_contentHash, _sessions);
+        _core = new CoreModule(_ledger, modules.MaxFeatureLevel);
+        _quotas = new QuotaTable(_ledger, limits);
+        _idempotencyKeys = new IdempotencyKeyStore(_ledger, limits, _quotas);
+        _sessions = new SessionTable(_ledger, limits, _quotas, Registry.Results);
+        _access = new AccessTable(_ledger, _sessions);
 
-        var services = new ModuleServices(_contentHash, limits, _quotas, _idempotencyKeys);
+        var services = new ModuleServices(_ledger, limits, _quotas, _idempotencyKeys);
         _modules = [_core, _quotas, _access, _sessions, .. modules.CreateModules(services)];
         Array.ForEach(_modules, Registry.AddModule);
     }
@@ -71,7 +71,7 @@ public sealed class OrdoState : IStateView
     public long ClusterTimeMs => _core.Progress.ClusterTimeMs;
 
     /// <inheritdoc/>
-    public StateHash Hash => new(_contentHash.Value, _core.Progress.ResultChainHash);
+    public StateHash Hash => new(_ledger.ContentHash, _core.Progress.ResultChainHash);
 
     /// <inheritdoc/>
     public int ClusterFeatureLevel => _core.ClusterFeatureLevel;
@@ -92,7 +92,7 @@ public sealed class OrdoState : IStateView
     public ReadOnlyMemory<byte> EncodedClusterConfiguration => _core.ClusterConfiguration;
 
     /// <summary>The work that this instance has done so far. One unit is roughly a nanosecond of CPU time.</summary>
-    public long WorkDone => _contentHash.Work.Total;
+    public long WorkDone => _ledger.Work.Total;
 
     /// <summary>The value of <see cref="WorkDone"/> when a command was last begun or continued.</summary>
     public long WorkDoneBeforeLastCommand { get; private set; }
@@ -122,7 +122,7 @@ public sealed class OrdoState : IStateView
         WorkDoneBeforeLastCommand = WorkDone;
         if (_pausedCommand is null)
         {
-            _contentHash.Work.CountParsing(entry.Length);
+            _ledger.Work.CountParsing(entry.Length);
         }
 
         var command = ReadCommand(entry);
@@ -406,8 +406,8 @@ public sealed class OrdoState : IStateView
     {
         _scratch.Clear();
         Registry.Results.Write(_scratch, result);
-        _scratch.WriteUInt64(_contentHash.Value);
-        _contentHash.Work.CountParsing(_scratch.Length);
+        _scratch.WriteUInt64(_ledger.ContentHash);
+        _ledger.Work.CountParsing(_scratch.Length);
         var chainHash = Hash64.Compute(_scratch.WrittenSpan, _core.Progress.ResultChainHash);
         _core.Progress = new ApplyProgressRow(Position + 1, clusterTimeMs, chainHash);
     }

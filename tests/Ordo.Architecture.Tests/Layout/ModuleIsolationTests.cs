@@ -42,6 +42,19 @@ public sealed partial class ModuleIsolationTests
     }
 
     [Fact]
+    public void Only_tables_update_the_hash_and_the_usage() =>
+        Assert.Equal(
+            // These are tables with a memory layout of their own. Register only charges its fixed overhead.
+            ["Checkpoint", "PeriodTable", "Register", "SeriesTable", "TreeDraft"],
+            StateMachineTypes
+                .Where(IsFeatureType)
+                .Where(type => ILReferenceScanner.Scan([type]).ReferencedNames.MemberNames.Any(TableBypass().IsMatch))
+                .Select(type => GetOutermostType(type).Name)
+                .Distinct()
+                .Order(StringComparer.Ordinal)
+        );
+
+    [Fact]
     public void Only_the_composition_root_knows_the_feature_modules() =>
         Assert.Equal(["OrdoModules"], FindUsersOfFeatures(StateMachineTypes.Where(type => !IsFeatureType(type))));
 
@@ -111,4 +124,8 @@ public sealed partial class ModuleIsolationTests
 
     [GeneratedRegex(@"^(?:public|internal)(?: [a-z]+)+ (?<name>[A-Z]\w*)", RegexOptions.Multiline)]
     private static partial Regex TypeDeclaration();
+
+    /// <summary>Matches the members that change a ledger, or that change a list of rows without its ledger.</summary>
+    [GeneratedRegex(@"\.(Ledger|LinkedList`1|LinkedListNode`1)\.(Add|Remove|Replace|Report|Clear|set_|get_ValueRef)")]
+    private static partial Regex TableBypass();
 }

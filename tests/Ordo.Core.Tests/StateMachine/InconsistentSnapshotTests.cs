@@ -220,6 +220,8 @@ public sealed class InconsistentSnapshotTests
 
     private sealed class RawRecord(Action<ByteWriter> write) : IStateRecord
     {
+        public Charge Charge => Charge.None;
+
         public void WriteTo(ByteWriter writer) => write(writer);
     }
 }

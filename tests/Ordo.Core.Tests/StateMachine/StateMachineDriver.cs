@@ -157,7 +157,7 @@ internal static class StateInspectionExtensions
     /// </summary>
     public static ulong ComputeHashExcludingApplyProgress(this OrdoState state)
     {
-        var progressHash = new IncrementalStateHash();
+        var progressHash = new Ledger();
         progressHash.Add(new ApplyProgressRow(state.Position, state.ClusterTimeMs, state.Hash.ResultChainHash));
         var (incarnation, number) = state.GetLastAppliedCommandId(new MemberId(1));
         if (number > 0)
@@ -165,7 +165,7 @@ internal static class StateInspectionExtensions
             progressHash.Add(new LastAppliedCommandRow(new MemberId(1), incarnation, number));
         }
 
-        return state.Hash.ContentHash - progressHash.Value;
+        return state.Hash.ContentHash - progressHash.ContentHash;
     }
 
     /// <summary>Looks up the result that a session has stored for a request number.</summary>

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using System.Reflection;
 using System.Runtime.InteropServices;
 
@@ -77,7 +76,9 @@ internal static class StateRecordBitFlipper
         switch (value)
         {
             case null:
-            case LastAppliedCommandRow { Member.IsNone: true }
+            case ConsumerState: // See FindFlippableRecordsInTopic.
+            case SkippedMessageRow { Offset: 0 }
+            or PendingPurgeRow { LogPosition: 0 }
             or VoidedNumberRow { Reason: null }
             or NumberFormatRow { FormatPattern: null }: // Lists and dictionaries have spare slots that hold no row.
                 break;
@@ -100,8 +101,7 @@ internal static class StateRecordBitFlipper
     }
 
     /// <summary>
-    /// Finds the messages, consumers, skipped offsets and checkpoints of a topic. These items are stored as plain bytes
-    /// and numbers, so the reflection-based search cannot recognize them by type.
+    /// Finds the messages, consumers and checkpoint parts of a topic, which the general search cannot change.
     /// </summary>
     private static IEnumerable<(Type, Action<int>)> FindFlippableRecordsInTopic(Topic topic)
     {
@@ -110,21 +110,16 @@ internal static class StateRecordBitFlipper
             yield return message;
         }
 
-        foreach (var (name, consumer) in topic.Consumers)
+        var consumers =
+            (IDictionary<string, ConsumerState>)
+                GetField<RowTable<string, ConsumerState>>("_rows").GetValue(topic.Consumers)!;
+        foreach (var (name, consumer) in consumers)
         {
-            yield return (topic.Consumers.GetType(), bit =>
-                topic.Consumers[name] = consumer with
+            yield return (typeof(ConsumerState), bit =>
+                consumers[name] = consumer with
                 {
                     Cursor = consumer.Cursor with { NextOffset = consumer.Cursor.NextOffset ^ (1L << (bit % 64)) },
                 }
-            );
-        }
-
-        var skipped = topic.OwnersBySkippedOffset;
-        foreach (var (offset, owner) in skipped)
-        {
-            yield return (typeof(SkipMessageCommand), bit =>
-                _ = skipped.Remove(offset) && skipped.TryAdd(offset ^ (1L << (bit % 64)), owner)
             );
         }
 
@@ -137,20 +132,10 @@ internal static class StateRecordBitFlipper
         {
             yield return (typeof(Checkpoint), bit => FlipBit(part, bit));
         }
-
-        foreach (var (index, sealedCheckpoint) in topic.Checkpoints.Index())
-        {
-            yield return (typeof(Checkpoint), bit =>
-                topic.Checkpoints[index] = sealedCheckpoint with
-                {
-                    LastCoveredOffset = sealedCheckpoint.LastCoveredOffset ^ (1L << (bit % 63)),
-                }
-            );
-        }
     }
 
     /// <summary>
-    /// Finds the compact periods, series and pending purges of a register, which are not stored as rows.
+    /// Finds the compact periods and series of a register, which are not stored as rows.
     /// </summary>
     private static IEnumerable<(Type, Action<int>)> FindFlippableRecordsInRegister(Register register)
     {
@@ -167,17 +152,6 @@ internal static class StateRecordBitFlipper
                 series[index] = ((string, ulong))FlipBitInField(series[index], bit)
             );
         }
-
-        var purgesField = GetField<Register>("_pendingPurges");
-        var purges = (ImmutableSortedDictionary<DateOnly, ulong>)purgesField.GetValue(register)!;
-        foreach (var (date, position) in purges)
-        {
-            yield return (typeof(PendingPurgeRow), bit =>
-                purgesField.SetValue(register, purges.SetItem(date, position ^ (1UL << (bit % 64))))
-            );
-        }
-
-        static FieldInfo GetField<T>(string name) => typeof(T).GetField(name, InstanceFieldBindingFlags)!;
     }
 
     private static IEnumerable<(Type Type, Action<int> FlipBit)> FindFlippableRecordsInLog(RecordLog log)
@@ -191,6 +165,8 @@ internal static class StateRecordBitFlipper
 
     private static void FlipBit(ArraySegment<byte> bytes, int bit) =>
         bytes[bit / 8 % bytes.Count] ^= (byte)(1 << (bit % 8));
+
+    private static FieldInfo GetField<T>(string name) => typeof(T).GetField(name, InstanceFieldBindingFlags)!;
 
     private static object FlipBitInField(object record, int bit)
     {

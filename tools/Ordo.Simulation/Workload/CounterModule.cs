@@ -14,6 +14,8 @@ internal sealed class CounterModule(ModuleServices services) : StateModule, ICou
 
     private const byte CounterRecordKind = 1;
 
+    private readonly OptionalRow<CounterRow> _counter = new(services.Ledger);
+
     /// <summary>The state machine's production modules, plus the counter module.</summary>
     public static ModuleSet Modules { get; } =
         OrdoModules.Default.With(RequiredFeatureLevel, services => new CounterModule(services)).WithLimits(SmallLimits);
@@ -33,7 +35,7 @@ internal sealed class CounterModule(ModuleServices services) : StateModule, ICou
 
     public override string SectionName => "counter";
 
-    public long Value { get; private set; }
+    public long Value => _counter.Row?.Value ?? 0;
 
     public override void Register(ModuleRegistry registry)
     {
@@ -42,8 +44,7 @@ internal sealed class CounterModule(ModuleServices services) : StateModule, ICou
         registry.AddView<ICounterView>(this);
     }
 
-    public override void CaptureSnapshot(ICollection<ISnapshotPart> parts) =>
-        parts.Add(new RowsSnapshotPart<CounterRow>(Value == 0 ? [] : [new CounterRow(Value)]));
+    public override void CaptureSnapshot(ICollection<ISnapshotPart> parts) => parts.Add(_counter.CaptureSnapshot());
 
     public override bool TryLoadRecord(
         byte kind,
@@ -58,30 +59,21 @@ internal sealed class CounterModule(ModuleServices services) : StateModule, ICou
             return false;
         }
 
-        SetValue(value);
+        _counter.Set(new CounterRow(value));
         return true;
     }
 
     private CommandResult Increment(IncrementCounterCommand command, CommandContext context)
     {
-        SetValue(Value + 1);
+        _counter.Set(new CounterRow(Value + 1));
         context.Emit(new CounterIncremented(Value));
         return CommandResult.Ok(new CounterValue(Value));
     }
 
-    private void SetValue(long value)
-    {
-        if (Value > 0)
-        {
-            services.ContentHash.Remove(new CounterRow(Value));
-        }
-
-        Value = value;
-        services.ContentHash.Add(new CounterRow(value));
-    }
-
     private readonly record struct CounterRow(long Value) : IStateRecord
     {
+        public Charge Charge => Charge.None;
+
         public void WriteTo(ByteWriter writer)
         {
             writer.WriteByte(CounterRecordKind);

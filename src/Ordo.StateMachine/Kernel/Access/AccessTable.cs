@@ -16,19 +16,11 @@ internal enum AccessRecordKind : byte
 }
 
 /// <summary>The users and their permissions. While there are no users, every client may do everything.</summary>
-internal sealed class AccessTable : StateModule, IAccessView
+internal sealed class AccessTable(Ledger ledger, SessionTable sessions) : StateModule, IAccessView
 {
-    private readonly IncrementalStateHash _contentHash;
-    private readonly SessionTable _sessions;
-    private readonly UserRevocationTable _userRevocations;
+    private readonly RowTable<string, UserRow> _rows = new(ledger, StringComparer.Ordinal);
+    private readonly UserRevocationTable _userRevocations = new(ledger);
     private readonly Dictionary<Principal, AccessUser> _usersByPrincipal = [];
-
-    internal AccessTable(IncrementalStateHash contentHash, SessionTable sessions)
-    {
-        _contentHash = contentHash;
-        _sessions = sessions;
-        _userRevocations = new UserRevocationTable(contentHash);
-    }
 
     public override string SectionName => "access";
 
@@ -73,7 +65,7 @@ internal sealed class AccessTable : StateModule, IAccessView
 
     public override void CaptureSnapshot(ICollection<ISnapshotPart> parts)
     {
-        parts.Add(new RowsSnapshotPart<UserRow>([.. Users.Select(user => new UserRow(user))]));
+        parts.Add(new RowsSnapshotPart<UserRow>([.. _rows.Values]));
         parts.Add(_userRevocations.CaptureSnapshot());
     }
 
@@ -122,11 +114,16 @@ internal sealed class AccessTable : StateModule, IAccessView
 
         if (isRevocation)
         {
-            _sessions.CloseAllOwnedBy(existing!.Id);
+            sessions.CloseAllOwnedBy(existing!.Id);
             _userRevocations.Add(existing.Name, context.WallClockMs);
+            _rows.Remove(existing.Name);
+        }
+        else
+        {
+            _rows.Set(request.UserName, new UserRow(users[^1]));
         }
 
-        ReplaceUsers(users);
+        IndexUsers();
         return CommandResult.Ok(new ChangedUser(AlreadyExisted: existing is not null));
     }
 
@@ -168,22 +165,17 @@ internal sealed class AccessTable : StateModule, IAccessView
             return false;
         }
 
-        ReplaceUsers([.. Users, user]);
+        _rows.Set(user.Name, new UserRow(user));
+        IndexUsers();
         return true;
     }
 
-    private void ReplaceUsers(IEnumerable<AccessUser> users)
+    private void IndexUsers()
     {
-        foreach (var user in Users)
-        {
-            _contentHash.Remove(new UserRow(user));
-        }
-
-        Users = [.. users.OrderBy(user => user.Name, StringComparer.Ordinal)];
+        Users = [.. _rows.Values.Select(static row => row.User)];
         _usersByPrincipal.Clear();
         foreach (var user in Users)
         {
-            _contentHash.Add(new UserRow(user));
             _usersByPrincipal[user.TokenPrincipal] = user;
             _usersByPrincipal[user.CertificatePrincipal] = user;
         }
@@ -191,6 +183,8 @@ internal sealed class AccessTable : StateModule, IAccessView
 
     private readonly record struct UserRow(AccessUser User) : IStateRecord
     {
+        public Charge Charge => Charge.None;
+
         public void WriteTo(ByteWriter writer)
         {
             writer.WriteByte((byte)AccessRecordKind.User);

@@ -10,7 +10,7 @@ namespace Ordo.StateMachine;
 /// A certificate identifies its user by name alone. Without this table, the certificates of a revoked user would become
 /// valid again when a new user is created with the same name.
 /// </remarks>
-internal sealed class UserRevocationTable(IncrementalStateHash contentHash)
+internal sealed class UserRevocationTable(Ledger ledger)
 {
     internal const int MaxUserNames = 10_000;
 
@@ -21,14 +21,14 @@ internal sealed class UserRevocationTable(IncrementalStateHash contentHash)
     /// </summary>
     private const string AllUserNamesKey = "";
 
-    private readonly SortedDictionary<string, long> _revokedAtMsByName = new(StringComparer.Ordinal);
+    private readonly RowTable<string, RevocationRow> _rows = new(ledger, StringComparer.Ordinal);
 
     /// <summary>
     /// Returns when a user name was last revoked, in Unix milliseconds, or 0 if it never was. A revocation that applies
     /// to all user names also counts.
     /// </summary>
     public long GetLastRevokedAtMs(string name) =>
-        Math.Max(_revokedAtMsByName.GetValueOrDefault(name), _revokedAtMsByName.GetValueOrDefault(AllUserNamesKey));
+        Math.Max(_rows.GetValueOrDefault(name).RevokedAtMs, _rows.GetValueOrDefault(AllUserNamesKey).RevokedAtMs);
 
     /// <summary>
     /// Records a revocation. If the table is full, the oldest entry is evicted and its time is applied to all names, so
@@ -37,54 +37,43 @@ internal sealed class UserRevocationTable(IncrementalStateHash contentHash)
     public void Add(string name, long timeMs)
     {
         RecordLatestRevocation(name, timeMs);
-        while (_revokedAtMsByName.Count > MaxUserNames)
+        while (_rows.Count > MaxUserNames)
         {
-            var oldest = _revokedAtMsByName.Where(entry => entry.Key != AllUserNamesKey).MinBy(entry => entry.Value);
-            Remove(oldest.Key);
-            RecordLatestRevocation(AllUserNamesKey, oldest.Value);
+            var oldest = _rows.Values.Where(row => row.UserName != AllUserNamesKey).MinBy(row => row.RevokedAtMs);
+            _rows.Remove(oldest.UserName);
+            RecordLatestRevocation(AllUserNamesKey, oldest.RevokedAtMs);
         }
     }
 
     /// <summary>Records that every user name counts as revoked at <paramref name="timeMs"/>.</summary>
     public void AddForAllNames(long timeMs) => Add(AllUserNamesKey, timeMs);
 
-    public ISnapshotPart CaptureSnapshot() =>
-        new RowsSnapshotPart<RevocationRow>([
-            .. _revokedAtMsByName.Select(entry => new RevocationRow(entry.Key, entry.Value)),
-        ]);
+    public ISnapshotPart CaptureSnapshot() => new RowsSnapshotPart<RevocationRow>([.. _rows.Values]);
 
     public bool TryLoadSnapshotRecord(ref ByteReader fields)
     {
         var name = fields.ReadString();
         var timeMs = (long)fields.ReadVarUInt64();
-        var isValid = !fields.HasFailed && timeMs >= 0 && _revokedAtMsByName.Count < MaxUserNames;
-        if (!isValid || !_revokedAtMsByName.TryAdd(name, timeMs))
+        var isValid = !fields.HasFailed && timeMs >= 0 && _rows.Count < MaxUserNames;
+        if (!isValid || _rows.ContainsKey(name))
         {
             return false;
         }
 
-        contentHash.Add(new RevocationRow(name, timeMs));
+        _rows.Set(name, new RevocationRow(name, timeMs));
         return true;
     }
 
     private void RecordLatestRevocation(string name, long timeMs)
     {
-        var latest = Math.Max(timeMs, _revokedAtMsByName.GetValueOrDefault(name));
-        Remove(name);
-        _revokedAtMsByName.Add(name, latest);
-        contentHash.Add(new RevocationRow(name, latest));
-    }
-
-    private void Remove(string name)
-    {
-        if (_revokedAtMsByName.Remove(name, out var timeMs))
-        {
-            contentHash.Remove(new RevocationRow(name, timeMs));
-        }
+        var latest = Math.Max(timeMs, _rows.GetValueOrDefault(name).RevokedAtMs);
+        _rows.Set(name, new RevocationRow(name, latest));
     }
 
     private readonly record struct RevocationRow(string UserName, long RevokedAtMs) : IStateRecord
     {
+        public Charge Charge => Charge.None;
+
         public void WriteTo(ByteWriter writer)
         {
             writer.WriteByte((byte)AccessRecordKind.UserRevocation);

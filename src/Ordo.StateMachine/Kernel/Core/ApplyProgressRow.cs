@@ -9,6 +9,8 @@ namespace Ordo.StateMachine;
 internal readonly record struct ApplyProgressRow(ulong LastAppliedPosition, long ClusterTimeMs, ulong ResultChainHash)
     : IStateRecord
 {
+    public Charge Charge => Charge.None;
+
     public void WriteTo(ByteWriter writer)
     {
         writer.WriteByte((byte)CoreRecordKind.ApplyProgress);

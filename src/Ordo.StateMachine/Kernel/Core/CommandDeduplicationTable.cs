@@ -1,4 +1,5 @@
 using System;
+using System.Linq;
 using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
@@ -6,16 +7,17 @@ namespace Ordo.StateMachine;
 /// <summary>
 /// Remembers the last applied command of each member, so that its commands take effect once and in order.
 /// </summary>
-internal sealed class CommandDeduplicationTable(IncrementalStateHash contentHash)
+internal sealed class CommandDeduplicationTable(Ledger ledger)
 {
-    private readonly LastAppliedCommandRow[] _lastAppliedByMember = new LastAppliedCommandRow[MemberId.MaxValue + 1];
-    private int _memberCount;
+    private readonly StoredRow<LastAppliedCommandRow>?[] _lastAppliedByMember = new StoredRow<LastAppliedCommandRow>?[
+        MemberId.MaxValue + 1
+    ];
 
     /// <summary>
     /// Returns the row that identifies a member's last applied command. All fields are 0 if no command of that member
     /// has been applied.
     /// </summary>
-    public LastAppliedCommandRow GetLastApplied(MemberId member) => _lastAppliedByMember[member.Value];
+    public LastAppliedCommandRow GetLastApplied(MemberId member) => _lastAppliedByMember[member.Value]?.Row ?? default;
 
     /// <summary>
     /// Checks whether a command is the next one expected from its member, or is a duplicate, out of order, or from
@@ -23,7 +25,7 @@ internal sealed class CommandDeduplicationTable(IncrementalStateHash contentHash
     /// </summary>
     public ApplyOutcome CheckForDuplicateOrOutOfOrder(Origin origin)
     {
-        ref readonly var last = ref _lastAppliedByMember[origin.Member.Value];
+        var last = GetLastApplied(origin.Member);
         if (origin.Incarnation < last.Incarnation)
         {
             return ApplyOutcome.StaleIncarnation;
@@ -42,51 +44,30 @@ internal sealed class CommandDeduplicationTable(IncrementalStateHash contentHash
     {
         ref var row = ref _lastAppliedByMember[origin.Member.Value];
         var next = new LastAppliedCommandRow(origin.Member, origin.Incarnation, origin.CommandNumber);
-        if (row.Member.IsNone)
+        if (row is null)
         {
-            row = next;
-            contentHash.Add(row);
-            _memberCount++;
-            return;
+            row = new(ledger, next);
         }
-
-        contentHash.ReplaceRecordAndUpdateHash(ref row, next);
+        else
+        {
+            row.Update(next);
+        }
     }
 
     /// <summary>Removes the rows of all members.</summary>
     public void Clear()
     {
-        foreach (ref readonly var row in _lastAppliedByMember.AsSpan())
-        {
-            if (!row.Member.IsNone)
-            {
-                contentHash.Remove(row);
-            }
-        }
-
+        Array.ForEach(_lastAppliedByMember, static row => row?.Delete());
         Array.Clear(_lastAppliedByMember);
-        _memberCount = 0;
     }
 
-    public LastAppliedCommandRow[] CaptureSnapshot()
-    {
-        var rows = new LastAppliedCommandRow[_memberCount];
-        var index = 0;
-        foreach (ref readonly var row in _lastAppliedByMember.AsSpan())
-        {
-            if (!row.Member.IsNone)
-            {
-                rows[index++] = row;
-            }
-        }
-
-        return rows;
-    }
+    public LastAppliedCommandRow[] CaptureSnapshot() =>
+        [.. _lastAppliedByMember.Where(static stored => stored is not null).Select(static stored => stored!.Row)];
 
     /// <summary>Loads a row from a snapshot. Returns false if the rows are not sorted by member.</summary>
     public bool TryLoadSnapshotRecord(in LastAppliedCommandRow row)
     {
-        if (_lastAppliedByMember.AsSpan(row.Member.Value).IndexOfAnyExcept(default(LastAppliedCommandRow)) >= 0)
+        if (Array.FindLastIndex(_lastAppliedByMember, static stored => stored is not null) >= row.Member.Value)
         {
             return false;
         }
@@ -103,6 +84,8 @@ internal sealed class CommandDeduplicationTable(IncrementalStateHash contentHash
 internal readonly record struct LastAppliedCommandRow(MemberId Member, ulong Incarnation, ulong CommandNumber)
     : IStateRecord
 {
+    public Charge Charge => Charge.None;
+
     public void WriteTo(ByteWriter writer)
     {
         writer.WriteByte((byte)CoreRecordKind.LastAppliedCommand);

@@ -20,36 +20,25 @@ internal enum CoreRecordKind : byte
 /// Holds the state that belongs to no feature. This is the count of applied commands, the version of the command set
 /// (feature level), each member's last applied command, and the cluster configuration.
 /// </summary>
-internal sealed class CoreModule : StateModule
+internal sealed class CoreModule(Ledger ledger, int maxFeatureLevel) : StateModule
 {
-    private readonly IncrementalStateHash _contentHash;
-    private readonly int _maxFeatureLevel;
-    private ApplyProgressRow _progress;
-    private FeatureLevelRow _featureLevel = new(FeatureLevel.Initial);
-    private ClusterConfigurationRow? _clusterConfiguration;
-
-    public CoreModule(IncrementalStateHash contentHash, int maxFeatureLevel)
-    {
-        _contentHash = contentHash;
-        _maxFeatureLevel = maxFeatureLevel;
-        Origins = new CommandDeduplicationTable(contentHash);
-        contentHash.Add(_progress);
-        contentHash.Add(_featureLevel);
-    }
+    private readonly StoredRow<ApplyProgressRow> _progress = new(ledger, default);
+    private readonly StoredRow<FeatureLevelRow> _featureLevel = new(ledger, new(FeatureLevel.Initial));
+    private readonly OptionalRow<ClusterConfigurationRow> _clusterConfiguration = new(ledger);
 
     public override string SectionName => "core";
 
-    public CommandDeduplicationTable Origins { get; }
+    public CommandDeduplicationTable Origins { get; } = new(ledger);
 
     public ApplyProgressRow Progress
     {
-        get => _progress;
-        set => _contentHash.ReplaceRecordAndUpdateHash(ref _progress, value);
+        get => _progress.Row;
+        set => _progress.Update(value);
     }
 
-    public int ClusterFeatureLevel => _featureLevel.Level;
+    public int ClusterFeatureLevel => _featureLevel.Row.Level;
 
-    public ReadOnlyMemory<byte> ClusterConfiguration => _clusterConfiguration?.Bytes ?? default;
+    public ReadOnlyMemory<byte> ClusterConfiguration => _clusterConfiguration.Row?.Bytes ?? default;
 
     public override void Register(ModuleRegistry registry)
     {
@@ -57,17 +46,8 @@ internal sealed class CoreModule : StateModule
         registry.AddResults(ReusedIdempotencyKey.Definition, SettingMismatch.Definition);
     }
 
-    public void SetClusterConfiguration(ReadOnlySpan<byte> configuration)
-    {
-        if (_clusterConfiguration is { } previous)
-        {
-            _contentHash.Remove(previous);
-        }
-
-        var row = new ClusterConfigurationRow(configuration.ToArray());
-        _contentHash.Add(row);
-        _clusterConfiguration = row;
-    }
+    public void SetClusterConfiguration(ReadOnlySpan<byte> configuration) =>
+        _clusterConfiguration.Set(new ClusterConfigurationRow(configuration.ToArray()));
 
     /// <summary>
     /// Forgets each member's last applied command when a backup is restored. The members of the new cluster number
@@ -78,13 +58,10 @@ internal sealed class CoreModule : StateModule
 
     public override void CaptureSnapshot(ICollection<ISnapshotPart> parts)
     {
-        parts.Add(new RowsSnapshotPart<ApplyProgressRow>([_progress]));
-        parts.Add(new RowsSnapshotPart<FeatureLevelRow>([_featureLevel]));
+        parts.Add(new RowsSnapshotPart<ApplyProgressRow>([_progress.Row]));
+        parts.Add(new RowsSnapshotPart<FeatureLevelRow>([_featureLevel.Row]));
         parts.Add(new RowsSnapshotPart<LastAppliedCommandRow>(Origins.CaptureSnapshot()));
-        if (_clusterConfiguration is { } configuration)
-        {
-            parts.Add(new RowsSnapshotPart<ClusterConfigurationRow>([configuration]));
-        }
+        parts.Add(_clusterConfiguration.CaptureSnapshot());
     }
 
     public override bool CanRecordFollow(byte previousKind, byte kind) =>
@@ -123,11 +100,11 @@ internal sealed class CoreModule : StateModule
 
     private bool TryLoadFeatureLevel(byte level)
     {
-        if (level > _maxFeatureLevel)
+        if (level > maxFeatureLevel)
         {
             throw new SnapshotFormatException(
                 $"The snapshot has feature level {level}, but this version of Ordo supports only level "
-                    + $"{_maxFeatureLevel}. Higher levels add commands that this version does not know. Use a newer "
+                    + $"{maxFeatureLevel}. Higher levels add commands that this version does not know. Use a newer "
                     + "version."
             );
         }
@@ -136,6 +113,5 @@ internal sealed class CoreModule : StateModule
         return level >= FeatureLevel.Initial;
     }
 
-    private void SetFeatureLevel(int level) =>
-        _contentHash.ReplaceRecordAndUpdateHash(ref _featureLevel, new FeatureLevelRow((byte)level));
+    private void SetFeatureLevel(int level) => _featureLevel.Update(new FeatureLevelRow((byte)level));
 }

@@ -17,6 +17,8 @@ public static class FeatureLevel
 
 internal readonly record struct FeatureLevelRow(byte Level) : IStateRecord
 {
+    public Charge Charge => Charge.None;
+
     public void WriteTo(ByteWriter writer)
     {
         writer.WriteByte((byte)CoreRecordKind.FeatureLevel);

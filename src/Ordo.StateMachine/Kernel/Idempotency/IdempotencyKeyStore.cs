@@ -6,14 +6,15 @@ namespace Ordo.StateMachine;
 
 /// <summary>The idempotency keys of all modules. A key is removed after it expires, and never to free space.</summary>
 /// <remarks>The key of a document number is part of its register entry, and moves here when that is archived.</remarks>
-internal sealed class IdempotencyKeyStore(IncrementalStateHash contentHash, StateLimits limits, QuotaTable quotas)
+internal sealed class IdempotencyKeyStore(Ledger ledger, StateLimits limits, QuotaTable quotas)
 {
     /// <summary>The queues of all resources. The one whose oldest key expires next comes first.</summary>
     private readonly PriorityQueue<KeyQueue, (ExpiryQueueEntry Expiry, byte QueueId)> _queuesByExpiry = new();
 
     private readonly ByteWriter _scratch = new();
 
-    public int TotalKeyCount { get; private set; }
+    public int TotalKeyCount =>
+        (int)quotas.GetUsage(QuotaResource.Keys).Plus(quotas.GetUsage(QuotaResource.ArchivedKeys)).RecordCount;
 
     /// <summary>
     /// Returns a rejection if storing the key would exceed the quota. Returns null if the key fits or is empty.
@@ -24,9 +25,8 @@ internal sealed class IdempotencyKeyStore(IncrementalStateHash contentHash, Stat
     /// <summary>Adds a record. The table must not have an unexpired record with the same key.</summary>
     public void Add(IdempotencyKeyTable table, in IdempotencyRecord record)
     {
-        var queue = table.GetOrCreateQueue(record.QueueId);
-        contentHash.Add(queue.Add(record, _scratch));
-        ChargeKeys(queue, record.OwnerUserId, count: 1);
+        var queue = table.GetOrCreateQueue(ledger, record.QueueId);
+        queue.Add(record, _scratch);
         if (queue.Count == 1)
         {
             ChargeQueue(queue, count: 1);
@@ -46,7 +46,7 @@ internal sealed class IdempotencyKeyStore(IncrementalStateHash contentHash, Stat
             return false;
         }
 
-        if (table.GetOrCreateQueue(record.QueueId) is { Count: 0 } queue)
+        if (table.GetOrCreateQueue(ledger, record.QueueId) is { Count: 0 } queue)
         {
             queue.Index.BeginBulkLoad();
         }
@@ -77,8 +77,7 @@ internal sealed class IdempotencyKeyStore(IncrementalStateHash contentHash, Stat
         {
             do
             {
-                ChargeKeys(queue, queue.Oldest.OwnerUserId, count: -1);
-                contentHash.Remove(queue.RemoveOldest());
+                queue.RemoveOldest();
                 remaining--;
             } while (remaining > 0 && queue.Count > 0 && queue.Oldest.ExpiresAtMs <= timeMs);
 
@@ -100,23 +99,11 @@ internal sealed class IdempotencyKeyStore(IncrementalStateHash contentHash, Stat
     {
         foreach (var queue in table.Queues)
         {
-            contentHash.Work.CountScan(_queuesByExpiry.Count);
-            contentHash.Remove(queue.RecordHashSum);
+            ledger.Work.CountScan(_queuesByExpiry.Count);
+            queue.Delete();
             _queuesByExpiry.Remove(queue, out _, out _);
             ChargeQueue(queue, count: -1);
-            foreach (var (owner, keyCount) in queue.CountsByOwner)
-            {
-                ChargeKeys(queue, owner, -keyCount);
-            }
         }
-    }
-
-    /// <summary>Updates the usage for keys that were added, or with a negative count, removed.</summary>
-    private void ChargeKeys(KeyQueue queue, ulong owner, int count)
-    {
-        TotalKeyCount += count;
-        var resource = IdempotencyRecord.IsArchivedQueue(queue.Id) ? QuotaResource.ArchivedKeys : QuotaResource.Keys;
-        quotas.AddUsage(resource, owner, MemoryFootprint.ForIdempotencyKeys(count));
     }
 
     /// <remarks>
@@ -126,7 +113,7 @@ internal sealed class IdempotencyKeyStore(IncrementalStateHash contentHash, Stat
     {
         if (!IdempotencyRecord.IsArchivedQueue(queue.Id))
         {
-            quotas.AddUsage(QuotaResource.Keys, queue.Table.OwnerUserId, MemoryFootprint.ForKeyQueues(count));
+            ledger.AddCharge(new(QuotaResource.Keys, queue.Table.OwnerUserId, MemoryFootprint.ForKeyQueues(count)));
         }
     }
 

@@ -23,6 +23,13 @@ internal readonly record struct IdempotencyRecord(
     /// <summary>How many queues hold the keys of archived document numbers. They have the lowest IDs.</summary>
     public const int ArchivedQueueCount = 2;
 
+    public Charge Charge =>
+        new(
+            IsArchivedQueue(QueueId) ? QuotaResource.ArchivedKeys : QuotaResource.Keys,
+            OwnerUserId,
+            MemoryFootprint.ForIdempotencyKeys(1)
+        );
+
     /// <summary>
     /// Returns the queue for the key of an archived number. A key that expires within a day never waits behind one that
     /// lasts for weeks. There are no further queues, because every register pays for them in advance.

@@ -7,8 +7,8 @@ namespace Ordo.StateMachine;
 /// <summary>One feature of the state machine, with its commands, results, reads, events and snapshot section.</summary>
 /// <remarks>
 /// A module must be deterministic. Its behavior may depend only on the commands that it has executed. Its snapshot
-/// section must hold all state that affects its behavior. The module must also keep
-/// <see cref="ModuleServices.ContentHash"/> up to date, so that the hash covers every record in that section.
+/// section must hold all state that affects its behavior. The module stores the records of that section in tables,
+/// which keep the content hash and the quota usage up to date. See <see cref="Ledger"/>.
 /// </remarks>
 internal abstract class StateModule
 {
@@ -102,8 +102,11 @@ internal abstract class StateModule
 
 /// <summary>The services that <see cref="OrdoState"/> shares with all feature modules.</summary>
 internal sealed record ModuleServices(
-    IncrementalStateHash ContentHash,
+    Ledger Ledger,
     StateLimits Limits,
     QuotaTable Quotas,
     IdempotencyKeyStore IdempotencyKeys
-);
+)
+{
+    public WorkMeter Work => Ledger.Work;
+}

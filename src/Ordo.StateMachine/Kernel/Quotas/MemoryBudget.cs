@@ -1,5 +1,6 @@
 using System;
 using System.Diagnostics;
+using System.Runtime.CompilerServices;
 
 namespace Ordo.StateMachine;
 
@@ -83,6 +84,7 @@ public static class MemoryBudget
     /// <summary>Returns whether a resource is among the first to be rejected when memory runs out.</summary>
     public static bool HasLowPriority(QuotaResource resource) => GetPriority(resource) == QuotaPriority.Low;
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     internal static QuotaPriority GetPriority(QuotaResource resource) =>
         resource switch
         {

@@ -27,29 +27,29 @@ internal sealed class QuotaTable : StateModule, IQuotasView
     private static readonly QuotaResource[] Resources = Enum.GetValues<QuotaResource>();
     private static readonly Usage NoUsage = new();
 
-    private readonly IncrementalStateHash _contentHash;
     private readonly StateLimits _limits;
     private readonly Usage _total = new();
     private readonly Dictionary<ulong, Usage> _usageByOwner = [];
 
     /// <summary>How much each owner had taken from the reserve when the last command ended. No value is 0.</summary>
-    private readonly Dictionary<ulong, long> _reserveUseByOwner = [];
+    private readonly RowTable<ulong, ReserveUseRow> _reserveUseByOwner;
 
     /// <summary>The owners whose usage has changed since the last command ended.</summary>
-    private readonly List<ulong> _changedOwners = [];
+    private readonly List<(ulong Owner, Usage Usage)> _changedOwners = [];
 
-    private BudgetRow _budget = new(MemoryBudget.DefaultBytes);
+    private readonly StoredRow<BudgetRow> _budget;
 
-    internal QuotaTable(IncrementalStateHash contentHash, StateLimits limits)
+    internal QuotaTable(Ledger ledger, StateLimits limits)
     {
-        _contentHash = contentHash;
         _limits = limits;
-        _contentHash.Add(_budget);
+        _reserveUseByOwner = new(ledger);
+        _budget = new(ledger, new BudgetRow(MemoryBudget.DefaultBytes));
+        ledger.ReportChargesTo(AddUsage);
     }
 
     public override string SectionName => "quotas";
 
-    public long BudgetBytes => _budget.Bytes;
+    public long BudgetBytes => _budget.Row.Bytes;
 
     public long TotalUsedBytes => _total.BudgetedBytes;
 
@@ -123,9 +123,8 @@ internal sealed class QuotaTable : StateModule, IQuotasView
         }
     }
 
-    /// <summary>Adds new records to the usage of the cluster and of their owner.</summary>
-    /// <param name="owner">The <see cref="AccessUser.Id"/> of the owner, or 0 if there is none.</param>
-    internal void AddUsage(QuotaResource resource, ulong owner, QuotaUsage usage)
+    /// <summary>Changes the usage of the cluster and of one owner.</summary>
+    private void AddUsage(QuotaResource resource, ulong owner, QuotaUsage usage)
     {
         _total.Add(resource, usage);
         GetForUpdate(owner).Add(resource, usage);
@@ -141,23 +140,22 @@ internal sealed class QuotaTable : StateModule, IQuotasView
     /// </remarks>
     internal void EndCommand()
     {
-        foreach (var owner in _changedOwners)
+        if (UsedReserveBytes > 0)
         {
-            SetReserveUse(owner, GetReserveUse(owner));
+            foreach (var (owner, _) in _changedOwners)
+            {
+                SetReserveUse(owner, GetReserveUse(owner));
+            }
+        }
+        else if (_reserveUseByOwner.Count > 0)
+        {
+            Array.ForEach([.. _reserveUseByOwner.Values], use => _reserveUseByOwner.Remove(use.OwnerUserId));
         }
 
         ForgetChanges();
-        if (_reserveUseByOwner.Count > 0 && UsedReserveBytes <= 0)
-        {
-            Array.ForEach([.. _reserveUseByOwner.Keys], owner => SetReserveUse(owner, 0));
-        }
     }
 
     public override void FinishLoading() => ForgetChanges();
-
-    /// <summary>Subtracts removed records from the usage of the cluster and of their owner.</summary>
-    internal void SubtractUsage(QuotaResource resource, ulong owner, QuotaUsage usage) =>
-        AddUsage(resource, owner, default(QuotaUsage).Minus(usage));
 
     public override void Register(ModuleRegistry registry)
     {
@@ -167,8 +165,8 @@ internal sealed class QuotaTable : StateModule, IQuotasView
 
     public override void CaptureSnapshot(ICollection<ISnapshotPart> parts)
     {
-        ReserveUseRow[] rows = [.. _reserveUseByOwner.Select(static use => new ReserveUseRow(use.Key, use.Value))];
-        parts.Add(new RowsSnapshotPart<BudgetRow>([_budget]));
+        ReserveUseRow[] rows = [.. _reserveUseByOwner.Values];
+        parts.Add(new RowsSnapshotPart<BudgetRow>([_budget.Row]));
         parts.Add(new RowsSnapshotPart<ReserveUseRow>(rows, static (x, y) => x.OwnerUserId.CompareTo(y.OwnerUserId)));
     }
 
@@ -184,7 +182,7 @@ internal sealed class QuotaTable : StateModule, IQuotasView
     {
         if (kind == BudgetRecordKind)
         {
-            _contentHash.ReplaceRecordAndUpdateHash(ref _budget, new BudgetRow((long)fields.ReadVarUInt64()));
+            _budget.Update(new BudgetRow((long)fields.ReadVarUInt64()));
             return MemoryBudget.IsValid(BudgetBytes);
         }
 
@@ -210,7 +208,7 @@ internal sealed class QuotaTable : StateModule, IQuotasView
         }
 
         // The reserve has moved. Attribute what is now in it to the owners, in proportion to their data.
-        _contentHash.ReplaceRecordAndUpdateHash(ref _budget, new BudgetRow(bytes));
+        _budget.Update(new BudgetRow(bytes));
         foreach (var (owner, owned) in _usageByOwner)
         {
             var share = (Int128)Math.Max(0, UsedReserveBytes) * owned.BudgetedBytes / Math.Max(1, TotalUsedBytes);
@@ -285,11 +283,20 @@ internal sealed class QuotaTable : StateModule, IQuotasView
 
         var change = owned.BudgetedBytes - (owned.BytesBeforeCommand ?? owned.BudgetedBytes);
         var maxBytes = Math.Min(UsedReserveBytes, owned.BudgetedBytes);
-        return Math.Max(0, Math.Min(_reserveUseByOwner.GetValueOrDefault(owner) + change, maxBytes));
+        return Math.Max(0, Math.Min(_reserveUseByOwner.GetValueOrDefault(owner).Bytes + change, maxBytes));
     }
 
     private Usage GetForUpdate(ulong owner)
     {
+        // A batch charges its user and the low-priority owner for each record. Find these two without a lookup.
+        for (var i = Math.Max(0, _changedOwners.Count - 2); i < _changedOwners.Count; i++)
+        {
+            if (_changedOwners[i].Owner == owner)
+            {
+                return _changedOwners[i].Usage;
+            }
+        }
+
         if (!_usageByOwner.TryGetValue(owner, out var owned))
         {
             owned = new Usage();
@@ -299,7 +306,7 @@ internal sealed class QuotaTable : StateModule, IQuotasView
         if (owned.BytesBeforeCommand is null)
         {
             owned.BytesBeforeCommand = owned.BudgetedBytes;
-            _changedOwners.Add(owner);
+            _changedOwners.Add((owner, owned));
         }
 
         return owned;
@@ -307,23 +314,20 @@ internal sealed class QuotaTable : StateModule, IQuotasView
 
     private void SetReserveUse(ulong owner, long bytes)
     {
-        if (_reserveUseByOwner.Remove(owner, out var previous))
-        {
-            _contentHash.Remove(new ReserveUseRow(owner, previous));
-        }
-
         if (bytes > 0)
         {
-            _reserveUseByOwner.Add(owner, bytes);
-            _contentHash.Add(new ReserveUseRow(owner, bytes));
+            _reserveUseByOwner.Set(owner, new ReserveUseRow(owner, bytes));
+        }
+        else
+        {
+            _reserveUseByOwner.Remove(owner);
         }
     }
 
     private void ForgetChanges()
     {
-        foreach (var owner in _changedOwners)
+        foreach (var (owner, owned) in _changedOwners)
         {
-            var owned = _usageByOwner[owner];
             owned.BytesBeforeCommand = null;
             if (owned.IsEmpty)
             {
@@ -336,6 +340,8 @@ internal sealed class QuotaTable : StateModule, IQuotasView
 
     private readonly record struct ReserveUseRow(ulong OwnerUserId, long Bytes) : IStateRecord
     {
+        public Charge Charge => Charge.None;
+
         public void WriteTo(ByteWriter writer)
         {
             writer.WriteByte(ReserveUseRecordKind);
@@ -346,6 +352,8 @@ internal sealed class QuotaTable : StateModule, IQuotasView
 
     private readonly record struct BudgetRow(long Bytes) : IStateRecord
     {
+        public Charge Charge => Charge.None;
+
         public void WriteTo(ByteWriter writer)
         {
             writer.WriteByte(BudgetRecordKind);

@@ -10,27 +10,15 @@ namespace Ordo.StateMachine;
 /// The responses are in a list that is sorted by request number. This is efficient because a client typically has at
 /// most a few dozen pending requests, which arrive almost in order.
 /// </remarks>
-internal sealed class Session(SessionRow row, UserSessions owner)
+internal sealed class Session(Ledger ledger, SessionRow row, UserSessions owner) : StoredRow<SessionRow>(ledger, row)
 {
     private readonly List<StoredResponse> _responses = [];
 
-    /// <summary>
-    /// The session's snapshot record. Code that changes it must also update the state's content hash.
-    /// </summary>
-    public SessionRow Row = row;
-
-    /// <summary>
-    /// The sum of the hashes of the stored responses. When the session ends, this sum is subtracted from the state's
-    /// content hash.
-    /// </summary>
-    public ulong ResponsesHashSum { get; private set; }
+    /// <summary>The totals of the responses. They let a session end without reading its responses.</summary>
+    private ulong _responseHashSum;
+    private QuotaUsage _responseUsage;
 
     public int ResponseCount => _responses.Count;
-
-    /// <summary>
-    /// The number and estimated size of the stored responses, which count against the quota of the session's owner.
-    /// </summary>
-    public QuotaUsage ResponseQuotaUsage { get; private set; }
 
     /// <summary>The highest request number with a stored response. At least one response must be stored.</summary>
     public ulong HighestStoredRequestNumber => _responses[^1].RequestNumber;
@@ -57,21 +45,17 @@ internal sealed class Session(SessionRow row, UserSessions owner)
         return found;
     }
 
-    /// <summary>Stores a response and returns its hash. The request number must not have a response yet.</summary>
-    public ulong AddResponse(StoredResponse response)
+    /// <summary>Stores a response. The request number must not have a response yet.</summary>
+    public void AddResponse(StoredResponse response)
     {
         _responses.Insert(FindResponseIndex(response.RequestNumber), response);
-        var hash = IncrementalStateHash.ComputeRecordHash(response.Bytes, Row.Id);
-        ResponsesHashSum += hash;
-        ResponseQuotaUsage = ResponseQuotaUsage.Plus(MemoryFootprint.ForStoredResponse(response.Bytes.Length));
-        return hash;
+        var usage = MemoryFootprint.ForStoredResponse(response.Bytes.Length);
+        Account(Hash64.Compute(response.Bytes, Row.Id), usage);
+        owner.OnResponseStored(this, usage.MemoryBytes);
     }
 
-    /// <summary>
-    /// Removes the responses whose request number is less than <paramref name="number"/>. Returns the quota that they
-    /// used and the sum of their hashes.
-    /// </summary>
-    public (QuotaUsage Usage, ulong HashSum) RemoveResponsesBelow(ulong number)
+    /// <summary>Removes the responses whose request number is less than <paramref name="number"/>.</summary>
+    public void RemoveResponsesBelow(ulong number)
     {
         QuotaUsage usage = default;
         ulong hashSum = 0;
@@ -79,18 +63,36 @@ internal sealed class Session(SessionRow row, UserSessions owner)
         while (count < _responses.Count && _responses[count].RequestNumber < number)
         {
             usage = usage.Plus(MemoryFootprint.ForStoredResponse(_responses[count].Bytes.Length));
-            hashSum += IncrementalStateHash.ComputeRecordHash(_responses[count++].Bytes, Row.Id);
+            hashSum += Hash64.Compute(_responses[count++].Bytes, Row.Id);
         }
 
         _responses.RemoveRange(0, count);
-        ResponsesHashSum -= hashSum;
-        ResponseQuotaUsage = ResponseQuotaUsage.Minus(usage);
+        Ledger.Work.CountBytes(usage.MemoryBytes);
+        Refund(hashSum, usage);
         TrimExcessCapacity();
-        return (usage, hashSum);
+    }
+
+    public override void Delete()
+    {
+        Refund(_responseHashSum, _responseUsage);
+        base.Delete();
     }
 
     public void CopyResponses(Span<StoredResponse> destination) =>
         CollectionsMarshal.AsSpan(_responses).CopyTo(destination);
+
+    private void Refund(ulong hashSum, QuotaUsage usage)
+    {
+        Account(0 - hashSum, usage.Times(-1));
+        owner.OnResponsesDiscarded(this, usage.MemoryBytes);
+    }
+
+    private void Account(ulong hashChange, QuotaUsage usageChange)
+    {
+        _responseHashSum += hashChange;
+        _responseUsage = _responseUsage.Plus(usageChange);
+        Ledger.Add(new RecordSummary(hashChange, new Charge(QuotaResource.Responses, Row.OwnerUserId, usageChange)));
+    }
 
     /// <summary>Releases the memory that is left over from a burst of requests.</summary>
     private void TrimExcessCapacity()
@@ -147,6 +149,8 @@ internal readonly record struct SessionRow(
     ulong ThrottledRequestNumber = 0
 ) : IStateRecord
 {
+    public Charge Charge => new(QuotaResource.Sessions, OwnerUserId, MemoryFootprint.PerSession);
+
     public void WriteTo(ByteWriter writer)
     {
         writer.WriteByte((byte)SessionRecordKind.Session);

@@ -44,7 +44,7 @@ internal sealed partial class SessionTable
         if (rejection is not null || number == throttledNumber)
         {
             var row = session.Row with { ThrottledRequestNumber = rejection is null ? 0 : number };
-            contentHash.ReplaceRecordAndUpdateHash(ref session.Row, row);
+            session.Update(row);
         }
 
         return rejection;

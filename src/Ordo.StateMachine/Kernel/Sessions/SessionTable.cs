@@ -16,7 +16,7 @@ internal enum SessionRecordKind : byte
 /// The client sessions and their stored responses, which let a client retry a request without repeating its effect.
 /// </summary>
 internal sealed partial class SessionTable(
-    IncrementalStateHash contentHash,
+    Ledger ledger,
     StateLimits limits,
     QuotaTable quotas,
     ResultCodec resultCodec
@@ -159,7 +159,7 @@ internal sealed partial class SessionTable(
     {
         if (session.LruNode is not null && number >= session.Row.LowestPendingRequestNumber)
         {
-            StoreResponse(session, StoredResponse.Create(_scratch, resultCodec, number, digest, result));
+            session.AddResponse(StoredResponse.Create(_scratch, resultCodec, number, digest, result));
         }
     }
 
@@ -267,22 +267,8 @@ internal sealed partial class SessionTable(
             return false;
         }
 
-        StoreResponse(session, response);
+        session.AddResponse(response);
         return true;
-    }
-
-    private void StoreResponse(Session session, StoredResponse response)
-    {
-        contentHash.Add(session.AddResponse(response));
-        var usage = MemoryFootprint.ForStoredResponse(response.Bytes.Length);
-        quotas.AddUsage(QuotaResource.Responses, session.Row.OwnerUserId, usage);
-        session.Owner.OnResponseStored(session, usage.MemoryBytes);
-    }
-
-    private void RefundResponses(Session session, QuotaUsage usage)
-    {
-        quotas.SubtractUsage(QuotaResource.Responses, session.Row.OwnerUserId, usage);
-        session.Owner.OnResponsesDiscarded(session, usage.MemoryBytes);
     }
 
     /// <summary>Ends the sessions of one user.</summary>
@@ -341,11 +327,8 @@ internal sealed partial class SessionTable(
         // Usually only the first request of a batch changes the row.
         if (row != session.Row)
         {
-            contentHash.ReplaceRecordAndUpdateHash(ref session.Row, row);
-            var (dropped, hashSum) = session.RemoveResponsesBelow(row.LowestPendingRequestNumber);
-            contentHash.Remove(hashSum);
-            contentHash.Work.CountBytes(dropped.MemoryBytes);
-            RefundResponses(session, dropped);
+            session.Update(row);
+            session.RemoveResponsesBelow(row.LowestPendingRequestNumber);
         }
     }
 
@@ -368,20 +351,15 @@ internal sealed partial class SessionTable(
             _byOwnerId.Add(row.OwnerUserId, owner);
         }
 
-        var session = new Session(row, owner);
+        var session = new Session(ledger, row, owner);
         owner.MarkUsed(session);
         _byId.Add(row.Id, session);
         session.LruNode = _byLastUse.AddLast(session);
-        contentHash.Add(row);
-        quotas.AddUsage(QuotaResource.Sessions, row.OwnerUserId, MemoryFootprint.PerSession);
     }
 
     private void Remove(Session session)
     {
-        contentHash.Remove(session.Row);
-        contentHash.Remove(session.ResponsesHashSum);
-        RefundResponses(session, session.ResponseQuotaUsage);
-        quotas.SubtractUsage(QuotaResource.Sessions, session.Row.OwnerUserId, MemoryFootprint.PerSession);
+        session.Delete();
         _byId.Remove(session.Row.Id);
         _byLastUse.Remove(session.LruNode!);
         session.LruNode = null;

@@ -9,6 +9,9 @@ namespace Ordo.StateMachine;
 /// </summary>
 internal interface IStateRecord
 {
+    /// <summary>What the record counts against a quota.</summary>
+    Charge Charge { get; }
+
     /// <summary>Writes one byte for the kind of the record within its module, and then the fields.</summary>
     void WriteTo(ByteWriter writer);
 }
@@ -31,9 +34,6 @@ internal sealed class RowsSnapshotPart<TRow>(TRow[] rows, Comparison<TRow>? orde
             Array.Sort(rows, order);
         }
 
-        foreach (var row in rows)
-        {
-            writer.WriteRecord(row);
-        }
+        writer.WriteRecords(rows);
     }
 }

@@ -1,4 +1,5 @@
 using System;
+using System.Collections.Generic;
 using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
@@ -32,15 +33,24 @@ internal sealed class StateSnapshotWriter(Action<ReadOnlySpan<byte>>? sink)
     }
 
     public void WriteRecord<TRecord>(in TRecord record, ulong seed = 0)
-        where TRecord : struct, IStateRecord
+        where TRecord : IStateRecord
     {
         _recordBuffer.Clear();
         record.WriteTo(_recordBuffer);
         WriteRecord(_recordBuffer.WrittenSpan, seed);
     }
 
+    public void WriteRecords<TRecord>(IEnumerable<TRecord> records, ulong seed = 0)
+        where TRecord : IStateRecord
+    {
+        foreach (var record in records)
+        {
+            WriteRecord(record, seed);
+        }
+    }
+
     /// <summary>Writes a record that is already encoded.</summary>
-    /// <param name="seed">The seed with which the module has added the record to the content hash.</param>
+    /// <param name="seed">The <see cref="Ledger.HashSeed"/> of the record's table.</param>
     public void WriteRecord(ReadOnlySpan<byte> bytes, ulong seed)
     {
         if (_pendingSectionHeader.Length > 0)
@@ -49,7 +59,7 @@ internal sealed class StateSnapshotWriter(Action<ReadOnlySpan<byte>>? sink)
             _pendingSectionHeader.Clear();
         }
 
-        RecordHashSum += IncrementalStateHash.ComputeRecordHash(bytes, seed);
+        RecordHashSum += Hash64.Compute(bytes, seed);
         WriteLengthPrefixedRecord(bytes);
     }
 

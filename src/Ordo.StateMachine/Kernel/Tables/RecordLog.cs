@@ -1,6 +1,6 @@
 using System;
 using System.Collections.Generic;
-using System.Diagnostics;
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
 namespace Ordo.StateMachine;
@@ -13,7 +13,9 @@ namespace Ordo.StateMachine;
 /// The records are packed into append-only blocks, in the encoding that is hashed and written to snapshots. This keeps
 /// the overhead per record small, and lets snapshots and readers share the bytes without copying them.
 /// </remarks>
-internal sealed class RecordLog
+/// <param name="getCharge">Returns the charge of an encoded record.</param>
+/// <param name="keepsSummaries">Whether to spend memory so that whole blocks can be removed without being read.</param>
+internal sealed class RecordLog(Ledger ledger, Func<ReadOnlySpan<byte>, Charge> getCharge, bool keepsSummaries = false)
 {
     // Blocks start small and grow with the log. A record that is larger than the maximum block size gets a block of its
     // own.
@@ -42,7 +44,8 @@ internal sealed class RecordLog
     {
         get
         {
-            Debug.Assert(offset >= FirstOffset && offset < NextOffset, "The offset is outside the log.");
+            ArgumentOutOfRangeException.ThrowIfLessThan(offset, FirstOffset);
+            ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual(offset, NextOffset);
             return _blocks[FindBlockIndex(offset)].GetRecord(offset);
         }
     }
@@ -53,33 +56,23 @@ internal sealed class RecordLog
     /// <summary>Sets the offset that the first record will get. The log must be empty.</summary>
     public void SetFirstOffset(long offset)
     {
-        Debug.Assert(Count == 0, "The first offset can be set only while the log is empty.");
+        ArgumentOutOfRangeException.ThrowIfNotEqual(Count, 0);
         FirstOffset = offset;
     }
 
-    public void Add(ReadOnlySpan<byte> record)
-    {
-        if (_blocks.Count == 0 || !_blocks[^1].HasCapacity(record.Length))
-        {
-            Grow(record.Length);
-        }
+    public void Add(ReadOnlySpan<byte> record) => Add(record, getCharge(record));
 
-        _blocks[^1].Add(record);
-        Count++;
-        SizeBytes += record.Length;
-    }
-
-    /// <summary>
-    /// Adds a record, and includes it in the summaries of its block. Use the same overload for all records of a log.
-    /// </summary>
-    public void Add(ReadOnlySpan<byte> record, in RecordSummary summary)
+    /// <summary>Appends a record, once or several times.</summary>
+    /// <param name="charge">The charge of one copy. Passing it saves decoding the record.</param>
+    public void Add(ReadOnlySpan<byte> record, in Charge charge, int copies = 1)
     {
-        Add(record);
-        if (_blocks[^1] is { CapacityBytes: >= SmallBlockBytes } block)
+        var hash = ledger.Hash(record);
+        ledger.AddHash(hash * (ulong)copies);
+        ledger.AddCharge(charge, copies);
+        ledger.Work.CountBytes(charge.Usage.MemoryBytes * (copies - 1));
+        for (var i = 0; i < copies; i++)
         {
-            var summaries = block.SummariesByOwner ??= [];
-            ref var total = ref CollectionsMarshal.GetValueRefOrAddDefault(summaries, summary.OwnerUserId, out _);
-            total = summary.Plus(total);
+            Append(record, hash, charge);
         }
     }
 
@@ -110,7 +103,7 @@ internal sealed class RecordLog
     /// Returns summaries that together cover the oldest records. Only the records of small blocks and of the blocks at
     /// both ends are read. The grouping differs between members, so only the sums may affect the state.
     /// </summary>
-    public IEnumerable<RecordSummary> SummarizeFirst(int count, RecordSummarizer summarize, ulong seed, WorkMeter work)
+    public IEnumerable<RecordSummary> SummarizeFirst(int count)
     {
         var end = FirstOffset + count;
         for (var i = 0; i < _blocks.Count && _blocks[i].FirstRecordOffset < end; i++)
@@ -120,7 +113,7 @@ internal sealed class RecordLog
             var to = Math.Min(end, block.NextRecordOffset);
             if (from == block.FirstRecordOffset && to == block.NextRecordOffset && block.SummariesByOwner is not null)
             {
-                work.CountScan(block.SummariesByOwner.Count);
+                ledger.Work.CountScan(block.SummariesByOwner.Count);
                 foreach (var summary in block.SummariesByOwner.Values)
                 {
                     yield return summary;
@@ -131,9 +124,7 @@ internal sealed class RecordLog
 
             for (var offset = from; offset < to; offset++)
             {
-                var record = block.GetRecord(offset);
-                work.CountBytes(record.Length);
-                yield return summarize(record.Span, seed);
+                yield return Summarize(block.GetRecord(offset).Span);
             }
         }
     }
@@ -141,6 +132,19 @@ internal sealed class RecordLog
     /// <summary>Removes the oldest records. The log must have at least that many.</summary>
     public void RemoveFirst(int count = 1)
     {
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(count, Count);
+        if (count == 1)
+        {
+            ledger.Remove(Summarize(this[FirstOffset].Span)); // Expiry is frequent, so it avoids the enumerator.
+        }
+        else
+        {
+            foreach (var summary in SummarizeFirst(count))
+            {
+                ledger.Remove(summary);
+            }
+        }
+
         SizeBytes -= GetSizeOfFirst(count);
         _blocks.RemoveRange(0, count == Count ? _blocks.Count : FindBlockIndex(FirstOffset + count));
         FirstOffset += count;
@@ -157,7 +161,7 @@ internal sealed class RecordLog
     /// <summary>Returns a copy. Both logs share their blocks, so only one of them may be changed.</summary>
     public RecordLog Clone()
     {
-        var copy = new RecordLog
+        var copy = new RecordLog(ledger, getCharge, keepsSummaries)
         {
             FirstOffset = FirstOffset,
             Count = Count,
@@ -169,6 +173,29 @@ internal sealed class RecordLog
 
     /// <summary>Captures the current records. The result may be read on another thread.</summary>
     public RecordLogSnapshot CaptureSnapshot() => new([.. _blocks], FirstOffset, NextOffset);
+
+    private RecordSummary Summarize(ReadOnlySpan<byte> record) => new(ledger.Hash(record), getCharge(record));
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private void Append(ReadOnlySpan<byte> record, ulong hash, in Charge charge)
+    {
+        if (_blocks.Count == 0 || !_blocks[^1].HasCapacity(record.Length))
+        {
+            Grow(record.Length);
+        }
+
+        var block = _blocks[^1];
+        block.Add(record);
+        Count++;
+        SizeBytes += record.Length;
+        if (keepsSummaries && block.CapacityBytes >= SmallBlockBytes)
+        {
+            var summaries = block.SummariesByOwner ??= [];
+            ref var total = ref CollectionsMarshal.GetValueRefOrAddDefault(summaries, charge.OwnerUserId, out _);
+            var usage = total.Charge.Usage.Plus(charge.Usage);
+            total = new(total.HashSum + hash, new Charge(charge.Resource, charge.OwnerUserId, usage));
+        }
+    }
 
     /// <summary>Makes space for one more record. The unused space stays within about an eighth of the log.</summary>
     private void Grow(int recordLength)

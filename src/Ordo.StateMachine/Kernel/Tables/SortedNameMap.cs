@@ -27,10 +27,12 @@ internal sealed class SortedNameMap<T>
         _sortedNames.Add(name);
     }
 
+    /// <summary>Removes a value, and deletes the records that it holds.</summary>
     public void Remove(string name)
     {
-        _byName.Remove(name);
+        _byName.Remove(name, out var value);
         _sortedNames.Remove(name);
+        (value as IDeletable)?.Delete();
     }
 
     public bool TryGet(string name, [NotNullWhen(true)] out T? value) => _byName.TryGetValue(name, out value);

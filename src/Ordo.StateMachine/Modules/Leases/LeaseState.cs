@@ -15,6 +15,9 @@ public readonly record struct LeaseState(ulong Id, ulong OwnerUserId, long TtlMs
 {
     internal const byte RecordKind = 1;
 
+    /// <summary>The estimated memory of one lease, including the timer that a member keeps for it.</summary>
+    internal static QuotaUsage Footprint => new(1, 352);
+
     /// <summary>
     /// Whether an operator or a restore has ended the lease. Clients can no longer use it. The owner may not know that
     /// yet, so the record stays for one more TTL, and its locks are not granted to others until then.
@@ -32,6 +35,8 @@ public readonly record struct LeaseState(ulong Id, ulong OwnerUserId, long TtlMs
     /// <summary>Returns whether the lease has not ended and has the password with this hash.</summary>
     public bool CanBeResumedWith(ReadOnlySpan<byte> passwordHash) =>
         !IsRevoked && CryptographicOperations.FixedTimeEquals(PasswordHash.Span, passwordHash);
+
+    Charge IStateRecord.Charge => new(QuotaResource.Leases, OwnerUserId, Footprint);
 
     void IStateRecord.WriteTo(ByteWriter writer)
     {

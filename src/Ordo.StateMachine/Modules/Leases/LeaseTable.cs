@@ -1,7 +1,6 @@
 using System;
 using System.Collections.Generic;
 using System.Linq;
-using System.Runtime.InteropServices;
 using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
@@ -13,7 +12,7 @@ namespace Ordo.StateMachine;
 /// </remarks>
 internal sealed class LeaseTable(ModuleServices services) : StateModule, ILeasesView
 {
-    private readonly Dictionary<ulong, LeaseState> _leasesById = [];
+    private readonly RowTable<ulong, LeaseState> _leasesById = new(services.Ledger);
     private readonly SortedSet<ulong> _sortedIds = [];
     private readonly List<ILeaseObserver> _observers = [];
 
@@ -23,9 +22,6 @@ internal sealed class LeaseTable(ModuleServices services) : StateModule, ILeases
 
     public int Count => _leasesById.Count;
 
-    /// <summary>The estimated memory of one lease, including the timer that a member keeps for it.</summary>
-    private static QuotaUsage Footprint => new(1, 352);
-
     public void AddObserver(ILeaseObserver observer) => _observers.Add(observer);
 
     public LeaseState? Find(ulong id) => _leasesById.TryGetValue(id, out var lease) ? lease : null;
@@ -34,7 +30,7 @@ internal sealed class LeaseTable(ModuleServices services) : StateModule, ILeases
         CommandWork.IndexChange * (1 + _observers.Sum(observer => observer.CountRecords(id)));
 
     public IEnumerable<LeaseState> EnumerateAfter(ulong after) =>
-        _sortedIds.GetViewBetween(after, ulong.MaxValue).Where(id => id != after).Select(id => _leasesById[id]);
+        _sortedIds.GetViewBetween(after, ulong.MaxValue).Where(id => id != after).Select(_leasesById.GetValueOrDefault);
 
     /// <summary>Finds a lease that has not ended and that belongs to the sender of the command.</summary>
     public bool TryFindUsable(ulong id, CommandContext context, out LeaseState lease) =>
@@ -126,7 +122,7 @@ internal sealed class LeaseTable(ModuleServices services) : StateModule, ILeases
             return CommandResult.FromStatus(CommandStatus.StaleConnection);
         }
 
-        if (services.Quotas.CheckQuota(QuotaResource.Leases, context.User, Footprint) is { } rejection)
+        if (services.Quotas.CheckQuota(QuotaResource.Leases, context.User, LeaseState.Footprint) is { } rejection)
         {
             return rejection;
         }
@@ -177,15 +173,13 @@ internal sealed class LeaseTable(ModuleServices services) : StateModule, ILeases
             }
 
             if (
-                services.Quotas.CheckGrowth(QuotaResource.Leases, user, Footprint, clusterGrowth: default) is
+                services.Quotas.CheckGrowth(QuotaResource.Leases, user, LeaseState.Footprint, clusterGrowth: default) is
                 { } rejection
             )
             {
                 return rejection;
             }
 
-            services.Quotas.SubtractUsage(QuotaResource.Leases, lease.OwnerUserId, Footprint);
-            services.Quotas.AddUsage(QuotaResource.Leases, user.Id, Footprint);
             lease = lease with { OwnerUserId = user.Id };
         }
 
@@ -234,10 +228,8 @@ internal sealed class LeaseTable(ModuleServices services) : StateModule, ILeases
 
     private void Add(in LeaseState lease)
     {
-        _leasesById.Add(lease.Id, lease);
+        _leasesById.Set(lease.Id, lease);
         _sortedIds.Add(lease.Id);
-        services.ContentHash.Add(lease);
-        services.Quotas.AddUsage(QuotaResource.Leases, lease.OwnerUserId, Footprint);
     }
 
     private void RestartTtl(in LeaseState lease, CommandContext context)
@@ -246,18 +238,12 @@ internal sealed class LeaseTable(ModuleServices services) : StateModule, ILeases
         context.Emit(new LeaseChanged(lease.Id));
     }
 
-    private void Replace(in LeaseState lease) =>
-        services.ContentHash.ReplaceRecordAndUpdateHash(
-            ref CollectionsMarshal.GetValueRefOrNullRef(_leasesById, lease.Id),
-            lease
-        );
+    private void Replace(in LeaseState lease) => _leasesById.Set(lease.Id, lease);
 
     private void Remove(LeaseState lease, CommandContext context)
     {
         _leasesById.Remove(lease.Id);
         _sortedIds.Remove(lease.Id);
-        services.ContentHash.Remove(lease);
-        services.Quotas.SubtractUsage(QuotaResource.Leases, lease.OwnerUserId, Footprint);
         context.Emit(new LeaseChanged(lease.Id));
         _observers.ForEach(observer => observer.OnLeaseRemoved(lease.Id, context));
     }

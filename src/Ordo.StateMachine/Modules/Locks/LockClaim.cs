@@ -44,6 +44,8 @@ public readonly record struct LockClaim(
     /// <summary>The estimated memory of the claim, if it is the only claim of its lock and of its lease.</summary>
     internal QuotaUsage Footprint => new(1, 656 + (2 * (LockName.Length + Value.Length)));
 
+    Charge IStateRecord.Charge => new(QuotaResource.Locks, OwnerUserId, Footprint);
+
     void IStateRecord.WriteTo(ByteWriter writer)
     {
         writer.WriteByte(RecordKind);

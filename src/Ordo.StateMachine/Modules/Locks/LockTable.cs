@@ -67,7 +67,7 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
     /// <summary>Removes the lease from all queues. The locks that it holds stay blocked until it is removed.</summary>
     public void OnLeaseRevoked(ulong leaseId, CommandContext context)
     {
-        services.ContentHash.Work.CountRecords(CountClaims(leaseId));
+        services.Work.CountRecords(CountClaims(leaseId));
         foreach (var node in CopyClaimsOf(leaseId))
         {
             if (node.Value.IsGranted)
@@ -83,7 +83,7 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
 
     public void OnLeaseRemoved(ulong leaseId, CommandContext context)
     {
-        services.ContentHash.Work.CountRecords(CountClaims(leaseId));
+        services.Work.CountRecords(CountClaims(leaseId));
         foreach (var node in CopyClaimsOf(leaseId))
         {
             EndClaim(node, context);
@@ -176,7 +176,14 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
         if (existing is not null)
         {
             var holdAtLeastMs = Math.Max(existing.Value.HoldAtLeastMs, command.HoldAtLeastMs);
-            Update(existing, existing.Value with { RequestPosition = position, HoldAtLeastMs = holdAtLeastMs });
+            RowList<LockClaim>.Update(
+                existing,
+                existing.Value with
+                {
+                    RequestPosition = position,
+                    HoldAtLeastMs = holdAtLeastMs,
+                }
+            );
             if (mustWait)
             {
                 context.Emit(new LockWaiterChanged(command.LockName, lease.Id));
@@ -313,7 +320,8 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
     private void Vacate(LinkedListNode<LockClaim> node, CommandContext context)
     {
         var claim = node.Value;
-        Remove(node);
+        RowList<LockClaim>.Delete(node);
+        RemoveFromIndex(node);
         if (!claim.IsGranted)
         {
             context.Emit(new LockWaiterChanged(claim.LockName, claim.LeaseId));
@@ -341,9 +349,15 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
             );
         }
 
-        state.Waiters.Remove(waiter);
-        state.Holders.AddLast(waiter);
-        Update(waiter, waiter.Value with { Token = context.LogPosition, GrantedAtMs = context.ClusterTimeMs });
+        state.Holders.MoveToEnd(waiter);
+        RowList<LockClaim>.Update(
+            waiter,
+            waiter.Value with
+            {
+                Token = context.LogPosition,
+                GrantedAtMs = context.ClusterTimeMs,
+            }
+        );
         context.Emit(new LockWaiterChanged(state.Name, waiter.Value.LeaseId));
     }
 
@@ -351,33 +365,19 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
     {
         if (!_locks.TryGet(claim.LockName, out var state))
         {
-            state = new LockState(claim.LockName, claim.Limit);
+            state = new LockState(services.Ledger, claim.LockName, claim.Limit);
             _locks.Add(claim.LockName, state);
         }
 
         var list = claim.IsGranted ? state.Holders : state.Waiters;
-        AddToIndex(list.AddLast(claim));
-        services.ContentHash.Add(claim);
-        services.Quotas.AddUsage(QuotaResource.Locks, claim.OwnerUserId, claim.Footprint);
-    }
-
-    private void Update(LinkedListNode<LockClaim> node, in LockClaim claim) =>
-        services.ContentHash.ReplaceRecordAndUpdateHash(ref node.ValueRef, claim);
-
-    private void Remove(LinkedListNode<LockClaim> node)
-    {
-        var claim = node.Value;
-        node.List!.Remove(node);
-        services.ContentHash.Remove(claim);
-        services.Quotas.SubtractUsage(QuotaResource.Locks, claim.OwnerUserId, claim.Footprint);
-        RemoveFromIndex(node);
+        AddToIndex(list.Append(claim));
     }
 
     /// <summary>Updates the lease or the end of a claim, by which it is indexed.</summary>
     private void Reindex(LinkedListNode<LockClaim> node, in LockClaim claim)
     {
         RemoveFromIndex(node);
-        Update(node, claim);
+        RowList<LockClaim>.Update(node, claim);
         AddToIndex(node);
     }
 
@@ -435,7 +435,7 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
         var first = _locks.TryGet(name, out var state) ? state.Holders.First : null;
         for (var node = first; node is not null; node = node.Next)
         {
-            services.ContentHash.Work.CountScan(1);
+            services.Work.CountScan(1);
             if (node.Value.IsReservation)
             {
                 reservations.Add(node);
@@ -463,15 +463,15 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
         );
     }
 
-    private sealed class LockState(string name, int limit)
+    private sealed class LockState(Ledger ledger, string name, int limit)
     {
         public string Name => name;
 
         public int Limit => limit;
 
-        public LinkedList<LockClaim> Holders { get; } = [];
+        public RowList<LockClaim> Holders { get; } = new(ledger);
 
-        public LinkedList<LockClaim> Waiters { get; } = [];
+        public RowList<LockClaim> Waiters { get; } = new(ledger);
 
         public bool IsFull => Holders.Count >= limit;
 

@@ -59,6 +59,12 @@ internal readonly ref struct IssuedNumberRow
         return Read(ref reader);
     }
 
+    public Charge GetCharge(int recordLength)
+    {
+        var usage = IsRange ? RegisterFootprint.PerRange : RegisterFootprint.ForEntry(recordLength, IsIndexed);
+        return new Charge(QuotaResource.Registers, OwnerUserId, usage);
+    }
+
     public static bool TryRead(ReadOnlySpan<byte> record, out IssuedNumberRow row)
     {
         var reader = new ByteReader(record);

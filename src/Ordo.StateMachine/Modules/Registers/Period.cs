@@ -1,5 +1,4 @@
 using System;
-using System.Collections.Generic;
 using System.Collections.Immutable;
 using System.Text;
 using Ordo.Primitives;
@@ -10,12 +9,9 @@ namespace Ordo.StateMachine;
 /// A counter that has entries in memory, such as the invoice numbers of 2026. Only an instance that
 /// <see cref="PeriodTable.GetForUpdate"/> has returned may be changed, because snapshots share the others.
 /// </summary>
-internal sealed class Period
+internal sealed class Period : StoredRow<PeriodRow>
 {
-    private static readonly ImmutableSortedSet<VoidedNumberRow> NoVoids =
-        ImmutableSortedSet<VoidedNumberRow>.Empty.WithComparer(
-            Comparer<VoidedNumberRow>.Create(static (x, y) => x.NumberId.CompareTo(y.NumberId))
-        );
+    private SortedRows<VoidedNumberRow> _voids;
 
     /// <summary>
     /// Where the ranges are in <see cref="Entries"/>, in order. Between them, IDs and offsets rise together.
@@ -24,17 +20,17 @@ internal sealed class Period
 
     private (NumberFormat Format, NumberTemplate Template)? _cachedTemplate;
 
-    /// <summary>The period's snapshot record. Code that changes it must also update the state's content hash.</summary>
-    public PeriodRow Row;
-
-    public Period(PeriodRow row, ulong registerHashSeed, int version)
+    public Period(Ledger ledger, PeriodRow row, int version)
+        : base(ledger, row)
     {
-        Row = row;
         Version = version;
         HashSeed = Hash64.Compute(
             [.. BitConverter.GetBytes(row.PeriodStartDate.DayNumber), .. Encoding.ASCII.GetBytes(row.Series)],
-            registerHashSeed
+            ledger.HashSeed
         );
+        var entryLedger = ledger.WithSeed(HashSeed);
+        Entries = new RecordLog(entryLedger, static record => IssuedNumberRow.Read(record).GetCharge(record.Length));
+        _voids = new(entryLedger);
     }
 
     /// <summary>The version of the <see cref="PeriodTable"/> in which this instance was created.</summary>
@@ -46,10 +42,10 @@ internal sealed class Period
     /// <summary>
     /// The records of type <see cref="IssuedNumberRow"/>, from <see cref="PeriodRow.FirstStoredId"/> on.
     /// </summary>
-    public RecordLog Entries { get; private set; } = new();
+    public RecordLog Entries { get; private set; }
 
     /// <summary>The voids of the stored entries, sorted by ID.</summary>
-    public ImmutableSortedSet<VoidedNumberRow> Voids { get; private set; } = NoVoids;
+    public ImmutableSortedSet<VoidedNumberRow> Voids => _voids.Rows;
 
     /// <summary>No void of this period has a later log position.</summary>
     public ulong LastVoidLogPosition { get; private set; }
@@ -63,6 +59,7 @@ internal sealed class Period
         var copy = (Period)MemberwiseClone();
         copy.Version = version;
         copy.Entries = Entries.Clone();
+        copy._voids = _voids.Clone();
         return copy;
     }
 
@@ -112,8 +109,7 @@ internal sealed class Period
     /// <summary>Returns the ID that follows the entries that were issued at or before a log position.</summary>
     public long GetFirstIdAfter(ulong position) => GetIdAt(Entries.FirstOffset + CountEntriesUpTo(position));
 
-    public VoidedNumberRow? FindVoid(long id) =>
-        Voids.TryGetValue(default(VoidedNumberRow) with { NumberId = id }, out var row) ? row : null;
+    public VoidedNumberRow? FindVoid(long id) => _voids.Find(new VoidedNumberRow { NumberId = id });
 
     /// <summary>Counts the voids of the IDs from <paramref name="firstId"/> to <paramref name="lastId"/>.</summary>
     public int CountVoids(long firstId, long lastId) => CountVoidsBelow(lastId + 1) - CountVoidsBelow(firstId);
@@ -136,30 +132,31 @@ internal sealed class Period
     }
 
     /// <summary>Appends an encoded <see cref="IssuedNumberRow"/>.</summary>
-    public void AddEntry(ReadOnlySpan<byte> record, int rangeLength)
+    public void AddEntry(ReadOnlySpan<byte> record, in IssuedNumberRow entry, int copies)
     {
-        if (rangeLength > 0)
+        if (entry.IsRange)
         {
-            _ranges = _ranges.Add((Entries.NextOffset, NextStoredId, NextStoredId + rangeLength - 1));
+            _ranges = _ranges.Add((Entries.NextOffset, NextStoredId, NextStoredId + entry.RangeLength - 1));
         }
 
-        Entries.Add(record);
+        Entries.Add(record, entry.GetCharge(record.Length), copies);
     }
 
-    /// <summary>Removes the oldest entries. The caller must then raise <see cref="PeriodRow.FirstStoredId"/>.</summary>
+    /// <summary>Removes the oldest entries, and raises <see cref="PeriodRow.FirstStoredId"/>.</summary>
     public void RemoveFirstEntries(int count)
     {
+        Update(Row with { FirstStoredId = GetIdAt(Entries.FirstOffset + count) });
         Entries.RemoveFirst(count);
         _ranges = _ranges.RemoveRange(0, CountRangesBelow(Entries.FirstOffset, static range => range.Offset));
     }
 
     public void AddVoid(in VoidedNumberRow row)
     {
-        Voids = Voids.Add(row);
+        _voids.Set(row);
         LastVoidLogPosition = Math.Max(LastVoidLogPosition, row.VoidedAtLogPosition);
     }
 
-    public void RemoveVoid(in VoidedNumberRow row) => Voids = Voids.Remove(row);
+    public void RemoveVoid(in VoidedNumberRow row) => _voids.Remove(row);
 
     private int CountVoidsBelow(long id)
     {

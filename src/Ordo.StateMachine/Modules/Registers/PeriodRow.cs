@@ -45,6 +45,9 @@ internal readonly record struct PeriodRow(PeriodKey Key, long StartId, ulong Own
 
     public bool HasStoredEntries => LastIssuedId >= FirstStoredId;
 
+    /// <remarks>This is the charge of an active period. See <see cref="PeriodTable"/>.</remarks>
+    public Charge Charge => new(QuotaResource.Registers, OwnerUserId, RegisterFootprint.PerActivePeriod);
+
     /// <remarks>
     /// Most fields are differences, which are small. A register keeps this record for as long as it exists.
     /// </remarks>

@@ -15,7 +15,7 @@ namespace Ordo.StateMachine;
 /// <para>Both collections are immutable, so capturing a snapshot takes constant time. An active period is copied when
 /// it first changes after a snapshot.</para>
 /// </remarks>
-internal sealed class PeriodTable(RegisterLedger ledger)
+internal sealed class PeriodTable(Ledger ledger)
 {
     private static readonly ImmutableSortedSet<(PeriodKey Key, Period Period)> NoActivePeriods = ImmutableSortedSet<(
         PeriodKey Key,
@@ -82,7 +82,7 @@ internal sealed class PeriodTable(RegisterLedger ledger)
     {
         if (FindActive(row.Key) is not null)
         {
-            ledger.Replace(ref GetForUpdate(row.Key).Row, row);
+            GetForUpdate(row.Key).Update(row);
             return;
         }
 
@@ -99,9 +99,8 @@ internal sealed class PeriodTable(RegisterLedger ledger)
     public Period Activate(in PeriodRow row)
     {
         RemoveCompact(row.Key);
-        var period = new Period(row, ledger.HashSeed, _version);
+        var period = new Period(ledger, row, _version);
         _active = _active.Add((row.Key, period));
-        ledger.Add(SummarizeActive(row));
         return period;
     }
 
@@ -109,7 +108,7 @@ internal sealed class PeriodTable(RegisterLedger ledger)
     public void Compact(Period period)
     {
         _active = _active.Remove((period.Row.Key, period));
-        ledger.Remove(SummarizeActive(period.Row));
+        period.Delete();
         Set(period.Row);
     }
 
@@ -151,15 +150,11 @@ internal sealed class PeriodTable(RegisterLedger ledger)
         }
     }
 
-    private RecordSummary SummarizeActive(in PeriodRow row) =>
-        ledger.Summarize(row, row.OwnerUserId, RegisterFootprint.PerActivePeriod);
-
-    private RecordSummary SummarizeCompact(byte[] record) =>
-        new(
-            PeriodRow.Decode(record).OwnerUserId,
-            IncrementalStateHash.ComputeRecordHash(record, ledger.HashSeed),
-            RegisterFootprint.ForCompactPeriod(record.Length)
-        );
+    private RecordSummary SummarizeCompact(byte[] record)
+    {
+        var usage = RegisterFootprint.ForCompactPeriod(record.Length);
+        return new(ledger.Hash(record), new(QuotaResource.Registers, PeriodRow.Decode(record).OwnerUserId, usage));
+    }
 
     private sealed class SnapshotPart(SortedRecords compact, IEnumerable<Period> active, ulong seed) : ISnapshotPart
     {
@@ -174,10 +169,7 @@ internal sealed class PeriodTable(RegisterLedger ledger)
             {
                 writer.WriteRecord(period.Row, seed);
                 period.Entries.CaptureSnapshot().WriteTo(writer, period.HashSeed);
-                foreach (var row in period.Voids)
-                {
-                    writer.WriteRecord(row, period.HashSeed);
-                }
+                writer.WriteRecords(period.Voids, period.HashSeed);
             }
         }
     }

@@ -1,6 +1,5 @@
 using System;
 using System.Collections.Generic;
-using System.Collections.Immutable;
 using System.Linq;
 using Ordo.Primitives;
 
@@ -36,28 +35,24 @@ internal sealed partial class Register
 
     private readonly KeyIndex<EntryLocation> _keyIndex = new();
 
-    /// <summary>The <see cref="PendingPurgeRow.LogPosition"/> of each period that has one.</summary>
-    private ImmutableSortedDictionary<DateOnly, ulong> _pendingPurges = ImmutableSortedDictionary<
-        DateOnly,
-        ulong
-    >.Empty;
+    private readonly SortedRows<PendingPurgeRow> _pendingPurges;
 
     /// <summary>How many numbers are not archived, including those in ranges.</summary>
     private long _retainedNumberCount;
 
-    public bool HasEntriesToPurge => !_pendingPurges.IsEmpty;
+    public bool HasEntriesToPurge => !_pendingPurges.Rows.IsEmpty;
 
     /// <summary>Whether the register has numbers that are not archived.</summary>
     public bool HasRetainedNumbers => _retainedNumberCount > 0;
 
-    public bool HasPendingPurge(DateOnly periodStart) => _pendingPurges.ContainsKey(periodStart);
+    public bool HasPendingPurge(DateOnly periodStart) => FindPendingPurge(periodStart) is not null;
 
     public bool HasRetainedNumbersIn(Period period) => GetFirstRetainedId(period) <= period.Row.LastIssuedId;
 
     /// <summary>Returns the lowest ID of a period that has not been archived.</summary>
     public long GetFirstRetainedId(Period period) =>
-        _pendingPurges.TryGetValue(period.Row.PeriodStartDate, out var position)
-            ? period.GetFirstIdAfter(position)
+        FindPendingPurge(period.Row.PeriodStartDate) is { } purge
+            ? period.GetFirstIdAfter(purge.LogPosition)
             : period.Row.FirstStoredId;
 
     public int CountRetainedVoids(Period period) =>
@@ -105,14 +100,7 @@ internal sealed partial class Register
         _retainedNumberCount += (long)count * entry.Count;
         var lastDate =
             entry.DocumentDate > period.Row.LastDocumentDate ? entry.DocumentDate : period.Row.LastDocumentDate;
-        _ledger.Replace(
-            ref period.Row,
-            period.Row with
-            {
-                LastIssuedId = period.NextStoredId - 1,
-                LastDocumentDate = lastDate,
-            }
-        );
+        period.Update(period.Row with { LastIssuedId = period.NextStoredId - 1, LastDocumentDate = lastDate });
         UpdateLatestUsedPeriod(period.Row);
     }
 
@@ -145,14 +133,7 @@ internal sealed partial class Register
             _keyIndex.Add(KeyHash.Of(entry.IdempotencyKey), Locate(period, period.Entries.NextOffset));
         }
 
-        for (var i = 0; i < copies; i++)
-        {
-            period.AddEntry(record, entry.RangeLength);
-        }
-
-        var (owner, hash, usage) = SummarizeEntry(period, record, entry);
-        _ledger.Add(new RecordSummary(owner, hash * (ulong)copies, usage.Times(copies)));
-        _ledger.Work.CountBytes(usage.MemoryBytes * copies);
+        period.AddEntry(record, entry, copies);
     }
 
     /// <summary>
@@ -166,28 +147,16 @@ internal sealed partial class Register
     public void VoidNumber(PeriodKey key, in VoidedNumberRow row)
     {
         var period = Periods.GetForUpdate(key);
-        AddVoid(period, row);
+        period.AddVoid(row);
         var (lastValidId, firstRetainedId) = (period.FindLastValidId(), GetFirstRetainedId(period));
         if (lastValidId >= firstRetainedId)
         {
-            _ledger.Replace(
-                ref period.Row,
-                period.Row with
-                {
-                    LastDocumentDate = period.GetEntry(lastValidId).DocumentDate,
-                }
-            );
+            period.Update(period.Row with { LastDocumentDate = period.GetEntry(lastValidId).DocumentDate });
         }
         else if (firstRetainedId == period.Row.StartId)
         {
-            _ledger.Replace(ref period.Row, period.Row with { LastDocumentDate = default });
+            period.Update(period.Row with { LastDocumentDate = default });
         }
-    }
-
-    public void AddVoid(Period period, in VoidedNumberRow row)
-    {
-        period.AddVoid(row);
-        _ledger.Add(SummarizeVoid(period, row), row.Resource);
     }
 
     /// <summary>Marks the numbers that were exported at a log position as archived, and returns their count.</summary>
@@ -199,7 +168,7 @@ internal sealed partial class Register
         var affectedPeriods = new HashSet<DateOnly>();
         foreach (var period in periodStart is { } date ? Periods.GetActive(date) : Periods.Active)
         {
-            _ledger.Work.CountRecords(1);
+            Ledger.Work.CountRecords(1);
             var (firstId, endId) = (GetFirstRetainedId(period), period.GetFirstIdAfter(exportPosition));
             if (firstId >= endId)
             {
@@ -217,46 +186,27 @@ internal sealed partial class Register
 
         foreach (var affected in affectedPeriods)
         {
-            SetPendingPurge(affected, exportPosition);
+            SetPendingPurge(new(affected, exportPosition));
         }
 
         _retainedNumberCount -= archivedCount;
-        _ledger.Replace(
-            ref _row,
-            _row with
-            {
-                ArchivedNumberCount = unchecked(_row.ArchivedNumberCount + archivedCount),
-            }
-        );
+        Update(Row with { ArchivedNumberCount = unchecked(Row.ArchivedNumberCount + archivedCount) });
         return archivedCount;
     }
 
-    /// <summary>Adds or replaces the <see cref="PendingPurgeRow"/> of a period. A null position removes it.</summary>
-    public void SetPendingPurge(DateOnly periodStart, ulong? position)
-    {
-        if (_pendingPurges.TryGetValue(periodStart, out var previous))
-        {
-            _ledger.Remove(_ledger.Summarize(new PendingPurgeRow(periodStart, previous), owner: 0, usage: default));
-            _pendingPurges = _pendingPurges.Remove(periodStart);
-        }
-
-        if (position is { } next)
-        {
-            _ledger.Add(_ledger.Summarize(new PendingPurgeRow(periodStart, next), owner: 0, usage: default));
-            _pendingPurges = _pendingPurges.Add(periodStart, next);
-        }
-    }
+    /// <summary>Adds or replaces the pending purge of a period.</summary>
+    public void SetPendingPurge(PendingPurgeRow row) => _pendingPurges.Set(row);
 
     /// <summary>Removes archived records from memory, the oldest first.</summary>
     /// <param name="maxRecords">How many entries and voids may be removed.</param>
     public void Purge(int maxRecords, PurgedKeyHandler keepKey)
     {
-        foreach (var (periodStart, position) in _pendingPurges)
+        foreach (var (periodStart, position) in _pendingPurges.Rows)
         {
             var seriesCount = 0;
             foreach (var period in Periods.GetActive(periodStart))
             {
-                _ledger.Work.CountRecords(1);
+                Ledger.Work.CountRecords(1);
                 seriesCount++;
                 if (
                     period.CountEntriesUpTo(position) is > 0 and var count
@@ -267,7 +217,7 @@ internal sealed partial class Register
                 }
             }
 
-            SetPendingPurge(periodStart, position: null);
+            _pendingPurges.Remove(new(periodStart, position));
 
             // Visiting a series takes time even if it has nothing to purge. The next command visits an unfinished
             // period from its start, so these visits may end a command only between periods.
@@ -295,9 +245,7 @@ internal sealed partial class Register
             purgedCount++;
         }
 
-        var firstStoredId = period.GetIdAt(period.Entries.FirstOffset + purgedCount);
         period.RemoveFirstEntries(purgedCount);
-        _ledger.Replace(ref period.Row, period.Row with { FirstStoredId = firstStoredId });
         if (!period.Row.HasStoredEntries)
         {
             Periods.Compact(period);
@@ -315,8 +263,7 @@ internal sealed partial class Register
             return false;
         }
 
-        var record = period.Entries[offset].Span;
-        var entry = IssuedNumberRow.Read(record);
+        var entry = period.GetEntryAt(offset);
         if (entry.IsIndexed)
         {
             keepKey(entry.IdempotencyKey, DescribeRequest(period, offset, entry), entry.OwnerUserId);
@@ -333,11 +280,9 @@ internal sealed partial class Register
             }
 
             period.RemoveVoid(row);
-            _ledger.Remove(SummarizeVoid(period, row), row.Resource);
             maxRecords--;
         }
 
-        _ledger.Remove(SummarizeEntry(period, record, entry));
         maxRecords--;
         return true;
     }
@@ -345,7 +290,7 @@ internal sealed partial class Register
     /// <summary>Returns whether an ID in a half-open range was voided after a log position.</summary>
     private bool HasVoidAfter(Period period, ulong position, long firstId, long endId)
     {
-        _ledger.Work.CountScan(period.Voids.Count);
+        Ledger.Work.CountScan(period.Voids.Count);
         return period.Voids.Any(row =>
             row.NumberId >= firstId && row.NumberId < endId && row.VoidedAtLogPosition > position
         );
@@ -385,15 +330,8 @@ internal sealed partial class Register
         );
     }
 
-    private static RecordSummary SummarizeEntry(Period period, ReadOnlySpan<byte> record, in IssuedNumberRow entry) =>
-        new(
-            entry.OwnerUserId,
-            IncrementalStateHash.ComputeRecordHash(record, period.HashSeed),
-            entry.IsRange ? RegisterFootprint.PerRange : RegisterFootprint.ForEntry(record.Length, entry.IsIndexed)
-        );
-
-    private RecordSummary SummarizeVoid(Period period, in VoidedNumberRow row) =>
-        _ledger.Summarize(row, row.OwnerUserId, RegisterFootprint.ForVoidedNumber(row.Reason.Length), period.HashSeed);
+    private PendingPurgeRow? FindPendingPurge(DateOnly periodStart) =>
+        _pendingPurges.Find(new PendingPurgeRow { PeriodStartDate = periodStart });
 
     /// <summary>Where an entry is stored, in eight bytes.</summary>
     /// <param name="Day">

@@ -6,33 +6,31 @@ using System.Linq;
 namespace Ordo.StateMachine;
 
 /// <summary>The register of one sequence, with its formats, series, periods and entries.</summary>
-internal sealed partial class Register
+internal sealed partial class Register : StoredRow<RegisterRow>
 {
-    private readonly RegisterLedger _ledger;
+    private readonly SortedRows<NumberFormatRow> _formatRows;
     private readonly FormatSchedule _formats;
     private readonly long _defaultStartId;
-    private RegisterRow _row;
     private PeriodKey? _latestUsedPeriod;
 
-    public Register(IncrementalStateHash contentHash, QuotaTable quotas, RegisterRow row, in SequenceState sequence)
+    public Register(Ledger ledger, RegisterRow row, in SequenceState sequence)
+        : base(ledger.CreateScope(IdempotencyKeyTable.ComputeHashSeed(row.RegisterName)), row)
     {
-        _row = row;
         _defaultStartId = sequence.StartId;
         _formats = new FormatSchedule(row.PeriodRule, []);
-        _ledger = new RegisterLedger(row.RegisterName, contentHash, quotas);
-        _ledger.Add(_ledger.Summarize(row, sequence.OwnerUserId, RegisterFootprint.PerRegister));
-        Series = new SeriesTable(_ledger);
-        Periods = new PeriodTable(_ledger);
+        _formatRows = new(Ledger);
+        _pendingPurges = new(Ledger);
+        Ledger.AddCharge(new(QuotaResource.Registers, sequence.OwnerUserId, RegisterFootprint.PerRegister));
+        Series = new SeriesTable(Ledger);
+        Periods = new PeriodTable(Ledger);
     }
-
-    public RegisterRow Row => _row;
 
     public SeriesTable Series { get; }
 
     public PeriodTable Periods { get; }
 
     /// <summary>The formats, ordered by the period in which they take effect.</summary>
-    public ImmutableList<NumberFormatRow> FormatRows { get; private set; } = [];
+    public ImmutableSortedSet<NumberFormatRow> FormatRows => _formatRows.Rows;
 
     /// <inheritdoc cref="FormatSchedule.HasSeries"/>
     public bool HasSeries => _formats.HasSeries;
@@ -139,7 +137,7 @@ internal sealed partial class Register
         {
             for (var date = from; FindFirst(enumerateFrom(date)) is { } row; date = row.PeriodStartDate.AddDays(1))
             {
-                _ledger.Work.CountRecords(1);
+                Ledger.Work.CountRecords(1);
                 starts.Add(row.PeriodStartDate);
             }
         }
@@ -153,17 +151,14 @@ internal sealed partial class Register
     {
         while (FormatRows is [.., var last] && last.EffectiveFromDate >= next.EffectiveFromDate)
         {
-            _ledger.Remove(SummarizeFormat(last));
-            FormatRows = FormatRows.RemoveAt(FormatRows.Count - 1);
+            _formatRows.Remove(last);
         }
 
-        FormatRows = FormatRows.Add(next);
+        _formatRows.Set(next);
         _formats.SetFormatFrom(next.EffectiveFromDate, next.FormatPattern);
-        _ledger.Add(SummarizeFormat(next));
     }
 
-    /// <summary>Subtracts the register from the content hash and the quota usage.</summary>
-    public void RemoveFromContentHashAndQuotas() => _ledger.RemoveAll();
+    public override void Delete() => Ledger.DeleteScope();
 
     /// <inheritdoc cref="FormatSchedule.ParseNumber"/>
     public ParsedNumber? ParseNumber(string text) => _formats.ParseNumber(text);
@@ -199,7 +194,7 @@ internal sealed partial class Register
             return CommandStatus.NumberAmbiguous;
         }
 
-        _ledger.Work.CountRecords(Periods.Count);
+        Ledger.Work.CountRecords(Periods.Count);
         var rows = Periods.Active.Select(static active => active.Row).Concat(Periods.CompactRowsDescending);
         var candidates = rows.Where(row => HasIssued(row, id)).Take(2).ToList();
         return candidates.Count > 1
@@ -213,9 +208,9 @@ internal sealed partial class Register
             Row,
             FormatRows,
             Series.CaptureSnapshot(),
-            _pendingPurges,
+            _pendingPurges.Rows,
             Periods.CaptureSnapshot(),
-            _ledger.HashSeed
+            Ledger.HashSeed
         );
 
     private CommandStatus FindRetained(PeriodRow? candidate, long id, out Period? period)
@@ -240,9 +235,6 @@ internal sealed partial class Register
         }
     }
 
-    private RecordSummary SummarizeFormat(in NumberFormatRow row) =>
-        _ledger.Summarize(row, row.OwnerUserId, RegisterFootprint.ForNumberFormat(row.FormatPattern.Length));
-
     private static bool HasIssued(PeriodRow row, long id) => id >= row.StartId && id <= row.LastIssuedId;
 
     /// <summary>
@@ -254,9 +246,9 @@ internal sealed partial class Register
 
     private sealed class SnapshotPart(
         RegisterRow row,
-        ImmutableList<NumberFormatRow> formats,
+        ImmutableSortedSet<NumberFormatRow> formats,
         IEnumerable<SeriesRow> series,
-        ImmutableSortedDictionary<DateOnly, ulong> pendingPurges,
+        ImmutableSortedSet<PendingPurgeRow> pendingPurges,
         ISnapshotPart periods,
         ulong seed
     ) : ISnapshotPart
@@ -264,17 +256,9 @@ internal sealed partial class Register
         public void WriteTo(StateSnapshotWriter writer)
         {
             writer.WriteRecord(row, seed);
-            formats.ForEach(format => writer.WriteRecord(format, seed));
-            foreach (var seriesRow in series)
-            {
-                writer.WriteRecord(seriesRow, seed);
-            }
-
-            foreach (var (periodStart, position) in pendingPurges)
-            {
-                writer.WriteRecord(new PendingPurgeRow(periodStart, position), seed);
-            }
-
+            writer.WriteRecords(formats, seed);
+            writer.WriteRecords(series, seed);
+            writer.WriteRecords(pendingPurges, seed);
             periods.WriteTo(writer);
         }
     }

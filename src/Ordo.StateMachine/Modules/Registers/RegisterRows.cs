@@ -21,6 +21,9 @@ internal readonly record struct RegisterRow(
     long ArchivedNumberCount = 0
 ) : IStateRecord
 {
+    /// <remarks>The row does not store an owner. <see cref="Register"/> charges the owner of the sequence.</remarks>
+    public Charge Charge => Charge.None;
+
     public void WriteTo(ByteWriter writer)
     {
         writer.WriteByte((byte)RegisterRecordKind.Register);
@@ -52,8 +55,14 @@ internal readonly record struct RegisterRow(
 
 /// <summary>A format that applies from one period until the next format takes effect.</summary>
 internal readonly record struct NumberFormatRow(DateOnly EffectiveFromDate, string FormatPattern, ulong OwnerUserId)
-    : IStateRecord
+    : IStateRecord,
+        IComparable<NumberFormatRow>
 {
+    public Charge Charge =>
+        new(QuotaResource.Registers, OwnerUserId, RegisterFootprint.ForNumberFormat(FormatPattern.Length));
+
+    public int CompareTo(NumberFormatRow other) => EffectiveFromDate.CompareTo(other.EffectiveFromDate);
+
     public void WriteTo(ByteWriter writer)
     {
         writer.WriteByte((byte)RegisterRecordKind.NumberFormat);
@@ -75,6 +84,8 @@ internal readonly record struct NumberFormatRow(DateOnly EffectiveFromDate, stri
 /// </param>
 internal readonly record struct SeriesRow(int Index, string Name, ulong OwnerUserId) : IStateRecord
 {
+    public Charge Charge => new(QuotaResource.Registers, OwnerUserId, RegisterFootprint.ForSeries(Name.Length));
+
     public void WriteTo(ByteWriter writer)
     {
         writer.WriteByte((byte)RegisterRecordKind.Series);
@@ -88,8 +99,14 @@ internal readonly record struct SeriesRow(int Index, string Name, ulong OwnerUse
 /// Marks the entries of a period as archived, in all series, if they were issued at or before a log position. The
 /// record exists until those entries have been purged from memory.
 /// </summary>
-internal readonly record struct PendingPurgeRow(DateOnly PeriodStartDate, ulong LogPosition) : IStateRecord
+internal readonly record struct PendingPurgeRow(DateOnly PeriodStartDate, ulong LogPosition)
+    : IStateRecord,
+        IComparable<PendingPurgeRow>
 {
+    public Charge Charge => new(QuotaResource.Registers, OwnerUserId: 0, Usage: default);
+
+    public int CompareTo(PendingPurgeRow other) => PeriodStartDate.CompareTo(other.PeriodStartDate);
+
     public void WriteTo(ByteWriter writer)
     {
         writer.WriteByte((byte)RegisterRecordKind.PendingPurge);
@@ -111,9 +128,16 @@ internal readonly record struct VoidedNumberRow(
     string Reason,
     ulong OwnerUserId,
     bool IsInReserve
-) : IStateRecord
+) : IStateRecord, IComparable<VoidedNumberRow>
 {
-    public QuotaResource Resource => IsInReserve ? QuotaResource.VoidReserve : QuotaResource.Registers;
+    public Charge Charge =>
+        new(
+            IsInReserve ? QuotaResource.VoidReserve : QuotaResource.Registers,
+            OwnerUserId,
+            RegisterFootprint.ForVoidedNumber(Reason.Length)
+        );
+
+    public int CompareTo(VoidedNumberRow other) => NumberId.CompareTo(other.NumberId);
 
     public void WriteTo(ByteWriter writer)
     {

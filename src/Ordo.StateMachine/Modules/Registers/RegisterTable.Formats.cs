@@ -128,7 +128,7 @@ internal sealed partial class RegisterTable
             return CommandResult.FromStatus(CommandStatus.FormatLimitExceeded);
         }
 
-        _contentHash.Work.CountScan(remaining.Count * format.MaxLayoutCellCount);
+        services.Work.CountScan(remaining.Count * format.MaxLayoutCellCount);
         return remaining.Exists(format.CanProduceSameTextAs)
             ? CommandResult.FromStatus(CommandStatus.FormatConflict)
             : null;

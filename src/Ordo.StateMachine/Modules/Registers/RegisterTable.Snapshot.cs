@@ -54,7 +54,7 @@ internal sealed partial class RegisterTable
                     record,
                     ref fields
                 ),
-                RegisterRecordKind.VoidedNumber => TryLoadVoid(register, ref fields),
+                RegisterRecordKind.VoidedNumber => TryLoadVoid(ref fields),
                 _ => false,
             };
     }
@@ -140,7 +140,7 @@ internal sealed partial class RegisterTable
             && !register.HasPendingPurge(row.PeriodStartDate);
         if (isValid)
         {
-            register.SetPendingPurge(row.PeriodStartDate, row.LogPosition);
+            register.SetPendingPurge(row);
             _registersToPurge.Add(register.Row.RegisterName);
         }
 
@@ -180,7 +180,7 @@ internal sealed partial class RegisterTable
         return RetainedNumberCount <= _limits.MaxRetainedRegisterNumbers;
     }
 
-    private bool TryLoadVoid(Register register, ref ByteReader fields)
+    private bool TryLoadVoid(ref ByteReader fields)
     {
         var row = VoidedNumberRow.Read(ref fields);
         if (
@@ -195,7 +195,7 @@ internal sealed partial class RegisterTable
             return false;
         }
 
-        register.AddVoid(period, row);
+        period.AddVoid(row);
         return true;
     }
 

@@ -89,7 +89,7 @@ internal sealed partial class RegisterTable
     /// <summary>Returns a rejection unless the register could have issued a number with this text.</summary>
     private CommandResult? ParseUsedNumber(Register register, string text, out ParsedNumber number)
     {
-        _contentHash.Work.CountRecords(register.FormatRows.Count);
+        services.Work.CountRecords(register.FormatRows.Count);
         var parsed = register.ParseNumber(text);
         number = parsed.GetValueOrDefault();
         return parsed switch

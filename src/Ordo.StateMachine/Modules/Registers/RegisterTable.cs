@@ -8,23 +8,18 @@ namespace Ordo.StateMachine;
 /// <summary>
 /// The module for registers, which record the formatted numbers that a sequence has issued or voided.
 /// </summary>
-internal sealed partial class RegisterTable : StateModule, IRegistersView
+internal sealed partial class RegisterTable(ModuleServices services, SequenceTable sequences)
+    : StateModule,
+        IRegistersView
 {
     private static readonly Dictionary<string, long> NoPeriodStartIds = [];
 
-    private readonly IncrementalStateHash _contentHash;
-    private readonly StateLimits _limits;
-    private readonly QuotaTable _quotas;
-    private readonly IdempotencyKeyStore _idempotencyKeys;
-    private readonly SequenceTable _sequences;
+    private readonly StateLimits _limits = services.Limits;
+    private readonly QuotaTable _quotas = services.Quotas;
+    private readonly IdempotencyKeyStore _idempotencyKeys = services.IdempotencyKeys;
+    private readonly SequenceTable _sequences = sequences;
     private readonly SortedSet<string> _registersToPurge = new(StringComparer.Ordinal);
     private readonly ByteWriter _scratch = new();
-
-    public RegisterTable(ModuleServices services, SequenceTable sequences)
-    {
-        (_contentHash, _limits, _quotas, _idempotencyKeys) = services;
-        _sequences = sequences;
-    }
 
     public override string SectionName => "registers";
 
@@ -67,7 +62,7 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
             return false;
         }
 
-        register.RemoveFromContentHashAndQuotas();
+        register.Delete();
         _registersToPurge.Remove(register.Row.RegisterName);
         return true;
     }
@@ -208,7 +203,7 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
 
     private Register AddRegister(Sequence sequence, RegisterRow row)
     {
-        var register = new Register(_contentHash, _quotas, row, sequence.Row);
+        var register = new Register(services.Ledger, row, sequence.Row);
         sequence.Numbering = new RegisterNumbering(this, sequence, register);
         return register;
     }

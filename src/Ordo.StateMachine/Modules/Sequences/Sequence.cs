@@ -1,13 +1,8 @@
 namespace Ordo.StateMachine;
 
 /// <summary>One sequence in memory, with its idempotency keys and its register.</summary>
-internal sealed class Sequence(SequenceState row)
+internal sealed class Sequence(Ledger ledger, SequenceState row) : StoredRow<SequenceState>(ledger, row)
 {
-    /// <summary>
-    /// The sequence's snapshot record. Code that changes it must also update the state's content hash.
-    /// </summary>
-    public SequenceState Row = row;
-
     /// <summary>The keys of a plain sequence, or the unexpired keys of a register's archived entries.</summary>
     public IdempotencyKeyTable? IdempotencyKeys { get; private set; }
 

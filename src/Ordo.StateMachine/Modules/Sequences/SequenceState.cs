@@ -55,6 +55,8 @@ public readonly record struct SequenceState(
         return !exhausted;
     }
 
+    Charge IStateRecord.Charge => new(QuotaResource.Sequences, OwnerUserId, SequenceFootprint.ForSequence(Name.Length));
+
     void IStateRecord.WriteTo(ByteWriter writer)
     {
         writer.WriteByte((byte)SequenceRecordKind.Sequence);

@@ -10,13 +10,13 @@ namespace Ordo.StateMachine;
 // changes nothing.
 internal sealed partial class SequenceTable
 {
-    private SuspendedNamesRow? _suspendedNames;
+    private readonly OptionalRow<SuspendedNamesRow> _suspendedNames = new(services.Ledger);
 
     public int SuspendedCount { get; private set; }
 
-    public bool AreNewNamesSuspended => _suspendedNames is not null;
+    public bool AreNewNamesSuspended => _suspendedNames.Row is not null;
 
-    public long? BackupTimeMs => _suspendedNames?.BackupTimeMs;
+    public long? BackupTimeMs => _suspendedNames.Row?.BackupTimeMs;
 
     public override void OnRestore(CommandContext context)
     {
@@ -25,7 +25,9 @@ internal sealed partial class SequenceTable
             SetSuspension(sequence, Suspend(sequence.Row.IsSuspended));
         }
 
-        SetSuspendedNames(new SuspendedNamesRow(Suspend(AreNewNamesSuspended), BackupTimeMs ?? context.ClusterTimeMs));
+        _suspendedNames.Set(
+            new SuspendedNamesRow(Suspend(AreNewNamesSuspended), BackupTimeMs ?? context.ClusterTimeMs)
+        );
 
         static Suspension Suspend(bool wasSuspended) => wasSuspended ? Suspension.MustBeNamed : Suspension.Suspended;
     }
@@ -39,7 +41,7 @@ internal sealed partial class SequenceTable
     }
 
     private Suspension GetInitialSuspension(bool replacesRemovedSequence) =>
-        _suspendedNames switch
+        _suspendedNames.Row switch
         {
             null => Suspension.None,
             _ when replacesRemovedSequence => Suspension.MustBeNamed,
@@ -101,11 +103,11 @@ internal sealed partial class SequenceTable
         }
 
         var outcome = new ResumeOutcome(HasChanged: AreNewNamesSuspended);
-        SetSuspendedNames(null);
+        _suspendedNames.Set(null);
         return CommandResult.Ok(outcome);
     }
 
-    private CommandResult AcceptOmission(Sequence sequence, long? skipCount)
+    private static CommandResult AcceptOmission(Sequence sequence, long? skipCount)
     {
         if (sequence.Row.Suspension == Suspension.MustBeNamed)
         {
@@ -129,7 +131,7 @@ internal sealed partial class SequenceTable
 
     private CommandResult RecordUsedIds(Sequence sequence, IReadOnlyList<string> numbers)
     {
-        _contentHash.Work.CountScan(numbers.Count);
+        services.Work.CountScan(numbers.Count);
         var highestId = 0L;
         foreach (var number in numbers)
         {
@@ -146,35 +148,21 @@ internal sealed partial class SequenceTable
             : CommandResult.FromStatus(CommandStatus.SequenceExhausted);
     }
 
-    private CommandResult Raise(Sequence sequence, in SequenceState raised)
+    private static CommandResult Raise(Sequence sequence, in SequenceState raised)
     {
         if (raised.LastId <= sequence.Row.LastId)
         {
             return ResumeOutcome.Unchanged;
         }
 
-        _contentHash.ReplaceRecordAndUpdateHash(ref sequence.Row, raised);
+        sequence.Update(raised);
         return ResumeOutcome.Changed;
     }
 
     private void SetSuspension(Sequence sequence, Suspension suspension)
     {
         SuspendedCount -= sequence.Row.IsSuspended ? 1 : 0;
-        _contentHash.ReplaceRecordAndUpdateHash(ref sequence.Row, sequence.Row with { Suspension = suspension });
+        sequence.Update(sequence.Row with { Suspension = suspension });
         SuspendedCount += sequence.Row.IsSuspended ? 1 : 0;
-    }
-
-    private void SetSuspendedNames(SuspendedNamesRow? row)
-    {
-        if (_suspendedNames is { } previous)
-        {
-            _contentHash.Remove(previous);
-        }
-
-        _suspendedNames = row;
-        if (row is { } added)
-        {
-            _contentHash.Add(added);
-        }
     }
 }

@@ -11,18 +11,18 @@ namespace Ordo.StateMachine;
 internal sealed partial class SequenceTable(ModuleServices services) : StateModule, ISequencesView
 {
     private readonly SortedNameMap<Sequence> _byName = new();
-    private readonly IncrementalStateHash _contentHash = services.ContentHash;
+    private readonly OptionalRow<AutoCreateDisabledRow> _autoCreateDisabled = new(services.Ledger);
     private readonly StateLimits _limits = services.Limits;
     private readonly QuotaTable _quotas = services.Quotas;
     private readonly IdempotencyKeyStore _idempotencyKeys = services.IdempotencyKeys;
-    private readonly SequenceTombstones _tombstones = new();
+    private readonly SequenceTombstones _tombstones = new(services.Ledger);
     private Sequence? _lastLoadedSequence;
 
     public override string SectionName => "sequences";
 
     public int Count => _byName.Count;
 
-    public bool IsAutoCreateEnabled { get; private set; } = true;
+    public bool IsAutoCreateEnabled => _autoCreateDisabled.Row is null;
 
     public override void Register(ModuleRegistry registry)
     {
@@ -98,7 +98,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         }
 
         var first = sequence.Row.LastId + advanced.Step;
-        _contentHash.ReplaceRecordAndUpdateHash(ref sequence.Row, advanced);
+        sequence.Update(advanced);
         var expiresAtMs = key is null ? 0 : StoreIdempotencyKey(sequence, key.Value, request, first, context);
         context.Emit(new IdsIssued(advanced.Name, request.IdCount));
         return CreateSuccessResult(advanced.Step, first, request.IdCount, expiresAtMs);
@@ -185,13 +185,8 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         out long removedNextId
     )
     {
-        removedNextId = 0;
         var replacesRemovedSequence = _tombstones.TryRemove(name, out var row);
-        if (replacesRemovedSequence)
-        {
-            _contentHash.Remove(row);
-            removedNextId = row.NextId;
-        }
+        removedNextId = row.NextId;
 
         return Add(
             SequenceState.Create(name, start, step, retentionMs) with
@@ -204,16 +199,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
 
     private CommandResult SetAutoCreate(bool isEnabled)
     {
-        if (IsAutoCreateEnabled && !isEnabled)
-        {
-            _contentHash.Add(default(AutoCreateDisabledRow));
-        }
-        else if (!IsAutoCreateEnabled && isEnabled)
-        {
-            _contentHash.Remove(default(AutoCreateDisabledRow));
-        }
-
-        IsAutoCreateEnabled = isEnabled;
+        _autoCreateDisabled.Set(isEnabled ? null : new AutoCreateDisabledRow());
         return CommandResult.Ok();
     }
 
@@ -224,13 +210,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
             return CommandResult.FromStatus(CommandStatus.SequenceNotFound);
         }
 
-        _contentHash.ReplaceRecordAndUpdateHash(
-            ref sequence.Row,
-            sequence.Row with
-            {
-                IdempotencyKeyRetentionMs = request.IdempotencyKeyRetentionMs,
-            }
-        );
+        sequence.Update(sequence.Row with { IdempotencyKeyRetentionMs = request.IdempotencyKeyRetentionMs });
         return CommandResult.Ok(sequence.GetSettings(alreadyExisted: true));
     }
 
@@ -258,14 +238,8 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         var nextId = sequence.RowWithEffectiveLastId.NextId;
 
         SuspendedCount -= sequence.Row.IsSuspended ? 1 : 0;
-        _contentHash.Remove(sequence.Row);
         _byName.Remove(sequence.Row.Name);
-        _quotas.SubtractUsage(
-            QuotaResource.Sequences,
-            sequence.Row.OwnerUserId,
-            SequenceFootprint.ForSequence(sequence.Row.Name.Length)
-        );
-        TryAddTombstone(new TombstoneRow(context.LogPosition, sequence.Row.Name, nextId, context.OwnerUserId));
+        _tombstones.TryAdd(new TombstoneRow(context.LogPosition, sequence.Row.Name, nextId, context.OwnerUserId));
         return CommandResult.Ok();
     }
 
@@ -331,8 +305,8 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
 
         parts.Add(new SequencesSnapshotPart(rows));
         parts.Add(_tombstones.CaptureSnapshot());
-        parts.Add(new RowsSnapshotPart<SuspendedNamesRow>(_suspendedNames is { } names ? [names] : []));
-        parts.Add(new RowsSnapshotPart<AutoCreateDisabledRow>(IsAutoCreateEnabled ? [] : [default]));
+        parts.Add(_suspendedNames.CaptureSnapshot());
+        parts.Add(_autoCreateDisabled.CaptureSnapshot());
     }
 
     /// <summary>
@@ -364,7 +338,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
                     && TryLoadTombstone(tombstone, context.LogPosition);
             case SequenceRecordKind.SuspendedNames
                 when !AreNewNamesSuspended && SuspendedNamesRow.TryRead(ref fields, out var names):
-                SetSuspendedNames(names);
+                _suspendedNames.Set(names);
                 return true;
             case SequenceRecordKind.AutoCreateDisabled when IsAutoCreateEnabled:
                 SetAutoCreate(isEnabled: false);
@@ -397,7 +371,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         _byName.Count + _tombstones.Count < _limits.MaxSequences
         && row.RemovedAtLogPosition <= position
         && !_byName.TryGet(row.SequenceName, out _)
-        && TryAddTombstone(row);
+        && _tombstones.TryAdd(row);
 
     /// <summary>
     /// Loads an idempotency key from a snapshot, and adds it to the most recently loaded sequence. Returns false if the
@@ -467,21 +441,6 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
     }
 
     /// <summary>
-    /// Remembers the name of a removed sequence. Returns false if the name is already stored, or if names are not added
-    /// in the order of their removal.
-    /// </summary>
-    private bool TryAddTombstone(in TombstoneRow row)
-    {
-        var added = _tombstones.TryAdd(row);
-        if (added)
-        {
-            _contentHash.Add(row);
-        }
-
-        return added;
-    }
-
-    /// <summary>
     /// Adds a sequence. The caller must have checked the quota. Existing and removed sequences both count toward
     /// <see cref="StateLimits.MaxSequences"/>. At that limit, the table forgets one removed sequence to free a slot.
     /// </summary>
@@ -489,14 +448,12 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
     {
         if (_byName.Count + _tombstones.Count >= _limits.MaxSequences)
         {
-            _contentHash.Remove(_tombstones.EvictOne());
+            _tombstones.EvictOne();
         }
 
-        var sequence = new Sequence(row);
+        var sequence = new Sequence(services.Ledger, row);
         _byName.Add(row.Name, sequence);
         SuspendedCount += row.IsSuspended ? 1 : 0;
-        _contentHash.Add(row);
-        _quotas.AddUsage(QuotaResource.Sequences, row.OwnerUserId, SequenceFootprint.ForSequence(row.Name.Length));
         return sequence;
     }
 

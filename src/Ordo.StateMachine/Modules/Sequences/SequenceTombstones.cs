@@ -1,4 +1,3 @@
-using System;
 using System.Collections.Generic;
 using System.Linq;
 using System.Text;
@@ -8,12 +7,11 @@ namespace Ordo.StateMachine;
 
 /// <summary>
 /// Remembers the names of removed sequences, so that a request for IDs does not silently recreate them.
-/// <see cref="SequenceTable"/> adds these records to the state's content hash.
 /// </summary>
-internal sealed class SequenceTombstones
+internal sealed class SequenceTombstones(Ledger ledger)
 {
     private readonly Dictionary<string, LinkedListNode<TombstoneRow>> _byName = [];
-    private readonly Dictionary<ulong, LinkedList<TombstoneRow>> _byOwner = [];
+    private readonly Dictionary<ulong, RowList<TombstoneRow>> _byOwner = [];
     private ulong _lastRemovalLogPosition;
 
     public int Count => _byName.Count;
@@ -21,7 +19,7 @@ internal sealed class SequenceTombstones
     public bool TryFind(string name, out TombstoneRow row)
     {
         var found = _byName.TryGetValue(name, out var node);
-        row = found ? node!.ValueRef : default;
+        row = found ? node!.Value : default;
         return found;
     }
 
@@ -38,10 +36,10 @@ internal sealed class SequenceTombstones
 
         if (!_byOwner.TryGetValue(row.OwnerUserId, out var rows))
         {
-            rows = _byOwner[row.OwnerUserId] = [];
+            rows = _byOwner[row.OwnerUserId] = new(ledger);
         }
 
-        _byName.Add(row.SequenceName, rows.AddLast(row));
+        _byName.Add(row.SequenceName, rows.Append(row));
         _lastRemovalLogPosition = row.RemovedAtLogPosition;
         return true;
     }
@@ -53,7 +51,7 @@ internal sealed class SequenceTombstones
         {
             _byName.Remove(name, out var node);
             var rows = node!.List!;
-            rows.Remove(node);
+            RowList<TombstoneRow>.Delete(node);
             if (rows.Count == 0)
             {
                 _byOwner.Remove(row.OwnerUserId);
@@ -64,36 +62,22 @@ internal sealed class SequenceTombstones
     }
 
     /// <summary>
-    /// Finds the user with the most tombstones, and evicts and returns that user's oldest tombstone. The table must not
-    /// be empty.
+    /// Finds the user with the most tombstones, and evicts that user's oldest tombstone. The table must not be empty.
     /// </summary>
     /// <remarks>
     /// After an eviction, a request for IDs can recreate the sequence, which then starts at 1 again. Choosing the user
     /// with the most tombstones keeps one user from pushing out everyone else's by removing many sequences.
     /// </remarks>
-    public TombstoneRow EvictOne()
+    public void EvictOne()
     {
         var oldest = _byOwner.MaxBy(owner => (owner.Value.Count, owner.Key)).Value.First!.Value;
         TryRemove(oldest.SequenceName, out _);
-        return oldest;
     }
 
-    public TombstonesSnapshotPart CaptureSnapshot() => new([.. _byOwner.Values.SelectMany(rows => rows)]);
-}
-
-/// <summary>
-/// The names of removed sequences that were captured for a snapshot. They are written in the order of their removal.
-/// </summary>
-internal sealed class TombstonesSnapshotPart(TombstoneRow[] rows) : ISnapshotPart
-{
-    public void WriteTo(StateSnapshotWriter writer)
-    {
-        Array.Sort(rows, static (x, y) => x.RemovedAtLogPosition.CompareTo(y.RemovedAtLogPosition));
-        foreach (ref readonly var row in rows.AsSpan())
-        {
-            writer.WriteRecord(row);
-        }
-    }
+    public ISnapshotPart CaptureSnapshot() =>
+        new RowsSnapshotPart<TombstoneRow>([.. _byOwner.Values.SelectMany(rows => rows)], static (x, y) =>
+            x.RemovedAtLogPosition.CompareTo(y.RemovedAtLogPosition)
+        );
 }
 
 /// <summary>The snapshot record of a removed sequence, with the ID that it would have issued next.</summary>
@@ -104,6 +88,8 @@ internal readonly record struct TombstoneRow(
     ulong OwnerUserId
 ) : IStateRecord
 {
+    public Charge Charge => Charge.None;
+
     public void WriteTo(ByteWriter writer)
     {
         writer.WriteByte((byte)SequenceRecordKind.RemovedSequence);

@@ -23,5 +23,7 @@ public sealed record SetAutoCreateCommand(bool IsEnabled) : Command
 /// <summary>The state has this record while requests for IDs may not create sequences.</summary>
 internal readonly record struct AutoCreateDisabledRow : IStateRecord
 {
+    public Charge Charge => Charge.None;
+
     public void WriteTo(ByteWriter writer) => writer.WriteByte((byte)SequenceRecordKind.AutoCreateDisabled);
 }

@@ -26,6 +26,8 @@ public enum Suspension : byte
 /// <param name="BackupTimeMs">See <see cref="ISequencesView.BackupTimeMs"/>.</param>
 internal readonly record struct SuspendedNamesRow(Suspension Suspension, long BackupTimeMs) : IStateRecord
 {
+    public Charge Charge => Charge.None;
+
     public void WriteTo(ByteWriter writer)
     {
         writer.WriteByte((byte)SequenceRecordKind.SuspendedNames);

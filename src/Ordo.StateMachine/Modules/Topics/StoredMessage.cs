@@ -66,11 +66,10 @@ public readonly record struct StoredMessage(
         );
     }
 
-    internal static RecordSummary Summarize(ReadOnlySpan<byte> record, ulong hashSeed) =>
-        Summarize(record, hashSeed, ReadOwnerUserId(record));
+    internal static Charge GetCharge(ReadOnlySpan<byte> record) => GetCharge(ReadOwnerUserId(record), record.Length);
 
-    internal static RecordSummary Summarize(ReadOnlySpan<byte> record, ulong hashSeed, ulong owner) =>
-        new(owner, IncrementalStateHash.ComputeRecordHash(record, hashSeed), TopicFootprint.ForMessages(record.Length));
+    internal static Charge GetCharge(ulong owner, int recordLength) =>
+        new(QuotaResource.Messages, owner, TopicFootprint.ForMessages(recordLength));
 
     internal static long ReadPublishedAtMs(ReadOnlySpan<byte> record)
     {

@@ -1,43 +1,43 @@
 using System;
-using System.Buffers.Binary;
 using System.Collections.Generic;
 using System.Diagnostics;
 using System.Linq;
-using System.Text;
-using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
 /// <summary>One topic in memory. Only <see cref="TopicTable"/> and <see cref="ConsumerTable"/> change it.</summary>
-internal sealed class Topic(TopicRow row)
+internal sealed class Topic : StoredRow<TopicRow>
 {
     /// <summary>How many messages before the result of a search by time are checked for a later timestamp.</summary>
     private const int MaxReorderedMessages = 1000;
 
-    /// <summary>The topic's snapshot record. Code that changes it must also update the state's content hash.</summary>
-    public TopicRow Row = row;
+    private readonly Ledger _scope;
+    private readonly List<Checkpoint> _checkpoints = [];
 
-    public RecordLog Messages { get; } = new();
+    public Topic(Ledger ledger, TopicRow row)
+        : base(ledger, row)
+    {
+        _scope = ledger.CreateScope(IdempotencyKeyTable.ComputeHashSeed(GetIdempotencyScopeName(row.Name)));
+        Messages = new RecordLog(_scope, StoredMessage.GetCharge, keepsSummaries: true);
+        Messages.SetFirstOffset(row.FirstRetainedOffset);
+        Consumers = new(_scope, StringComparer.Ordinal);
+        SkippedMessages = new(_scope);
+    }
+
+    public RecordLog Messages { get; }
 
     /// <summary>The consumers, by name.</summary>
-    public SortedDictionary<string, ConsumerState> Consumers { get; } = new(StringComparer.Ordinal);
+    public RowTable<string, ConsumerState> Consumers { get; }
 
-    /// <summary>
-    /// The total size of the topic's messages and checkpoints, per owner. When the topic is removed, these totals are
-    /// subtracted from the owners' quota usage, so the messages need not be read.
-    /// </summary>
-    public Dictionary<ulong, long> SizeBytesByOwnerUserId { get; } = [];
-
-    /// <summary>The messages that replicas must not apply, each with the ID of the user who skipped it, or 0.</summary>
-    public SortedDictionary<long, ulong> OwnersBySkippedOffset { get; } = [];
+    public SortedRows<SkippedMessageRow> SkippedMessages { get; }
 
     /// <summary>Up to two of the most recent checkpoints, the older one first.</summary>
-    public List<Checkpoint> Checkpoints { get; } = [];
+    public IReadOnlyList<Checkpoint> Checkpoints => _checkpoints;
 
     /// <summary>
     /// The checkpoint whose upload has not been completed by a <see cref="SealCheckpointCommand"/> yet, or null.
     /// </summary>
-    public Checkpoint? UploadingCheckpoint { get; set; }
+    public Checkpoint? UploadingCheckpoint { get; private set; }
 
     public IdempotencyKeyTable? IdempotencyKeys { get; private set; }
 
@@ -48,13 +48,7 @@ internal sealed class Topic(TopicRow row)
     public ExpiryQueueEntry? NextMessageExpiry { get; set; }
 
     /// <summary>The seed of the record hashes. It makes equal records of different topics hash differently.</summary>
-    public ulong HashSeed { get; } = IdempotencyKeyTable.ComputeHashSeed(GetIdempotencyScopeName(row.Name));
-
-    /// <summary>
-    /// The sum of the hashes of the topic's records, excluding <see cref="Row"/> and the idempotency keys. When the
-    /// topic is removed, this sum is subtracted from the state's content hash.
-    /// </summary>
-    public ulong RecordHashSum { get; set; }
+    public ulong HashSeed => _scope.HashSeed;
 
     /// <summary>The offset of the last published message, or 0 if nothing has been published.</summary>
     public long LastOffset => Messages.NextOffset - 1;
@@ -79,6 +73,49 @@ internal sealed class Topic(TopicRow row)
     public TopicReference Reference => new(Row.Name, Row.Id);
 
     public long GetPublishedAtMs(long offset) => StoredMessage.ReadPublishedAtMs(Messages[offset].Span);
+
+    public bool IsSkipped(long offset) => SkippedMessages.Rows.Contains(new SkippedMessageRow { Offset = offset });
+
+    public void RemoveOldestMessages(int count)
+    {
+        Messages.RemoveFirst(count);
+        Update(Row with { FirstRetainedOffset = Messages.FirstOffset });
+        while (SkippedMessages.Rows is [var oldest, ..] && oldest.Offset < Messages.FirstOffset)
+        {
+            SkippedMessages.Remove(oldest);
+        }
+    }
+
+    public void AddCheckpointPart(ulong uploadId, byte[] record)
+    {
+        UploadingCheckpoint ??= new Checkpoint(_scope.CreateScope(HashSeed), uploadId);
+        UploadingCheckpoint.AddPart(record);
+    }
+
+    public void CompleteUpload(long lastCoveredOffset)
+    {
+        var upload = UploadingCheckpoint ?? throw new UnreachableException("No checkpoint is being uploaded.");
+        upload.Seal(lastCoveredOffset);
+        UploadingCheckpoint = null;
+        _checkpoints.Add(upload);
+        if (_checkpoints.Count > 2)
+        {
+            _checkpoints[0].Delete();
+            _checkpoints.RemoveAt(0);
+        }
+    }
+
+    public void DiscardUpload()
+    {
+        UploadingCheckpoint?.Delete();
+        UploadingCheckpoint = null;
+    }
+
+    public override void Delete()
+    {
+        _scope.DeleteScope();
+        base.Delete();
+    }
 
     /// <summary>Returns a cursor with an offset and a topic ID. An invalid cursor stays invalid.</summary>
     public TopicCursor Resolve(TopicStart start) =>

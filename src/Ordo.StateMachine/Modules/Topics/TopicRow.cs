@@ -17,6 +17,8 @@ internal readonly record struct TopicRow(
     ulong OwnerUserId
 ) : IStateRecord
 {
+    public Charge Charge => new(QuotaResource.Topics, OwnerUserId, TopicFootprint.ForTopic(Name.Length));
+
     public void WriteTo(ByteWriter writer)
     {
         writer.WriteByte((byte)TopicRecordKind.Topic);

@@ -57,7 +57,7 @@ internal sealed partial class TopicTable
         )
         {
             var record = log[next];
-            var message = StoredMessage.FromRecord(record, topic.OwnersBySkippedOffset.ContainsKey(next));
+            var message = StoredMessage.FromRecord(record, topic.IsSkipped(next));
             messages.Add(message);
 
             // Headers count again with their overhead, because each of them becomes several objects in the reply.
@@ -72,7 +72,8 @@ internal sealed partial class TopicTable
 
     public TopicCheckpoint? FindCheckpoint(string name, long offset = 0) =>
         _topics.TryGet(name, out var topic)
-        && topic.Checkpoints.FindLast(checkpoint => offset == 0 || checkpoint.LastCoveredOffset == offset) is { } found
+        && topic.Checkpoints.LastOrDefault(checkpoint => offset == 0 || checkpoint.LastCoveredOffset == offset)
+            is { } found
             ? new TopicCheckpoint(topic.Row.Id, found.LastCoveredOffset, new CheckpointPartCollection(found))
             : null;
 
@@ -117,13 +118,9 @@ internal sealed partial class TopicTable
 
     public override void CaptureSnapshot(ICollection<ISnapshotPart> parts)
     {
-        if (Count > 0)
+        foreach (var topic in All)
         {
-            parts.Add(
-                new TopicsSnapshotPart([
-                    .. _topics.EnumerateAfter("").Select(TopicsSnapshotPart.TopicSnapshotEntry.FromTopic),
-                ])
-            );
+            parts.Add(new TopicSnapshotPart(topic));
         }
     }
 
@@ -157,7 +154,7 @@ internal sealed partial class TopicTable
             {
                 TopicRecordKind.Message => TryLoadMessage(topic, record, ref fields),
                 TopicRecordKind.TopicIdempotencyKey => TryLoadIdempotencyKey(topic, record, ref fields),
-                TopicRecordKind.Consumer => Consumers.TryLoad(topic, ref fields),
+                TopicRecordKind.Consumer => ConsumerTable.TryLoad(topic, ref fields),
                 TopicRecordKind.SkippedMessage => TryLoadSkippedOffset(topic, ref fields),
                 TopicRecordKind.CheckpointPart => TryLoadCheckpointPart(topic, record, ref fields),
                 TopicRecordKind.CheckpointSeal => TryLoadCheckpointSeal(
@@ -192,10 +189,7 @@ internal sealed partial class TopicTable
             return false;
         }
 
-        var summary = StoredMessage.Summarize(record, topic.HashSeed);
-        AddToContentHash(topic, summary.HashSum);
-        topic.Messages.Add(record, summary);
-        ChargeMessageQuota(topic, summary.OwnerUserId, record.Length);
+        topic.Messages.Add(record);
         if (isFirst)
         {
             UpdateTrimSchedule(topic);
@@ -211,7 +205,7 @@ internal sealed partial class TopicTable
             && _idempotencyKeys.TryLoad(topic.GetOrCreateIdempotencyKeys(), key);
     }
 
-    private bool TryLoadSkippedOffset(Topic topic, ref ByteReader fields)
+    private static bool TryLoadSkippedOffset(Topic topic, ref ByteReader fields)
     {
         var offset = (long)fields.ReadUInt64();
         var owner = fields.RemainingBytes == 0 ? 0 : fields.ReadVarUInt64();
@@ -219,16 +213,16 @@ internal sealed partial class TopicTable
             !fields.HasFailed
             && offset >= topic.Messages.FirstOffset
             && offset < topic.Messages.NextOffset
-            && !topic.OwnersBySkippedOffset.ContainsKey(offset);
+            && !topic.IsSkipped(offset);
         if (isValid)
         {
-            AddSkippedOffset(topic, offset, owner);
+            topic.SkippedMessages.Set(new SkippedMessageRow(offset, owner));
         }
 
         return isValid;
     }
 
-    private bool TryLoadCheckpointPart(Topic topic, ReadOnlySpan<byte> record, ref ByteReader fields)
+    private static bool TryLoadCheckpointPart(Topic topic, ReadOnlySpan<byte> record, ref ByteReader fields)
     {
         var (uploadId, partIndex) = (fields.ReadUInt64(), fields.ReadUInt32());
         fields.ReadUInt64(); // Skip the ID of the user who uploaded the part.
@@ -239,7 +233,7 @@ internal sealed partial class TopicTable
             && (topic.UploadingCheckpoint is not { } pendingUpload || pendingUpload.UploadId == uploadId);
         if (isValid)
         {
-            AddCheckpointPart(topic, uploadId, record.ToArray());
+            topic.AddCheckpointPart(uploadId, record.ToArray());
         }
 
         return isValid;
@@ -256,7 +250,7 @@ internal sealed partial class TopicTable
             && (topic.Checkpoints.Count == 0 || topic.Checkpoints[^1].LastCoveredOffset < offset);
         if (isValid)
         {
-            SealCheckpoint(topic, topic.UploadingCheckpoint!, offset);
+            topic.CompleteUpload(offset);
             UpdateTrimSchedule(topic);
         }
 

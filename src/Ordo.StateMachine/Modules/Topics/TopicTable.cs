@@ -2,7 +2,6 @@ using System;
 using System.Collections.Generic;
 using System.Diagnostics.CodeAnalysis;
 using System.Linq;
-using System.Runtime.InteropServices;
 using System.Text;
 using Ordo.Primitives;
 
@@ -24,7 +23,6 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
     /// </summary>
     private readonly SortedSet<string> _trimmableTopicNames = new(StringComparer.Ordinal);
     private readonly ByteWriter _scratch = new();
-    private readonly IncrementalStateHash _contentHash = services.ContentHash;
     private readonly StateLimits _limits = services.Limits;
     private readonly QuotaTable _quotas = services.Quotas;
     private readonly IdempotencyKeyStore _idempotencyKeys = services.IdempotencyKeys;
@@ -45,7 +43,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
     /// <summary>Publishes messages as a part of another command.</summary>
     public CommandResult Publish(PublishCommand command, CommandContext context)
     {
-        _contentHash.Work.CountBytes(command.PayloadSizeBytes);
+        services.Work.CountBytes(command.PayloadSizeBytes);
         return Publish(Encoding.ASCII.GetBytes(command.TopicName), PublishFields.Of(command), context);
     }
 
@@ -92,7 +90,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         {
             var id = TopicIds.Create(position++, context.WallClockMs);
             restoredTopics.Add(topic.Reference, topic.Reference with { Id = id });
-            _contentHash.ReplaceRecordAndUpdateHash(ref topic.Row, topic.Row with { Id = id });
+            topic.Update(topic.Row with { Id = id });
         }
 
         Consumers.OnRestore(restoredTopics, context);
@@ -182,7 +180,6 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
     private void AppendMessages(Topic topic, in PublishFields request, CommandContext context)
     {
         var reader = new ByteReader(request.Payload);
-        var bytesBefore = topic.Messages.SizeBytes;
         for (var remaining = request.MessageCount; remaining > 0; remaining--)
         {
             _scratch.Clear();
@@ -194,12 +191,8 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
                 context.OwnerUserId,
                 MessageFields.Read(ref reader)
             );
-            var summary = StoredMessage.Summarize(_scratch.WrittenSpan, topic.HashSeed, context.OwnerUserId);
-            AddToContentHash(topic, summary.HashSum);
-            topic.Messages.Add(_scratch.WrittenSpan, summary);
+            topic.Messages.Add(_scratch.WrittenSpan, StoredMessage.GetCharge(context.OwnerUserId, _scratch.Length));
         }
-
-        ChargeMessageQuota(topic, context.OwnerUserId, topic.Messages.SizeBytes - bytesBefore);
     }
 
     /// <summary>
@@ -251,7 +244,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
 
     private void SetRetention(Topic topic, TopicRetention retention, CommandContext context)
     {
-        _contentHash.ReplaceRecordAndUpdateHash(ref topic.Row, topic.Row with { Retention = retention });
+        topic.Update(topic.Row with { Retention = retention });
         TrimMessages(topic, CountMessagesExceedingRetention(topic, 0, 0, context.ClusterTimeMs));
     }
 
@@ -276,34 +269,6 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         if (topic.IdempotencyKeys is { } keys)
         {
             _idempotencyKeys.RemoveTable(keys);
-        }
-
-        RemoveSkippedOffsets(topic, beforeOffset: long.MaxValue);
-        _contentHash.Remove(topic.Row);
-        _contentHash.Remove(topic.RecordHashSum);
-        _quotas.SubtractUsage(
-            QuotaResource.Topics,
-            topic.Row.OwnerUserId,
-            TopicFootprint.ForTopic(topic.Row.Name.Length)
-        );
-        foreach (var checkpoint in topic.Checkpoints.Append(topic.UploadingCheckpoint).OfType<Checkpoint>())
-        {
-            RefundCheckpointQuota(topic, checkpoint);
-        }
-
-        foreach (var (owner, bytes) in topic.SizeBytesByOwnerUserId)
-        {
-            _quotas.SubtractUsage(QuotaResource.Messages, owner, TopicFootprint.ForMessages(bytes));
-        }
-
-        _contentHash.Work.CountRecords(topic.Consumers.Count);
-        foreach (var (name, consumer) in topic.Consumers)
-        {
-            _quotas.SubtractUsage(
-                QuotaResource.Consumers,
-                consumer.OwnerUserId,
-                TopicFootprint.ForConsumer(name.Length)
-            );
         }
 
         _trimmableTopicNames.Remove(topic.Row.Name);
@@ -349,7 +314,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
             return CommandResult.FromStatus(CommandStatus.MessageNotFound);
         }
 
-        if (topic.OwnersBySkippedOffset.ContainsKey(offset))
+        if (topic.IsSkipped(offset))
         {
             return CommandResult.Ok();
         }
@@ -364,32 +329,9 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
             return exceeded;
         }
 
-        AddSkippedOffset(topic, offset, context.OwnerUserId);
+        topic.SkippedMessages.Set(new SkippedMessageRow(offset, context.OwnerUserId));
         context.Emit(new MessageSkipped(topic.Row.Name, offset));
         return CommandResult.Ok();
-    }
-
-    private void AddSkippedOffset(Topic topic, long offset, ulong owner)
-    {
-        topic.OwnersBySkippedOffset.Add(offset, owner);
-        AddToContentHash(topic, ComputeRecordHash(topic, offset, owner));
-        _quotas.AddUsage(QuotaResource.Consumers, owner, TopicFootprint.PerSkippedMessage);
-    }
-
-    private void RemoveSkippedOffsets(Topic topic, long beforeOffset)
-    {
-        var skipped = topic.OwnersBySkippedOffset;
-        if (skipped.Count == 0)
-        {
-            return;
-        }
-
-        foreach (var (offset, owner) in skipped.TakeWhile(entry => entry.Key < beforeOffset).ToList())
-        {
-            skipped.Remove(offset);
-            RemoveFromContentHash(topic, ComputeRecordHash(topic, offset, owner));
-            _quotas.SubtractUsage(QuotaResource.Consumers, owner, TopicFootprint.PerSkippedMessage);
-        }
     }
 
     private CommandResult AddCheckpointPart(CheckpointPartCommand request, CommandContext context)
@@ -423,7 +365,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         {
             // Part 0 starts a new checkpoint upload and discards the unfinished one. Count this user's discarded parts
             // as free space.
-            _contentHash.Work.CountScan(abandoned.PartRecords.Count);
+            services.Work.CountScan(abandoned.PartRecords.Count);
             bytes -= abandoned
                 .PartRecords.Where(part => Checkpoint.ReadOwnerUserId(part) == context.OwnerUserId)
                 .Sum(part => part.Length + TopicFootprint.PerCheckpointPart.MemoryBytes);
@@ -447,7 +389,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
 
         if (pendingUpload is null)
         {
-            DiscardPendingCheckpoint(topic);
+            topic.DiscardUpload();
         }
 
         var record = Checkpoint.CreatePartRecord(
@@ -457,16 +399,8 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
             context.OwnerUserId,
             request.Data.Span
         );
-        AddCheckpointPart(topic, request.UploadId, record);
+        topic.AddCheckpointPart(request.UploadId, record);
         return CommandResult.Ok();
-    }
-
-    private void AddCheckpointPart(Topic topic, ulong uploadId, byte[] record)
-    {
-        topic.UploadingCheckpoint ??= new Checkpoint(uploadId, LastCoveredOffset: 0);
-        AddToContentHash(topic, topic.UploadingCheckpoint.AddPart(record, topic.HashSeed));
-        ChargeMessageQuota(topic, Checkpoint.ReadOwnerUserId(record), record.Length);
-        _quotas.AddUsage(QuotaResource.Topics, Checkpoint.ReadOwnerUserId(record), TopicFootprint.PerCheckpointPart);
     }
 
     private CommandResult SealCheckpoint(SealCheckpointCommand request, CommandContext context)
@@ -492,7 +426,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
 
         if (topic.Checkpoints.Count > 0 && request.LastCoveredOffset <= topic.Checkpoints[^1].LastCoveredOffset)
         {
-            DiscardPendingCheckpoint(topic);
+            topic.DiscardUpload();
             return request.LastCoveredOffset == topic.Checkpoints[^1].LastCoveredOffset
                 ? CommandResult.Ok() // The same checkpoint was sent again.
                 : CommandResult.FromStatus(CommandStatus.CheckpointOutdated);
@@ -504,35 +438,10 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
             return CommandResult.FromStatus(CommandStatus.MessageNotFound);
         }
 
-        SealCheckpoint(topic, upload, request.LastCoveredOffset);
-        if (topic.Checkpoints.Count > 2)
-        {
-            var oldest = topic.Checkpoints[0];
-            topic.Checkpoints.RemoveAt(0);
-            RemoveFromContentHash(topic, oldest.PartHashSum + ComputeRecordHash(topic, oldest));
-            RefundCheckpointQuota(topic, oldest);
-        }
+        topic.CompleteUpload(request.LastCoveredOffset);
 
         TrimMessages(topic, CountMessagesExceedingRetention(topic, 0, 0, context.ClusterTimeMs));
         return CommandResult.Ok();
-    }
-
-    private void SealCheckpoint(Topic topic, Checkpoint upload, long offset)
-    {
-        var @sealed = upload with { LastCoveredOffset = offset };
-        topic.Checkpoints.Add(@sealed);
-        topic.UploadingCheckpoint = null;
-        AddToContentHash(topic, ComputeRecordHash(topic, @sealed));
-    }
-
-    private void DiscardPendingCheckpoint(Topic topic)
-    {
-        if (topic.UploadingCheckpoint is { } upload)
-        {
-            RemoveFromContentHash(topic, upload.PartHashSum);
-            RefundCheckpointQuota(topic, upload);
-            topic.UploadingCheckpoint = null;
-        }
     }
 
     /// <summary>
@@ -610,13 +519,11 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
     /// Examines the oldest <paramref name="messageCount"/> messages of a topic, and returns the total size of those
     /// that belong to <paramref name="owner"/>.
     /// </summary>
-    private long CountOwnedBytesInOldestMessages(ulong owner, Topic topic, int messageCount) =>
-        SummarizeOldestMessages(topic, messageCount)
-            .Where(summary => summary.OwnerUserId == owner)
-            .Sum(static summary => summary.Usage.MemoryBytes);
-
-    private IEnumerable<RecordSummary> SummarizeOldestMessages(Topic topic, int count) =>
-        topic.Messages.SummarizeFirst(count, StoredMessage.Summarize, topic.HashSeed, _contentHash.Work);
+    private static long CountOwnedBytesInOldestMessages(ulong owner, Topic topic, int messageCount) =>
+        topic
+            .Messages.SummarizeFirst(messageCount)
+            .Where(summary => summary.Charge.OwnerUserId == owner)
+            .Sum(static summary => summary.Charge.Usage.MemoryBytes);
 
     /// <summary>
     /// Frees memory for new data by trimming old messages whose effect a checkpoint already includes.
@@ -671,7 +578,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
     /// message that must stay.
     /// </summary>
     /// <param name="user">The user whose limit is exceeded, or null for the cluster's quota.</param>
-    private int CountMessagesToFreeQuota(Topic topic, long bytes, AccessUser? user)
+    private static int CountMessagesToFreeQuota(Topic topic, long bytes, AccessUser? user)
     {
         var log = topic.Messages;
         var count = log.CountFirstWhile(index =>
@@ -684,53 +591,11 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
             || CountOwnedBytesInOldestMessages(user.Id, topic, messageCount) == log.GetSizeOfFirst(messageCount);
     }
 
-    /// <summary>
-    /// Adds the size of messages or checkpoint parts to the quota usage. Pass a negative size for data that was
-    /// removed.
-    /// </summary>
-    private void ChargeMessageQuota(Topic topic, ulong owner, long bytes)
-    {
-        _quotas.AddUsage(QuotaResource.Messages, owner, TopicFootprint.ForMessages(bytes));
-        if ((CollectionsMarshal.GetValueRefOrAddDefault(topic.SizeBytesByOwnerUserId, owner, out _) += bytes) == 0)
-        {
-            topic.SizeBytesByOwnerUserId.Remove(owner);
-        }
-    }
-
-    private void RefundCheckpointQuota(Topic topic, Checkpoint checkpoint)
-    {
-        _contentHash.Work.CountRecords(checkpoint.PartRecords.Count);
-        foreach (var part in checkpoint.PartRecords)
-        {
-            ChargeMessageQuota(topic, Checkpoint.ReadOwnerUserId(part), -part.Length);
-            _quotas.SubtractUsage(
-                QuotaResource.Topics,
-                Checkpoint.ReadOwnerUserId(part),
-                TopicFootprint.PerCheckpointPart
-            );
-        }
-    }
-
     private void TrimMessages(Topic topic, int count)
     {
-        var log = topic.Messages;
         if (count > 0)
         {
-            foreach (var summary in SummarizeOldestMessages(topic, count))
-            {
-                RemoveFromContentHash(topic, summary.HashSum);
-                ChargeMessageQuota(topic, summary.OwnerUserId, -summary.Usage.MemoryBytes);
-            }
-
-            log.RemoveFirst(count);
-            RemoveSkippedOffsets(topic, log.FirstOffset);
-            _contentHash.ReplaceRecordAndUpdateHash(
-                ref topic.Row,
-                topic.Row with
-                {
-                    FirstRetainedOffset = log.FirstOffset,
-                }
-            );
+            topic.RemoveOldestMessages(count);
         }
 
         UpdateTrimSchedule(topic);
@@ -743,10 +608,15 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
     {
         var (log, maxAgeMs) = (topic.Messages, topic.Row.Retention.MaxAgeMs);
         var canTrim = log.Count > 0 && log.FirstOffset <= topic.MaxTrimmableOffset;
-        _ =
-            canTrim && topic.Checkpoints.Count > 0
-                ? _trimmableTopicNames.Add(topic.Row.Name)
-                : _trimmableTopicNames.Remove(topic.Row.Name);
+        if (canTrim && topic.Checkpoints.Count > 0)
+        {
+            _trimmableTopicNames.Add(topic.Row.Name);
+        }
+        else
+        {
+            _trimmableTopicNames.Remove(topic.Row.Name);
+        }
+
         ExpiryQueueEntry? expiry =
             canTrim && maxAgeMs > 0
                 ? new ExpiryQueueEntry(
@@ -781,24 +651,9 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
 
     private Topic Add(TopicRow row)
     {
-        var topic = new Topic(row);
+        var topic = new Topic(services.Ledger, row);
         _topics.Add(row.Name, topic);
-        _contentHash.Add(row);
-        _quotas.AddUsage(QuotaResource.Topics, row.OwnerUserId, TopicFootprint.ForTopic(row.Name.Length));
-        topic.Messages.SetFirstOffset(row.FirstRetainedOffset);
         return topic;
-    }
-
-    public void AddToContentHash(Topic topic, ulong hashSum)
-    {
-        _contentHash.Add(hashSum);
-        topic.RecordHashSum += hashSum;
-    }
-
-    public void RemoveFromContentHash(Topic topic, ulong hashSum)
-    {
-        _contentHash.Remove(hashSum);
-        topic.RecordHashSum -= hashSum;
     }
 
     /// <summary>Stores the key of the messages that were just appended, and returns its expiry time.</summary>
@@ -838,17 +693,5 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         {
             Replay = ReplaySource.IdempotencyKey,
         };
-    }
-
-    private ulong ComputeRecordHash(Topic topic, long skipped, ulong owner)
-    {
-        TopicsSnapshotPart.WriteSkippedOffset(_scratch, skipped, owner);
-        return IncrementalStateHash.ComputeRecordHash(_scratch.WrittenSpan, topic.HashSeed);
-    }
-
-    private ulong ComputeRecordHash(Topic topic, Checkpoint checkpoint)
-    {
-        TopicsSnapshotPart.WriteCheckpointSeal(_scratch, checkpoint);
-        return IncrementalStateHash.ComputeRecordHash(_scratch.WrittenSpan, topic.HashSeed);
     }
 }

@@ -11,7 +11,7 @@ namespace Ordo.StateMachine;
 /// Nothing outside the draft changes until <see cref="TreeModule"/> commits it, so a failed transaction needs no
 /// rollback. The draft checks no preconditions. One instance is reused for all commands.
 /// </remarks>
-internal sealed class TreeDraft(WorkMeter work)
+internal sealed class TreeDraft(Ledger ledger)
 {
     /// <summary>An operation searches and copies several pages. It costs about as much as this many records.</summary>
     private const int RecordsPerOperation = 16;
@@ -62,6 +62,18 @@ internal sealed class TreeDraft(WorkMeter work)
         _lastAllowed = default;
         ClearCache(_aclVerdicts);
         ClearCache(_restrictionsByPath);
+    }
+
+    /// <summary>Makes the draft part of the state, in place of a version. Returns the new version.</summary>
+    public TreeVersion Commit(TreeVersion replaced)
+    {
+        ledger.AddHash(Tree.ContentHash - replaced.ContentHash);
+        foreach (var (owner, usage) in UsageChanges)
+        {
+            ledger.AddCharge(new(QuotaResource.Tree, owner, usage));
+        }
+
+        return Tree;
     }
 
     public void Create(TreeNode node, TreeNode parent, CommandContext context)
@@ -144,8 +156,8 @@ internal sealed class TreeDraft(WorkMeter work)
     /// <summary>Counts the work of one operation, except for hashing records and checking ACLs.</summary>
     public void CountOperation(string path)
     {
-        work.CountRecords(RecordsPerOperation);
-        work.CountParsing(path.Length);
+        ledger.Work.CountRecords(RecordsPerOperation);
+        ledger.Work.CountParsing(path.Length);
     }
 
     /// <summary>Checks an ACL for the sender of the draft's command. A repeated check reuses the verdict.</summary>
@@ -156,10 +168,10 @@ internal sealed class TreeDraft(WorkMeter work)
             return true;
         }
 
-        work.CountBytes(acl.Encoded.Length);
+        ledger.Work.CountBytes(acl.Encoded.Length);
         if (!_aclVerdicts.TryGetValue((acl, permission), out var isAllowed))
         {
-            work.CountParsing(acl.Encoded.Length);
+            ledger.Work.CountParsing(acl.Encoded.Length);
             isAllowed = acl.AllowsAny(permission, sender);
             _aclVerdicts.Add((acl, permission), isAllowed);
         }
@@ -226,8 +238,8 @@ internal sealed class TreeDraft(WorkMeter work)
 
         restriction = path == TreePath.Root ? null : FindRestriction(TreePath.GetParent(path).ToString());
         var acl = Tree.Find(path)!.Acl;
-        work.CountRecords(2);
-        work.CountParsing(path.Length + acl.SizeBytes);
+        ledger.Work.CountRecords(2);
+        ledger.Work.CountParsing(path.Length + acl.SizeBytes);
         if (acl.RestrictsReading)
         {
             restriction = new ReadRestriction(path.Length, _sharedAcls.Intern(acl), restriction);
@@ -240,7 +252,7 @@ internal sealed class TreeDraft(WorkMeter work)
 
     private void CountAcl(NodeAcl acl, int sign)
     {
-        work.CountParsing(acl.SizeBytes);
+        ledger.Work.CountParsing(acl.SizeBytes);
         if (acl.RestrictsReading)
         {
             Tree = Tree with { RestrictedNodeCount = Tree.RestrictedNodeCount + sign };
@@ -248,16 +260,7 @@ internal sealed class TreeDraft(WorkMeter work)
         }
     }
 
-    private ulong Hash(byte[]? record)
-    {
-        if (record is null)
-        {
-            return 0;
-        }
-
-        work.CountBytes(record.Length);
-        return IncrementalStateHash.ComputeRecordHash(record, seed: 0);
-    }
+    private ulong Hash(byte[]? record) => record is null ? 0 : ledger.Hash(record);
 
     private void CountNode(TreeNode node, byte[] record, int sign)
     {

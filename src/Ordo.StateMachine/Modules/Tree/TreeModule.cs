@@ -43,7 +43,7 @@ internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
     {
         _services = services;
         _leases = leases;
-        _draft = new TreeDraft(Work);
+        _draft = new TreeDraft(services.Ledger);
         leases.AddObserver(this);
     }
 
@@ -51,7 +51,7 @@ internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
 
     public TreeVersion Current => _committed.NodeCount == 0 ? InitialTree : _committed;
 
-    private WorkMeter Work => _services.ContentHash.Work;
+    private WorkMeter Work => _services.Work;
 
     public override void Register(ModuleRegistry registry)
     {
@@ -129,7 +129,7 @@ internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
         var readOnly = NodeAcl.Resolve([AclEntry.Open with { Permissions = NodePermissions.Read }], AclIdentity.Anyone);
         var root = new TreeNode(TreePath.Root);
         var zooKeeper = new TreeNode("/zookeeper");
-        var draft = new TreeDraft(new WorkMeter());
+        var draft = new TreeDraft(new Ledger());
         draft.Store(previous: null, root);
         draft.Store(previous: null, zooKeeper);
         draft.Store(previous: null, new TreeNode("/zookeeper/quota"));
@@ -183,10 +183,12 @@ internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
         _draft.Begin(_committed);
         _draft.StoreChildren(parent, children);
 
-        // The hash differs if a field was malformed, or if the record has replaced another.
-        var addedHash = _draft.Tree.ContentHash - _committed.ContentHash;
+        var key = SortedRecords.GetKey(record.ToArray());
+        var isNew = _committed.ChildRecords.Find(key) is null;
         Commit();
-        return addedHash == IncrementalStateHash.ComputeRecordHash(record, seed: 0);
+
+        // The draft has encoded the record again. The bytes differ if a field was malformed.
+        return isNew && record.SequenceEqual(_committed.ChildRecords.Find(key));
     }
 
     private CommandResult Update(UpdateTreeCommand command, CommandContext context)
@@ -336,16 +338,7 @@ internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
         _draft.Begin(Current);
     }
 
-    private void Commit()
-    {
-        _services.ContentHash.Remove(_committed.ContentHash);
-        _committed = _draft.Tree;
-        _services.ContentHash.Add(_committed.ContentHash);
-        foreach (var (owner, usage) in _draft.UsageChanges)
-        {
-            _services.Quotas.AddUsage(QuotaResource.Tree, owner, usage);
-        }
-    }
+    private void Commit() => _committed = _draft.Commit(replaced: _committed);
 
     private sealed class SnapshotPart(TreeVersion tree) : ISnapshotPart
     {

@@ -5,7 +5,7 @@ namespace Ordo.StateMachine;
 /// <summary>What the cluster stores about a consumer. Its size does not depend on the number of messages.</summary>
 /// <param name="OwnerUserId">The user whose quota the consumer counts against, or 0.</param>
 /// <param name="Cursor">The position in the consumer's own topic.</param>
-internal sealed record ConsumerState(string Name, ulong OwnerUserId, ConsumerCursor Cursor)
+internal sealed record ConsumerState(string Name, ulong OwnerUserId, ConsumerCursor Cursor) : IStateRecord
 {
     /// <summary>The recorded attempts to handle <see cref="AttemptedMessage"/>.</summary>
     public DeliveryAttempts Attempts { get; init; } = DeliveryAttempts.None;
@@ -37,10 +37,10 @@ internal sealed record ConsumerState(string Name, ulong OwnerUserId, ConsumerCur
         && DeadLetters is null or { FirstOffset: > 0, Count: >= 0 and <= StateSnapshot.MaxCounter }
         && Replay is null or { Cursor.NextOffset: > 0, Count: >= 0 and <= StateSnapshot.MaxCounter };
 
-    /// <summary>Replaces the content of the writer with the snapshot record.</summary>
-    public void WriteRecord(ByteWriter writer)
+    public Charge Charge => new(QuotaResource.Consumers, OwnerUserId, TopicFootprint.ForConsumer(Name.Length));
+
+    public void WriteTo(ByteWriter writer)
     {
-        writer.Clear();
         writer.WriteByte((byte)TopicRecordKind.Consumer);
         writer.WriteString(Name);
         writer.WriteVarUInt64(OwnerUserId);

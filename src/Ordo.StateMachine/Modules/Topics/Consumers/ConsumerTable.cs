@@ -12,8 +12,6 @@ namespace Ordo.StateMachine;
 /// </remarks>
 internal sealed class ConsumerTable(ModuleServices services, TopicTable topics) : IConsumersView
 {
-    private readonly ByteWriter _scratch = new();
-
     private delegate CommandResult Handler<in TCommand>(
         TCommand command,
         Topic topic,
@@ -100,7 +98,7 @@ internal sealed class ConsumerTable(ModuleServices services, TopicTable topics) 
         }
     }
 
-    public bool TryLoad(Topic topic, ref ByteReader fields)
+    public static bool TryLoad(Topic topic, ref ByteReader fields)
     {
         var consumer = ConsumerState.Read(ref fields);
         var isValid =
@@ -222,7 +220,7 @@ internal sealed class ConsumerTable(ModuleServices services, TopicTable topics) 
         CommandContext context
     )
     {
-        Remove(topic, consumer);
+        topic.Consumers.Remove(consumer.Name);
         context.Emit(new ConsumerChanged(topic.Row.Name));
         return CommandResult.Ok();
     }
@@ -425,31 +423,12 @@ internal sealed class ConsumerTable(ModuleServices services, TopicTable topics) 
         );
     }
 
-    private void Replace(Topic topic, ConsumerState consumer)
+    /// <remarks>Charging the consumer again also updates its owner's use of the memory reserve.</remarks>
+    private static void Replace(Topic topic, ConsumerState consumer)
     {
-        Remove(topic, topic.Consumers[consumer.Name]);
+        topic.Consumers.Remove(consumer.Name);
         Add(topic, consumer);
     }
 
-    private void Add(Topic topic, ConsumerState consumer)
-    {
-        topic.Consumers.Add(consumer.Name, consumer);
-        topics.AddToContentHash(topic, ComputeHash(topic, consumer));
-        var footprint = TopicFootprint.ForConsumer(consumer.Name.Length);
-        services.Quotas.AddUsage(QuotaResource.Consumers, consumer.OwnerUserId, footprint);
-    }
-
-    private void Remove(Topic topic, ConsumerState consumer)
-    {
-        topic.Consumers.Remove(consumer.Name);
-        topics.RemoveFromContentHash(topic, ComputeHash(topic, consumer));
-        var footprint = TopicFootprint.ForConsumer(consumer.Name.Length);
-        services.Quotas.SubtractUsage(QuotaResource.Consumers, consumer.OwnerUserId, footprint);
-    }
-
-    private ulong ComputeHash(Topic topic, ConsumerState consumer)
-    {
-        consumer.WriteRecord(_scratch);
-        return IncrementalStateHash.ComputeRecordHash(_scratch.WrittenSpan, topic.HashSeed);
-    }
+    private static void Add(Topic topic, ConsumerState consumer) => topic.Consumers.Set(consumer.Name, consumer);
 }

@@ -1,0 +1,194 @@
+using System;
+using System.Collections.Generic;
+using System.Runtime.CompilerServices;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>Keeps the content hash and the quota usage in step with the records of the state.</summary>
+/// <remarks>
+/// <para>Only tables, such as <see cref="RowTable{TKey, TRow}"/>, report changes to a ledger. A module passes its
+/// ledger to the tables that it creates.</para>
+/// <para>The content hash is the sum of the hashes of all records, modulo 2⁶⁴, so it does not depend on their order.
+/// When a single record is changed or removed, its hash is recomputed from memory and subtracted. If that memory was
+/// corrupted, an error stays in the sum. The next full recomputation detects it, even though the record is gone.</para>
+/// </remarks>
+internal sealed class Ledger
+{
+    private readonly Totals _totals;
+    private readonly Scope? _scope;
+
+    public Ledger()
+        : this(new Totals(), scope: null, hashSeed: 0) { }
+
+    private Ledger(Totals totals, Scope? scope, ulong hashSeed) =>
+        (_totals, _scope, HashSeed) = (totals, scope, hashSeed);
+
+    public ulong ContentHash => _totals.ContentHash;
+
+    /// <summary>The seed that makes equal records of different resources hash differently.</summary>
+    public ulong HashSeed { get; }
+
+    /// <summary>The work meter of the state. It belongs here because every change passes through a ledger.</summary>
+    public WorkMeter Work => _totals.Work;
+
+    public void ReportChargesTo(Action<QuotaResource, ulong, QuotaUsage> handler) => _totals.OnCharge = handler;
+
+    public Ledger WithSeed(ulong hashSeed) => new(_totals, _scope, hashSeed);
+
+    /// <summary>Creates a ledger for the records of one resource, which can be removed together.</summary>
+    public Ledger CreateScope(ulong hashSeed) => new(_totals, new Scope(_scope), hashSeed);
+
+    /// <summary>Removes all records of a scope without reading them. Its tables must not change afterward.</summary>
+    public void DeleteScope()
+    {
+        var scope = _scope ?? throw new InvalidOperationException("The ledger of the whole state cannot be deleted.");
+        AddHash(0 - scope.HashSum);
+        foreach (var charge in scope.CopyCharges())
+        {
+            Work.CountRecords(1);
+            AddCharge(charge, factor: -1);
+        }
+    }
+
+    public void Add<TRow>(TRow row)
+        where TRow : IStateRecord
+    {
+        AddHash(HashRow(ref row));
+        AddCharge(row.Charge);
+    }
+
+    public void Remove<TRow>(TRow row)
+        where TRow : IStateRecord
+    {
+        AddHash(0 - HashRow(ref row));
+        AddCharge(row.Charge, factor: -1);
+    }
+
+    public void Replace<TRow>(ref TRow row, in TRow next)
+        where TRow : IStateRecord
+    {
+        var previousCharge = row.Charge;
+        var previousHash = HashRow(ref row);
+        row = next;
+        Work.CountRecords(1);
+        AddHash(HashRow(ref row) - previousHash);
+        if (row.Charge != previousCharge)
+        {
+            AddCharge(previousCharge, factor: -1);
+            AddCharge(row.Charge);
+        }
+    }
+
+    public void Add(in RecordSummary records)
+    {
+        AddHash(records.HashSum);
+        AddCharge(records.Charge);
+    }
+
+    public void Remove(in RecordSummary records)
+    {
+        AddHash(0 - records.HashSum);
+        AddCharge(records.Charge, factor: -1);
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public ulong Hash(ReadOnlySpan<byte> record)
+    {
+        Work.CountBytes(record.Length);
+        return Hash64.Compute(record, HashSeed);
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public void AddHash(ulong change)
+    {
+        Work.CountRecords(1);
+        _totals.ContentHash += change;
+        for (var scope = _scope; scope is not null; scope = scope.Parent)
+        {
+            scope.HashSum += change;
+        }
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public void AddCharge(in Charge charge, int factor = 1)
+    {
+        if (charge == Charge.None)
+        {
+            return;
+        }
+
+        var usage = charge.Usage.Times(factor);
+        _totals.OnCharge?.Invoke(charge.Resource, charge.OwnerUserId, usage);
+        for (var scope = _scope; scope is not null; scope = scope.Parent)
+        {
+            scope.Add(charge.Resource, charge.OwnerUserId, usage);
+        }
+    }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private ulong HashRow<TRow>(ref TRow row)
+        where TRow : IStateRecord
+    {
+        var scratch = _totals.Scratch;
+        scratch.Clear();
+        row.WriteTo(scratch);
+        return Hash(scratch.WrittenSpan);
+    }
+
+    /// <summary>What all ledgers of one state share.</summary>
+    private sealed class Totals
+    {
+        public ulong ContentHash { get; set; }
+
+        public Action<QuotaResource, ulong, QuotaUsage>? OnCharge { get; set; }
+
+        public WorkMeter Work { get; } = new();
+
+        public ByteWriter Scratch { get; } = new();
+    }
+
+    private sealed class Scope(Scope? parent)
+    {
+        private Dictionary<(QuotaResource Resource, ulong Owner), Charge>? _settled;
+
+        /// <summary>The sum of the latest charges. It saves lookups until the resource or owner changes.</summary>
+        private QuotaUsage _recentUsage;
+        private (QuotaResource Resource, ulong Owner) _recentKey;
+
+        public Scope? Parent => parent;
+
+        public ulong HashSum { get; set; }
+
+        public void Add(QuotaResource resource, ulong owner, QuotaUsage usage)
+        {
+            if ((resource, owner) != _recentKey)
+            {
+                Settle();
+                _recentKey = (resource, owner);
+            }
+
+            _recentUsage = _recentUsage.Plus(usage);
+        }
+
+        /// <summary>Returns the nonzero totals, which do not depend on the order of the charges.</summary>
+        public Charge[] CopyCharges()
+        {
+            Settle();
+            return _settled is null ? [] : [.. _settled.Values];
+        }
+
+        private void Settle()
+        {
+            var usage =
+                _settled?.Remove(_recentKey, out var earlier) == true ? earlier.Usage.Plus(_recentUsage) : _recentUsage;
+            if (usage != default)
+            {
+                _settled ??= [];
+                _settled.Add(_recentKey, new Charge(_recentKey.Resource, _recentKey.Owner, usage));
+            }
+
+            _recentUsage = default;
+        }
+    }
+}

@@ -1,0 +1,33 @@
+using System;
+using System.Collections.Immutable;
+
+namespace Ordo.StateMachine;
+
+/// <summary>A sorted table that a snapshot can capture in constant time. Rows compare by their keys.</summary>
+internal sealed class SortedRows<TRow>(Ledger ledger)
+    where TRow : struct, IStateRecord, IComparable<TRow>
+{
+    public ImmutableSortedSet<TRow> Rows { get; private set; } = [];
+
+    /// <summary>Returns the row that has the same key as <paramref name="key"/>, or null.</summary>
+    public TRow? Find(in TRow key) => Rows.TryGetValue(key, out var row) ? row : null;
+
+    public void Set(in TRow row)
+    {
+        Remove(row);
+        Rows = Rows.Add(row);
+        ledger.Add(row);
+    }
+
+    public void Remove(in TRow key)
+    {
+        if (Find(key) is { } row)
+        {
+            Rows = Rows.Remove(row);
+            ledger.Remove(row);
+        }
+    }
+
+    /// <summary>Returns a copy that replaces this table, which must not change afterward.</summary>
+    public SortedRows<TRow> Clone() => new(ledger) { Rows = Rows };
+}
