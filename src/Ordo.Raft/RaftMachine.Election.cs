@@ -188,6 +188,11 @@ public sealed partial class RaftMachine
 
     private void BecomeLeader()
     {
+        if (Role != RaftRole.Candidate || _votedFor != _options.Self)
+        {
+            throw new RaftInvariantException($"A {Role} that voted for {_votedFor} cannot lead term {Term}.");
+        }
+
         Role = RaftRole.Leader;
         Leader = _options.Self;
         _leadershipTransferTarget = MemberId.None;

@@ -429,6 +429,13 @@ public sealed partial class RaftMachine
             return;
         }
 
+        if (term < Term || (term == Term && !_votedFor.IsNone))
+        {
+            throw new RaftInvariantException(
+                $"The vote for {_votedFor} in term {Term} cannot be replaced by a vote for {vote} in term {term}."
+            );
+        }
+
         Term = term;
         _votedFor = vote;
         _hardStateVersion++;
@@ -445,7 +452,7 @@ public sealed partial class RaftMachine
         var previous = _log.LastIndexTakenForWrite;
         var previousTerm = _log.TermAt(previous)
             ?? throw new RaftInvariantException(
-                $"Cannot persist entries after index {previous}, which is " + $"not in the log."
+                $"Cannot persist entries after index {previous}, which is not in the log."
             );
         var entries = _log.TakeUnwrittenEntries(_options.MaxPersistBatchBytes);
         _flushingHardStateVersion = _hardStateVersion;

@@ -15,8 +15,7 @@ public enum CommandStatus
     Ok = 1,
 
     /// <summary>
-    /// The cluster has not reached the feature level that the command requires. The feature level is the version of the
-    /// command set.
+    /// The cluster has not reached the feature level that the command requires.
     /// </summary>
     FeatureLevelTooLow = 2,
 

@@ -4,8 +4,7 @@ namespace Ordo.StateMachine;
 public static class OrdoModules
 {
     /// <summary>
-    /// The highest feature level that this build supports. A feature level is a version of the set of commands. Members
-    /// exchange their levels when they connect.
+    /// The highest feature level that this build supports. Members exchange their levels when they connect.
     /// </summary>
     public const int MaxFeatureLevel = FeatureLevel.Initial;
 

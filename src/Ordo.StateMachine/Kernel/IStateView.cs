@@ -23,7 +23,7 @@ public interface IStateView
 
     StateHash Hash { get; }
 
-    /// <summary>The version of the command set that the cluster has enabled. See <see cref="FeatureLevel"/>.</summary>
+    /// <summary>The <see cref="FeatureLevel"/> that the cluster has enabled.</summary>
     int ClusterFeatureLevel { get; }
 
     /// <summary>

@@ -1,5 +1,6 @@
 using System;
 using System.Collections.Generic;
+using System.Diagnostics;
 using System.Globalization;
 using System.Linq;
 using System.Text;
@@ -150,6 +151,11 @@ public sealed class OrdoState : IStateView
     /// </summary>
     public void ApplyClusterConfiguration(ReadOnlySpan<byte> configuration)
     {
+        if (_pausedCommand is not null)
+        {
+            throw new UnreachableException("A configuration change cannot overtake a paused command.");
+        }
+
         _core.SetClusterConfiguration(configuration);
         AdvancePosition(ClusterTimeMs, CommandResult.Ok());
     }

@@ -32,8 +32,7 @@ internal abstract class RequestAttempt(SimulationWorld world, SimulatedHost targ
     public ulong TargetIncarnation { get; private set; }
 
     /// <summary>
-    /// The feature level that the member must support to accept the request. A feature level is a version of the
-    /// command set.
+    /// The feature level that the member must support to accept the request.
     /// </summary>
     protected virtual int RequiredFeatureLevel => FeatureLevel.Initial;
 

@@ -403,7 +403,7 @@ internal sealed partial class CommandGenerator
     }
 
     /// <summary>
-    /// Generates a command that sets the cluster's feature level, the version of its command set, to the current value.
+    /// Generates a command that sets the cluster's feature level to the current value.
     /// Only a member may raise the level, because a client does not know which levels all members support.
     /// </summary>
     private static RaiseFeatureLevelCommand GenerateRaiseFeatureLevel(IStateView state) =>

@@ -36,8 +36,7 @@ public abstract record Command
     public virtual IReadOnlyList<(Permission Permission, string Name)> ExtraPermissions => [];
 
     /// <summary>
-    /// The lowest feature level at which the cluster can apply this command. The feature level is the version of the
-    /// command set.
+    /// The lowest feature level at which the cluster can apply this command.
     /// </summary>
     public int RequiredFeatureLevel => GetDefinition().RequiredFeatureLevel;
 

@@ -25,7 +25,7 @@ internal abstract class CommandDefinition(byte kind, Permission requiredPermissi
 
     public Permission RequiredPermission => requiredPermission;
 
-    /// <summary>The version of the command set (feature level) that introduced the command.</summary>
+    /// <summary>The feature level that introduced the command.</summary>
     public int RequiredFeatureLevel { get; init; } = FeatureLevel.Initial;
 
     /// <summary>

@@ -54,7 +54,7 @@ internal readonly ref struct EncodedCommand
             ? validate(targetName, fields)
             : decoded is not null || TryDecode(definition, targetName, fields, out decoded);
 
-        // A command may raise the feature level (the version of the command set) beyond what this build supports. Treat
+        // A command may raise the feature level beyond what this build supports. Treat
         // such a command as invalid. The member then stops at this entry, even if it could decode all later entries.
         if (!isValid || (decoded is RaiseFeatureLevelCommand raise && raise.TargetLevel > modules.MaxFeatureLevel))
         {

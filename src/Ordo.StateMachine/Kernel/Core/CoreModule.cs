@@ -17,8 +17,8 @@ internal enum CoreRecordKind : byte
 }
 
 /// <summary>
-/// Holds the state that belongs to no feature. This is the count of applied commands, the version of the command set
-/// (feature level), each member's last applied command, and the cluster configuration.
+/// Holds the state that belongs to no feature. This is the count of applied commands, the feature level, each
+/// member's last applied command, and the cluster configuration.
 /// </summary>
 internal sealed class CoreModule(Ledger ledger, int maxFeatureLevel) : StateModule
 {

@@ -10,9 +10,7 @@ public sealed record RaiseFeatureLevelCommand(int TargetLevel) : Command
         new(kind: 32, Permission.Admin, static (_, ref reader) => new(reader.ReadByte()));
 
     public override string? Validate() =>
-        TargetLevel is >= FeatureLevel.Initial and <= byte.MaxValue
-            ? null
-            : "A feature level (the version of the " + "command set) must be 1 to 255.";
+        TargetLevel is >= FeatureLevel.Initial and <= byte.MaxValue ? null : "A feature level must be 1 to 255.";
 
     public override IEnumerable<(string Name, object Value)> DescribeFields() => [("level", (long)TargetLevel)];
 

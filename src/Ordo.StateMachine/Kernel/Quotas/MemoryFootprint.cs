@@ -6,7 +6,7 @@ namespace Ordo.StateMachine;
 /// <remarks>
 /// Each module has a similar class for its own records. The estimates decide whether a command is rejected, so they
 /// must be equal on all members. They depend only on data that snapshots store. Changing an estimate requires a new
-/// feature level (version of the command set). <c>QuotaTests</c> compares the estimates with measured memory use.
+/// feature level. <c>QuotaTests</c> compares the estimates with measured memory use.
 /// </remarks>
 internal static class MemoryFootprint
 {

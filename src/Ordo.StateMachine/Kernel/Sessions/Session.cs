@@ -1,5 +1,6 @@
 using System;
 using System.Collections.Generic;
+using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Ordo.Primitives;
 
@@ -48,7 +49,13 @@ internal sealed class Session(Ledger ledger, SessionRow row, UserSessions owner)
     /// <summary>Stores a response. The request number must not have a response yet.</summary>
     public void AddResponse(StoredResponse response)
     {
-        _responses.Insert(FindResponseIndex(response.RequestNumber), response);
+        var index = FindResponseIndex(response.RequestNumber);
+        if (index < _responses.Count && _responses[index].RequestNumber == response.RequestNumber)
+        {
+            throw new UnreachableException($"Request {response.RequestNumber} of session {Row.Id} was executed twice.");
+        }
+
+        _responses.Insert(index, response);
         var usage = MemoryFootprint.ForStoredResponse(response.Bytes.Length);
         Account(Hash64.Compute(response.Bytes, Row.Id), usage);
         owner.OnResponseStored(this, usage.MemoryBytes);

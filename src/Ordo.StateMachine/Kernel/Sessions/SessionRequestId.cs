@@ -24,7 +24,7 @@ public readonly record struct SessionRequestId(ulong SessionId, ulong RequestNum
     public string? Validate() =>
         SessionId > 0 && LowestPendingRequestNumber > 0 && RequestNumber >= LowestPendingRequestNumber
             ? null
-            : "The session ID and the lowest awaited number must both be at least 1. The lowest awaited number "
+            : "The session ID and the lowest pending number must both be at least 1. The lowest pending number "
                 + "identifies the client's oldest unanswered request, so it must not exceed the current request "
                 + "number.";
 

@@ -1,5 +1,6 @@
 using System;
 using System.Collections.Generic;
+using System.Diagnostics;
 using System.Linq;
 using Ordo.Primitives;
 
@@ -290,7 +291,11 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
         );
         foreach (var (name, start) in create.StartIdsByPeriodName ?? NoPeriodStartIds)
         {
-            _ = rule.TryParsePeriodName(name, out var periodStart);
+            if (!rule.TryParsePeriodName(name, out var periodStart))
+            {
+                throw new UnreachableException($"The invalid period '{name}' has passed validation.");
+            }
+
             newRegister.SetPeriod(new PeriodRow(new PeriodKey(periodStart, Series: ""), start, context.OwnerUserId));
         }
 

@@ -9,8 +9,8 @@ namespace Ordo.StateMachine;
 /// </summary>
 internal readonly ref struct PublishFields
 {
-    /// <summary>The offset that the first message must get, or 0 for any.</summary>
-    public long ExpectedOffset { get; private init; }
+    /// <summary>The offset that the first message must get, or null for any.</summary>
+    public long? ExpectedOffset { get; private init; }
 
     public bool CreateIfMissing { get; private init; }
 
@@ -25,7 +25,7 @@ internal readonly ref struct PublishFields
     public static PublishFields Read(scoped ref ByteReader reader) =>
         new()
         {
-            ExpectedOffset = (long)reader.ReadVarUInt64(),
+            ExpectedOffset = reader.ReadVarUInt64() is > 0 and var offset ? (long)offset : null,
             CreateIfMissing = reader.ReadBool(),
             IdempotencyKey = reader.ReadLengthPrefixedBytes(),
             MessageCount = reader.ReadBoundedVarInt32(TopicRules.MaxMessagesPerPublish),
@@ -56,7 +56,7 @@ internal readonly ref struct PublishFields
         return reader.IsFullyConsumed
             && messages.IsFullyConsumed
             && ResourceNameRules.IsValid(name)
-            && request is { ExpectedOffset: >= 0, MessageCount: > 0 }
+            && request is { ExpectedOffset: null or > 0, MessageCount: > 0 }
             && (request.IdempotencyKey.IsEmpty || IdempotencyKeyRules.IsValid(request.IdempotencyKey));
     }
 
@@ -85,7 +85,7 @@ internal readonly ref struct PublishFields
         }
 
         var key = IdempotencyKey.IsEmpty ? null : Encoding.ASCII.GetString(IdempotencyKey);
-        return new PublishCommand(name, messages, CreateIfMissing, key, ExpectedOffset == 0 ? null : ExpectedOffset);
+        return new PublishCommand(name, messages, CreateIfMissing, key, ExpectedOffset);
     }
 }
 

@@ -142,7 +142,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         // first attempt advanced the offset. The expected offset comes next. The quota comes last, because that check
         // can trim messages.
         var first = topic?.Messages.NextOffset ?? 1;
-        if (request.ExpectedOffset != 0 && request.ExpectedOffset != first)
+        if (request.ExpectedOffset is { } expected && expected != first)
         {
             return CommandResult.FromStatus(CommandStatus.OffsetMismatch, new NearestOffset(first));
         }
