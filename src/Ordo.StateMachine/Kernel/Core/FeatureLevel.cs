@@ -1,4 +1,3 @@
-using System.Collections.Generic;
 using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
