@@ -257,7 +257,7 @@ internal static class BackupCommand
             PosixDisk.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(file))!);
             using var output = new PendingFile(file, isSecret: true);
             var bytes = await DownloadAsync(connection, output.Stream, stop);
-            BackupFile.VerifyAndReadClusterId(output.Stream);
+            BackupFile.ReadVerifiedClusterId(output.Stream);
             output.Commit();
             return bytes;
         }

@@ -170,14 +170,7 @@ internal static class RestoreCommand
                 return (
                     cluster,
                     backup,
-                    ClusterRestore.ResetStateAndCreateConfiguration(
-                        backup,
-                        first,
-                        others,
-                        target.UsesPeerTls,
-                        now,
-                        target.LogBackend
-                    )
+                    ClusterRestore.PrepareNewCluster(backup, first, others, target.UsesPeerTls, now, target.LogBackend)
                 );
             });
             isRestored = true;

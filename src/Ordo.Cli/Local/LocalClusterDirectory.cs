@@ -169,7 +169,7 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
         try
         {
             return !Directory.Exists(directory)
-                || MemberDirectory.LoadAndValidateIdentity(new PosixDisk(directory), directory)?.Configuration is null;
+                || MemberDirectory.LoadVerifiedIdentity(new PosixDisk(directory), directory)?.Configuration is null;
         }
         catch (Exception failure) when (failure is StorageException or MemberInvariantException)
         {
@@ -283,9 +283,7 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
         // Check all directories before writing any. New directories in place of lost ones could form a quorum.
         foreach (var directory in Directory.EnumerateDirectories(Path.GetDirectoryName(path)!, "member-*"))
         {
-            if (
-                MemberDirectory.LoadAndValidateIdentity(new PosixDisk(directory), directory) is { HasEverStarted: true }
-            )
+            if (MemberDirectory.LoadVerifiedIdentity(new PosixDisk(directory), directory) is { HasEverStarted: true })
             {
                 throw new CommandException(
                     $"Cannot create a new cluster, because {directory} holds the data of a member that has been "

@@ -449,7 +449,7 @@ internal sealed class RaftLogBackend : ILogBackend
         }
 
         _bufferedForwardedCommands.Clear();
-        _proposals.NumberAndEncodeCommands(_stepTime.WallClockUnixMs, state, effects);
+        _proposals.PrepareCommands(_stepTime.WallClockUnixMs, state, effects);
         while (_proposals.TakeUnsentBatch(Now) is { } batch)
         {
             effects.MessagesToSend.Add((leader, batch));
@@ -463,7 +463,7 @@ internal sealed class RaftLogBackend : ILogBackend
             return;
         }
 
-        _proposals.NumberAndEncodeCommands(_stepTime.WallClockUnixMs, state, effects);
+        _proposals.PrepareCommands(_stepTime.WallClockUnixMs, state, effects);
         while (_proposals.TakeUnsentBatch(Now) is { } batch)
         {
             if (Propose(_selfId, batch, rejectionReason: null) is { } rejection)
@@ -475,5 +475,5 @@ internal sealed class RaftLogBackend : ILogBackend
     }
 
     private ForwardRejected? Propose(MemberId origin, ForwardedCommands commands, string? rejectionReason) =>
-        _commandAdmission.DeduplicateAndPropose(Raft, origin, commands, _clusterClock.QuorumTimeMs, rejectionReason);
+        _commandAdmission.ProposeOnce(Raft, origin, commands, _clusterClock.QuorumTimeMs, rejectionReason);
 }

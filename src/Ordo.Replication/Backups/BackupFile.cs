@@ -41,7 +41,7 @@ public static class BackupFile
     /// <exception cref="InvalidDataException">The file is not a valid backup in the current format.</exception>
     public static (Guid ClusterId, OrdoState State) Read(Stream file, ModuleSet? modules = null)
     {
-        var clusterId = VerifyAndReadClusterId(file);
+        var clusterId = ReadVerifiedClusterId(file);
         var loader = new StateSnapshotLoader(modules);
         file.Position = HeaderBytes;
         foreach (var chunk in ReadChunks(file, file.Length - HeaderBytes - ChecksumBytes))
@@ -54,7 +54,7 @@ public static class BackupFile
 
     /// <summary>Verifies the checksum of a backup and returns the ID of its cluster.</summary>
     /// <exception cref="InvalidDataException">The file is not a valid backup in the current format.</exception>
-    public static Guid VerifyAndReadClusterId(Stream file)
+    public static Guid ReadVerifiedClusterId(Stream file)
     {
         if (!file.CanSeek)
         {

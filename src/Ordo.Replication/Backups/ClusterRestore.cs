@@ -24,7 +24,7 @@ public static class ClusterRestore
     /// </param>
     /// <param name="logBackend">The log backend of the new cluster, or null for the default.</param>
     /// <param name="newGuid">Creates the IDs of the cluster and the directory. Null for random IDs.</param>
-    public static ClusterConfiguration ResetStateAndCreateConfiguration(
+    public static ClusterConfiguration PrepareNewCluster(
         OrdoState state,
         MemberId firstMember,
         IEnumerable<int> otherMembers,
@@ -61,7 +61,7 @@ public static class ClusterRestore
 
     /// <summary>
     /// Adds, changes or removes users in the state of a backup. Call it before
-    /// <see cref="ResetStateAndCreateConfiguration"/>.
+    /// <see cref="PrepareNewCluster"/>.
     /// </summary>
     /// <param name="state">The state of the backup.</param>
     /// <param name="changes">
@@ -95,8 +95,8 @@ public static class ClusterRestore
     /// <summary>Writes the snapshot and the empty log of the first member to an empty directory.</summary>
     /// <param name="disk">The directory.</param>
     /// <param name="firstMember">The first member.</param>
-    /// <param name="configuration">The result of <see cref="ResetStateAndCreateConfiguration"/>.</param>
-    /// <param name="state">The state that was passed to <see cref="ResetStateAndCreateConfiguration"/>.</param>
+    /// <param name="configuration">The result of <see cref="PrepareNewCluster"/>.</param>
+    /// <param name="state">The state that was passed to <see cref="PrepareNewCluster"/>.</param>
     /// <param name="options">The options of the log.</param>
     /// <param name="random">Random bits for the ID of the member's first process start (incarnation).</param>
     /// <returns>The identity of the directory, which the caller must save.</returns>

@@ -99,7 +99,7 @@ public sealed class LinearizableReadQueue(ulong incarnation, MemberOptions optio
     }
 
     /// <summary>Retries barriers that have timed out, and fails reads whose deadline has passed.</summary>
-    public void HandleBarrierAndDeadlineTimeouts(Instant now, MemberEffects effects)
+    public void HandleTimeouts(Instant now, MemberEffects effects)
     {
         while (_inFlightBatches.Count > 0 && now >= _inFlightBatches[0].RequestedAt + options.ResendTimeout)
         {
@@ -112,10 +112,10 @@ public sealed class LinearizableReadQueue(ulong incarnation, MemberOptions optio
         }
 
         _nextDeadline = Instant.DistantFuture;
-        FailAndRemoveExpiredReads(_readsAwaitingBarrierRequest, now, effects);
+        ExpireReads(_readsAwaitingBarrierRequest, now, effects);
         foreach (var batch in _inFlightBatches)
         {
-            FailAndRemoveExpiredReads(batch.Reads, now, effects);
+            ExpireReads(batch.Reads, now, effects);
         }
 
         FailExpiredConfirmedReads(now, effects);
@@ -146,7 +146,7 @@ public sealed class LinearizableReadQueue(ulong incarnation, MemberOptions optio
         }
     }
 
-    private void FailAndRemoveExpiredReads(List<ReadInput> reads, Instant now, MemberEffects effects) =>
+    private void ExpireReads(List<ReadInput> reads, Instant now, MemberEffects effects) =>
         reads.RemoveAll(read => TryExpireRead(read, now, effects));
 
     private bool TryExpireRead(ReadInput read, Instant now, MemberEffects effects)

@@ -163,7 +163,7 @@ public sealed class Member
             _membershipManager.OnLeaderChanged(_effects);
         }
 
-        BroadcastStatusAndRunPeriodicTasks();
+        RunPeriodicTasks();
         var metadata = Metadata;
         LogBackend.CollectEffects(_effects, ref metadata);
         Metadata = metadata;
@@ -196,9 +196,9 @@ public sealed class Member
             _proposedFeatureLevel = 0;
         }
 
-        _proposals.HandleResendAndDeadlineTimeouts(Now, LogBackend.Health.Outage, State, _effects);
+        _proposals.HandleTimeouts(Now, LogBackend.Health.Outage, State, _effects);
         _proposals.ResumeHeldCommands(State);
-        _reads.HandleBarrierAndDeadlineTimeouts(Now, _effects);
+        _reads.HandleTimeouts(Now, _effects);
         if (LogBackend.ShouldPublishStatus)
         {
             _nextStatusBroadcastAt = Now;
@@ -713,7 +713,7 @@ public sealed class Member
         UpdateClusterConfiguration();
     }
 
-    private void BroadcastStatusAndRunPeriodicTasks()
+    private void RunPeriodicTasks()
     {
         if (Now < _nextStatusBroadcastAt && !LogBackend.ShouldPublishStatus)
         {

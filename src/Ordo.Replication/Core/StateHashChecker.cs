@@ -34,7 +34,7 @@ internal sealed class StateHashChecker
         }
         else if (peerIndex == localIndex)
         {
-            CompareHashAndThrowIfDiverged(from, hash, localIndex, state);
+            ThrowIfDiverged(from, hash, localIndex, state);
         }
     }
 
@@ -65,7 +65,7 @@ internal sealed class StateHashChecker
             _pendingPeerHashes.Remove(from);
             if (peerIndex == localIndex)
             {
-                CompareHashAndThrowIfDiverged(from, hash, localIndex, state);
+                ThrowIfDiverged(from, hash, localIndex, state);
             }
         }
     }
@@ -74,7 +74,7 @@ internal sealed class StateHashChecker
     /// Compares a peer's hash with the local hash. The first mismatch never stops the member. This gives the other
     /// peers time to report their hashes.
     /// </summary>
-    private void CompareHashAndThrowIfDiverged(MemberId from, StateHash hash, LogIndex localIndex, OrdoState state)
+    private void ThrowIfDiverged(MemberId from, StateHash hash, LogIndex localIndex, OrdoState state)
     {
         if (hash == state.Hash)
         {

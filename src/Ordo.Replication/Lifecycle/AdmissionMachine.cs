@@ -229,7 +229,7 @@ public sealed class AdmissionMachine
             ApplyNewerConfiguration(peerConfiguration);
         }
 
-        return ValidatePeer(Identity.Configuration, handshake) ?? CheckLocalStateAndDetectRollback(handshake);
+        return ValidatePeer(Identity.Configuration, handshake) ?? CheckLocalState(handshake);
     }
 
     /// <summary>Adopts a configuration that some member has applied, if it is newer than the stored one.</summary>
@@ -256,7 +256,7 @@ public sealed class AdmissionMachine
     /// Checks that this member may participate in the cluster. Also checks that the data directory contains the last
     /// log record that this member reported to the peer.
     /// </summary>
-    private HandshakeRejection? CheckLocalStateAndDetectRollback(Handshake handshake)
+    private HandshakeRejection? CheckLocalState(Handshake handshake)
     {
         if (HasLeftCluster)
         {

@@ -14,7 +14,7 @@ public sealed class MemberDirectory : IDisposable
     public const string IdentityFileName = "member";
 
     /// <summary>
-    /// A marker file that exists while <see cref="QuarantineAndReset"/> quarantines the directory's files.
+    /// A marker file that exists while <see cref="Quarantine"/> quarantines the directory's files.
     /// </summary>
     private const string ResetMarkerFileName = "resetting";
 
@@ -63,7 +63,7 @@ public sealed class MemberDirectory : IDisposable
         try
         {
             FinishInterruptedReset(disk, environment);
-            var identity = LoadAndValidateIdentity(disk, path);
+            var identity = LoadVerifiedIdentity(disk, path);
             if (identity is null)
             {
                 identity = new DirectoryIdentity(member, environment.NewGuid(), Configuration: null);
@@ -130,7 +130,7 @@ public sealed class MemberDirectory : IDisposable
     /// Moves all files into a quarantine folder. The directory gets a new ID and no longer belongs to a cluster.
     /// </summary>
     /// <returns>The name of that folder.</returns>
-    public string QuarantineAndReset()
+    public string Quarantine()
     {
         var folder = NewQuarantineFolderName(_environment);
         Disk.CreateFile(ResetMarkerFileName).Dispose();
@@ -176,7 +176,7 @@ public sealed class MemberDirectory : IDisposable
     }
 
     /// <summary>
-    /// Completes an interrupted <see cref="QuarantineAndReset"/>. If the reset had not moved any file yet, cancels the
+    /// Completes an interrupted <see cref="Quarantine"/>. If the reset had not moved any file yet, cancels the
     /// reset instead.
     /// </summary>
     private static void FinishInterruptedReset(IDisk disk, MemberEnvironment environment)
@@ -201,7 +201,7 @@ public sealed class MemberDirectory : IDisposable
     /// The directory is incomplete. If it were treated as new, a new cluster could start and issue the same numbers
     /// again.
     /// </exception>
-    public static DirectoryIdentity? LoadAndValidateIdentity(IDisk disk, string path)
+    public static DirectoryIdentity? LoadVerifiedIdentity(IDisk disk, string path)
     {
         var names = disk.ListFiles();
         if (names.Contains(PendingRestore.MarkerFileName))

@@ -480,7 +480,7 @@ public sealed partial class MemberLifecycle
     {
         try
         {
-            Effects.Enqueue(_messages.DescribeQuarantine(_directory.QuarantineAndReset()));
+            Effects.Enqueue(_messages.DescribeQuarantine(_directory.Quarantine()));
         }
         catch (IOException failure)
         {

@@ -62,9 +62,9 @@ public sealed class PendingRestore : IDisposable
     /// <param name="firstMember">
     /// The member that starts with the restored data. The other members join later with empty directories.
     /// </param>
-    /// <param name="configuration">The result of <see cref="ClusterRestore.ResetStateAndCreateConfiguration"/>.</param>
+    /// <param name="configuration">The result of <see cref="ClusterRestore.PrepareNewCluster"/>.</param>
     /// <param name="state">
-    /// The state that was passed to <see cref="ClusterRestore.ResetStateAndCreateConfiguration"/>.
+    /// The state that was passed to <see cref="ClusterRestore.PrepareNewCluster"/>.
     /// </param>
     /// <param name="walOptions">The options of the log, or null for the defaults.</param>
     public void WriteMemberFiles(

@@ -15,7 +15,7 @@ internal sealed class IncomingSnapshot(SnapshotWriter writer, ModuleSet modules)
     public long NextOffset => writer.Length;
 
     /// <summary>Writes a part. After the last part, makes the snapshot durable and returns its state.</summary>
-    public OrdoState? WritePartAndCommitIfLast(SnapshotPart part)
+    public OrdoState? AcceptPart(SnapshotPart part)
     {
         writer.Write(part.Bytes.Span);
         _loader.LoadChunk(part.Bytes.Span);

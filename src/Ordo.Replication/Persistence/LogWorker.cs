@@ -16,7 +16,7 @@ public enum LogWorkerAction
     /// <summary>Add any new jobs, and call <see cref="LogWorker.Step"/> again.</summary>
     Continue,
 
-    /// <summary>A record has been written. Call <see cref="LogWorker.FlushAndReportRecord"/>.</summary>
+    /// <summary>A record has been written. Call <see cref="LogWorker.FlushRecord"/>.</summary>
     Flush,
 
     /// <summary>Step again after <see cref="LogWorker.WaitTime"/>, or as soon as a job arrives.</summary>
@@ -94,7 +94,7 @@ public sealed class LogWorker(MemberStorage storage, Action<MemberInput> report)
     }
 
     /// <summary>Flushes the written record, reports it to the member and returns it.</summary>
-    public LogRecord FlushAndReportRecord()
+    public LogRecord FlushRecord()
     {
         storage.FlushLog();
         var flushed = _pendingRecord!;
@@ -114,7 +114,7 @@ public sealed class LogWorker(MemberStorage storage, Action<MemberInput> report)
     /// Runs the queued jobs, and appends an empty record that marks the end of the log. A record that does not fit on
     /// the disk is dropped, which is safe because it was never acknowledged.
     /// </summary>
-    public void DrainAndAppendTailMarker()
+    public void Finish()
     {
         while (
             (_pendingRecord is not null || _isSegmentReleasePending)
@@ -124,7 +124,7 @@ public sealed class LogWorker(MemberStorage storage, Action<MemberInput> report)
         {
             if (action == LogWorkerAction.Flush)
             {
-                FlushAndReportRecord();
+                FlushRecord();
             }
         }
 

@@ -64,7 +64,7 @@ public sealed class MemberStorage : IDisposable
         {
             var record = DecodeRecord(number, payload);
             replay.ReplayRecord(record);
-            TrackRecordAndSegmentBounds(segmentGeneration, record);
+            TrackRecord(segmentGeneration, record);
         });
         _recoveredState = replay.BuildRecoveredState(
             _snapshotStore.Latest is { } newest ? CreateSnapshotPart(newest, offset: 0, default) : null,
@@ -167,7 +167,7 @@ public sealed class MemberStorage : IDisposable
     /// <returns>False if the disk is full. Nothing was written in that case.</returns>
     public bool TryWriteRecord(LogRecord record)
     {
-        WriteAheadLog.ResetBufferAndReserveHeader(_recordBuffer);
+        WriteAheadLog.BeginRecord(_recordBuffer);
         record.Write(_recordBuffer);
         if (!_wal.TryEnsureCapacity(_recordBuffer.Length, useReserve: record.PersistBatch.Entries.IsEmpty))
         {
@@ -175,7 +175,7 @@ public sealed class MemberStorage : IDisposable
             return false;
         }
 
-        TrackRecordAndSegmentBounds(_wal.Write(_recordBuffer).SegmentGeneration, record);
+        TrackRecord(_wal.Write(_recordBuffer).SegmentGeneration, record);
         return true;
     }
 
@@ -191,8 +191,8 @@ public sealed class MemberStorage : IDisposable
         return state is SpareSegmentState.Ready or SpareSegmentState.DiskFull;
     }
 
-    /// <summary>Marks the end of an idle log. See <see cref="WriteAheadLog.AppendAndFlushEmptyTailRecord"/>.</summary>
-    public void AppendTailMarker() => _wal.AppendAndFlushEmptyTailRecord();
+    /// <summary>Marks the end of an idle log. See <see cref="WriteAheadLog.AppendTailMarker"/>.</summary>
+    public void AppendTailMarker() => _wal.AppendTailMarker();
 
     /// <summary>Recycles or deletes the oldest log segment if a durable snapshot includes all its entries.</summary>
     /// <remarks>
@@ -361,7 +361,7 @@ public sealed class MemberStorage : IDisposable
                 _snapshotStore.CreateWriter((ulong)part.Index.Value, (ulong)part.Term.Value),
                 _modules
             );
-            state = _incomingSnapshot.WritePartAndCommitIfLast(part);
+            state = _incomingSnapshot.AcceptPart(part);
             _incomingSnapshot = state is null ? _incomingSnapshot : null;
             return true;
         }
@@ -425,7 +425,7 @@ public sealed class MemberStorage : IDisposable
     private bool IsCoveredBySnapshot(LogIndex index) =>
         _snapshotStore.Latest is { } newest && newest.LastIncludedIndex >= (ulong)index.Value;
 
-    private void TrackRecordAndSegmentBounds(ulong segmentGeneration, LogRecord record)
+    private void TrackRecord(ulong segmentGeneration, LogRecord record)
     {
         var last = record.PersistBatch.PrevLogIndex + record.PersistBatch.Entries.Length;
         if (

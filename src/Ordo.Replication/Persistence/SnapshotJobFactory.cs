@@ -22,7 +22,7 @@ public sealed class SnapshotJobFactory(
     {
         if (effects.SnapshotToSave is { } snapshot)
         {
-            yield return () => SaveSnapshotAndReleaseLog(snapshot);
+            yield return () => SaveSnapshot(snapshot);
         }
 
         foreach (var part in effects.SnapshotPartsToWrite)
@@ -35,7 +35,7 @@ public sealed class SnapshotJobFactory(
     /// Returns the jobs that read files. They must run in order, but may overlap the write jobs, so that a long write
     /// does not delay a snapshot transfer.
     /// </summary>
-    public IEnumerable<Action> GetReadAndScrubJobs(MemberEffects effects)
+    public IEnumerable<Action> GetReadJobs(MemberEffects effects)
     {
         // Only one scrub job is queued at a time, so that they do not pile up on a slow disk.
         if (effects.ShouldScrub && !_isScrubbing)
@@ -82,7 +82,7 @@ public sealed class SnapshotJobFactory(
         }
     }
 
-    private void SaveSnapshotAndReleaseLog(SnapshotToSave snapshot)
+    private void SaveSnapshot(SnapshotToSave snapshot)
     {
         try
         {

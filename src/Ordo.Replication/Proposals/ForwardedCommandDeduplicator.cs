@@ -38,7 +38,7 @@ internal sealed class ForwardedCommandDeduplicator
 
     /// <summary>Proposes the commands that are not in the log yet, and stamps them with the cluster time.</summary>
     /// <returns>The rejection to send to the member that submitted the commands, or null.</returns>
-    public ForwardRejected? DeduplicateAndPropose(
+    public ForwardRejected? ProposeOnce(
         RaftMachine raft,
         MemberId origin,
         ForwardedCommands forwarded,

@@ -65,7 +65,7 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
     /// <summary>Whether a command is waiting for its number, and fits in the window.</summary>
     public bool CanNumberCommand => FindNextThatFits(Window) is not null;
 
-    /// <summary>Whether the last call of <see cref="NumberAndEncodeCommands"/> stopped at a full window.</summary>
+    /// <summary>Whether the last call of <see cref="PrepareCommands"/> stopped at a full window.</summary>
     public bool IsLimitedByWindow { get; private set; }
 
     /// <summary>Whether any command, with or without a number, is ready to be sent.</summary>
@@ -124,7 +124,7 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
     /// <summary>
     /// Numbers and encodes the commands that fit in the window. Call it only when they can be sent to the log.
     /// </summary>
-    public void NumberAndEncodeCommands(long unixMs, IStateView state, MemberEffects effects)
+    public void PrepareCommands(long unixMs, IStateView state, MemberEffects effects)
     {
         _commandBuffer.Clear();
         _commandEndOffsets.Clear();
@@ -283,7 +283,7 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
     /// <paramref name="outage"/> says why the log backend is unavailable, or is null. This method adds that text to the
     /// error for commands that were never sent.
     /// </remarks>
-    public void HandleResendAndDeadlineTimeouts(Instant now, string? outage, IStateView state, MemberEffects effects)
+    public void HandleTimeouts(Instant now, string? outage, IStateView state, MemberEffects effects)
     {
         if (_firstPendingProposalIndex < _numberedProposals.Count && now >= _lastProgressAt + options.ResendTimeout)
         {

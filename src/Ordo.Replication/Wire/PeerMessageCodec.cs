@@ -106,28 +106,22 @@ public static class PeerMessageCodec
         switch (message)
         {
             case PreVoteRequest m:
-                WriteKindTermAndFields(
-                    writer,
-                    MessageKind.PreVoteRequest,
-                    m,
-                    m.LastLogIndex.Value,
-                    m.LastLogTerm.Value
-                );
+                WriteRaftHeader(writer, MessageKind.PreVoteRequest, m, m.LastLogIndex.Value, m.LastLogTerm.Value);
                 break;
             case PreVoteReply m:
-                WriteKindTermAndFields(writer, MessageKind.PreVoteReply, m);
+                WriteRaftHeader(writer, MessageKind.PreVoteReply, m);
                 writer.WriteBool(m.Granted);
                 break;
             case VoteRequest m:
-                WriteKindTermAndFields(writer, MessageKind.VoteRequest, m, m.LastLogIndex.Value, m.LastLogTerm.Value);
+                WriteRaftHeader(writer, MessageKind.VoteRequest, m, m.LastLogIndex.Value, m.LastLogTerm.Value);
                 writer.WriteBool(m.IsLeadershipTransfer);
                 break;
             case VoteReply m:
-                WriteKindTermAndFields(writer, MessageKind.VoteReply, m);
+                WriteRaftHeader(writer, MessageKind.VoteReply, m);
                 writer.WriteBool(m.Granted);
                 break;
             case AppendRequest m:
-                WriteKindTermAndFields(
+                WriteRaftHeader(
                     writer,
                     MessageKind.AppendRequest,
                     m,
@@ -139,10 +133,10 @@ public static class PeerMessageCodec
                 RaftEntryCodec.Write(writer, m.Entries.Span);
                 break;
             case AppendAccepted m:
-                WriteKindTermAndFields(writer, MessageKind.AppendAccepted, m, m.MatchIndex.Value);
+                WriteRaftHeader(writer, MessageKind.AppendAccepted, m, m.MatchIndex.Value);
                 break;
             case AppendRejected m:
-                WriteKindTermAndFields(
+                WriteRaftHeader(
                     writer,
                     MessageKind.AppendRejected,
                     m,
@@ -152,10 +146,10 @@ public static class PeerMessageCodec
                 );
                 break;
             case Heartbeat m:
-                WriteKindTermAndFields(writer, MessageKind.Heartbeat, m, m.LeaderCommit.Value, m.Round);
+                WriteRaftHeader(writer, MessageKind.Heartbeat, m, m.LeaderCommit.Value, m.Round);
                 break;
             case HeartbeatReply m:
-                WriteKindTermAndFields(
+                WriteRaftHeader(
                     writer,
                     MessageKind.HeartbeatReply,
                     m,
@@ -165,16 +159,16 @@ public static class PeerMessageCodec
                 );
                 break;
             case CommitNotice m:
-                WriteKindTermAndFields(writer, MessageKind.CommitNotice, m, m.LeaderCommit.Value);
+                WriteRaftHeader(writer, MessageKind.CommitNotice, m, m.LeaderCommit.Value);
                 break;
             case ReadIndexRequest m:
-                WriteKindTermAndFields(writer, MessageKind.ReadIndexRequest, m, m.RequestId);
+                WriteRaftHeader(writer, MessageKind.ReadIndexRequest, m, m.RequestId);
                 break;
             case ReadIndexReply m:
-                WriteKindTermAndFields(writer, MessageKind.ReadIndexReply, m, m.RequestId, m.ReadIndex.Value);
+                WriteRaftHeader(writer, MessageKind.ReadIndexReply, m, m.RequestId, m.ReadIndex.Value);
                 break;
             case SnapshotChunk m:
-                WriteKindTermAndFields(
+                WriteRaftHeader(
                     writer,
                     MessageKind.SnapshotChunk,
                     m,
@@ -186,16 +180,10 @@ public static class PeerMessageCodec
                 writer.WriteLengthPrefixedBytes(m.Bytes.Span);
                 break;
             case SnapshotProgress m:
-                WriteKindTermAndFields(
-                    writer,
-                    MessageKind.SnapshotProgress,
-                    m,
-                    m.LastIncludedIndex.Value,
-                    m.NextOffset
-                );
+                WriteRaftHeader(writer, MessageKind.SnapshotProgress, m, m.LastIncludedIndex.Value, m.NextOffset);
                 break;
             case TimeoutNow m:
-                WriteKindTermAndFields(writer, MessageKind.TimeoutNow, m);
+                WriteRaftHeader(writer, MessageKind.TimeoutNow, m);
                 break;
             default:
                 throw CreateUnsupportedMessageException(message);
@@ -305,7 +293,7 @@ public static class PeerMessageCodec
     private static Term ReadTerm(ref ByteReader reader) => RaftEntryCodec.ReadTerm(ref reader);
 
     /// <summary>Writes the start of a Raft message, which consists of its kind, term and integer fields.</summary>
-    private static void WriteKindTermAndFields(
+    private static void WriteRaftHeader(
         ByteWriter writer,
         MessageKind kind,
         RaftMessage message,

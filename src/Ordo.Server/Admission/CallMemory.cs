@@ -46,10 +46,10 @@ internal sealed class CallMemory(Flow flow, FairPool.Reservation reservation, Ca
     }
 
     /// <summary>Waits until the memory for a reply is reserved.</summary>
-    public async Task WaitAndHoldReplyAsync(long bytes, TimeProvider clock, CancellationToken cancellation)
+    public async Task ReserveReplyAsync(long bytes, TimeProvider clock, CancellationToken cancellation)
     {
         ReleaseReply();
-        await reservation.WaitAndAddAsync(GetCharge(bytes), clock, cancellation);
+        await reservation.AddAsync(GetCharge(bytes), clock, cancellation);
         _replyBytes = GetCharge(bytes);
     }
 

@@ -197,7 +197,7 @@ internal sealed partial class EmbeddedMember(
             setup.Apply(options);
         }
 
-        return EmbeddedOptionsLoader.ValidateAndApplyDefaults(options, environment.ContentRootPath);
+        return EmbeddedOptionsLoader.Resolve(options, environment.ContentRootPath);
     }
 
     private async Task StopApplicationOnFailureAsync(MemberHost host)

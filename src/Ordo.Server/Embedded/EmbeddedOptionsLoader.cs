@@ -36,7 +36,7 @@ internal static class EmbeddedOptionsLoader
 
     /// <summary>Returns validated options with a complete member list and absolute paths.</summary>
     /// <exception cref="ConfigurationException">The options are not valid.</exception>
-    public static OrdoMemberOptions ValidateAndApplyDefaults(OrdoMemberOptions options, string contentRoot)
+    public static OrdoMemberOptions Resolve(OrdoMemberOptions options, string contentRoot)
     {
         var members = options.Members.Count > 0 ? options.Members : [CreateSingleMember(Math.Max(1, options.MemberId))];
         var memberId = options.MemberId == 0 && members.Count == 1 ? members[0].Id : options.MemberId;

@@ -79,7 +79,7 @@ internal sealed class Subscription(SubscribeRequest request, OperationCall call)
         var count = frame.Messages.Count;
         var bytes = call.GetReplyBytes(frame);
         frame.Messages.Clear();
-        await call.Memory!.WaitAndHoldReplyAsync(bytes, call.Clock, cancellation);
+        await call.Memory!.ReserveReplyAsync(bytes, call.Clock, cancellation);
         return await WaitForFrameAsync(start, count, cancellation);
     }
 

@@ -113,7 +113,7 @@ internal sealed class FourLetterCommands(ZooKeeperServices services)
             "cons" => report.FormatConnections(withSessions: true),
             "crst" => ResetConnectionStatistics(),
             "dirs" => report.FormatDirectorySizes(),
-            "dump" => report.FormatEphemeralsAndSessions(),
+            "dump" => report.FormatDump(),
             "mntr" => report.FormatMetrics(),
             "srst" => ResetServerStatistics(),
             "srvr" => report.FormatSummary(withClients: false),

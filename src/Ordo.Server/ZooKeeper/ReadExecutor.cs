@@ -31,7 +31,7 @@ internal sealed class ReadExecutor(
         while (true)
         {
             var outcome = read is NodeRead { SetsWatch: true } watchingRead
-                ? await TryReadAndWatchAsync(watchingRead, requestBytes)
+                ? await TryReadWithWatchAsync(watchingRead, requestBytes)
                 : TryRead(read, services.Host.TreeFeed.Current, requestBytes);
             if (outcome is var (position, error))
             {
@@ -57,7 +57,7 @@ internal sealed class ReadExecutor(
         }
     }
 
-    private ValueTask<Outcome?> TryReadAndWatchAsync(NodeRead read, long requestBytes) =>
+    private ValueTask<Outcome?> TryReadWithWatchAsync(NodeRead read, long requestBytes) =>
         watchedTree.UseWatchesAsync(
             watcher,
             current => TryRead(read, current, requestBytes),

@@ -53,7 +53,7 @@ internal sealed class RequestMemory(ZooKeeperSession session, Flow flow, TimePro
         using var timeout = new TimeoutSource(session.Timeout / 2, clock, session.Client.Disconnected);
         try
         {
-            await _reservation.WaitAndAddAsync(bytes, clock, timeout.Token);
+            await _reservation.AddAsync(bytes, clock, timeout.Token);
             CurrentBytes = bytes;
         }
         catch (OperationCanceledException) when (session.Client.DisconnectReason is null)

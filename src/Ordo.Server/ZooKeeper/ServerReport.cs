@@ -136,7 +136,7 @@ internal sealed class ServerReport(ZooKeeperServices services, ServerReport.Stat
     public IEnumerable<string> FormatConnections(bool withSessions) =>
         Truncate(_sessions.Select(session => FormatConnection(session, withSessions))).Append("");
 
-    public IEnumerable<string> FormatEphemeralsAndSessions()
+    public IEnumerable<string> FormatDump()
     {
         var tree = Tree;
         var ephemerals = tree.LeaseIds.SelectMany(id => FormatGroup($"0x{id:x}:", tree.GetEphemerals(id)));

@@ -60,7 +60,7 @@ internal sealed partial class ZooKeeperServer : IDisposable
         var transport = new PacketTransport(connection.Transport, client.Disconnected);
         try
         {
-            await HandshakeAndRunAsync(connection, client, transport);
+            await ServeSessionAsync(connection, client, transport);
         }
         catch (DisconnectException failure)
         {
@@ -115,7 +115,7 @@ internal sealed partial class ZooKeeperServer : IDisposable
         );
     }
 
-    private async Task HandshakeAndRunAsync(
+    private async Task ServeSessionAsync(
         ConnectionContext connection,
         ZooKeeperClient client,
         PacketTransport transport

@@ -87,7 +87,7 @@ public sealed partial class MemoryDisk
         _partialFlushRandom = null;
     }
 
-    private void CountOperationAndThrowIfFailed()
+    private void BeginOperation()
     {
         MutatingOperationCount++;
         if (_operationsUntilTotalFailure-- <= 0)
@@ -97,11 +97,11 @@ public sealed partial class MemoryDisk
         }
     }
 
-    private bool CountFlushAndCheckInjectedFailure() => _flushesUntilFailure >= 0 && _flushesUntilFailure-- == 0;
+    private bool CountDownToFlushFailure() => _flushesUntilFailure >= 0 && _flushesUntilFailure-- == 0;
 
     private void WriteWithFaultInjection(MemoryFile file, string name, long offset, ReadOnlySpan<byte> bytes)
     {
-        CountOperationAndThrowIfFailed();
+        BeginOperation();
         if (_writesUntilFailure >= 0 && _writesUntilFailure-- == 0)
         {
             file.Write(offset, bytes[..Math.Min(_partialWriteBytes, bytes.Length)]);
@@ -121,8 +121,8 @@ public sealed partial class MemoryDisk
 
     private void FlushWithFaultInjection(MemoryFile file, string name)
     {
-        CountOperationAndThrowIfFailed();
-        if (CountFlushAndCheckInjectedFailure())
+        BeginOperation();
+        if (CountDownToFlushFailure())
         {
             file.SimulateFailedFlush(_partialFlushRandom);
             throw new IOException($"Injected: the flush of '{name}' failed because of a simulated disk fault.");

@@ -50,7 +50,7 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
     {
         lock (_lock)
         {
-            CountOperationAndThrowIfFailed();
+            BeginOperation();
             if (_files.ContainsKey(name))
             {
                 throw new IOException($"'{name}' exists.");
@@ -74,7 +74,7 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
     {
         lock (_lock)
         {
-            CountOperationAndThrowIfFailed();
+            BeginOperation();
             ApplyDirectoryChange(new DirectoryEntryChange(to, GetFile(from)));
         }
     }
@@ -83,7 +83,7 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
     {
         lock (_lock)
         {
-            CountOperationAndThrowIfFailed();
+            BeginOperation();
             if (_files.TryGetValue(name, out var file))
             {
                 ApplyDirectoryChange(new DirectoryEntryChange(null, file));
@@ -103,8 +103,8 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
     {
         lock (_lock)
         {
-            CountOperationAndThrowIfFailed();
-            if (CountFlushAndCheckInjectedFailure())
+            BeginOperation();
+            if (CountDownToFlushFailure())
             {
                 throw new IOException("Injected: the flush of the directory failed because of a simulated disk fault.");
             }
@@ -262,7 +262,7 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
             lock (disk._lock)
             {
                 ThrowIfProcessEnded();
-                disk.CountOperationAndThrowIfFailed();
+                disk.BeginOperation();
                 file.SetLength(length);
             }
         }

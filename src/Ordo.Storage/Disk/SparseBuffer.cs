@@ -15,7 +15,7 @@ internal sealed class SparseBuffer
         var total = (int)Math.Clamp(Length - offset, 0, buffer.Length);
         for (var copied = 0; copied < total; )
         {
-            var (page, start) = GetPageAndOffset(offset + copied);
+            var (page, start) = Locate(offset + copied);
             var count = Math.Min(PageBytes - start, total - copied);
             var target = buffer.Slice(copied, count);
             if (_pages[page] is { } bytes)
@@ -38,7 +38,7 @@ internal sealed class SparseBuffer
         SetLength(Math.Max(Length, offset + source.Length));
         for (var copied = 0; copied < source.Length; )
         {
-            var (page, start) = GetPageAndOffset(offset + copied);
+            var (page, start) = Locate(offset + copied);
             var count = Math.Min(PageBytes - start, source.Length - copied);
             var part = source.Slice(copied, count);
             if (_pages[page] is { } bytes)
@@ -89,6 +89,5 @@ internal sealed class SparseBuffer
         return copy;
     }
 
-    private static (int Page, int Start) GetPageAndOffset(long offset) =>
-        ((int)(offset / PageBytes), (int)(offset % PageBytes));
+    private static (int Page, int Start) Locate(long offset) => ((int)(offset / PageBytes), (int)(offset % PageBytes));
 }

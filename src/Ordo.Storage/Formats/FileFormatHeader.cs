@@ -34,7 +34,7 @@ internal sealed record FileFormatHeader(ulong Magic, uint Version)
     /// <summary>Validates the header, and returns false if it is damaged.</summary>
     /// <exception cref="FormatTooNewException">The file uses a newer format version.</exception>
     /// <exception cref="FormatTooOldException">The file uses an older format version.</exception>
-    public bool MatchesMagicAndVersion(ReadOnlySpan<byte> header, string file)
+    public bool MatchesHeader(ReadOnlySpan<byte> header, string file)
     {
         if (
             header.Length < Size

@@ -48,7 +48,7 @@ public static class AtomicFile
         using var file = disk.OpenFile(name, FileAccess.Read);
         var bytes = new byte[Math.Min(file.Length, HeaderSize + MaxBytes)];
         var read = file.Read(0, bytes);
-        if (!FileFormatHeader.AtomicFileFormat.MatchesMagicAndVersion(bytes.AsSpan(0, read), name))
+        if (!FileFormatHeader.AtomicFileFormat.MatchesHeader(bytes.AsSpan(0, read), name))
         {
             throw new CorruptAtomicFileException(name, 0, "the file header is invalid");
         }

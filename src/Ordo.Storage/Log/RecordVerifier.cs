@@ -34,7 +34,7 @@ internal sealed class RecordVerifier(string file, SegmentHeader segment)
         {
             if (!IsInsideRecord)
             {
-                ReadAndVerifyRecordHeader(bytes);
+                ReadRecordHeader(bytes);
                 bytes = bytes[RecordHeader.Size..];
             }
 
@@ -48,11 +48,11 @@ internal sealed class RecordVerifier(string file, SegmentHeader segment)
                 return;
             }
 
-            VerifyChecksumAndFinishRecord();
+            FinishRecord();
         }
     }
 
-    private void ReadAndVerifyRecordHeader(ReadOnlySpan<byte> bytes)
+    private void ReadRecordHeader(ReadOnlySpan<byte> bytes)
     {
         _recordOffset = NextReadOffset;
         if (
@@ -74,7 +74,7 @@ internal sealed class RecordVerifier(string file, SegmentHeader segment)
         _runningChecksum = 0;
     }
 
-    private void VerifyChecksumAndFinishRecord()
+    private void FinishRecord()
     {
         if (_runningChecksum != _recordHeader.PayloadChecksum)
         {

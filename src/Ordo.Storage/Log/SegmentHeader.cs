@@ -62,7 +62,7 @@ internal readonly record struct SegmentHeader(
     {
         header = default;
         if (
-            !FileFormatHeader.WalSegmentFormat.MatchesMagicAndVersion(bytes, file)
+            !FileFormatHeader.WalSegmentFormat.MatchesHeader(bytes, file)
             || bytes.Length < Size
             || BinaryPrimitives.ReadUInt32LittleEndian(bytes[ChecksumOffset..]) != ComputeChecksum(bytes)
         )

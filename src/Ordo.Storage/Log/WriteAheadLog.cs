@@ -72,7 +72,7 @@ public sealed partial class WriteAheadLog : IDisposable
     /// <summary>
     /// Clears a buffer and reserves space for the record header, so that the payload can be encoded without a copy.
     /// </summary>
-    public static void ResetBufferAndReserveHeader(ByteWriter record)
+    public static void BeginRecord(ByteWriter record)
     {
         ArgumentNullException.ThrowIfNull(record);
         record.Clear();
@@ -82,13 +82,13 @@ public sealed partial class WriteAheadLog : IDisposable
     /// <summary>Writes a record with a copy of the payload. See <see cref="Write(ByteWriter)"/>.</summary>
     public WalPosition Write(ReadOnlySpan<byte> payload)
     {
-        ResetBufferAndReserveHeader(_recordBuffer);
+        BeginRecord(_recordBuffer);
         _recordBuffer.WriteBytes(payload);
         return Write(_recordBuffer);
     }
 
     /// <summary>
-    /// Writes the record that was started with <see cref="ResetBufferAndReserveHeader"/>. The caller must flush the
+    /// Writes the record that was started with <see cref="BeginRecord"/>. The caller must flush the
     /// record before writing another one.
     /// </summary>
     /// <exception cref="DiskFullException">
@@ -161,7 +161,7 @@ public sealed partial class WriteAheadLog : IDisposable
     /// Recovery discards a damaged last record as an interrupted write. It reports corruption only if another record
     /// follows. Call this when the log has been idle for a while, and before a graceful shutdown.
     /// </remarks>
-    public void AppendAndFlushEmptyTailRecord()
+    public void AppendTailMarker()
     {
         ThrowIfFailed();
         if (!_isLastRecordEmpty && !NeedsNewSegment(0))

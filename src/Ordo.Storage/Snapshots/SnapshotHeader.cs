@@ -57,7 +57,7 @@ internal readonly record struct SnapshotHeader(StorageIdentity Identity, Snapsho
     {
         header = default;
         if (
-            !FileFormatHeader.SnapshotFormat.MatchesMagicAndVersion(bytes, file)
+            !FileFormatHeader.SnapshotFormat.MatchesHeader(bytes, file)
             || bytes.Length < Size
             || BinaryPrimitives.ReadUInt32LittleEndian(bytes[ChecksumOffset..]) != ComputeChecksum(bytes)
         )

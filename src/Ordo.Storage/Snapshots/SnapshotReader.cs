@@ -31,7 +31,7 @@ public sealed class SnapshotReader : IDisposable
         for (var copied = 0; copied < total; )
         {
             var (block, start) = Math.DivRem(offset + copied, SnapshotHeader.BlockPayloadBytes);
-            var part = LoadAndVerifyBlock(block)[(int)start..];
+            var part = LoadBlock(block)[(int)start..];
             part = part[..Math.Min(part.Length, total - copied)];
             part.CopyTo(buffer[copied..]);
             copied += part.Length;
@@ -45,7 +45,7 @@ public sealed class SnapshotReader : IDisposable
 
     public void Dispose() => _file.Dispose();
 
-    private ReadOnlySpan<byte> LoadAndVerifyBlock(long block)
+    private ReadOnlySpan<byte> LoadBlock(long block)
     {
         var length = (int)
             Math.Min(

@@ -19,7 +19,7 @@ public sealed class SnapshotStore
         _retainCount = retainCount;
         if (disk.ListFiles().LastOrDefault(SnapshotInfo.IsSnapshotFileName) is { } latest)
         {
-            _latest = ReadAndVerifyHeader(latest);
+            _latest = ReadHeader(latest);
         }
     }
 
@@ -98,7 +98,7 @@ public sealed class SnapshotStore
             yield break;
         }
 
-        ReadAndVerifyHeader(reader.Info.FileName);
+        ReadHeader(reader.Info.FileName);
         // Stop if the snapshot is replaced, because a deleted file occupies disk space while it is open.
         for (var offset = 0L; offset < reader.Info.StateSizeBytes && Latest == reader.Info; offset += buffer.Length)
         {
@@ -156,7 +156,7 @@ public sealed class SnapshotStore
         }
     }
 
-    private SnapshotInfo ReadAndVerifyHeader(string name)
+    private SnapshotInfo ReadHeader(string name)
     {
         var bytes = new byte[SnapshotHeader.Size];
         using var file = _disk.OpenFile(name, FileAccess.Read);

@@ -154,7 +154,7 @@ internal sealed class Journal : IDisposable
     private WalPosition WriteAndFlushChunk(ref ReadOnlySpan<byte> remaining, ChunkFlags flags)
     {
         var length = Math.Min(remaining.Length, MaxChunkBytes);
-        WriteAheadLog.ResetBufferAndReserveHeader(_chunkWriter);
+        WriteAheadLog.BeginRecord(_chunkWriter);
         _chunkWriter.WriteByte((byte)(length == remaining.Length ? flags | ChunkFlags.Last : flags));
         _chunkWriter.WriteBytes(remaining[..length]);
         remaining = remaining[length..];

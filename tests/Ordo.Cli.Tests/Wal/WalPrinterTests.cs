@@ -182,7 +182,7 @@ public sealed class WalPrinterTests
                 MemberMetadata.Empty
             )
         );
-        log.AppendAndFlushEmptyTailRecord();
+        log.AppendTailMarker();
         log.Write([1, 2, 3]);
         log.Flush();
         return disk;

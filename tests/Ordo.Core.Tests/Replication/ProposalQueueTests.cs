@@ -106,7 +106,7 @@ public sealed class ProposalQueueTests
         for (var now = new Instant(0); now.Microseconds <= 100_000; now += TimeSpan.FromMicroseconds(100))
         {
             Submit(_light.TokenPrincipal, NextId, deadline: now);
-            _queue.HandleResendAndDeadlineTimeouts(now, outage: null, _state, _effects);
+            _queue.HandleTimeouts(now, outage: null, _state, _effects);
             Assert.True(_queue.NextTimeoutAt > now);
             stepsWithFailures += _effects.CommandFailures.Count > 0 ? 1 : 0;
             _effects.Clear();
@@ -264,7 +264,7 @@ public sealed class ProposalQueueTests
 
     private void Propose()
     {
-        _queue.NumberAndEncodeCommands(unixMs: 0, _state, _effects);
+        _queue.PrepareCommands(unixMs: 0, _state, _effects);
         while (_queue.TakeUnsentBatch(now: default) is { } batch)
         {
             foreach (var command in batch.Commands)

@@ -263,9 +263,7 @@ internal sealed class ThreeMemberCluster
         running.Member.EndStep();
         TotalSnapshotsTaken += effects.SnapshotToSave is null ? 0 : 1;
         PersistRecord(id, running.Storage, effects);
-        foreach (
-            var job in running.Snapshots.GetReadAndScrubJobs(effects).Concat(running.Snapshots.GetWriteJobs(effects))
-        )
+        foreach (var job in running.Snapshots.GetReadJobs(effects).Concat(running.Snapshots.GetWriteJobs(effects)))
         {
             job();
         }

@@ -64,7 +64,7 @@ public sealed class FairPoolTests
         var clock = new TestClock();
         var holders = Fill("app", size: 1000);
         using var waiter = _pool.Open("app");
-        var waiting = waiter.WaitAndAddAsync(1000, clock, TestContext.Current.CancellationToken).AsTask();
+        var waiting = waiter.AddAsync(1000, clock, TestContext.Current.CancellationToken).AsTask();
         Assert.False(waiting.IsCompleted);
 
         holders.ForEach(holder => holder.Dispose());

@@ -21,7 +21,7 @@ public sealed class AdminContractTests(ClientContractFixture clients) : IClassFi
         var size = await client.Admin.BackupAsync(backup, cancellationToken: Token);
         Assert.Equal(backup.Length, size);
         Assert.True(size > before + 300_000);
-        Assert.Equal((await client.DescribeClusterAsync(Token)).Id, BackupFile.VerifyAndReadClusterId(backup));
+        Assert.Equal((await client.DescribeClusterAsync(Token)).Id, BackupFile.ReadVerifiedClusterId(backup));
     }
 
     [Theory]

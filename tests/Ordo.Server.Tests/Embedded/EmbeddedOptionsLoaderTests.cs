@@ -53,7 +53,7 @@ public sealed class EmbeddedOptionsLoaderTests
             ("requests:maxConnections", "11")
         );
         Assert.Equal(TimeSpan.FromSeconds(3), EmbeddedOptionsLoader.Read(section).Timeout);
-        var options = EmbeddedOptionsLoader.ValidateAndApplyDefaults(EmbeddedOptionsLoader.Read(section), ContentRoot);
+        var options = EmbeddedOptionsLoader.Resolve(EmbeddedOptionsLoader.Read(section), ContentRoot);
         Assert.Equal(
             new OrdoMemberOptions
             {
@@ -174,27 +174,18 @@ public sealed class EmbeddedOptionsLoaderTests
         );
         Assert.Equal(
             2,
-            EmbeddedOptionsLoader
-                .ValidateAndApplyDefaults(new OrdoMemberOptions { MemberId = 2 }, ContentRoot)
-                .SelfMemberEntry.Id
+            EmbeddedOptionsLoader.Resolve(new OrdoMemberOptions { MemberId = 2 }, ContentRoot).SelfMemberEntry.Id
         );
 
         static List<ClusterFileMember> CreateTwoMembers() =>
             [new ClusterFileMember(1, "a", 0, 1, "d"), new ClusterFileMember(2, "b", 0, 1, "d")];
 
         static string GetValidationError(OrdoMemberOptions options) =>
-            Assert
-                .Throws<ConfigurationException>(() =>
-                    EmbeddedOptionsLoader.ValidateAndApplyDefaults(options, ContentRoot)
-                )
-                .Message;
+            Assert.Throws<ConfigurationException>(() => EmbeddedOptionsLoader.Resolve(options, ContentRoot)).Message;
     }
 
     private static OrdoMemberOptions LoadAndValidateOptions(params (string Key, string? Value)[] values) =>
-        EmbeddedOptionsLoader.ValidateAndApplyDefaults(
-            EmbeddedOptionsLoader.Read(CreateOrdoConfigSection(values)),
-            ContentRoot
-        );
+        EmbeddedOptionsLoader.Resolve(EmbeddedOptionsLoader.Read(CreateOrdoConfigSection(values)), ContentRoot);
 
     private static IConfigurationSection CreateOrdoConfigSection(params (string Key, string? Value)[] values) =>
         new ConfigurationBuilder()

@@ -86,7 +86,7 @@ public sealed class ResumeTests : IAsyncDisposable
         {
             var state = new StateMachine.OrdoState();
             var member = new MemberId(1);
-            var configuration = ClusterRestore.ResetStateAndCreateConfiguration(
+            var configuration = ClusterRestore.PrepareNewCluster(
                 state,
                 member,
                 [],

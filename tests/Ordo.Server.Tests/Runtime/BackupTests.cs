@@ -37,7 +37,7 @@ public sealed class BackupTests
     {
         var disk = new MemoryDisk();
         var backup = BackupFile.Read(new MemoryStream(CreateBackup(out _))).State;
-        var configuration = ClusterRestore.ResetStateAndCreateConfiguration(
+        var configuration = ClusterRestore.PrepareNewCluster(
             backup,
             new MemberId(1),
             [2, 3],
@@ -72,7 +72,7 @@ public sealed class BackupTests
     public void Interrupted_restore_is_detected_and_can_be_repeated(bool usesEtcd)
     {
         CreateBackup(out var state);
-        var configuration = ClusterRestore.ResetStateAndCreateConfiguration(
+        var configuration = ClusterRestore.PrepareNewCluster(
             state,
             FirstMemberId,
             [],
@@ -126,13 +126,7 @@ public sealed class BackupTests
         var disk = new MemoryDisk();
         RestoreToDisk(
             disk,
-            ClusterRestore.ResetStateAndCreateConfiguration(
-                state,
-                FirstMemberId,
-                [],
-                isSecure: false,
-                DateTimeOffset.UnixEpoch
-            ),
+            ClusterRestore.PrepareNewCluster(state, FirstMemberId, [], isSecure: false, DateTimeOffset.UnixEpoch),
             state
         );
         foreach (

@@ -24,7 +24,7 @@ public sealed class LogWorkerTests
         _worker.AddJob(new LogJob(TestStorage.CreateLogRecord(1), default));
         Assert.Equal(LogWorkerAction.Flush, _worker.Step());
         Assert.Empty(_inputRecorder.Drain());
-        _worker.FlushAndReportRecord();
+        _worker.FlushRecord();
         Assert.Equal(
             new LogRecordPersistedInput(1, RecordNumber: 2, HasFreeSpace: true),
             await _inputRecorder.ExpectNextInputAsync<LogRecordPersistedInput>()
@@ -36,7 +36,7 @@ public sealed class LogWorkerTests
     {
         _worker.AddJob(new LogJob(TestStorage.CreateLogRecord(1), default));
         _worker.Step();
-        _worker.FlushAndReportRecord();
+        _worker.FlushRecord();
         Assert.NotEqual(Timeout.InfiniteTimeSpan, StepUntilIdleAndGetWaitTime());
         var recordCount = CountLogRecordsOnDisk();
         Assert.Equal(LogWorkerAction.Wait, _worker.Step());
@@ -52,7 +52,7 @@ public sealed class LogWorkerTests
         _worker.AddJob(new LogJob(TestStorage.CreateLogRecord(++last), default));
         while (_worker.Step() == LogWorkerAction.Flush)
         {
-            _worker.FlushAndReportRecord();
+            _worker.FlushRecord();
             _worker.AddJob(new LogJob(TestStorage.CreateLogRecord(++last), default));
         }
 
@@ -63,7 +63,7 @@ public sealed class LogWorkerTests
         _worker.AddJob(new LogJob(Record: null, new LogIndex(last - 1)));
         Assert.Equal(LogWorkerAction.Continue, _worker.Step());
         Assert.Equal(LogWorkerAction.Flush, _worker.Step());
-        Assert.Equal(last, _worker.FlushAndReportRecord().PersistBatch.PersistId);
+        Assert.Equal(last, _worker.FlushRecord().PersistBatch.PersistId);
         Assert.False(_worker.IsWaitingForDiskSpace);
     }
 
@@ -78,7 +78,7 @@ public sealed class LogWorkerTests
         Assert.Equal(3, _storage.LogSegmentCount);
         Assert.Equal(LogWorkerAction.Flush, _worker.Step());
 
-        _worker.FlushAndReportRecord();
+        _worker.FlushRecord();
         StepUntilIdleAndGetWaitTime();
         Assert.Equal(1, _storage.LogSegmentCount);
     }

@@ -56,14 +56,14 @@ public sealed class MemberDirectoryTests
                 directory.OpenStorage(TestStorage.SmallLog).Dispose();
                 directory.UpdateIdentity(directory.Identity with { HasEverStarted = true });
                 disk.InjectFailureUntilRestart(operations);
-                _ = Record.Exception(directory.QuarantineAndReset);
+                _ = Record.Exception(directory.Quarantine);
             }
 
             disk.SimulatePowerLoss(new SeededRandom((ulong)operations));
             using var reopened = DataDirectories.Open(disk, "data", LocalMemberId);
             if (reopened.Identity.DirectoryId == oldDirectoryId)
             {
-                // The disk failed before QuarantineAndReset took effect. The member can run it again.
+                // The disk failed before Quarantine took effect. The member can run it again.
                 Assert.InRange(operations, 0, 4);
                 reopened.OpenStorage(TestStorage.SmallLog).Dispose();
                 continue;

@@ -23,7 +23,7 @@ public sealed class EtcdCommandBatchCodecTests
                     List<ReadOnlyMemory<byte>> decoded = [];
                     Assert.True(
                         EtcdCommandBatchCodec.TryRead(
-                            EtcdCommandBatchCodec.DequeueAndEncode(clusterTimeMs, CreateQueue(commands)),
+                            EtcdCommandBatchCodec.DequeueBatch(clusterTimeMs, CreateQueue(commands)),
                             out var decodedTimeMs,
                             decoded
                         )
@@ -41,9 +41,7 @@ public sealed class EtcdCommandBatchCodecTests
                 Gen.Choose(0, 1 << 24).ToArbitrary(),
                 (commands, corruption) =>
                 {
-                    var value = EtcdCommandBatchCodec
-                        .DequeueAndEncode(clusterTimeMs: 1, CreateQueue(commands))
-                        .ToArray();
+                    var value = EtcdCommandBatchCodec.DequeueBatch(clusterTimeMs: 1, CreateQueue(commands)).ToArray();
                     value[(corruption >> 8) % value.Length] = (byte)corruption;
                     EtcdCommandBatchCodec.TryRead(value, out _, []);
                     EtcdCommandBatchCodec.TryRead(value.AsMemory(0, corruption % value.Length), out _, []);
@@ -58,7 +56,7 @@ public sealed class EtcdCommandBatchCodecTests
     public void Commands_that_exceed_the_batch_limits_stay_queued(int bytes, int commands, int expectedInBatch)
     {
         var pending = CreateQueue(Enumerable.Repeat(new byte[bytes], commands));
-        EtcdCommandBatchCodec.DequeueAndEncode(clusterTimeMs: 1, pending);
+        EtcdCommandBatchCodec.DequeueBatch(clusterTimeMs: 1, pending);
         Assert.Equal(commands - expectedInBatch, pending.Count);
     }
 

@@ -43,7 +43,7 @@ internal sealed class SimulatedLogWorker
     /// Writes the queued records during a graceful shutdown, followed by an extra record that marks the end of the log.
     /// Returns false if a disk error ended the process.
     /// </summary>
-    public bool Drain() => _memberProcess.TryRunDiskOperation(_worker.DrainAndAppendTailMarker);
+    public bool Drain() => _memberProcess.TryRunDiskOperation(_worker.Finish);
 
     private void Enqueue(LogJob job)
     {
@@ -84,7 +84,7 @@ internal sealed class SimulatedLogWorker
     private void Flush()
     {
         LogRecord? flushed = null;
-        if (!_memberProcess.TryRunDiskOperation(() => flushed = _worker.FlushAndReportRecord()))
+        if (!_memberProcess.TryRunDiskOperation(() => flushed = _worker.FlushRecord()))
         {
             return;
         }

@@ -32,11 +32,7 @@ internal sealed class SimulatedSnapshotWorker
     /// <summary>Queues the jobs that a step has requested.</summary>
     public void EnqueueJobs(MemberEffects effects)
     {
-        foreach (
-            var job in _snapshotJobFactory
-                .GetReadAndScrubJobs(effects)
-                .Concat(_snapshotJobFactory.GetWriteJobs(effects))
-        )
+        foreach (var job in _snapshotJobFactory.GetReadJobs(effects).Concat(_snapshotJobFactory.GetWriteJobs(effects)))
         {
             _jobQueue.Enqueue(job);
         }

@@ -75,7 +75,7 @@ internal sealed partial class SimulationWorld
             Counters.SequencesSuspendedInBackups += state.Sequences.SuspendedCount;
             var others = MemberIds.Skip(1).Select(member => member.Value);
             var now = DateTimeOffset.FromUnixTimeMilliseconds(state.ClusterTimeMs);
-            var configuration = ClusterRestore.ResetStateAndCreateConfiguration(
+            var configuration = ClusterRestore.PrepareNewCluster(
                 state,
                 MemberIds[0],
                 others,

@@ -36,7 +36,7 @@ internal sealed partial class ConnectionLimits : IDisposable
         budget.EnsureSufficient();
         var log = loggerFactory.CreateLogger<ConnectionLimits>();
         if (
-            RegisterMemberAndCheckIfAlone()
+            RegisterMember()
             && budget.GetMaxApiConnections(memberCount: 1) is var available
             && available < options.MaxConnections
         )
@@ -64,7 +64,7 @@ internal sealed partial class ConnectionLimits : IDisposable
     }
 
     /// <summary>Counts a new member. Returns true if it is the only one in this process.</summary>
-    private static bool RegisterMemberAndCheckIfAlone()
+    private static bool RegisterMember()
     {
         lock (MemberCountLock)
         {

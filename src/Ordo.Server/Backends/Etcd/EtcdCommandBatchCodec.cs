@@ -37,7 +37,7 @@ internal static class EtcdCommandBatchCodec
     private const byte DeltaMarker = 0;
 
     /// <summary>Dequeues and encodes as many commands as fit into one batch.</summary>
-    public static ReadOnlyMemory<byte> DequeueAndEncode(long clusterTimeMs, Queue<ReadOnlyMemory<byte>> commands)
+    public static ReadOnlyMemory<byte> DequeueBatch(long clusterTimeMs, Queue<ReadOnlyMemory<byte>> commands)
     {
         var writer = new ByteWriter();
         writer.WriteVarUInt64((ulong)clusterTimeMs);

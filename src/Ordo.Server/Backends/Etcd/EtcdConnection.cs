@@ -195,7 +195,7 @@ internal sealed partial class EtcdConnection : IDisposable
     /// leader in the background. This lowers latency, because the leader learns of commits one network hop before its
     /// followers.
     /// </summary>
-    public async Task<StatusResponse> GetStatusAndSwitchToLeaderAsync()
+    public async Task<StatusResponse> RefreshStatusAsync()
     {
         var status = await CallWithRetryAsync(
             (server, call) => new Maintenance.MaintenanceClient(server).StatusAsync(new StatusRequest(), call)
@@ -255,7 +255,7 @@ internal sealed partial class EtcdConnection : IDisposable
             var response = await call(
                 selection.Invoker,
                 new CallOptions(
-                    _cachedRequestHeaders ??= await AuthenticateAndCreateHeadersAsync(selection),
+                    _cachedRequestHeaders ??= await CreateHeadersAsync(selection),
                     GrpcDeadline.After(timeout),
                     _stopToken
                 )
@@ -349,7 +349,7 @@ internal sealed partial class EtcdConnection : IDisposable
     /// Creates the headers for all calls. The "hasleader" header makes an etcd server fail the call if it has no
     /// leader. If an etcd user is configured, this method also logs in and adds the resulting token.
     /// </summary>
-    private async Task<Metadata> AuthenticateAndCreateHeadersAsync(ServerSelection selection)
+    private async Task<Metadata> CreateHeadersAsync(ServerSelection selection)
     {
         var headers = new Metadata { { "hasleader", "true" } };
         if (_options.UserAndPassword.Split(':', 2) is [var name, var password])

@@ -71,7 +71,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
         _logTrimmer = new EtcdLogTrimmer(_keyStore, context);
         _lingerTimer = context.Clock.CreateStoppedTimer(SendNextBatch);
         _backgroundLoopsTask = Task.WhenAll(
-            FailMemberOnErrorAsync(Task.Run(EnrollAndFollowLogAsync)),
+            FailMemberOnErrorAsync(Task.Run(ReplicateAsync)),
             FailMemberOnErrorAsync(Task.Run(RunReadBarrierLoopAsync)),
             FailMemberOnErrorAsync(Task.Run(RunMaintenanceLoopAsync))
         );
@@ -181,7 +181,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
     }
 
     /// <summary>Registers the member in etcd, passes it the existing log, and then watches for new batches.</summary>
-    private async Task EnrollAndFollowLogAsync()
+    private async Task ReplicateAsync()
     {
         await _enrollment.EnrollAsync(_sequencer.Query(log => log.LastBatchRevision));
         if (await _enrollment.DetectEtcdDataLossAsync(_sequencer.Query(log => log.LastBatchRevision)) is { } dataLoss)
@@ -191,20 +191,20 @@ internal sealed class EtcdDriver : ILogBackendDriver
             throw dataLoss;
         }
 
-        await _snapshotTransfer.PublishRevisionAndClearRequestAsync();
+        await _snapshotTransfer.ResetProgressAsync();
         for (var canResume = false; ; )
         {
             var caughtUpRevision =
                 canResume && _sequencer.Query(log => log.LastBatch) is { } lastBatch
                     ? lastBatch.CreateRevision
                     : await CatchUpAsync();
-            canResume = caughtUpRevision is { } revision && await WatchAndAppendBatchesAsync(revision + 1);
+            canResume = caughtUpRevision is { } revision && await WatchBatchesAsync(revision + 1);
         }
     }
 
     /// <summary>Watches etcd, starting at the given revision, and delivers each new batch to the member.</summary>
     /// <returns>True if the watch can resume, and false if the log must be read again.</returns>
-    private async Task<bool> WatchAndAppendBatchesAsync(long from)
+    private async Task<bool> WatchBatchesAsync(long from)
     {
         await foreach (var response in _connection.WatchAsync(_keyStore.CreateLogWatchRequest(from)))
         {
@@ -261,7 +261,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
                     + "snapshot from another member instead. Make sure that another member is running."
             );
             OnHistoryVerified();
-            await _snapshotTransfer.RequestAndInstallSnapshotAsync(_stopSource.Token);
+            await _snapshotTransfer.FetchSnapshotAsync(_stopSource.Token);
             _health.Clear(EtcdProblem.NotCaughtUp);
             return null;
         }
@@ -421,7 +421,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
         );
         SendNextBatch();
         _presence.PostPeerStatusToMember(result);
-        if (await _presence.PublishStatusAndTryClaimClockAsync(result, _sequencer.Query(log => log.LocalStatus)))
+        if (await _presence.AnnounceAsync(result, _sequencer.Query(log => log.LocalStatus)))
         {
             // Rarely advance the cluster time while etcd's database exceeds etcd:maxBytes, because each update adds a
             // revision. Do not stop completely. etcd reports the space that a compaction has freed only after the next
@@ -466,7 +466,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
     /// <summary>Updates the health from etcd's status, and returns how many more bytes Ordo may write.</summary>
     private async Task<long> RefreshEtcdFreeSpaceAsync()
     {
-        var status = await _connection.GetStatusAndSwitchToLeaderAsync();
+        var status = await _connection.RefreshStatusAsync();
         var freeBytes = _options.MaxDatabaseBytes - status.DbSizeInUse;
         _context.PostInput(new EtcdInput.SizeMeasured(status.DbSizeInUse, _options.MaxDatabaseBytes));
         if (status.Errors.Any(alarm => alarm.Contains("NOSPACE", StringComparison.Ordinal)))

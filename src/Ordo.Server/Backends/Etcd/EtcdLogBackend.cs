@@ -117,7 +117,7 @@ internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
             return;
         }
 
-        _proposals.NumberAndEncodeCommands(_stepTime.WallClockUnixMs, state, effects);
+        _proposals.PrepareCommands(_stepTime.WallClockUnixMs, state, effects);
         while (_proposals.TakeUnsentBatch(_stepTime.Now) is { } batch)
         {
             _requests.Add(new EtcdRequest.Propose(batch.FirstCommandNumber, batch.Commands));

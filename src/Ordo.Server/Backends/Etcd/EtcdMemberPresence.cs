@@ -58,7 +58,7 @@ internal sealed class EtcdMemberPresence(EtcdConnection etcd, PrefixedEtcdStore 
     /// cluster time, tries to take over that role.
     /// </summary>
     /// <returns>Whether this member advances the cluster time. It is safe if two members briefly do so.</returns>
-    public async Task<bool> PublishStatusAndTryClaimClockAsync(EtcdReadResult result, MemberStatus? status)
+    public async Task<bool> AnnounceAsync(EtcdReadResult result, MemberStatus? status)
     {
         try
         {

@@ -214,7 +214,7 @@ internal sealed class EtcdSequencer
         }
 
         var batchId = new EtcdBatchId(_selfId, _incarnation, FirstUnbatchedCommandNumber);
-        var value = EtcdCommandBatchCodec.DequeueAndEncode(clusterTimeMs, _unbatchedCommands);
+        var value = EtcdCommandBatchCodec.DequeueBatch(clusterTimeMs, _unbatchedCommands);
         _lingerPolicy.OnBatchSent(now, pendingCount, wasFull: _unbatchedCommands.Count > 0);
         (_isPutInFlight, _inFlightBatchKey) = (true, batchId.ToKey(value));
         return (_inFlightBatchKey, value);

@@ -23,7 +23,7 @@ internal sealed class EtcdSnapshotTransfer(
     /// Writes the revision of this member's snapshot to etcd, even if etcd holds a higher value for this member. Also
     /// deletes this member's snapshot request and the snapshot parts that other members uploaded for it.
     /// </summary>
-    public Task PublishRevisionAndClearRequestAsync() =>
+    public Task ResetProgressAsync() =>
         keys.WriteAsync(
             keys.CreatePutOp($"covered/{_selfId}", sequencer.Query(log => log.SnapshotRevision)),
             keys.CreateDeleteOp(SnapshotRequestKey),
@@ -31,18 +31,18 @@ internal sealed class EtcdSnapshotTransfer(
         );
 
     /// <summary>Requests a snapshot from the other members, and retries until one is installed.</summary>
-    public async Task RequestAndInstallSnapshotAsync(CancellationToken stop)
+    public async Task FetchSnapshotAsync(CancellationToken stop)
     {
         await keys.WriteAsync(keys.CreatePutOp(SnapshotRequestKey, ""));
         while (
             (await keys.ReadAsync(SnapshotRequestKey))[SnapshotRequestKey]?.ValueAsText is not { Length: > 0 } sender
-            || !await TryDownloadAndInstallAsync(sender)
+            || !await TryInstallFromAsync(sender)
         )
         {
             await Task.Delay(EtcdDriver.MaintenanceInterval, context.Clock, stop);
         }
 
-        await PublishRevisionAndClearRequestAsync();
+        await ResetProgressAsync();
     }
 
     /// <summary>Uploads the newest snapshot for each member that has requested one.</summary>
@@ -75,7 +75,7 @@ internal sealed class EtcdSnapshotTransfer(
     /// Downloads and installs a snapshot. Returns false if a part is missing or was not written in time, for example
     /// because the disk is full. The transfer must then start again.
     /// </summary>
-    private async Task<bool> TryDownloadAndInstallAsync(string sender)
+    private async Task<bool> TryInstallFromAsync(string sender)
     {
         for (var offset = 0L; offset < long.MaxValue; )
         {

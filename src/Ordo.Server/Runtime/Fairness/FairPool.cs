@@ -156,7 +156,7 @@ internal sealed class FairPool(long capacity)
 
         /// <summary>Waits until <see cref="TryAdd"/> succeeds. The caller must hold nothing uncounted.</summary>
         /// <exception cref="OperationCanceledException">The wait was canceled, or the holder was evicted.</exception>
-        public async ValueTask WaitAndAddAsync(long amount, TimeProvider clock, CancellationToken cancellation)
+        public async ValueTask AddAsync(long amount, TimeProvider clock, CancellationToken cancellation)
         {
             while (!TryAdd(amount))
             {

@@ -30,7 +30,7 @@ internal sealed class MemberRun(MemberSupervisor supervisor, MemberServices serv
     /// </returns>
     public async Task RunAsync()
     {
-        await ReportFailureOfAsync(RecoverAndRunAsync());
+        await ReportFailureOfAsync(RunMemberAsync());
         Inbox.Close(Rejection);
     }
 
@@ -43,7 +43,7 @@ internal sealed class MemberRun(MemberSupervisor supervisor, MemberServices serv
 
     public void Dispose() => _stopSource.Dispose();
 
-    private async Task RecoverAndRunAsync()
+    private async Task RunMemberAsync()
     {
         using var storage = OpenStorage();
         if (storage is null)

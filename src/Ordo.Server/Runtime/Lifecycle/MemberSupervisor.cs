@@ -233,7 +233,7 @@ internal sealed class MemberSupervisor : IAsyncDisposable
                 break;
             case LifecycleEffect.OpenStorage:
                 var run = _run = new MemberRun(this, _services);
-                _runTask = Task.Run(() => RunAndReportEndAsync(run));
+                _runTask = Task.Run(() => SuperviseAsync(run));
                 break;
             case LifecycleEffect.CreateExternalLog create:
                 _externalLog!.BeginCreate(create.ClusterId);
@@ -266,7 +266,7 @@ internal sealed class MemberSupervisor : IAsyncDisposable
         UpdateOrFail(now => Lifecycle.OnProbeCompleted(probe, reply, error, now));
     }
 
-    private async Task RunAndReportEndAsync(MemberRun run)
+    private async Task SuperviseAsync(MemberRun run)
     {
         using (run)
         {

@@ -88,7 +88,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
             {
                 using var timeout = new TimeoutSource(DialTimeout, _clock, _disposeTokenSource.Token);
                 using var socket = await ConnectAsync(connector, CurrentEndpoint, timeout.Token);
-                if (await OpenStreamAndHandshakeAsync(socket, timeout.Token) is { } stream)
+                if (await EstablishStreamAsync(socket, timeout.Token) is { } stream)
                 {
                     retryDelay = InitialRetryDelay;
                     await using (stream)
@@ -158,7 +158,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
     }
 
     /// <summary>Exchanges handshakes. Returns null if either side rejects the connection.</summary>
-    private async Task<Stream?> OpenStreamAndHandshakeAsync(Socket socket, CancellationToken cancellation)
+    private async Task<Stream?> EstablishStreamAsync(Socket socket, CancellationToken cancellation)
     {
         var usePlaintext = _tryPlaintextNext && !_host.RequiresTls;
         _tryPlaintextNext = false;
@@ -181,7 +181,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
         var isAccepted = false;
         try
         {
-            isAccepted = await ExchangeAndValidateHandshakesAsync(stream, cancellation);
+            isAccepted = await TryHandshakeAsync(stream, cancellation);
             return isAccepted ? stream : null;
         }
         finally
@@ -193,7 +193,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
         }
     }
 
-    private async Task<bool> ExchangeAndValidateHandshakesAsync(Stream stream, CancellationToken stop)
+    private async Task<bool> TryHandshakeAsync(Stream stream, CancellationToken stop)
     {
         var (handshake, error) = await ExchangeHandshakesAsync(stream, _host.CreateOutgoingHandshake(_peerId), stop);
         error ??= handshake!.From.Value == _peerId.Value ? null : $"that address belongs to member {handshake.From}.";

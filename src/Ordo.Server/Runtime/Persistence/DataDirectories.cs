@@ -68,7 +68,7 @@ internal static class DataDirectories
 
         // A running member has a lock file. A copy of its directory may lack one, and then needs no lock.
         using var directoryLock = disk.ListFiles().Contains(StorageLock.FileName) ? StorageLock.Acquire(disk) : null;
-        if (MemberDirectory.LoadAndValidateIdentity(disk, path) is not { HasEverStarted: true } identity)
+        if (MemberDirectory.LoadVerifiedIdentity(disk, path) is not { HasEverStarted: true } identity)
         {
             throw new MemberInvariantException(
                 $"{path} is not the directory of a previously started member. "

@@ -28,7 +28,7 @@ internal sealed partial class SnapshotJobRunner(
     public void ScheduleJobs(MemberEffects effects)
     {
         _jobFactory ??= new SnapshotJobFactory(storage, releaseLog, ReportJobResult, stop);
-        _readQueue.Add(_jobFactory.GetReadAndScrubJobs(effects), RunJob);
+        _readQueue.Add(_jobFactory.GetReadJobs(effects), RunJob);
         _writeQueue.Add(_jobFactory.GetWriteJobs(effects), RunJob);
     }
 

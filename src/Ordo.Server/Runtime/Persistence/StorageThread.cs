@@ -70,7 +70,7 @@ internal sealed class StorageThread : IDisposable
                 }
             }
 
-            _logWorker.DrainAndAppendTailMarker();
+            _logWorker.Finish();
         }
 #pragma warning disable CA1031 // Any failure stops the member, because it cannot know what reached the disk.
         catch (Exception failure)
@@ -89,7 +89,7 @@ internal sealed class StorageThread : IDisposable
                 return _logWorker.WaitTime;
             case LogWorkerAction.Flush:
                 _flushStartedAt = _clock.GetInstant();
-                _logWorker.FlushAndReportRecord();
+                _logWorker.FlushRecord();
                 return TimeSpan.Zero;
             default:
                 return TimeSpan.Zero;

@@ -62,15 +62,15 @@ public sealed class WalCorruptionTests
         var disk = WalTestHelpers.CreateDiskWithRecords(records: 5);
         using (var log = WalTestHelpers.OpenLog(disk))
         {
-            log.AppendAndFlushEmptyTailRecord();
-            log.AppendAndFlushEmptyTailRecord();
+            log.AppendTailMarker();
+            log.AppendTailMarker();
             Assert.Equal(6UL, log.LastRecordNumber);
         }
 
         using (var log = WalTestHelpers.OpenLog(disk, out var recovered))
         {
             WalTestHelpers.AssertRecoveredRecordRange(recovered, 1, 5);
-            log.AppendAndFlushEmptyTailRecord();
+            log.AppendTailMarker();
             Assert.Equal(6UL, log.LastRecordNumber);
         }
 
@@ -93,10 +93,10 @@ public sealed class WalCorruptionTests
                 MaxPayloadBytes = 4000,
             }
         );
-        log.AppendAndFlushEmptyTailRecord();
+        log.AppendTailMarker();
         Assert.Equal(0UL, log.LastRecordNumber);
         WalTestHelpers.WriteAndFlushRecord(log, new byte[4000]);
-        log.AppendAndFlushEmptyTailRecord();
+        log.AppendTailMarker();
         Assert.Equal((1UL, 1), (log.LastRecordNumber, log.SegmentCount));
     }
 

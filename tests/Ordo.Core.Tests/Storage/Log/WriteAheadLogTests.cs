@@ -50,7 +50,7 @@ public sealed class WriteAheadLogTests
         {
             for (ulong number = 1; number <= 100; number++)
             {
-                WriteAheadLog.ResetBufferAndReserveHeader(record);
+                WriteAheadLog.BeginRecord(record);
                 record.WriteBytes(WalTestHelpers.CreatePayload(number));
                 Assert.Equal(number, log.Write(record).RecordNumber);
                 log.Flush();

@@ -29,7 +29,7 @@ internal sealed class EtcdBatchTarget : FuzzTarget
     }
 
     private static byte[] Encode(long timeMs, List<ReadOnlyMemory<byte>> commands) =>
-        EtcdCommandBatchCodec.DequeueAndEncode(timeMs, new(commands)).ToArray();
+        EtcdCommandBatchCodec.DequeueBatch(timeMs, new(commands)).ToArray();
 
     private static string Format(ReadOnlyMemory<byte> command) => Convert.ToHexString(command.Span);
 }

@@ -66,7 +66,7 @@ internal sealed class LogSegmentTarget : FuzzTarget
             Append(log);
         }
 
-        log.AppendAndFlushEmptyTailRecord();
+        log.AppendTailMarker();
         return FuzzInput.Join(
             disk.ListFiles().Where(name => SegmentFileName.TryParseSegment(name, out _)).Select(disk.ReadAllBytes)
         );

@@ -30,7 +30,7 @@ internal sealed class MemberFileTarget : FuzzTarget
         DirectoryIdentity? identity;
         try
         {
-            identity = MemberDirectory.LoadAndValidateIdentity(disk, path: "data");
+            identity = MemberDirectory.LoadVerifiedIdentity(disk, path: "data");
         }
         catch (Exception failure) when (failure is StorageException or MemberInvariantException)
         {
