@@ -54,7 +54,7 @@ public sealed class Member
     /// </summary>
     private LogIndex? _pendingRepairUpToIndex;
 
-    // The command set version of the latest snapshot, even if that snapshot is still being saved.
+    // The feature level of the latest snapshot, even if that snapshot is still being saved.
     private int _snapshotFeatureLevel;
     private long _leaderChangeCount;
     private Instant _nextStatusBroadcastAt;
@@ -747,8 +747,7 @@ public sealed class Member
     }
 
     /// <summary>
-    /// Proposes to raise the feature level (the version of the command set), if a command needs it and all members
-    /// support the level.
+    /// Proposes to raise the feature level, if a command needs it and all members support the level.
     /// </summary>
     /// <returns>Why the command cannot be proposed yet, or null if it can.</returns>
     private Failure? ProposeFeatureLevelIfNeeded(int level)
@@ -768,8 +767,7 @@ public sealed class Member
                     + $"member {outdated}.";
             return new Failure(
                 FailureKind.Unavailable,
-                $"This request requires feature level {level} (a version of "
-                    + $"Ordo's command set) on every member, but {cause}"
+                $"This request requires feature level {level} on every member, but {cause}"
             );
         }
 

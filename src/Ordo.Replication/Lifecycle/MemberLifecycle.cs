@@ -197,8 +197,8 @@ public sealed partial class MemberLifecycle
         if (handshake.MaxFeatureLevel < Progress.ClusterFeatureLevel)
         {
             rejection = new HandshakeRejection(
-                $"Member {handshake.From} runs a version of Ordo that is too old. Its highest feature level (the "
-                    + $"version of Ordo's command set) is {handshake.MaxFeatureLevel}, but this cluster uses level "
+                $"Member {handshake.From} runs a version of Ordo that is too old. Its highest feature level is "
+                    + $"{handshake.MaxFeatureLevel}, but this cluster uses level "
                     + $"{Progress.ClusterFeatureLevel}. Update Ordo on that member."
             );
         }

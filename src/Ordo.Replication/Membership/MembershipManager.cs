@@ -77,7 +77,7 @@ internal sealed class MembershipManager(
     public void OnPeerDisconnected(MemberId member) => _lastSeenAtByMember.Remove(member);
 
     /// <summary>
-    /// Returns the peers that are not known to support version <paramref name="level"/> of the command set.
+    /// Returns the peers that are not known to support the feature level <paramref name="level"/>.
     /// <c>IsSeen</c> is false for a peer that has not reported its version yet.
     /// </summary>
     /// <remarks>

@@ -270,8 +270,7 @@ public sealed class MemberTests
             cluster.RunUntil(() => failed.Failure is not null);
             Assert.Equal(FailureKind.Unavailable, failed.Failure!.Value.Kind);
             Assert.StartsWith(
-                $"This request requires feature level 2 (a version of Ordo's command set) on every member, "
-                    + $"but {reason}",
+                $"This request requires feature level 2 on every member, " + $"but {reason}",
                 failed.Failure!.Value.Reason,
                 StringComparison.Ordinal
             );
