@@ -18,7 +18,7 @@ data:
       },
       "listen": "*",
       // The names by which HTTP clients reach the members. Add others, such as ordo.NAMESPACE or an ingress.
-      "http": { "allowedHosts": "ordo, ordo-members, *.svc, *.svc.cluster.local" },
+      "http": { "allowedHosts": ["ordo", "ordo-members", "*.svc", "*.svc.cluster.local"] },
       // Use this only on a trusted network. See docs/guides/security.md to enable TLS and authentication.
       // With TLS, the probes need `scheme: HTTPS`.
       "insecure": true

@@ -52,10 +52,6 @@ internal sealed class BrowserPolicy
         _originsSettingName = originsSetting;
     }
 
-    /// <summary>Splits the value of a setting at commas and semicolons.</summary>
-    public static string[] SplitListSetting(string? list) =>
-        (list ?? "").Split([',', ';'], StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-
     /// <summary>Returns whether an entry is a host name without a port, <c>*.domain</c> or <c>*</c>.</summary>
     public static bool IsValidHostEntry(string entry)
     {

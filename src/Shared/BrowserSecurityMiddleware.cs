@@ -68,7 +68,8 @@ internal sealed class BrowserSecurityMiddleware
 
     private string[] ParseListEnvironmentVariable(string variable, Func<string, bool> isValid, string expected)
     {
-        var entries = BrowserPolicy.SplitListSetting(GetEnvironmentVariable(variable));
+        var text = GetEnvironmentVariable(variable) ?? "";
+        var entries = text.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
         if (Array.Find(entries, entry => !isValid(entry)) is { } invalid)
         {
             throw new CommandException(

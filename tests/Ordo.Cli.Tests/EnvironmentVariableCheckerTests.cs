@@ -5,8 +5,8 @@ public sealed class EnvironmentVariableCheckerTests
     [Theory]
     [InlineData("ORDO_INSECRE", "ORDO_INSECURE")]
     [InlineData("ORDO_TLS_CERTIFICATE", "ORDO_TLS__CERTIFICATE")]
-    [InlineData("ORDO_ACCESS__ADMN", "ORDO_ACCESS__ADMIN")]
-    [InlineData("ordo_election__timeoutMin", "ORDO_ELECTION__TIMEOUTMINMS")]
+    [InlineData("ORDO_ACCESS__ADMNTOKEN", "ORDO_ACCESS__ADMINTOKEN")]
+    [InlineData("ordo_election__timeoutMn", "ORDO_ELECTION__TIMEOUTMIN")]
     [InlineData("ORDO_SERVERS", "ORDO_SERVER")]
     public void Suggests_the_correct_name_for_a_misspelled_variable(string name, string suggestion)
     {

@@ -185,7 +185,7 @@ public sealed class BenchTests
     [Fact]
     public async Task Reports_the_error_of_a_member_that_fails_to_start()
     {
-        var invalidEnvironment = new Dictionary<string, string> { ["ORDO_ELECTION__TIMEOUTMINMS"] = "1" };
+        var invalidEnvironment = new Dictionary<string, string> { ["ORDO_ELECTION__TIMEOUTMIN"] = "1ms" };
         using var folder = new TemporaryFolder();
         (
             await TestChildProcess.RunAsync(
@@ -194,7 +194,7 @@ public sealed class BenchTests
                 ["bench", "next", "--data", "."],
                 invalidEnvironment
             )
-        ).AssertFailedWithOneErrorLine(1, "exited during startup: exit code 2: ", "election:timeoutMinMs");
+        ).AssertFailedWithOneErrorLine(1, "exited during startup: exit code 2: ", "election:timeoutMin");
         Assert.Empty(Directory.GetFileSystemEntries(folder.Path));
     }
 

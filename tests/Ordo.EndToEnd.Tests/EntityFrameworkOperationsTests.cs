@@ -52,7 +52,7 @@ public sealed class EntityFrameworkOperationsTests : IDisposable
         var (adminToken, token) = (OrdoAdmin.GenerateToken(), OrdoAdmin.GenerateToken());
         await using var cluster = await OrdoServeCluster.StartAsync(members: 1, prepare: prepared =>
         {
-            prepared.SetConfigSection("access", new JsonObject { ["admin"] = adminToken });
+            prepared.SetConfigSection("access", new JsonObject { ["adminToken"] = adminToken });
             prepared.SetConfigSection("quotas", new JsonObject { ["memoryBytes"] = 128L << 20 });
         });
         await using var admin = CreateClient(cluster.GetMemberClient(1), adminToken);

@@ -50,5 +50,5 @@ public sealed class MemberFailureTests
     }
 
     private static void ConfigureLongElectionTimeout(OrdoServeCluster cluster) =>
-        cluster.SetConfigSection("election", new JsonObject { ["timeoutMinMs"] = 10_000, ["timeoutMaxMs"] = 11_000 });
+        cluster.SetConfigSection("election", new JsonObject { ["timeoutMin"] = "10s", ["timeoutMax"] = "11s" });
 }

@@ -83,10 +83,7 @@ public sealed class MembershipTests(SharedMember shared)
             {
                 // Use long election timeouts to keep the same leader. The test does not retry its commands, and sends
                 // them only to members 1 to 3.
-                cluster.SetConfigSection(
-                    "election",
-                    new JsonObject { ["timeoutMinMs"] = 3000, ["timeoutMaxMs"] = 4000 }
-                );
+                cluster.SetConfigSection("election", new JsonObject { ["timeoutMin"] = "3s", ["timeoutMax"] = "4s" });
                 cluster.LimitConfigToInitialMembers(count: 3);
             },
             membersToStart: 3

@@ -191,7 +191,7 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
     {
         _cluster = await OrdoServeCluster.StartAsync(members: 1, prepare: cluster =>
         {
-            cluster.SetConfigSection("access", new JsonObject { ["admin"] = AdminToken });
+            cluster.SetConfigSection("access", new JsonObject { ["adminToken"] = AdminToken });
             cluster.SetConfigSection("quotas", new JsonObject { ["memoryBytes"] = heapBytes });
         });
         _http.BaseAddress = new Uri($"http://{_cluster.GetMemberClient(1).ApiAddress}/v1/");

@@ -67,9 +67,9 @@ public sealed class ShutdownTests
         var deadline = JsonDocument
             .Parse(Assert.Single(output))
             .RootElement.EnumerateArray()
-            .Single(value => value.GetProperty("key").GetString() == "requests:deadlineMs");
+            .Single(value => value.GetProperty("key").GetString() == "requests:deadline");
         Assert.Equal(
-            ("5000", "default"),
+            ("5s", "default"),
             (deadline.GetProperty("value").GetString(), deadline.GetProperty("origin").GetString())
         );
 

@@ -109,7 +109,7 @@ public sealed class TlsTests
                 "key": "ordo-certs/member.key",
                 "ca": "ordo-certs/ca.pem"
               },
-              "access": { "admin": "{{token}}" }
+              "access": { "adminToken": "{{token}}" }
             }
             """,
             TestContext.Current.CancellationToken

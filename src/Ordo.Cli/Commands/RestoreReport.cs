@@ -59,7 +59,7 @@ internal static class RestoreReport
         {
             output.WriteLine(
                 "The backup has no users, so the cluster is open to everyone unless you configure an admin "
-                    + "with the setting access:admin."
+                    + "with the setting access:adminToken."
             );
             return;
         }

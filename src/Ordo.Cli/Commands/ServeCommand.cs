@@ -44,7 +44,7 @@ internal static class ServeCommand
         };
         var set = new Option<List<KeyValuePair<string, string?>>?>("--set")
         {
-            Description = "Override any setting, for example election:timeoutMinMs=500.",
+            Description = "Override any setting, for example election:timeoutMin=500ms.",
             HelpName = "KEY=VALUE",
             CustomParser = ParseKeyValuePairs,
         };

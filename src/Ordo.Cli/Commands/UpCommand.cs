@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Microsoft.Extensions.Logging;
 using Ordo.Cli.Local;
 using Ordo.CommandLine;
 using Ordo.Server;
@@ -96,7 +95,10 @@ internal static class UpCommand
 
             if (
                 parsed.GetValue(etcd) is { } servers
-                && !(servers.Trim(',', ' ').Length > 0 && Settings.Get(SettingKeys.EtcdServers).Accepts(servers))
+                && !(
+                    SettingText.ParseList(servers) is [_, ..] entries
+                    && Settings.Get(SettingKeys.EtcdServers).Accepts(entries)
+                )
             )
             {
                 throw new CommandException(
@@ -172,10 +174,9 @@ internal static class UpCommand
             StandardError.WriteLine($"stopping; the data stays in {Path.GetDirectoryName(folder.ConfigPath)}")
         );
         var commandLine = new MemberCommandLine(folder.ConfigPath, folder.NeedsInitialization);
-        using var loggers = ServerLogging.CreateLoggerFactory(LogLevel.Warning, TimeProvider.System);
-        await using var traces = processes
-            ? null
-            : TraceExporter.Start(folder.LoadMemberOptions(folder.ClusterFile.Members[0]));
+        var options = folder.LoadMemberOptions(folder.ClusterFile.Members[0]);
+        using var loggers = ServerLogging.CreateLoggerFactory(options.LogLevel, TimeProvider.System);
+        await using var traces = processes ? null : TraceExporter.Start(options);
         Func<ClusterFileMember, Task<IRunningMember>> start = processes
             ? member => Task.FromResult<IRunningMember>(MemberProcess.Start(commandLine, member))
             : member => InProcessMember.StartAsync(folder.LoadMemberOptions(member), loggers);

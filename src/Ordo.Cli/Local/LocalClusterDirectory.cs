@@ -22,7 +22,7 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
     /// members run. The directories of a Raft cluster are initialized when they are created.
     /// </summary>
     public bool NeedsInitialization { get; } =
-        ReadEtcdServers(configPath) is not null
+        ReadEtcdServers(configPath).Count > 0
         && cluster.Members.All(member => IsUninitialized(ClusterFile.GetDataDirectory(configPath, member)));
 
     /// <exception cref="CommandException">The configuration is invalid.</exception>
@@ -125,7 +125,11 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
             }
 
             EnsureMatchesOptions(path, cluster, members, basePort, voters);
-            if (cluster is not null && etcd is not null && etcd != ReadEtcdServers(path))
+            if (
+                cluster is not null
+                && etcd is not null
+                && !ReadEtcdServers(path).SequenceEqual(SettingText.ParseList(etcd))
+            )
             {
                 throw new CommandException(
                     $"'{path}' describes an existing cluster, whose backend cannot be changed. Omit "
@@ -177,8 +181,8 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
         }
     }
 
-    private static string? ReadEtcdServers(string path) =>
-        ServerConfiguration.ReadFileWithoutOverrides(path).EtcdServersText;
+    private static IReadOnlyList<string> ReadEtcdServers(string path) =>
+        ServerConfiguration.ReadFileWithoutOverrides(path).EtcdServers;
 
     private static ClusterFile BuildClusterFileFromOptions(int? members, int? basePort) =>
         ClusterFile.Create(members ?? 3, basePort ?? ClusterFile.DefaultBasePort);

@@ -125,7 +125,7 @@ internal sealed class InitializationRound(IReadOnlyList<LifecycleEffect.ProbePee
         // Until that user exists, a member without a token would let anyone in.
         return peerReport.AdminTokenFingerprint != ownReport.AdminTokenFingerprint
             ? $"Members {own.From} and {peer.From} have different admin tokens, or only one of them has a token. "
-                + "Restart the members with the same access:admin setting."
+                + "Restart the members with the same access:adminToken setting."
             : null;
     }
 }

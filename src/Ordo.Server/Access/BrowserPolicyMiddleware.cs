@@ -23,7 +23,7 @@ internal static class BrowserPolicyMiddleware
     {
         var policy = new BrowserPolicy(
             GetAllowedHosts(options),
-            BrowserPolicy.SplitListSetting(options.AllowedOrigins),
+            options.AllowedOrigins,
             $"the setting {SettingKeys.AllowedHosts}",
             $"the setting {SettingKeys.AllowedOrigins}"
         );
@@ -76,6 +76,6 @@ internal static class BrowserPolicyMiddleware
             .Members.Select(member => member.Address)
             .Append(options.ListenAddress)
             .Where(name => Uri.CheckHostName(name) == UriHostNameType.Dns);
-        return [.. ownNames, .. BrowserPolicy.SplitListSetting(options.AllowedHosts)];
+        return [.. ownNames, .. options.AllowedHosts];
     }
 }

@@ -40,8 +40,8 @@ public sealed record ClusterFileMember(int Id, string Address, int ApiPort, int 
     public string Data { get; init; } = Data;
 
     /// <summary>The port for ZooKeeper clients. The default, 0, means none.</summary>
-    [Setting(SettingKeys.ZooKeeperPort), Range(0, 65_535, ErrorMessage = "{1} to {2} (0 for none)")]
-    [JsonPropertyName(SettingKeys.ZooKeeperPort)]
+    [Setting(SettingKeys.MemberZooKeeperPort), Range(0, 65_535, ErrorMessage = "{1} to {2} (0 for none)")]
+    [JsonPropertyName(SettingKeys.MemberZooKeeperPort)]
     public int ZooKeeperPort { get; init; }
 
     /// <summary>The address for use in HOST:PORT. An IPv6 address is put in brackets.</summary>
@@ -53,7 +53,7 @@ public sealed record ClusterFileMember(int Id, string Address, int ApiPort, int 
         (string Key, int Number)[] ports =
         [
             ("apiPort", ApiPort),
-            (SettingKeys.ZooKeeperPort, ZooKeeperPort),
+            (SettingKeys.MemberZooKeeperPort, ZooKeeperPort),
             ("peerPort", PeerPort),
         ];
         return ports.Where(port => port.Number > 0);
@@ -130,7 +130,7 @@ internal sealed class ClusterFile(IEnumerable<ClusterFileMember> members)
 
     /// <summary>Writes the contents of the file.</summary>
     /// <param name="file">The destination, which stays open.</param>
-    /// <param name="etcdServers">The servers of the etcd log backend, or null for the Raft backend.</param>
+    /// <param name="etcdServers">The etcd servers, separated by commas, or null for the Raft backend.</param>
     /// <param name="etcdPrefix">The key prefix in that etcd, or null for the default.</param>
     public void WriteTo(Stream file, string? etcdServers = null, string? etcdPrefix = null)
     {
@@ -145,7 +145,9 @@ internal sealed class ClusterFile(IEnumerable<ClusterFileMember> members)
             content["backend"] = "etcd";
             content["etcd"] = new JsonObject
             {
-                ["servers"] = etcdServers,
+                ["servers"] = new JsonArray([
+                    .. SettingText.ParseList(etcdServers).Select(server => JsonValue.Create(server)),
+                ]),
                 ["prefix"] = etcdPrefix ?? new EtcdBackendOptions().KeyPrefix,
             };
         }

@@ -4,9 +4,8 @@ namespace Ordo.Server.Options;
 
 /// <summary>Binds a configuration to <see cref="OrdoMemberOptions"/>.</summary>
 /// <remarks>
-/// The .NET configuration binder is used only to convert individual values. It cannot bind the whole object, because it
-/// does not read durations as milliseconds. Its check for unknown keys also fails when a key differs from its
-/// property's name.
+/// The .NET configuration binder does not read durations such as <c>500ms</c>. Its check for unknown keys also fails
+/// when a key differs from its property's name.
 /// </remarks>
 internal sealed class MemberOptionsBinder(SettingScope scope, SettingErrorFormatter errors)
 {
@@ -27,7 +26,7 @@ internal sealed class MemberOptionsBinder(SettingScope scope, SettingErrorFormat
         var options = new OrdoMemberOptions();
         foreach (var setting in Settings.In(scope))
         {
-            if (configuration[setting.Key] is { } text && !setting.TryBind(configuration, options))
+            if (setting.ReadText(configuration) is { } text && !setting.TryBind(text, options))
             {
                 throw new ConfigurationException(
                     errors.Invalid(setting.Key, setting.Mask(text), setting.AllowedValues)
@@ -48,10 +47,10 @@ internal sealed class MemberOptionsBinder(SettingScope scope, SettingErrorFormat
             var isOptional = field.Key switch
             {
                 "id" or "address" => false,
-                SettingKeys.ZooKeeperPort => true,
+                SettingKeys.MemberZooKeeperPort => true,
                 _ => scope == SettingScope.Embedded,
             };
-            var isValid = text is null ? isOptional : field.TryBind(entry, member);
+            var isValid = text is null ? isOptional : field.TryBind(text, member);
             if (!isValid)
             {
                 throw new ConfigurationException(

@@ -68,7 +68,7 @@ internal sealed class MemberOptionsValidator(SettingScope scope, SettingErrorFor
             ? errors.Invalid(
                 SettingKeys.Members,
                 $"a list with {endpoint} twice",
-                "a different combination of " + "address and port for every endpoint"
+                "a different combination of address and port for every endpoint"
             )
             : null;
     }
@@ -104,7 +104,7 @@ internal sealed class MemberOptionsValidator(SettingScope scope, SettingErrorFor
 
     private string? CheckElectionTimes(OrdoMemberOptions options)
     {
-        var minimum = $"{SettingKeys.ElectionTimeoutMin}, {options.ElectionTimeoutMin.TotalMilliseconds}";
+        var minimum = $"{SettingKeys.ElectionTimeoutMin}, {SettingText.FormatDuration(options.ElectionTimeoutMin)}";
         if (options.ElectionTimeoutMax < options.ElectionTimeoutMin)
         {
             return Invalid(options, SettingKeys.ElectionTimeoutMax, $"at least {minimum}");
@@ -116,7 +116,7 @@ internal sealed class MemberOptionsValidator(SettingScope scope, SettingErrorFor
     }
 
     private string? CheckBackend(OrdoMemberOptions options) =>
-        (options.LogBackendName, options.EtcdOptions.ServerAddresses.Count) switch
+        (options.LogBackendName, options.EtcdOptions.Servers.Count) switch
         {
             ("etcd", 0) => errors.Invalid(
                 SettingKeys.EtcdServers,
@@ -140,7 +140,7 @@ internal sealed class MemberOptionsValidator(SettingScope scope, SettingErrorFor
         var etcd = options.EtcdOptions;
         var hasCredentials =
             etcd.UserAndPassword.Length > 0 || etcd.ServerCaFile.Length > 0 || etcd.ClientCertificateFile.Length > 0;
-        var urls = etcd.ServerAddresses.Select(EtcdBackendOptions.ParseServer).ToList();
+        var urls = etcd.Servers.Select(EtcdBackendOptions.ParseServer).ToList();
         var expectsTls = hasCredentials || urls.Exists(url => url is { Scheme: "https" });
         var usesRemoteCleartext = urls.Exists(url => url is { Scheme: "http", IsLoopback: false });
         var allowed =

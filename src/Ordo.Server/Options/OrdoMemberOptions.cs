@@ -1,5 +1,4 @@
 using System.ComponentModel.DataAnnotations;
-using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
 using Ordo.Server.Backends.Etcd;
 using Ordo.Server.Runtime;
@@ -29,6 +28,8 @@ public sealed record OrdoMemberOptions : MemberSettings
 {
     /// <summary>The name of the configuration section.</summary>
     public const string SectionName = "Ordo";
+
+    private static readonly IReadOnlyList<string> DefaultFourLetterCommands = ["ruok", "srvr", "isro", "envi"];
 
     /// <summary>
     /// The ID of the entry in <see cref="Members"/> that this process runs (<c>member</c>). It is optional for an
@@ -67,7 +68,7 @@ public sealed record OrdoMemberOptions : MemberSettings
     public int ApiPort { get; set; }
 
     /// <summary>
-    /// The port for ZooKeeper clients (<c>zookeeperPort</c>). The default, 0, means the port of this member's entry in
+    /// The port for ZooKeeper clients (<c>zookeeper:port</c>). The default, 0, means the port of this member's entry in
     /// <see cref="Members"/>, if it has one.
     /// </summary>
     /// <remarks>The port requires TLS if the member has a certificate.</remarks>
@@ -80,24 +81,13 @@ public sealed record OrdoMemberOptions : MemberSettings
     public string ListenAddress { get; set; } = "";
 
     /// <summary>The time limit for one call of <c>IOrdoClient</c>, including retries (<c>timeout</c>).</summary>
-    /// <remarks>
-    /// 10 ms to 10 minutes. The default is 10 seconds. The client library reads the same key, so the value is written
-    /// as a .NET time span, such as <c>00:00:10</c>.
-    /// </remarks>
-    [Setting("timeout", Scope = SettingScope.Embedded)]
-    [Range(
-        typeof(TimeSpan),
-        "00:00:00.010",
-        "00:10:00",
-        ParseLimitsInInvariantCulture = true,
-        ErrorMessage = "{1} to {2}"
-    )]
-    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "TimeSpan has a built-in type converter.")]
+    /// <remarks>10 ms to 10 minutes. The default is 10 seconds.</remarks>
+    [Setting("timeout", Scope = SettingScope.Embedded), Duration("10ms", "10m")]
     public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long a request to the API port waits for its result (<c>requests:deadlineMs</c>).</summary>
+    /// <summary>How long a request to the API port waits for its result (<c>requests:deadline</c>).</summary>
     /// <remarks>100 ms to 10 minutes. The default is 5 seconds.</remarks>
-    [Setting("requests:deadlineMs"), Milliseconds(100, 600_000)]
+    [Setting("requests:deadline"), Duration("100ms", "10m")]
     public TimeSpan RequestDeadline { get; set; } = TimeSpan.FromSeconds(5);
 
     /// <summary>The maximum size of a request body in bytes (<c>requests:maxBodyBytes</c>).</summary>
@@ -114,8 +104,8 @@ public sealed record OrdoMemberOptions : MemberSettings
     public int MaxConnections { get; set; } = 10_000;
 
     /// <summary>
-    /// The additional host names by which HTTP clients may reach the API port (<c>http:allowedHosts</c>), separated by
-    /// commas. <c>*.example.com</c> allows all subdomains, and <c>*</c> allows every name. The default is empty.
+    /// The additional host names by which HTTP clients may reach the API port (<c>http:allowedHosts</c>).
+    /// <c>*.example.com</c> allows all subdomains, and <c>*</c> allows every name. The default is empty.
     /// </summary>
     /// <remarks>
     /// IP addresses, <c>localhost</c>, the name of the machine and the addresses in <see cref="Members"/> are always
@@ -123,17 +113,17 @@ public sealed record OrdoMemberOptions : MemberSettings
     /// check does not apply to gRPC calls or to a port with TLS.
     /// </remarks>
     [Setting(SettingKeys.AllowedHosts), HostList]
-    public string AllowedHosts { get; set; } = "";
+    public IReadOnlyList<string> AllowedHosts { get; set; } = [];
 
     /// <summary>
-    /// The origins of web pages that may call the API port (<c>http:allowedOrigins</c>), separated by commas, such as
+    /// The origins of web pages that may call the API port (<c>http:allowedOrigins</c>), such as
     /// <c>https://app.example.com</c>. <c>*</c> allows every page. The default is empty.
     /// </summary>
     /// <remarks>
     /// These origins get CORS headers. Every other cross-origin request is rejected with status 403.
     /// </remarks>
     [Setting(SettingKeys.AllowedOrigins), OriginList]
-    public string AllowedOrigins { get; set; } = "";
+    public IReadOnlyList<string> AllowedOrigins { get; set; } = [];
 
     /// <summary>
     /// The maximum size of a ZooKeeper request in bytes (<c>zookeeper:maxPacketBytes</c>).
@@ -143,12 +133,12 @@ public sealed record OrdoMemberOptions : MemberSettings
     public int ZooKeeperMaxPacketBytes { get; set; } = 1_048_575;
 
     /// <summary>
-    /// The four-letter commands that anyone may send to the ZooKeeper port (<c>zookeeper:fourLetterCommands</c>),
-    /// separated by commas. <c>*</c> allows all of them. The default is <c>ruok,srvr,isro,envi</c>.
+    /// The four-letter commands that anyone may send to the ZooKeeper port (<c>zookeeper:fourLetterCommands</c>).
+    /// <c>*</c> allows all of them. The default is <c>ruok</c>, <c>srvr</c>, <c>isro</c> and <c>envi</c>.
     /// </summary>
     /// <remarks>If the cluster has no users, a client on a loopback address may send every command.</remarks>
     [Setting("zookeeper:fourLetterCommands"), FourLetterCommandList]
-    public string ZooKeeperFourLetterCommands { get; set; } = "ruok,srvr,isro,envi";
+    public IReadOnlyList<string> ZooKeeperFourLetterCommands { get; set; } = DefaultFourLetterCommands;
 
     /// <summary>
     /// The digest credentials with which a ZooKeeper client bypasses ACLs, as <c>name:password</c>. Empty for none.
@@ -172,7 +162,7 @@ public sealed record OrdoMemberOptions : MemberSettings
     internal bool AllowsInsecureInitialization { get; set; }
 
     /// <summary>The URL of an OpenTelemetry collector for metrics and traces. Empty for none.</summary>
-    [Setting("telemetry:otlp", Scope = SettingScope.Standalone), OptionalHttpUrl]
+    [Setting("telemetry:otlpEndpoint", Scope = SettingScope.Standalone), OptionalHttpUrl]
     internal string OtlpEndpoint { get; set; } = "";
 
     /// <summary>The log backend, in lowercase.</summary>
@@ -194,7 +184,7 @@ public sealed record OrdoMemberOptions : MemberSettings
     /// <summary>The lowest level that is logged.</summary>
     [Setting("log:level", Scope = SettingScope.Standalone)]
     [OneOf("Trace", "Debug", "Information", "Warning", "Error", "None")]
-    internal LogLevel LogLevel { get; set; } = LogLevel.Warning;
+    internal LogLevel LogLevel { get; set; } = LogLevel.Information;
 
     /// <summary>
     /// The text before a setting's key in messages: <c>--</c> for <c>ordo serve</c>, and <c>Ordo:</c> when embedded.

@@ -46,8 +46,8 @@ internal sealed class ServerConfiguration
     /// <summary>The members of the cluster.</summary>
     public ClusterFile ClusterFile { get; }
 
-    /// <summary>The value of <c>etcd:servers</c>, or null if it is not set.</summary>
-    public string? EtcdServersText => _boundOptions.EtcdOptions.Servers is { Length: > 0 } servers ? servers : null;
+    /// <summary>The value of <c>etcd:servers</c>.</summary>
+    public IReadOnlyList<string> EtcdServers => _boundOptions.EtcdOptions.Servers;
 
     /// <summary>The key prefix in etcd.</summary>
     public string EtcdPrefix => _boundOptions.EtcdOptions.KeyPrefix;

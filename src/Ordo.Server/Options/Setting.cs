@@ -1,6 +1,6 @@
+using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
 using System.Diagnostics.CodeAnalysis;
-using System.Globalization;
 using System.Reflection;
 using Microsoft.Extensions.Configuration;
 
@@ -14,7 +14,6 @@ internal sealed class Setting<TRoot>
     private readonly Func<TRoot, object> _getOwner;
     private readonly ValidationAttribute[] _rules;
     private readonly bool _isSecret;
-    private readonly bool _isMilliseconds;
 
     private Setting(PropertyInfo property, Func<TRoot, object> getOwner)
     {
@@ -23,7 +22,6 @@ internal sealed class Setting<TRoot>
         _getOwner = getOwner;
         _rules = [.. property.GetCustomAttributes<ValidationAttribute>()];
         _isSecret = declaration.IsSecret;
-        _isMilliseconds = _rules.Any(rule => rule is MillisecondsAttribute);
         Key = declaration.Key;
         Scope = declaration.Scope;
         AllowedValues =
@@ -35,6 +33,8 @@ internal sealed class Setting<TRoot>
     public string Key { get; }
 
     public SettingScope Scope { get; }
+
+    public bool IsList => _property.PropertyType == typeof(IReadOnlyList<string>);
 
     /// <summary>
     /// A description of the allowed values for error messages. Empty if the setting accepts any string.
@@ -58,21 +58,26 @@ internal sealed class Setting<TRoot>
 
     public bool IsValidIn(TRoot root) => Accepts(_property.GetValue(_getOwner(root)));
 
-    /// <summary>Converts the configured value, which must be present, and stores it in the property.</summary>
-    /// <returns>False if the value cannot be converted or is not allowed.</returns>
-    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "Settings have only built-in type converters.")]
-    public bool TryBind(IConfiguration configuration, TRoot root)
+    /// <summary>Returns the configured value as text, or null if the setting is not configured.</summary>
+    /// <remarks>
+    /// .NET merges the arrays of several sources by index. A single value therefore takes precedence over an array,
+    /// so that the environment or the command line can replace a whole list.
+    /// </remarks>
+    public string? ReadText(IConfiguration configuration)
     {
-        object? value;
-        try
+        var section = configuration.GetSection(Key);
+        return IsList && section.Value is null && section.Exists()
+            ? SettingText.FormatList(section.GetChildren().Select(entry => entry.Value))
+            : section.Value;
+    }
+
+    /// <summary>Converts a configured value and stores it in the property.</summary>
+    /// <returns>False if the value cannot be converted or is not allowed.</returns>
+    public bool TryBind(string text, TRoot root)
+    {
+        if (Parse(text) is not { } value)
         {
-            value = _isMilliseconds
-                ? TimeSpan.FromMilliseconds(configuration.GetValue<int>(Key))
-                : configuration.GetValue(_property.PropertyType, Key);
-        }
-        catch (InvalidOperationException)
-        {
-            return false; // The caller reports the error, because this exception does not list the allowed values.
+            return false;
         }
 
         _property.SetValue(_getOwner(root), value);
@@ -84,9 +89,34 @@ internal sealed class Setting<TRoot>
         _property.GetValue(_getOwner(root)) switch
         {
             bool flag => flag ? "true" : "false",
-            TimeSpan time when _isMilliseconds => time.TotalMilliseconds.ToString(CultureInfo.InvariantCulture),
+            TimeSpan duration => SettingText.FormatDuration(duration),
+            IEnumerable<string> entries => SettingText.FormatList(entries),
             var value => Mask($"{value}"),
         };
 
     public string Mask(string value) => _isSecret && value.Length > 0 ? "(set, and not shown)" : value;
+
+    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "Settings have only built-in type converters.")]
+    [UnconditionalSuppressMessage("Trimming", "IL2072", Justification = "Settings have only built-in type converters.")]
+    private object? Parse(string text)
+    {
+        if (IsList)
+        {
+            return SettingText.ParseList(text);
+        }
+
+        if (_property.PropertyType == typeof(TimeSpan))
+        {
+            return SettingText.ParseDuration(text);
+        }
+
+        try
+        {
+            return TypeDescriptor.GetConverter(_property.PropertyType).ConvertFromInvariantString(text);
+        }
+        catch (Exception failure) when (failure is ArgumentException or FormatException)
+        {
+            return null; // The caller reports the error, because this exception does not list the allowed values.
+        }
+    }
 }

@@ -8,9 +8,9 @@ internal static class SettingKeys
     public const string Data = "data";
     public const string Listen = "listen";
     public const string Backend = "backend";
-    public const string ElectionTimeoutMin = "election:timeoutMinMs";
-    public const string ElectionTimeoutMax = "election:timeoutMaxMs";
-    public const string Heartbeat = "election:heartbeatMs";
+    public const string ElectionTimeoutMin = "election:timeoutMin";
+    public const string ElectionTimeoutMax = "election:timeoutMax";
+    public const string Heartbeat = "election:heartbeatInterval";
     public const string EtcdServers = "etcd:servers";
     public const string EtcdPrefix = "etcd:prefix";
     public const string EtcdUser = "etcd:user";
@@ -20,7 +20,8 @@ internal static class SettingKeys
     public const string TlsCertificate = "tls:certificate";
     public const string TlsKey = "tls:key";
     public const string TlsCa = "tls:ca";
-    public const string AdminToken = "access:admin";
-    public const string ZooKeeperPort = "zookeeperPort";
+    public const string AdminToken = "access:adminToken";
+    public const string MemberZooKeeperPort = "zookeeperPort";
+    public const string ZooKeeperPort = "zookeeper:port";
     public const string ZooKeeperSuperUser = "zookeeper:super";
 }

@@ -29,13 +29,17 @@ internal static class Settings
 
     public static Setting<OrdoMemberOptions> Get(string key) => All.Single(setting => setting.Key == key);
 
-    /// <summary>Returns whether a key names a setting, the member list, or a field of an entry in that list.</summary>
+    /// <summary>Returns whether a key names a setting, a list entry, the member list or one of its fields.</summary>
     public static bool IsKnownKey(string key, SettingScope scope)
     {
         var keys = In(scope).Select(setting => setting.Key).Append(SettingKeys.Members);
         if (key.Split(':') is [_, _, var index, _])
         {
             keys = MemberFields.Select(field => $"{SettingKeys.Members}:{index}:{field.Key}");
+        }
+        else if (key.Split(':') is [_, _, var position] && position.All(char.IsAsciiDigit))
+        {
+            keys = In(scope).Where(setting => setting.IsList).Select(setting => $"{setting.Key}:{position}");
         }
 
         return keys.Contains(key, StringComparer.OrdinalIgnoreCase);

@@ -5,13 +5,15 @@ using Ordo.Shared;
 
 namespace Ordo.Server.Options;
 
-/// <summary>Limits a <see cref="TimeSpan"/> that is configured as a whole number of milliseconds.</summary>
+/// <summary>Limits a <see cref="TimeSpan"/>. The limits are written like settings, such as <c>30s</c>.</summary>
 [AttributeUsage(AttributeTargets.Property)]
-internal sealed class MillisecondsAttribute(int minimum, int maximum)
-    : ValidationAttribute($"{minimum} to {maximum} milliseconds")
+internal sealed class DurationAttribute(string minimum, string maximum)
+    : ValidationAttribute($"{minimum} to {maximum} (a whole number with a unit)")
 {
     public override bool IsValid(object? value) =>
-        value is TimeSpan time && time.TotalMilliseconds >= minimum && time.TotalMilliseconds <= maximum;
+        value is TimeSpan duration
+        && duration >= SettingText.ParseDuration(minimum)
+        && duration <= SettingText.ParseDuration(maximum);
 }
 
 [AttributeUsage(AttributeTargets.Property)]
@@ -31,20 +33,26 @@ internal abstract class TextRuleAttribute(string allowedValues, Predicate<string
 internal sealed class OneOfAttribute(params string[] choices)
     : TextRuleAttribute(string.Join(", ", choices), text => choices.Contains(text, StringComparer.OrdinalIgnoreCase));
 
+/// <summary>The base class of attributes that check each entry of a list.</summary>
+[AttributeUsage(AttributeTargets.Property)]
+internal abstract class ListRuleAttribute(string allowedEntries, Func<string, bool> isValid)
+    : ValidationAttribute($"a list of {allowedEntries}")
+{
+    public override bool IsValid(object? value) => value is IEnumerable<string> entries && entries.All(isValid);
+}
+
 internal sealed class HostListAttribute()
-    : TextRuleAttribute("host names without a port, *.domain or *, separated by commas", text =>
-        BrowserPolicy.SplitListSetting(text).All(BrowserPolicy.IsValidHostEntry)
-    );
+    : ListRuleAttribute("host names without a port, *.domain or *", BrowserPolicy.IsValidHostEntry);
 
 internal sealed class OriginListAttribute()
-    : TextRuleAttribute(
-        "origins such as https://app.example.com (no path, no default port) or *, separated by commas",
-        text => BrowserPolicy.SplitListSetting(text).All(BrowserPolicy.IsValidOriginEntry)
+    : ListRuleAttribute(
+        "origins such as https://app.example.com (no path, no default port) or *",
+        BrowserPolicy.IsValidOriginEntry
     );
 
 internal sealed class FourLetterCommandListAttribute()
-    : TextRuleAttribute($"{string.Join(", ", FourLetterCommands.Names)} or *, separated by commas", text =>
-        BrowserPolicy.SplitListSetting(text).All(name => name == "*" || FourLetterCommands.Names.Contains(name))
+    : ListRuleAttribute($"{string.Join(", ", FourLetterCommands.Names)} or *", name =>
+        name == "*" || FourLetterCommands.Names.Contains(name)
     );
 
 internal sealed class OptionalTokenAttribute()
@@ -58,10 +66,7 @@ internal sealed class OptionalHttpUrlAttribute()
 internal sealed class OptionalUserAndPasswordAttribute()
     : TextRuleAttribute("name:password", text => text.Length == 0 || text.IndexOf(':', StringComparison.Ordinal) > 0);
 
-internal sealed class EtcdServerListAttribute()
-    : TextRuleAttribute("host:port, separated by commas", text =>
-        EtcdBackendOptions.SplitServers(text).All(EtcdBackendOptions.IsValidServer)
-    );
+internal sealed class EtcdServerListAttribute() : ListRuleAttribute("host:port", EtcdBackendOptions.IsValidServer);
 
 /// <summary>
 /// Rejects an etcd prefix that contains a reserved segment such as <c>/log/</c>. For example, a cluster with the prefix

@@ -3,7 +3,6 @@ using System.Net;
 using System.Runtime.InteropServices;
 using System.Text;
 using Ordo.Server.Runtime;
-using Ordo.Shared;
 
 namespace Ordo.Server.ZooKeeper;
 
@@ -16,9 +15,7 @@ internal sealed class FourLetterCommands(ZooKeeperServices services)
     /// <summary>Concurrent commands share one request to the event loop.</summary>
     private readonly SharedRead<ServerReport.Status?> _status = new(() => ServerReport.ReadStatusAsync(services));
 
-    private readonly string[] _allowedNames = BrowserPolicy.SplitListSetting(
-        services.Options.ZooKeeperFourLetterCommands
-    );
+    private readonly IReadOnlyList<string> _allowedNames = services.Options.ZooKeeperFourLetterCommands;
 
     public static IReadOnlyList<string> Names { get; } =
     [

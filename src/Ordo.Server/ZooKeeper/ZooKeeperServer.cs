@@ -214,7 +214,7 @@ internal sealed partial class ZooKeeperServer : IDisposable
 
     [LoggerMessage(
         EventId = 70,
-        Level = LogLevel.Information,
+        Level = LogLevel.Debug,
         Message = "Disconnected the ZooKeeper client {Client}. {Reason}"
     )]
     private partial void LogDisconnected(IPEndPoint client, string reason);

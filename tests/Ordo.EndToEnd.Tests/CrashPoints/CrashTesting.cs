@@ -15,11 +15,11 @@ internal static class CrashTesting
         var executablePath = await NativeBuild.GetExecutablePathAsync();
         return await OrdoServeCluster.StartAsync(
             members,
-            new Dictionary<string, int> { ["segmentBytes"] = 9 << 20, ["snapshotEveryBytes"] = 4 << 20 },
+            new Dictionary<string, int> { ["segmentBytes"] = 9 << 20, ["snapshotIntervalBytes"] = 4 << 20 },
             cluster =>
             {
                 cluster.ExecutablePath = executablePath;
-                cluster.SetConfigSection("access", new() { ["admin"] = Workload.FirstAdminToken });
+                cluster.SetConfigSection("access", new() { ["adminToken"] = Workload.FirstAdminToken });
                 etcd?.ConfigureAsOrdoBackend(cluster);
             },
             membersToStart

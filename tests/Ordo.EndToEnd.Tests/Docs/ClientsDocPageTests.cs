@@ -141,7 +141,7 @@ public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClass
         // Use a short server deadline, so that the member rejects the request before the programs time out. Their
         // timeout also includes their startup time.
         await using var cluster = await OrdoServeCluster.StartAsync(3, prepare: cluster =>
-            cluster.SetConfigSection("requests", new JsonObject { ["deadlineMs"] = 1000 })
+            cluster.SetConfigSection("requests", new JsonObject { ["deadline"] = "1s" })
         );
         var leader = await cluster.WaitForLeaderIdAsync();
         var survivor = leader % 3 + 1;

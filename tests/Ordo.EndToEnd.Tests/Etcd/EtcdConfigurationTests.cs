@@ -12,7 +12,7 @@ public sealed class EtcdConfigurationTests
         using var folder = new TemporaryFolder();
         (
             await TestChildProcess.RunOrdoAsync(folder.Path, "up", "--backend", "etcd", "--etcd", "localhost")
-        ).AssertFailedWithOneErrorLine(2, "--etcd is 'localhost'; allowed: host:port");
+        ).AssertFailedWithOneErrorLine(2, "--etcd is 'localhost'; allowed: a list of host:port");
         Assert.Empty(Directory.GetFileSystemEntries(folder.Path));
         await using var cluster = await OrdoServeCluster.StartAsync(1, membersToStart: 0);
         foreach (var prefix in new[] { "team", "team/log/" })

@@ -13,7 +13,7 @@ public sealed class EtcdReplicationTests
 
     private static readonly Dictionary<string, int> SmallLogSettings = new()
     {
-        ["snapshotEveryBytes"] = 64 * 1024,
+        ["snapshotIntervalBytes"] = 64 * 1024,
         ["segmentBytes"] = 9 * 1024 * 1024,
     };
 

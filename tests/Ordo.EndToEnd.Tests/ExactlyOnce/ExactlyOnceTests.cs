@@ -18,7 +18,7 @@ public sealed class ExactlyOnceTests
     /// <summary>Small segments and frequent snapshots, so that the log is compacted early.</summary>
     private static readonly Dictionary<string, int> SmallLogSettings = new()
     {
-        ["snapshotEveryBytes"] = 1024 * 1024,
+        ["snapshotIntervalBytes"] = 1024 * 1024,
         ["segmentBytes"] = 9 * 1024 * 1024,
     };
 

@@ -78,7 +78,7 @@ public sealed class ConsoleClusterTests(ChromiumFixture chromium) : IClassFixtur
     {
         const string Token = "a-token-of-more-than-20";
         await using var cluster = await OrdoServeCluster.StartAsync(2, prepare: cluster =>
-            cluster.SetConfigSection("access", new() { ["admin"] = Token })
+            cluster.SetConfigSection("access", new() { ["adminToken"] = Token })
         );
         await cluster.KillMemberAsync(2);
         await using var console = await ConsolePage.OpenAsync(

@@ -61,8 +61,8 @@ public sealed class TreeRecoveryTests
         await RunOrdoAsync("restore", "ordo.backup", "--data", "new", "--base-port", $"{basePort}");
         var environment = new Dictionary<string, string>
         {
-            ["ORDO_ELECTION__TIMEOUTMINMS"] = $"{OrdoServeCluster.LongElectionTimeoutMinMs}",
-            ["ORDO_ELECTION__TIMEOUTMAXMS"] = $"{OrdoServeCluster.LongElectionTimeoutMaxMs}",
+            ["ORDO_ELECTION__TIMEOUTMIN"] = OrdoServeCluster.LongElectionTimeoutMin,
+            ["ORDO_ELECTION__TIMEOUTMAX"] = OrdoServeCluster.LongElectionTimeoutMax,
         };
         await using var up = TestChildProcess.Start(
             folder,

@@ -116,7 +116,12 @@ public sealed class BrowserGuardTests(BrowserGuardTests.AllowlistedMemberFixture
     {
         await using var cluster = new TestCluster(1)
         {
-            ConfigureOptions = options => options with { AllowedOrigins = AllowedOrigin, FirstAdminToken = AdminToken },
+            ConfigureOptions = options =>
+                options with
+                {
+                    AllowedOrigins = [AllowedOrigin],
+                    FirstAdminToken = AdminToken,
+                },
         };
         await cluster.StartMemberAsync(1);
         var api = cluster.CreateApiClient(1);
@@ -170,8 +175,8 @@ public sealed class BrowserGuardTests(BrowserGuardTests.AllowlistedMemberFixture
             ConfigureOptions = options =>
                 options with
                 {
-                    AllowedHosts = "ordo.example, *.internal.example",
-                    AllowedOrigins = AllowedOrigin,
+                    AllowedHosts = ["ordo.example", "*.internal.example"],
+                    AllowedOrigins = [AllowedOrigin],
                 },
         };
 

@@ -130,7 +130,7 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     {
         var clock = new TestClock();
         var host = await _embeddedHostHarness.StartHostAsync(
-            new(CreateClusterSettings(3)) { ["Ordo:member"] = "1", ["Ordo:timeout"] = "00:00:03" },
+            new(CreateClusterSettings(3)) { ["Ordo:member"] = "1", ["Ordo:timeout"] = "3s" },
             options => options.Clock = clock
         );
         var client = EmbeddedHostHarness.GetOrdoClient(host);
@@ -345,7 +345,10 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         // The member listens so long that its old cluster contacts it first.
         var ownEntry = settings.Where(setting => setting.Key.Contains("members:0", StringComparison.Ordinal));
         var failure = await Assert.ThrowsAsync<ServerStartException>(() =>
-            _embeddedHostHarness.StartHostAsync(new(ownEntry) { ["Ordo:cluster:discoveryMs"] = "60000" }, hostNumber: 3)
+            _embeddedHostHarness.StartHostAsync(
+                new(ownEntry) { ["Ordo:cluster:discoveryPeriod"] = "1m" },
+                hostNumber: 3
+            )
         );
 
         Assert.Contains("existing cluster", failure.Message, StringComparison.Ordinal);
@@ -428,10 +431,10 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     {
         var settings = new Dictionary<string, string?>
         {
-            ["Ordo:election:timeoutMinMs"] = "1000",
-            ["Ordo:election:timeoutMaxMs"] = "1500",
-            ["Ordo:election:heartbeatMs"] = "10",
-            ["Ordo:cluster:discoveryMs"] = "0",
+            ["Ordo:election:timeoutMin"] = "1s",
+            ["Ordo:election:timeoutMax"] = "1500ms",
+            ["Ordo:election:heartbeatInterval"] = "10ms",
+            ["Ordo:cluster:discoveryPeriod"] = "0s",
         };
         for (var index = 0; index < memberCount; index++)
         {

@@ -42,12 +42,12 @@ public sealed class EmbeddedOptionsLoaderTests
             ("apiPort", "8080"),
             ("listen", "*"),
             ("timeout", "00:00:03"),
-            ("election:timeoutMinMs", "100"),
-            ("election:timeoutMaxMs", "200"),
-            ("election:heartbeatMs", "20"),
-            ("storage:snapshotEveryBytes", "70000"),
+            ("election:timeoutMin", "100ms"),
+            ("election:timeoutMax", "200ms"),
+            ("election:heartbeatInterval", "20ms"),
+            ("storage:snapshotIntervalBytes", "70000"),
             ("storage:segmentBytes", "9437184"),
-            ("requests:deadlineMs", "1000"),
+            ("requests:deadline", "1s"),
             ("requests:maxBodyBytes", "2048"),
             ("requests:maxPending", "7"),
             ("requests:maxConnections", "11")
@@ -67,7 +67,7 @@ public sealed class EmbeddedOptionsLoaderTests
                 ElectionTimeoutMin = TimeSpan.FromMilliseconds(100),
                 ElectionTimeoutMax = TimeSpan.FromMilliseconds(200),
                 HeartbeatInterval = TimeSpan.FromMilliseconds(20),
-                SnapshotEveryBytes = 70_000,
+                SnapshotIntervalBytes = 70_000,
                 SegmentBytes = 9 * 1024 * 1024,
                 RequestDeadline = TimeSpan.FromSeconds(1),
                 MaxBodyBytes = 2048,
@@ -120,13 +120,13 @@ public sealed class EmbeddedOptionsLoaderTests
     }
 
     [Theory]
-    [InlineData("election:heartbeatMs", "x", "Ordo:election:heartbeatMs is 'x'; allowed: 1 to 30000 milliseconds.")]
+    [InlineData("election:heartbeatInterval", "x", "Ordo:election:heartbeatInterval is 'x'; allowed: 1ms to 30s")]
     [InlineData(
-        "election:heartbeatMs",
-        "200",
-        "Ordo:election:heartbeatMs is '200'; allowed: at most half of election:timeoutMinMs, 300."
+        "election:heartbeatInterval",
+        "200ms",
+        "Ordo:election:heartbeatInterval is '200ms'; allowed: at most half of election:timeoutMin, 300ms."
     )]
-    [InlineData("timeout", "10", "Ordo:timeout is '10'; allowed: 00:00:00.0100000 to 00:10:00.")]
+    [InlineData("timeout", "10", "Ordo:timeout is '10'; allowed: 10ms to 10m (a whole number with a unit).")]
     [InlineData("apiPort", "70000", "Ordo:apiPort is '70000'; allowed: 0 to 65535 (0 for none).")]
     [InlineData(
         "storage:segmentBytes",
@@ -151,7 +151,7 @@ public sealed class EmbeddedOptionsLoaderTests
             GetValidationError(new OrdoMemberOptions { MaxPendingRequests = 0 })
         );
         Assert.Equal(
-            "Ordo:timeout is '00:00:00'; allowed: 00:00:00.0100000 to 00:10:00.",
+            "Ordo:timeout is '0s'; allowed: 10ms to 10m (a whole number with a unit).",
             GetValidationError(new OrdoMemberOptions { Timeout = TimeSpan.Zero })
         );
         Assert.Equal(

@@ -85,11 +85,7 @@ public sealed class FullEtcdTests
                 Clock = _clock,
                 DiscoveryPeriod = TimeSpan.Zero,
                 LogBackendName = "etcd",
-                EtcdOptions = new EtcdBackendOptions
-                {
-                    Servers = etcd.CommaSeparatedClientEndpoints,
-                    MaxDatabaseBytes = MaxBytes,
-                },
+                EtcdOptions = new EtcdBackendOptions { Servers = etcd.ClientEndpoints, MaxDatabaseBytes = MaxBytes },
             },
             NullLoggerFactory.Instance
         );

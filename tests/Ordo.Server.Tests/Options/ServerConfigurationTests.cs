@@ -51,7 +51,7 @@ public sealed class ServerConfigurationTests : IDisposable
             CreateConfigFileJson(""),
             ("member", "1"),
             ("cluster:members:0:zookeeperPort", "7411"),
-            ("zookeeperPort", setting)
+            ("zookeeper:port", setting)
         );
         Assert.Equal([expected, 0], configuration.ToOptions().Members.Select(member => member.ZooKeeperPort));
     }
@@ -63,9 +63,9 @@ public sealed class ServerConfigurationTests : IDisposable
                 CreateConfigFileJson(
                     """
                     "member":1, "data":"elsewhere", "insecure":true, "listen":"*",
-                    "election":{"timeoutMinMs":1000,"timeoutMaxMs":2000,"heartbeatMs":100},
-                    "storage":{"snapshotEveryBytes":1000000,"segmentBytes":33554432},
-                    "requests":{"deadlineMs":1500,"maxBodyBytes":2048,"maxPending":20,"maxConnections":50},
+                    "election":{"timeoutMin":"1s","timeoutMax":"2s","heartbeatInterval":"100ms"},
+                    "storage":{"snapshotIntervalBytes":1000000,"segmentBytes":33554432},
+                    "requests":{"deadline":"1500ms","maxBodyBytes":2048,"maxPending":20,"maxConnections":50},
                     "tls":{"certificate":"own.pem","key":"/keys/own.key"},
                     "log":{"level":"debug"},
                     """
@@ -82,7 +82,7 @@ public sealed class ServerConfigurationTests : IDisposable
             ElectionTimeoutMin = TimeSpan.FromSeconds(1),
             ElectionTimeoutMax = TimeSpan.FromSeconds(2),
             HeartbeatInterval = TimeSpan.FromMilliseconds(100),
-            SnapshotEveryBytes = 1_000_000,
+            SnapshotIntervalBytes = 1_000_000,
             SegmentBytes = 33_554_432,
             RequestDeadline = TimeSpan.FromMilliseconds(1500),
             MaxBodyBytes = 2048,
@@ -98,18 +98,21 @@ public sealed class ServerConfigurationTests : IDisposable
     public void Command_line_overrides_the_file_and_each_value_reports_its_source()
     {
         var configuration = WriteAndReadConfiguration(
-            CreateConfigFileJson(""" "election":{"timeoutMinMs":400,"heartbeatMs":60},"""),
+            CreateConfigFileJson(""" "election":{"timeoutMin":"400ms","heartbeatInterval":"60ms"},"""),
             ("member", "2"),
-            ("election:timeoutMinMs", "500")
+            ("election:timeoutMin", "500ms")
         );
         Assert.Equal(TimeSpan.FromMilliseconds(500), configuration.ToOptions().ElectionTimeoutMin);
         var values = configuration.GetEffectiveSettings().ToDictionary(value => value.Key);
         Assert.Equal(
-            new EffectiveSetting("election:timeoutMinMs", "500", "command line"),
-            values["election:timeoutMinMs"]
+            new EffectiveSetting("election:timeoutMin", "500ms", "command line"),
+            values["election:timeoutMin"]
         );
-        Assert.Equal(new EffectiveSetting("election:heartbeatMs", "60", "file"), values["election:heartbeatMs"]);
-        Assert.Equal(new EffectiveSetting("election:timeoutMaxMs", "600", "default"), values["election:timeoutMaxMs"]);
+        Assert.Equal(
+            new EffectiveSetting("election:heartbeatInterval", "60ms", "file"),
+            values["election:heartbeatInterval"]
+        );
+        Assert.Equal(new EffectiveSetting("election:timeoutMax", "600ms", "default"), values["election:timeoutMax"]);
         Assert.Equal(new EffectiveSetting("listen", "127.0.0.1", "list of members"), values["listen"]);
         Assert.Equal(new EffectiveSetting("tls:certificate", "", "default"), values["tls:certificate"]);
         Assert.Equal(new EffectiveSetting("data", _temporaryFolder["member-2"], "list of members"), values["data"]);
@@ -124,24 +127,24 @@ public sealed class ServerConfigurationTests : IDisposable
     [InlineData("member", "x", "member is 'x' (command line); allowed: 0 to 255 (the ID of one of the members).")]
     [InlineData("insecure", "yes", "insecure is 'yes' (command line); allowed: true, false.")]
     [InlineData(
-        "election:timeoutMinMs",
-        "5",
-        "election:timeoutMinMs is '5' (command line); allowed: 20 to 60000 milliseconds."
+        "election:timeoutMin",
+        "500",
+        "election:timeoutMin is '500' (command line); allowed: 20ms to 1m (a whole number with a unit)."
     )]
     [InlineData(
-        "election:timeoutMinMs",
+        "election:timeoutMin",
         "0.5s",
-        "election:timeoutMinMs is '0.5s' (command line); allowed: 20 to 60000 milliseconds."
+        "election:timeoutMin is '0.5s' (command line); allowed: 20ms to 1m (a whole number with a unit)."
     )]
     [InlineData(
-        "election:timeoutMaxMs",
-        "250",
-        "election:timeoutMaxMs is '250' (command line); allowed: at least election:timeoutMinMs, 300."
+        "election:timeoutMax",
+        "250ms",
+        "election:timeoutMax is '250ms' (command line); allowed: at least election:timeoutMin, 300ms."
     )]
     [InlineData(
-        "election:heartbeatMs",
-        "151",
-        "election:heartbeatMs is '151' (command line); allowed: at most half of election:timeoutMinMs, 300."
+        "election:heartbeatInterval",
+        "151ms",
+        "election:heartbeatInterval is '151ms' (command line); allowed: at most half of election:timeoutMin, 300ms."
     )]
     [InlineData(
         "storage:segmentBytes",
@@ -186,7 +189,7 @@ public sealed class ServerConfigurationTests : IDisposable
             + "address and port for every endpoint."
     )]
     [InlineData(
-        "zookeeperPort",
+        "zookeeper:port",
         "7412",
         "cluster:members is 'a list with 127.0.0.1:7412 twice' (file); allowed: a different combination of "
             + "address and port for every endpoint."
@@ -199,8 +202,8 @@ public sealed class ServerConfigurationTests : IDisposable
     [InlineData(
         "zookeeper:fourLetterCommands",
         "ruok,mnrt",
-        "zookeeper:fourLetterCommands is 'ruok,mnrt' (command line); allowed: conf, cons, crst, dirs, dump, envi, "
-            + "isro, mntr, ruok, srst, srvr, stat, wchc, wchp, wchs or *, separated by commas."
+        "zookeeper:fourLetterCommands is 'ruok,mnrt' (command line); allowed: a list of conf, cons, crst, dirs, "
+            + "dump, envi, isro, mntr, ruok, srst, srvr, stat, wchc, wchp, wchs or *."
     )]
     public void Invalid_value_error_names_the_key_source_and_allowed_values(string key, string value, string message)
     {
@@ -216,9 +219,11 @@ public sealed class ServerConfigurationTests : IDisposable
     }
 
     [Theory]
-    [InlineData("electoin:timeoutMinMs")]
+    [InlineData("electoin:timeoutMin")]
     [InlineData("cluster:members:0:port")]
     [InlineData("cluster:size")]
+    [InlineData("etcd:prefix:0")]
+    [InlineData("etcd:servers:first")]
     public void Rejects_an_unknown_key(string key)
     {
         var failure = Assert.Throws<ConfigurationException>(() =>
@@ -387,7 +392,7 @@ public sealed class ServerConfigurationTests : IDisposable
     }
 
     [Theory]
-    [InlineData("access:admin")]
+    [InlineData("access:adminToken")]
     [InlineData("access:admn")]
     [InlineData("etcd:user")]
     public void Errors_do_not_show_secrets(string key)
@@ -401,7 +406,7 @@ public sealed class ServerConfigurationTests : IDisposable
     }
 
     [Theory]
-    [InlineData("access:admin")]
+    [InlineData("access:adminToken")]
     [InlineData("etcd:user")]
     public void Effective_settings_do_not_show_secrets(string key)
     {
@@ -420,12 +425,14 @@ public sealed class ServerConfigurationTests : IDisposable
     [Theory]
     [InlineData("")]
     [InlineData("-1")]
+    [InlineData("-1s")]
+    [InlineData("9223372036854775807d")]
     [InlineData("9223372036854775807")]
     public void Every_numeric_setting_rejects_an_extreme_value(string value)
     {
         var numericSettings = Settings
             .In(SettingScope.Standalone)
-            .Where(setting => long.TryParse(setting.Format(new OrdoMemberOptions()), out _))
+            .Where(setting => setting.Format(new OrdoMemberOptions()) is [>= '0' and <= '9', ..])
             .ToList();
 
         Assert.NotEmpty(numericSettings);
@@ -453,7 +460,29 @@ public sealed class ServerConfigurationTests : IDisposable
         );
 
         Assert.Equal("etcd", configuration.ToOptions().LogBackendName);
-        Assert.Equal(["a:1", "b:2"], configuration.ToOptions().EtcdOptions.ServerAddresses);
+        Assert.Equal(["a:1", "b:2"], configuration.ToOptions().EtcdOptions.Servers);
+    }
+
+    [Theory]
+    [InlineData(null, new[] { "a", "b", "c" })]
+    [InlineData("x, y", new[] { "x", "y" })]
+    [InlineData("", new string[0])]
+    public void Command_line_replaces_a_whole_array_of_the_file(string? value, string[] expected)
+    {
+        var configuration = WriteAndReadConfiguration(
+            CreateConfigFileJson(""" "member":1,"http":{"allowedHosts":["a","b","c"]},"""),
+            value is null ? [] : [("http:allowedHosts", value)]
+        );
+
+        Assert.Equal(expected, configuration.ToOptions().AllowedHosts);
+    }
+
+    [Fact]
+    public void Empty_array_replaces_the_default_list()
+    {
+        var json = CreateConfigFileJson(""" "member":1,"zookeeper":{"fourLetterCommands":[]},""");
+
+        Assert.Empty(WriteAndReadConfiguration(json).ToOptions().ZooKeeperFourLetterCommands);
     }
 
     private static string CreateConfigFileJson(string extraProperties) => "{" + extraProperties + MembersJson + "}";

@@ -159,8 +159,8 @@ internal sealed class HostileCluster(HostileOptions options) : IAsyncDisposable
         var ca = Path.Combine(certificates, "ca.pem");
         _members.ExecutablePath = options.Executable;
         _members.EnableZooKeeperPorts();
-        _members.SetConfigSection("election", new() { ["timeoutMinMs"] = 300, ["timeoutMaxMs"] = 600 });
-        _members.SetConfigSection("access", new() { ["admin"] = _adminToken });
+        _members.SetConfigSection("election", new() { ["timeoutMin"] = "300ms", ["timeoutMax"] = "600ms" });
+        _members.SetConfigSection("access", new() { ["adminToken"] = _adminToken });
         _members.SetConfigSection(
             "tls",
             new()

@@ -131,19 +131,19 @@ internal sealed class Cluster
         {
             ["member"] = member.Id,
             // Without a listening period, the first request to initialize can succeed before its deadline.
-            ["cluster"] = new { Members = members, DiscoveryMs = 0 },
-            ["zookeeperPort"] = Host.ZooKeeperPort,
+            ["cluster"] = new { Members = members, DiscoveryPeriod = "0s" },
+            ["zookeeper"] = new { Port = Host.ZooKeeperPort },
             ["tls"] = new
             {
                 Certificate = host.GetPath("host.pem"),
                 Key = host.GetPath("host.pem"),
                 Ca = host.GetPath("ca.pem"),
             },
-            ["access"] = new { Admin = Admin.Token },
+            ["access"] = new { AdminToken = Admin.Token },
             // The lowest allowed values make snapshots, snapshot transfers and new log segments frequent.
-            ["storage"] = new { SnapshotEveryBytes = 65_536, SegmentBytes = 9_437_184 },
+            ["storage"] = new { SnapshotIntervalBytes = 65_536, SegmentBytes = 9_437_184 },
             // Members give up before the clients do, so that the checkers see how members classify their failures.
-            ["requests"] = new { DeadlineMs = (int)IApi.Timeout.TotalMilliseconds / 2 },
+            ["requests"] = new { Deadline = $"{(int)IApi.Timeout.TotalMilliseconds / 2}ms" },
         };
         if (Backend == Backend.Etcd)
         {

@@ -42,8 +42,10 @@ public sealed class EtcdTestCluster : IAsyncDisposable
 
     public IReadOnlyList<int> ProcessIds => [.. _serverProcesses.Values.Select(process => process.ProcessId)];
 
-    public string CommaSeparatedClientEndpoints =>
-        string.Join(',', _servers.Select(server => _usesTls ? server.ClientUrl : server.ClientAddress));
+    public IReadOnlyList<string> ClientEndpoints =>
+        [.. _servers.Select(server => _usesTls ? server.ClientUrl : server.ClientAddress)];
+
+    public string CommaSeparatedClientEndpoints => string.Join(',', ClientEndpoints);
 
     /// <summary>The certificate that the servers present and also require from clients.</summary>
     public string CertificatePath => Path.Combine(_folder.Path, "certificate.pem");
@@ -113,7 +115,7 @@ public sealed class EtcdTestCluster : IAsyncDisposable
         file["etcd"] = new JsonObject(
             settings
                 .Select(setting => KeyValuePair.Create(setting.Key, (JsonNode?)setting.Value))
-                .Append(new("servers", CommaSeparatedClientEndpoints))
+                .Append(new("servers", new JsonArray([.. ClientEndpoints.Select(server => JsonValue.Create(server))])))
         );
         File.WriteAllText(path, file.ToJsonString());
     }

@@ -8,8 +8,8 @@ namespace Ordo.TestKit;
 /// </summary>
 public sealed class OrdoServeCluster : IAsyncDisposable
 {
-    public const int LongElectionTimeoutMinMs = 4000;
-    public const int LongElectionTimeoutMaxMs = 6000;
+    public const string LongElectionTimeoutMin = "4s";
+    public const string LongElectionTimeoutMax = "6s";
 
     private readonly TemporaryFolder _folder = new();
     private readonly Dictionary<int, TestChildProcess> _processesByMemberId = [];
@@ -33,11 +33,11 @@ public sealed class OrdoServeCluster : IAsyncDisposable
         });
         var file = new Dictionary<string, object>
         {
-            ["cluster"] = new { members = entries, discoveryMs = 0 },
+            ["cluster"] = new { members = entries, discoveryPeriod = "0s" },
 
             // A member fails its requests when a flush takes twice the election timeout. The members of all running
             // clusters share one disk, so a flush also waits for the flushes of the others.
-            ["election"] = new { timeoutMaxMs = 1000 },
+            ["election"] = new { timeoutMax = "1s" },
         };
         if (storage is not null)
         {
@@ -127,7 +127,7 @@ public sealed class OrdoServeCluster : IAsyncDisposable
     public void UseLongElectionTimeouts() =>
         SetConfigSection(
             "election",
-            new() { ["timeoutMinMs"] = LongElectionTimeoutMinMs, ["timeoutMaxMs"] = LongElectionTimeoutMaxMs }
+            new() { ["timeoutMin"] = LongElectionTimeoutMin, ["timeoutMax"] = LongElectionTimeoutMax }
         );
 
     /// <summary>Gives every member a ZooKeeper port from its next start.</summary>
@@ -199,7 +199,7 @@ public sealed class OrdoServeCluster : IAsyncDisposable
     /// </summary>
     public async Task InitializeAsync()
     {
-        var token = (string?)JsonNode.Parse(File.ReadAllText(ConfigPath))!["access"]?["admin"];
+        var token = (string?)JsonNode.Parse(File.ReadAllText(ConfigPath))!["access"]?["adminToken"];
         (string, string)[] headers = token is null ? [] : [("Authorization", $"Bearer {token}")];
         MemberHttpResponse? response = null;
         await Eventually.TrueAsync(

@@ -6,9 +6,9 @@ namespace Ordo.Server.Backends.Etcd;
 /// <summary>The settings of the etcd log backend.</summary>
 internal sealed record EtcdBackendOptions
 {
-    /// <summary>The etcd servers, separated by commas: <c>host:port</c>, or <c>https://host:port</c> for TLS.</summary>
+    /// <summary>The etcd servers, each as <c>host:port</c>, or <c>https://host:port</c> for TLS.</summary>
     [Setting(SettingKeys.EtcdServers), EtcdServerList]
-    public string Servers { get; init; } = "";
+    public IReadOnlyList<string> Servers { get; init; } = [];
 
     /// <summary>The prefix of all keys of this cluster. Clusters that share an etcd need different prefixes.</summary>
     [Setting(SettingKeys.EtcdPrefix), EtcdKeyPrefix]
@@ -33,12 +33,6 @@ internal sealed record EtcdBackendOptions
     /// <summary>A PEM file with the private key of the client certificate.</summary>
     [Setting("etcd:key")]
     public string ClientKeyFile { get; init; } = "";
-
-    /// <summary>The entries of <see cref="Servers"/>.</summary>
-    public IReadOnlyList<string> ServerAddresses => SplitServers(Servers);
-
-    public static string[] SplitServers(string servers) =>
-        servers.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
 
     /// <summary>
     /// Returns whether an entry of <see cref="Servers"/> is an HTTP or HTTPS address with an explicit port and no path.

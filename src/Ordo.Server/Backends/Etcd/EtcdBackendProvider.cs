@@ -8,7 +8,7 @@ internal sealed class EtcdBackendProvider(EtcdBackendOptions options) : ILogBack
 {
     public ILogBackendFactory Factory { get; } = new EtcdLogBackendFactory();
 
-    public IReadOnlyList<string> Endpoints => options.ServerAddresses;
+    public IReadOnlyList<string> Endpoints => options.Servers;
 
     public IExternalLog OpenExternalLog(ExternalLogContext context) => new EtcdExternalLog(options, context);
 

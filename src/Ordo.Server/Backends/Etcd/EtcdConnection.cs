@@ -58,7 +58,7 @@ internal sealed partial class EtcdConnection : IDisposable
                     : null;
             _channels =
             [
-                .. options.ServerAddresses.Select(server =>
+                .. options.Servers.Select(server =>
                     GrpcChannel.ForAddress(
                         EtcdBackendOptions.ParseServer(server)!,
                         new GrpcChannelOptions
@@ -86,7 +86,7 @@ internal sealed partial class EtcdConnection : IDisposable
         _currentServer = CreateServerSelection(0);
     }
 
-    public string DisplayName => $"etcd at {string.Join(", ", _options.ServerAddresses)}";
+    public string DisplayName => $"etcd at {string.Join(", ", _options.Servers)}";
 
     /// <summary>Returns whether etcd rejected a request because its storage quota is exhausted.</summary>
     public static bool IsNoSpaceError(RpcException failure) => failure.StatusCode == StatusCode.ResourceExhausted;

@@ -81,7 +81,7 @@ internal sealed record MemberHostOptions : MemberSettings
             LogBackend = LogBackend.Factory,
             UsesGroupCommit = UsesGroupCommit,
             PacesCommands = UsesGroupCommit,
-            SnapshotIntervalBytes = SnapshotEveryBytes,
+            SnapshotIntervalBytes = SnapshotIntervalBytes,
             MaxPendingCommands = MaxPendingRequests,
             MaxWaitingBytes = EffectiveMemoryBytes / 4,
             MaxBudgetBytes = MemoryBudget.FromHeapSize(EffectiveMemoryBytes),

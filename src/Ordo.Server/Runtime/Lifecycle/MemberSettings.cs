@@ -8,42 +8,42 @@ namespace Ordo.Server.Runtime;
 public record MemberSettings
 {
     /// <summary>
-    /// The minimum time that a member waits for a leader before it starts an election (<c>election:timeoutMinMs</c>).
+    /// The minimum time that a member waits for a leader before it starts an election (<c>election:timeoutMin</c>).
     /// </summary>
     /// <remarks>20 ms to 60 s. Default 300 ms.</remarks>
-    [Setting(SettingKeys.ElectionTimeoutMin), Milliseconds(20, 60_000)]
+    [Setting(SettingKeys.ElectionTimeoutMin), Duration("20ms", "1m")]
     public TimeSpan ElectionTimeoutMin { get; set; } = TimeSpan.FromMilliseconds(300);
 
     /// <summary>
-    /// The maximum time that a member waits for a leader before it starts an election (<c>election:timeoutMaxMs</c>).
+    /// The maximum time that a member waits for a leader before it starts an election (<c>election:timeoutMax</c>).
     /// </summary>
     /// <remarks>20 ms to 120 s. Default 600 ms.</remarks>
-    [Setting(SettingKeys.ElectionTimeoutMax), Milliseconds(20, 120_000)]
+    [Setting(SettingKeys.ElectionTimeoutMax), Duration("20ms", "2m")]
     public TimeSpan ElectionTimeoutMax { get; set; } = TimeSpan.FromMilliseconds(600);
 
-    /// <summary>The interval between the leader's heartbeats (<c>election:heartbeatMs</c>).</summary>
+    /// <summary>The interval between the leader's heartbeats (<c>election:heartbeatInterval</c>).</summary>
     /// <remarks>1 ms to half of the shortest election timeout. Default 50 ms.</remarks>
-    [Setting(SettingKeys.Heartbeat), Milliseconds(1, 30_000)]
+    [Setting(SettingKeys.Heartbeat), Duration("1ms", "30s")]
     public TimeSpan HeartbeatInterval { get; set; } = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
     /// How long a member with an empty data directory listens for an existing cluster after it starts. Until then,
-    /// a request to initialize a new cluster waits (<c>cluster:discoveryMs</c>).
+    /// a request to initialize a new cluster waits (<c>cluster:discoveryPeriod</c>).
     /// </summary>
     /// <remarks>
     /// 0 to 10 minutes. The default of 2 seconds allows for several connection attempts, because a running cluster
     /// tries to connect to a missing member twice a second. A member without a peer port does not wait, because no
     /// cluster can reach it.
     /// </remarks>
-    [Setting("cluster:discoveryMs"), Milliseconds(0, 600_000)]
+    [Setting("cluster:discoveryPeriod"), Duration("0s", "10m")]
     public TimeSpan DiscoveryPeriod { get; set; } = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// The minimum growth of the log between two snapshots, in bytes (<c>storage:snapshotEveryBytes</c>).
+    /// The minimum growth of the log between two snapshots, in bytes (<c>storage:snapshotIntervalBytes</c>).
     /// </summary>
     /// <remarks>64 KiB to 1 GiB. Default 16 MiB.</remarks>
-    [Setting("storage:snapshotEveryBytes"), Range(64L << 10, 1L << 30, ErrorMessage = "{1} to {2} bytes")]
-    public long SnapshotEveryBytes { get; set; } = 16 * 1024 * 1024;
+    [Setting("storage:snapshotIntervalBytes"), Range(64L << 10, 1L << 30, ErrorMessage = "{1} to {2} bytes")]
+    public long SnapshotIntervalBytes { get; set; } = 16 * 1024 * 1024;
 
     /// <summary>The size of a log segment file in bytes (<c>storage:segmentBytes</c>).</summary>
     /// <remarks>9 to 256 MiB, a multiple of 8. Default 16 MiB.</remarks>
@@ -51,10 +51,10 @@ public record MemberSettings
     public int SegmentBytes { get; set; } = 16 * 1024 * 1024;
 
     /// <summary>
-    /// How often the cluster deletes empty container nodes and expired TTL nodes (<c>tree:sweepIntervalMs</c>).
+    /// How often the cluster deletes empty container nodes and expired TTL nodes (<c>tree:sweepInterval</c>).
     /// </summary>
     /// <remarks>100 ms to 60 s. Default 2 s. The same sweep frees the memory of large archives.</remarks>
-    [Setting("tree:sweepIntervalMs"), Milliseconds(100, 60_000)]
+    [Setting("tree:sweepInterval"), Duration("100ms", "1m")]
     public TimeSpan TreeSweepInterval { get; set; } = TimeSpan.FromSeconds(2);
 
     /// <summary>The heap size in bytes that this member plans for (<c>quotas:memoryBytes</c>).</summary>

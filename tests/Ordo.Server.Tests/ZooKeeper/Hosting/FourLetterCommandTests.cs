@@ -109,7 +109,7 @@ public sealed class FourLetterCommandTests
         await using var member = await ZooKeeperMember.StartAsync(options =>
             options with
             {
-                ZooKeeperFourLetterCommands = allowed,
+                ZooKeeperFourLetterCommands = allowed.Split(", "),
             }
         );
         await member.SetUserAsync("root", Permission.Admin);
