@@ -15,7 +15,7 @@ tests:
       - { series: 'ordo_sequences_suspended{job="ordo", instance="a"}', values: "0x200" }
       - { series: 'ordo_new_names_suspended{job="ordo", instance="a"}', values: "0x200" }
       - { series: 'ordo_commit_index{job="ordo", instance="a"}', values: "0+300000x200" }
-      - { series: 'ordo_lag_entries{job="ordo", instance="a", member="2"}', values: "90000x200" }
+      - { series: 'ordo_peer_lag{job="ordo", instance="a", member="2"}', values: "90000x200" }
       - { series: 'ordo_build_info{job="ordo", instance="a", version="1"}', values: "1x200" }
       - { series: 'ordo_build_info{job="ordo", instance="b", version="1"}', values: "1x200" }
       - { series: 'ordo_request_duration_seconds_count{job="ordo", instance="a", operation="next"}', values: "0+10000x200" }
@@ -50,7 +50,7 @@ tests:
       - { series: 'ordo_sequences_suspended{job="ordo", instance="a"}', values: "1x200" }
       - { series: 'ordo_new_names_suspended{job="ordo", instance="a"}', values: "1x200" }
       - { series: 'ordo_commit_index{job="ordo", instance="a"}', values: "0+300000x200" }
-      - { series: 'ordo_lag_entries{job="ordo", instance="a", member="2"}', values: "102000x200" }
+      - { series: 'ordo_peer_lag{job="ordo", instance="a", member="2"}', values: "102000x200" }
       - { series: 'ordo_request_duration_seconds_count{job="ordo", instance="a", operation="next"}', values: "0+1000x200" }
       - { series: 'ordo_request_duration_seconds_count{job="ordo", instance="a", operation="next", error_type="outcome-unknown"}', values: "0+20x200" }
       - { series: 'ordo_flush_duration_seconds_bucket{job="ordo", instance="a", le="0.1"}', values: "0+900x200" }

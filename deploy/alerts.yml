@@ -84,7 +84,7 @@ groups:
           action: "Check what else writes to the disk. A leader with a stalled disk transfers leadership automatically."
 
       - alert: OrdoMemberBehind
-        expr: ordo_lag_entries > on (job, instance) group_left () (1000 + 10 * rate(ordo_commit_index[5m]))
+        expr: ordo_peer_lag > on (job, instance) group_left () (1000 + 10 * rate(ordo_commit_index[5m]))
         for: 5m
         labels: { severity: ticket }
         annotations:

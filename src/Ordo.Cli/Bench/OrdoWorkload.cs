@@ -154,7 +154,8 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
                 && double.TryParse(line.AsSpan(separator + 1), CultureInfo.InvariantCulture, out var value)
             )
             {
-                metrics[line[..separator]] = value;
+                // The exporter writes empty braces after the name of a metric without labels.
+                metrics[line[..separator].Replace("{}", "", StringComparison.Ordinal)] = value;
             }
         }
 

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Text;
 using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Builder;
@@ -27,32 +26,24 @@ internal sealed partial class MetricsEndpoint(RequestDelegate exporter, MemberMe
             .WithSummary("Get the member's metrics in the Prometheus format");
     }
 
-    /// <remarks>
-    /// The exporter writes <c>name{} 1</c> for a metric without labels. This method removes the empty braces, so that
-    /// scripts can match a metric by its name alone. Prometheus accepts both forms.
-    /// </remarks>
     private async Task HandleAsync(HttpContext context)
     {
+        if (context.GetCaller() is not { MaySeeOtherUsers: false } caller)
+        {
+            await exporter(context);
+            return;
+        }
+
+        // The exporter cannot vary labels by caller, so its uncompressed output is buffered and rewritten.
         var originalBody = context.Response.Body;
         using var buffer = new MemoryStream();
         context.Response.Body = buffer;
         context.Request.Headers.AcceptEncoding = default;
         await exporter(context);
         context.Response.Body = originalBody;
-        var text = buffer.GetBuffer().AsSpan(0, (int)buffer.Length);
-        if (context.GetCaller() is { MaySeeOtherUsers: false } caller)
-        {
-            var withoutUsers = HideUserNames(Encoding.UTF8.GetString(text), caller.User?.Name);
-            text = Encoding.UTF8.GetBytes(HideConsumerNames(withoutUsers, caller));
-        }
-
-        while (text.IndexOf("{} "u8) is >= 0 and var braces)
-        {
-            context.Response.BodyWriter.Write(text[..braces]);
-            text = text[(braces + "{}".Length)..];
-        }
-
-        context.Response.BodyWriter.Write(text);
+        var text = Encoding.UTF8.GetString(buffer.GetBuffer().AsSpan(0, (int)buffer.Length));
+        var withoutUsers = HideUserNames(text, caller.User?.Name);
+        Encoding.UTF8.GetBytes(HideConsumerNames(withoutUsers, caller), context.Response.BodyWriter);
     }
 
     /// <summary>

@@ -55,7 +55,7 @@ public sealed class QuotaWarningTests : IAsyncLifetime
         var metrics = await GetMetricsAsync(_admin);
         Assert.Matches("""ordo_quota_used_percent{quota="low-priority-memory",user="shop"} 8\d\.\d""", metrics);
         Assert.Matches("""ordo_quota_used_percent{quota="memory"} 7\.\d""", metrics);
-        Assert.Matches("""ordo_data_bytes{kind="messages"} 600\d{3}\n""", metrics);
+        Assert.Matches("""ordo_data_size_bytes{kind="messages"} 600\d{3}\n""", metrics);
     }
 
     [Fact]

@@ -156,7 +156,7 @@ public sealed class MemberStartAndStopTests
 
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await api.PostAsync("/v1/sequences/a/next")).Status);
         Assert.Equal(HttpStatusCode.OK, (await api.GetAsync("/v1/cluster")).Status);
-        Assert.Contains("ordo_running 0", (await api.GetAsync("/metrics")).BodyText, StringComparison.Ordinal);
+        Assert.Contains("ordo_running{} 0", (await api.GetAsync("/metrics")).BodyText, StringComparison.Ordinal);
         Assert.False(wiped.MemberStopReasonTask.IsCompleted);
         await cluster.Clock.RunUntilAsync(wiped.StopAsync());
     }

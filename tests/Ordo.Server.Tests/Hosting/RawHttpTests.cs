@@ -165,7 +165,7 @@ public sealed class RawHttpTests(ListeningMemberFixture member) : IClassFixture<
         using var fourth = await ConnectToApiPortAsync(cluster.MemberConfigEntries[0]);
         await Eventually.TrueAsync("the third connection is closed", () => third.Poll(0, SelectMode.SelectRead));
         await AssertGetSucceedsAsync(first);
-        await AssertGetSucceedsAsync(second, "/metrics", "\nordo_connections_rejected_total 1\n");
+        await AssertGetSucceedsAsync(second, "/metrics", "\nordo_connections_rejected_total{} 1\n");
     }
 
     private static (string Head, string Body) SplitHeadersAndBody(string response) =>

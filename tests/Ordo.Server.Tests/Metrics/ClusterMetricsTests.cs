@@ -64,7 +64,7 @@ public sealed class TwoMemberTlsFixture : IAsyncLifetime
         response.EnsureSuccessStatusCode();
         await _cluster.Clock.RunUntilAsync(
             Eventually.TrueAsync("member 2 has caught up", async () =>
-                (await GetMetricLinesAsync(1)).Contains("ordo_lag_entries{member=\"2\"} 0")
+                (await GetMetricLinesAsync(1)).Contains("ordo_peer_lag{member=\"2\"} 0")
             )
         );
     }
@@ -109,16 +109,14 @@ public sealed partial class ClusterMetricsTests(TwoMemberTlsFixture fixture) : I
         Assert.Single(first, line =>
             line.StartsWith("ordo_role{", StringComparison.Ordinal) && line.EndsWith(" 1", StringComparison.Ordinal)
         );
-        Assert.DoesNotContain(first, line =>
-            line.StartsWith("ordo_lag_entries{member=\"1\"}", StringComparison.Ordinal)
-        );
+        Assert.DoesNotContain(first, line => line.StartsWith("ordo_peer_lag{member=\"1\"}", StringComparison.Ordinal));
         Assert.Single(first, line =>
             line.StartsWith("http_server_request_duration_seconds_count", StringComparison.Ordinal)
             && line.Contains("/next", StringComparison.Ordinal)
         );
         Assert.DoesNotContain(second, line => line.Contains("/next", StringComparison.Ordinal));
         Assert.Contains("ordo_request_duration_seconds_count{operation=\"next\"} 1", first);
-        Assert.Contains($"ordo_certificate_expiry_seconds {fixture.CertificateExpiry.ToUnixTimeSeconds()}", first);
+        Assert.Contains($"ordo_certificate_expiry_seconds{{}} {fixture.CertificateExpiry.ToUnixTimeSeconds()}", first);
     }
 
     /// <summary>

@@ -18,8 +18,8 @@ public sealed class LockMetricsTests(SingleMemberFixture member) : IClassFixture
         string[] missing = [];
         string[] expected =
         [
-            "ordo_leases 2",
-            "ordo_locks 1",
+            "ordo_leases{} 2",
+            "ordo_locks{} 1",
             """ordo_request_duration_seconds_count{operation="acquire"} 2""",
             """ordo_request_duration_seconds_count{operation="release"} 1""",
             """ordo_request_duration_seconds_count{operation="keepalive"} 1""",

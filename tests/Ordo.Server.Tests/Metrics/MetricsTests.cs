@@ -69,11 +69,11 @@ public sealed partial class MetricsTests(SingleMemberFixture member) : IClassFix
         (await _api.GetAsync("/metrics"))
             .BodyText.Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Where(line => line[0] != '#')
-            .Select(line => line.Split(' '))
+            .Select(line => line.Replace("{}", "", StringComparison.Ordinal).Split(' '))
             .ToDictionary(parts => parts[0], parts => double.Parse(parts[1], CultureInfo.InvariantCulture));
 
     [GeneratedRegex(
-        """^(# (HELP|TYPE) [a-z_]+ .+|[a-z_]+(\{[a-z_]+="[^"]*"(,[a-z_]+="[^"]*")*\})? -?[0-9.]+(E[+-]?[0-9]+)?)$""",
+        """^(# (HELP|TYPE) [a-z_]+ .+|[a-z_]+(\{([a-z_]+="[^"]*"(,[a-z_]+="[^"]*")*)?\})? -?[0-9.]+(E[+-]?[0-9]+)?)$""",
         RegexOptions.ExplicitCapture,
         matchTimeoutMilliseconds: RegexDefaults.TimeoutMs
     )]

@@ -38,6 +38,7 @@ internal static class HttpClientExtensions
     /// <summary>Returns the metrics that have no labels.</summary>
     public static async Task<Dictionary<string, double>> GetMetricsAsync(this HttpClient client) =>
         (await client.CallAsync("GET", "/metrics"))
+            .Replace("{}", "", StringComparison.Ordinal)
             .Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Where(line => !line.AsSpan().ContainsAny('#', '{'))
             .Select(line => line.Split(' '))

@@ -12,7 +12,7 @@ namespace Ordo.Server.Runtime;
 /// <remarks>
 /// Listeners can read the values on any thread, without waiting for the event loop. The names are a public contract,
 /// which <c>docs/reference/metrics.md</c> describes. The Prometheus exporter adds the unit and type, so
-/// <c>ordo.flush</c> becomes <c>ordo_flush_seconds_total</c>.
+/// <c>ordo.flushed</c> becomes <c>ordo_flushed_bytes_total</c>.
 /// </remarks>
 internal sealed class MemberMetrics : IDisposable
 {
@@ -59,7 +59,6 @@ internal sealed class MemberMetrics : IDisposable
     private IReadOnlyList<(int Member, long Applied)> _peerAppliedIndexes = [];
     private long _flushCount;
     private long _flushedBytes;
-    private long _flushTotalMicroseconds;
     private long _flushMaxMicroseconds;
     private long _eventLoopStepCount;
     private long _eventLoopInputCount;
@@ -162,7 +161,6 @@ internal sealed class MemberMetrics : IDisposable
         var microseconds = (long)duration.TotalMicroseconds;
         Interlocked.Increment(ref _flushCount);
         Interlocked.Exchange(ref _flushedBytes, totalBytes);
-        Interlocked.Add(ref _flushTotalMicroseconds, microseconds);
         if (microseconds > Interlocked.Read(ref _flushMaxMicroseconds))
         {
             // The check above cannot race with another write, because only the storage thread updates the maximum.
@@ -263,7 +261,7 @@ internal sealed class MemberMetrics : IDisposable
             stats.AppliedIndex
         );
         AddLabeledGauge(
-            "ordo.lag.entries",
+            "ordo.peer.lag",
             "Committed entries that a peer has not applied, according to the last status that the peer sent.",
             stats =>
                 Volatile
@@ -287,11 +285,11 @@ internal sealed class MemberMetrics : IDisposable
             Features.AreNewNamesSuspended ? 1 : 0
         );
         AddGauge("ordo.idempotency_keys", "The number of stored idempotency keys.", _ => Features.IdempotencyKeyCount);
-        AddGauge("ordo.register.numbers", "The number of entries in all registers.", _ =>
+        AddGauge("ordo.register.entries", "The number of entries in all registers.", _ =>
             Features.RegisteredNumberCount
         );
         AddGauge("ordo.topics", "The number of topics.", _ => Features.TopicCount);
-        AddGauge("ordo.topic.bytes", "Bytes of topic messages and checkpoints.", _ => Features.TopicBytes, "By");
+        AddGauge("ordo.topic.size", "Bytes of topic messages and checkpoints.", _ => Features.TopicBytes, "By");
         AddGauge("ordo.leases", "The number of leases.", _ => Features.LeaseCount);
         AddGauge("ordo.locks", "The number of locks that are in use.", _ => Features.LockCount);
         AddGauge("ordo.tree.nodes", "The number of nodes in the tree.", _ => Features.TreeNodeCount);
@@ -322,10 +320,14 @@ internal sealed class MemberMetrics : IDisposable
             unit: null,
             "The usage of a quota, in percent of its limit. A quota of the whole cluster has no label 'user'."
         );
-        AddLabeledGauge("ordo.data.bytes", "How much of the memory budget each kind of data takes.", _ =>
-            Features
-                .Quotas.Where(quota => quota is { User: null, Resource: not null })
-                .Select(quota => CreateMeasurement(quota.Bytes, "kind", quota.Name))
+        AddLabeledGauge(
+            "ordo.data.size",
+            "How much of the memory budget each kind of data takes.",
+            _ =>
+                Features
+                    .Quotas.Where(quota => quota is { User: null, Resource: not null })
+                    .Select(quota => CreateMeasurement(quota.Bytes, "kind", quota.Name)),
+            "By"
         );
     }
 
@@ -356,12 +358,6 @@ internal sealed class MemberMetrics : IDisposable
             () => Interlocked.Read(ref _flushedBytes),
             "By"
         );
-        Meter.CreateObservableCounter(
-            "ordo.flush",
-            () => Interlocked.Read(ref _flushTotalMicroseconds) / MicrosecondsPerSecond,
-            "s",
-            "Total duration of all log flushes, in seconds."
-        );
         Meter.CreateObservableGauge(
             "ordo.flush.max",
             () => Interlocked.Read(ref _flushMaxMicroseconds) / MicrosecondsPerSecond,
@@ -377,8 +373,8 @@ internal sealed class MemberMetrics : IDisposable
         AddCounter("ordo.requests.overloaded", "Requests rejected because a user's queue or log share was full.", () =>
             Interlocked.Read(ref _busyRejectionCount)
         );
-        AddCounter("ordo.peer.frames_sent", "Frames sent to peers.", () => Interlocked.Read(ref _peerFramesSent));
-        AddCounter("ordo.peer.bytes_sent", "Bytes sent to peers.", () => Interlocked.Read(ref _peerBytesSent));
+        AddCounter("ordo.peer.sent_frames", "Frames sent to peers.", () => Interlocked.Read(ref _peerFramesSent));
+        AddCounter("ordo.peer.sent", "Bytes sent to peers.", () => Interlocked.Read(ref _peerBytesSent), "By");
         AddCounter("ordo.snapshots", "Snapshots written.", () => SavedSnapshotCount);
         AddCounter("ordo.snapshots.received", "Snapshots of other members that replaced the state.", () =>
             Interlocked.Read(ref _receivedSnapshotCount)
@@ -414,8 +410,9 @@ internal sealed class MemberMetrics : IDisposable
     private void AddLabeledGauge(
         string name,
         string description,
-        Func<MemberStats, IEnumerable<Measurement<long>>> values
-    ) => Meter.CreateObservableGauge(name, () => ObserveStatistics(values), unit: null, description);
+        Func<MemberStats, IEnumerable<Measurement<long>>> values,
+        string? unit = null
+    ) => Meter.CreateObservableGauge(name, () => ObserveStatistics(values), unit, description);
 
     private IEnumerable<Measurement<long>> ObserveStatistics(
         Func<MemberStats, IEnumerable<Measurement<long>>> values

@@ -63,9 +63,9 @@ public sealed class FourLetterCommandTests
         );
         AssertHasLines(
             (await member.Api.GetAsync("/metrics")).BodyText,
-            "ordo_zookeeper_connections 1",
-            "ordo_zookeeper_watches 1",
-            "ordo_tree_nodes 5"
+            "ordo_zookeeper_connections{} 1",
+            "ordo_zookeeper_watches{} 1",
+            "ordo_tree_nodes{} 5"
         );
     }
 
