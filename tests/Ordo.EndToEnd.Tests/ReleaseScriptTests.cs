@@ -42,6 +42,28 @@ public sealed class ReleaseScriptTests(ReleaseFixture release) : IDisposable
         Assert.Equivalent(expected, Directory.GetFiles(release.Folder, "*.nupkg"), strict: true);
     }
 
+    /// <summary>Several packages use the internals of others, which can change in any version.</summary>
+    [Fact]
+    public void Packages_require_the_exact_version_of_other_Ordo_packages()
+    {
+        var dependencies = Directory
+            .GetFiles(release.Folder, "*.nupkg")
+            .SelectMany(path => ReadManifest(path).Descendants())
+            .Where(element => element.Name.LocalName == "dependency")
+            .Where(element => element.Attribute("id")!.Value.StartsWith("Ordo.", StringComparison.Ordinal))
+            .ToList();
+
+        Assert.NotEmpty(dependencies);
+        Assert.All(dependencies, dependency => Assert.Equal($"[{Version}]", dependency.Attribute("version")?.Value));
+
+        static XDocument ReadManifest(string path)
+        {
+            using var package = ZipFile.OpenRead(path);
+            using var manifest = package.Entries.Single(entry => Path.GetExtension(entry.Name) == ".nuspec").Open();
+            return XDocument.Load(manifest);
+        }
+    }
+
     [Fact]
     public void Lab_contains_the_page_and_the_builds_with_injected_bugs()
     {
