@@ -35,8 +35,9 @@ internal sealed partial class ConnectionLimits : IDisposable
     {
         budget.EnsureSufficient();
         var log = loggerFactory.CreateLogger<ConnectionLimits>();
+        var isOnlyMember = RegisterMember();
         if (
-            RegisterMember()
+            isOnlyMember
             && budget.GetMaxApiConnections(memberCount: 1) is var available
             && available < options.MaxConnections
         )
