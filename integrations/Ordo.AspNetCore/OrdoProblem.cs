@@ -58,18 +58,18 @@ internal sealed record OrdoProblem(int Status, string Code, string Detail)
     private static string? DescribeCallerError(OrdoErrorCode code) =>
         code switch
         {
-            OrdoErrorCode.InvalidRequest => "A value of the request is invalid. Check the request.",
-            OrdoErrorCode.IdempotencyKeyReused =>
+            OrdoErrorCode.Invalid => "A value of the request is invalid. Check the request.",
+            OrdoErrorCode.KeyReused =>
                 "The idempotency key was used for a different request. Repeat the original request, or use a new key.",
             OrdoErrorCode.PeriodClosed => "The date is in a closed period. Use a date in an open period.",
-            OrdoErrorCode.PeriodNotFound => "The period does not exist. Check its name.",
-            OrdoErrorCode.NumberNotFound => "The number has not been issued. Check the number.",
-            OrdoErrorCode.NumberAmbiguous => "The ID matches several numbers. Specify the complete number.",
+            OrdoErrorCode.NotFound => "The period does not exist. Check its name.",
+            OrdoErrorCode.NotFound => "The number has not been issued. Check the number.",
+            OrdoErrorCode.FormatMismatch => "The ID matches several numbers. Specify the complete number.",
             OrdoErrorCode.NumberVoided => "The number is void and can no longer be used.",
             OrdoErrorCode.NumberArchived => "The number is archived and can no longer be changed.",
-            OrdoErrorCode.SeriesConflict => "The series differs from another one only by case. Check its spelling.",
-            OrdoErrorCode.NumberTooLong => "The next number would exceed its maximum length, so none was issued.",
-            OrdoErrorCode.OffsetMismatch or OrdoErrorCode.NodeVersionMismatch =>
+            OrdoErrorCode.FormatMismatch => "The series differs from another one only by case. Check its spelling.",
+            OrdoErrorCode.Exhausted => "The next number would exceed its maximum length, so none was issued.",
+            OrdoErrorCode.OffsetMismatch or OrdoErrorCode.VersionMismatch =>
                 "The data has changed in the meantime. Read it again, and then retry.",
             _ => null,
         };

@@ -1,5 +1,22 @@
 using System.CommandLine;
+using Ordo.Cli.Backups;
+using Ordo.Cli.Bench;
+using Ordo.Cli.Certificates;
+using Ordo.Cli.Cluster;
 using Ordo.Cli.Commands;
+using Ordo.Cli.Consumers;
+using Ordo.Cli.Contexts;
+using Ordo.Cli.Demo;
+using Ordo.Cli.Lab;
+using Ordo.Cli.Leases;
+using Ordo.Cli.Local;
+using Ordo.Cli.Locks;
+using Ordo.Cli.Sequences;
+using Ordo.Cli.Serve;
+using Ordo.Cli.Topics;
+using Ordo.Cli.Tree;
+using Ordo.Cli.Users;
+using Ordo.Cli.Wal;
 using Ordo.CommandLine;
 
 namespace Ordo.Cli;
@@ -11,7 +28,8 @@ internal sealed record CatalogEntry(
     string Group,
     string Name,
     Func<CliCommand> Create,
-    IReadOnlyList<Option> GlobalOptions
+    IReadOnlyList<Option> GlobalOptions,
+    string? Alias = null
 );
 
 /// <summary>Lists the top-level commands, in the order of the help text.</summary>
@@ -28,18 +46,17 @@ internal static class CommandCatalog
         return
         [
             new(Data, "next", NextIdsCliCommand.Create, client),
-            new(Data, "seq", SeqCommand.Create, client),
+            new(Data, "seq", SeqCommand.Create, client, Alias: "sequence"),
             new(Data, "topic", TopicCommand.Create, client),
             new(Data, "consumer", ConsumerCliCommand.Create, client),
             new(Data, "lock", LockCliCommand.Create, client),
-            new(Data, "locks", LocksCommand.Create, client),
             new(Data, "lease", LeaseCliCommand.Create, client),
-            new(Data, "tree", TreeCommand.Create, client),
+            new(Data, "node", NodeCommand.Create, client, Alias: "tree"),
             new(Data, "client", InteractiveClientCommand.Create, client),
             new(Operations, "up", UpCommand.Create, local),
             new(Operations, "serve", ServeCommand.Create, local),
             new(Operations, "cluster", ClusterCommand.Create, client),
-            new(Operations, "access", AccessCommand.Create, client),
+            new(Operations, "user", UserCommand.Create, client),
             new(Operations, "certs", CertsCommand.Create, local),
             new(Operations, "backup", BackupCommand.Create, client),
             new(Operations, "restore", RestoreCommand.Create, local),

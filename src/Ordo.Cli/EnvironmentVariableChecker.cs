@@ -1,4 +1,5 @@
 using Ordo.Cli.Clients;
+using Ordo.Cli.Contexts;
 using Ordo.Cli.Locks;
 using Ordo.Server.Options;
 

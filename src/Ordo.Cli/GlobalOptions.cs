@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Ordo.Cli.Clients;
 using Ordo.Cli.Commands;
+using Ordo.Cli.Contexts;
 using Ordo.Client;
 using Ordo.CommandLine;
 
@@ -12,10 +13,18 @@ internal static class GlobalOptions
     public static Option<bool> Json { get; } =
         new("--json")
         {
-            Description = "Print JSON, and nothing else, on standard output.",
+            Description = "Print only JSON on standard output, and a failure as JSON on standard error.",
             Arity = ArgumentArity.Zero,
             Recursive = true,
         };
+
+    public static Option<string> Int64Format { get; } =
+        new Option<string>("--int64")
+        {
+            Description = "With --json: how to print the API's 64-bit integers. JavaScript and jq round large numbers.",
+            HelpName = "number|string",
+            Recursive = true,
+        }.AcceptOnlyFromAmong("number", "string");
 
     public static Option<string> Context { get; } =
         Create(
@@ -52,16 +61,26 @@ internal static class GlobalOptions
     public static Option<string> Ca { get; } =
         Create("--ca", "FILE", $"Use TLS, and trust only the CAs in this PEM file. [{ConnectionResolver.CaVariable}]");
 
-    public static Option<long?> Timeout { get; } =
-        DurationOption.ForTimeout("How long each request may take, including retries. Default: 12s.");
+    public static Option<TimeSpan?> Timeout { get; } =
+        new DurationOption(
+            "--timeout",
+            "How long each request may take, including retries. Default: 12s.",
+            "200ms",
+            "10m"
+        )
+        {
+            Recursive = true,
+        };
 
     /// <summary>The options of the commands that connect to a cluster.</summary>
     public static IReadOnlyList<Option> ForClients { get; } =
-    [Context, Server, TokenFile, AllowInsecureToken, Ca, Timeout, Json];
+    [Context, Server, TokenFile, AllowInsecureToken, Ca, Timeout, Json, Int64Format];
 
     extension(ParseResult parsed)
     {
         public bool WantsJson => parsed.GetValue(Json);
+
+        public bool WantsInt64AsString => parsed.GetValue(Int64Format) == "string";
 
         /// <summary>Returns the connection settings that are given on the command line.</summary>
         public CliContext GetConnectionOptions() =>
@@ -71,7 +90,7 @@ internal static class GlobalOptions
                 Token = parsed.GetValue(TokenFile) is { } path ? ReadToken(path) : null,
                 AllowInsecureToken = parsed.GetValue(AllowInsecureToken) ? true : null,
                 Ca = parsed.GetValue(Ca) is { } ca ? Path.GetFullPath(ca) : null,
-                TimeoutMs = parsed.GetValue(Timeout),
+                Timeout = parsed.GetValue(Timeout),
             };
 
         /// <summary>Combines the options with the environment and the selected context.</summary>
@@ -103,14 +122,11 @@ internal static class GlobalOptions
         {
             return File.ReadAllText(path).Trim() is { Length: > 0 } token
                 ? token
-                : throw new CommandException($"The token file '{path}' is empty.", CommandException.UsageExitCode);
+                : throw CommandException.Usage($"The token file '{path}' is empty.");
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            throw new CommandException(
-                $"--token-file cannot be read. {failure.Message}",
-                CommandException.UsageExitCode
-            );
+            throw CommandException.Usage($"--token-file cannot be read. {failure.Message}");
         }
     }
 }

@@ -33,6 +33,7 @@ internal sealed class GroupedHelpAction(HelpAction standardHelp, IReadOnlyList<C
             [.. root.Options.Select(option => ($"{option.Name} {option.HelpName}", option.Description))]
         );
         output.WriteLine();
+        output.WriteLine("Exit codes: 1 other failure, 2 usage error, 3 rejected, 4 unavailable, 5 outcome unknown.");
         output.WriteLine(
             $"Run '{root.Name} help COMMAND' for details and examples, or '{root.Name} up' to start a cluster."
         );

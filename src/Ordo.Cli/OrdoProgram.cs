@@ -3,31 +3,58 @@ using System.CommandLine.Completions;
 using System.CommandLine.Help;
 using System.CommandLine.Parsing;
 using Ordo.Cli.Clients;
+using Ordo.Cli.Commands;
+using Ordo.Cli.Locks;
+using Ordo.Client;
 using Ordo.CommandLine;
 
 namespace Ordo.Cli;
 
-/// <summary>Runs the CLI. The exit code is 0 for success, 1 for a failure and 2 for a usage error.</summary>
+/// <summary>Runs the CLI. A failure ends it with the exit code of a <see cref="CommandException"/>.</summary>
 /// <remarks>Results go to standard output. Errors and all other messages go to standard error.</remarks>
 internal static class OrdoProgram
 {
+    private static readonly Dictionary<string, string> VerbAliases = new()
+    {
+        ["get"] = "show",
+        ["list"] = "ls",
+        ["update"] = "set",
+        ["delete"] = "rm",
+    };
+
     /// <summary>
     /// Runs the command that the arguments name. The caller can supply commands in addition to the built-in ones.
     /// </summary>
-    public static int Run(string[] args, params (string Name, Func<CliCommand> Create)[] extraCommands) =>
-        CommandRunner.ReportFailures(() =>
+    public static int Run(string[] args, params (string Name, Func<CliCommand> Create)[] extraCommands)
+    {
+        ParseResult? parsed = null;
+        return CommandRunner.ReportFailures(Invoke, Report);
+
+        int Invoke()
         {
             try
             {
-                var parsed = Parse(args, extraCommands);
+                parsed = Parse(args, extraCommands);
                 WarnAboutUnknownEnvironmentVariables(args);
                 return CommandRunner.Invoke(parsed);
             }
-            catch (Exception failure) when (ClientErrors.IsClientError(failure))
+            catch (OrdoException failure)
             {
-                throw new CommandException(ClientErrors.GetMessage(failure));
+                throw RequestFailedException.From(failure);
             }
-        });
+            catch (ArgumentException failure) when (failure.Source == typeof(OrdoClient).Assembly.GetName().Name)
+            {
+                throw CommandException.Usage(ClientErrors.GetMessage(failure));
+            }
+        }
+
+        void Report(CommandException failure)
+        {
+            // Invalid arguments have no parse result.
+            var wantsJson = parsed?.WantsJson ?? args.TakeWhile(arg => arg != "--").Contains(GlobalOptions.Json.Name);
+            JsonOutput.PrintFailure(failure, wantsJson, parsed?.WantsInt64AsString ?? false);
+        }
+    }
 
     /// <summary>Parses and validates the arguments, but does not run the command.</summary>
     /// <exception cref="CommandException">The arguments are invalid.</exception>
@@ -40,14 +67,20 @@ internal static class OrdoProgram
         }
 
         var commands = CommandCatalog.Create(extraCommands);
-        var invoked = commands.Find(command => command.Name == FindCommandName(args));
+        var name = FindCommandName(args) ?? "";
+        var invoked = commands.Find(command => command.Name == name || command.Alias == name);
+        if (invoked is { Name: "lock" } && args.Contains("--"))
+        {
+            // Without the subcommands, a lock can have any name, even "list".
+            invoked = invoked with { Create = LockRunCommand.Create };
+        }
+
         var parsed = CommandRunner.Parse(CreateRootCommand(invoked, commands), args);
         if (FindUnknownOption(parsed) is { } option)
         {
-            throw new CommandException(
+            throw CommandException.Usage(
                 $"Unknown option '{option}'. See '{CommandRunner.GetCommandPath(parsed.CommandResult)} --help'. "
-                    + "Anything after '--' is not read as an option.",
-                CommandException.UsageExitCode
+                    + "Anything after '--' is not read as an option."
             );
         }
 
@@ -119,9 +152,11 @@ internal static class OrdoProgram
         var root = new RootCommand("Ordo is a distributed sequencer and coordination service.");
         root.Directives.Clear();
         root.Directives.Add(new SuggestDirective());
-        foreach (var command in invoked is null ? commands : [invoked])
+        foreach (var entry in invoked is null ? commands : [invoked])
         {
-            root.Add(command.Create());
+            var command = entry.Create();
+            AddAliases(command, entry.Alias);
+            root.Add(command);
         }
 
         foreach (var option in invoked?.GlobalOptions ?? GlobalOptions.ForClients)
@@ -132,5 +167,18 @@ internal static class OrdoProgram
         var help = root.Options.OfType<HelpOption>().Single();
         help.Action = new HelpWithExamplesAction(new GroupedHelpAction((HelpAction)help.Action!, commands));
         return root;
+    }
+
+    private static void AddAliases(Command command, string? alias)
+    {
+        if (alias is not null)
+        {
+            command.Aliases.Add(alias);
+        }
+
+        foreach (var subcommand in command.Subcommands)
+        {
+            AddAliases(subcommand, VerbAliases.GetValueOrDefault(subcommand.Name));
+        }
     }
 }

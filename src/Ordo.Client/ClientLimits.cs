@@ -3,16 +3,11 @@ namespace Ordo.Client;
 /// <summary>Validates arguments against the cluster's limits before a request is sent.</summary>
 internal static class ClientLimits
 {
-    /// <summary>
-    /// How many items a member returns in each page of a list by default. A shorter page is the last one.
-    /// </summary>
-    public const int ListPageSize = 1000;
-
     /// <summary>The client uploads a checkpoint in parts of this many bytes.</summary>
     public const int CheckpointPartBytes = 512 * 1024;
 
     /// <summary>The size limit of a gRPC request, minus space for the client session.</summary>
-    public const int MaxTreeUpdateBytes = (1024 * 1024) - 64;
+    private const int MaxTreeUpdateBytes = (1024 * 1024) - 64;
 
     /// <summary>The maximum <see cref="GetHeadersSize"/> of one message.</summary>
     public const int MaxHeadersBytes = 8 * 1024;
@@ -75,7 +70,7 @@ internal static class ClientLimits
         }
     }
 
-    public static void CheckMaxNumberLength(int? maxLength)
+    private static void CheckMaxNumberLength(int? maxLength)
     {
         if (maxLength is < 1 or > MaxNumberLength)
         {
@@ -104,11 +99,11 @@ internal static class ClientLimits
             );
         }
 
-        if (options.Limit is < 1 or > MaxLockHolders)
+        if (options.MaxHolders is < 1 or > MaxLockHolders)
         {
             throw new ArgumentOutOfRangeException(
                 nameof(options),
-                $"Invalid limit {options.Limit}. Use 1 to {MaxLockHolders} holders."
+                $"Invalid MaxHolders {options.MaxHolders}. Use 1 to {MaxLockHolders} holders."
             );
         }
 
@@ -150,7 +145,7 @@ internal static class ClientLimits
         }
     }
 
-    public static void CheckDocumentDateAndNumberCount(DateOnly date, int count)
+    public static void CheckNumberRequest(DateOnly date, int count)
     {
         if (date < MinDocumentDate || date > MaxDocumentDate)
         {
@@ -169,8 +164,10 @@ internal static class ClientLimits
         }
     }
 
-    public static void CheckSequenceSettings(long start, long step, TimeSpan? keyRetention)
+    public static void CheckSequenceOptions(SequenceOptions options)
     {
+        var start = options.Start;
+        var step = options.Step;
         if (start < 0)
         {
             throw new ArgumentOutOfRangeException(nameof(start), $"Invalid start {start}. Use 0 to {long.MaxValue}.");
@@ -181,10 +178,11 @@ internal static class ClientLimits
             throw new ArgumentOutOfRangeException(nameof(step), $"Invalid step {step}. Use 1 to {MaxSequenceStep}.");
         }
 
-        CheckKeyRetention(keyRetention ?? MaxKeyRetention);
+        CheckKeyRetention(options.KeyRetention);
+        CheckMaxNumberLength(options.MaxLength);
     }
 
-    public static void CheckKeyRetention(TimeSpan keyRetention)
+    public static void CheckKeyRetention(TimeSpan? keyRetention)
     {
         if (keyRetention < MinKeyRetention || keyRetention > MaxKeyRetention)
         {
@@ -204,9 +202,9 @@ internal static class ClientLimits
     public static long GetMessageSize(NewMessage message) =>
         message.Data.Length + message.ContentType.Length + GetHeadersSize(message.Headers);
 
-    public static void CheckPage(int maxCount, TimeSpan wait)
+    public static void CheckPage(int limit, TimeSpan wait)
     {
-        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(maxCount);
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(limit);
         ArgumentOutOfRangeException.ThrowIfLessThan(wait, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(wait, TimeSpan.FromMinutes(5));
     }
@@ -288,7 +286,7 @@ internal static class ClientLimits
         if (token.Length < MinTokenLength)
         {
             throw new ArgumentException(
-                $"The token is shorter than {MinTokenLength} characters. Use OrdoAdmin.GenerateToken().",
+                $"The token is shorter than {MinTokenLength} characters. Use OrdoToken.Generate().",
                 nameof(token)
             );
         }
@@ -302,13 +300,24 @@ internal static class ClientLimits
         }
     }
 
-    public static void CheckCheckpointSize(ReadOnlyMemory<byte> state)
+    public static void CheckCheckpointSize(ReadOnlyMemory<byte> data)
     {
-        if (state.Length > MaxCheckpointBytes)
+        if (data.Length > MaxCheckpointBytes)
         {
             throw new ArgumentException(
-                $"The checkpoint is too large ({state.Length} bytes). Save at most {MaxCheckpointBytes} bytes.",
-                nameof(state)
+                $"The checkpoint is too large ({data.Length} bytes). Save at most {MaxCheckpointBytes} bytes.",
+                nameof(data)
+            );
+        }
+    }
+
+    public static void CheckTreeWrite(Google.Protobuf.IMessage request)
+    {
+        if (request.CalculateSize() is > MaxTreeUpdateBytes and var bytes)
+        {
+            throw new ArgumentException(
+                $"The write is too large ({bytes} bytes). Send at most {MaxTreeUpdateBytes} bytes of "
+                    + "paths, data and ACLs at a time."
             );
         }
     }

@@ -1,6 +1,8 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Ordo.Client.Connections;
 using Ordo.Shared;
 
@@ -24,12 +26,15 @@ internal sealed record ClientSettings(
     public RetryPolicy RetryPolicy { get; init; } = new(Random);
 
     /// <summary>The bearer token, or null.</summary>
-    public string? AccessToken { get; init; }
+    public BearerTokenSource? Token { get; init; }
 
     /// <inheritdoc cref="OrdoClientOptions.AllowInsecureToken"/>
     public bool AllowInsecureToken { get; init; }
 
     public X509Certificate2? ClientCertificate { get; init; }
+
+    /// <summary>Whether the client has loaded its certificate, and must therefore dispose of it.</summary>
+    public bool OwnsCertificate { get; init; }
 
     /// <summary>The CAs that verify the members, or null for the system's trust store.</summary>
     public X509ChainPolicy? TrustPolicy { get; init; }
@@ -85,6 +90,7 @@ internal sealed record ClientSettings(
     public static List<string> Validate(OrdoClientOptions options) =>
         [
             .. EndpointPolicy.Validate(options),
+            .. ValidateCredentialSources(options),
             .. ValidateClientCertificate(options),
             .. ValidateCaCertificate(options),
             .. ValidateDurationRange(nameof(options.Timeout), options.Timeout, MinTimeout, MaxTimeout),
@@ -103,7 +109,12 @@ internal sealed record ClientSettings(
             .. ValidateDurationRange(nameof(options.MaxBackoff), options.MaxBackoff, MinTimeout, MaxTimeout),
         ];
 
-    public static ClientSettings FromOptions(OrdoClientOptions options, TimeProvider clock, Random random)
+    public static ClientSettings FromOptions(
+        OrdoClientOptions options,
+        TimeProvider clock,
+        Random random,
+        ILogger? logger = null
+    )
     {
         var errors = Validate(options);
         if (errors.Count > 0)
@@ -122,18 +133,58 @@ internal sealed record ClientSettings(
             random
         )
         {
-            AccessToken = options.Token,
+            Token = options.HasToken ? new BearerTokenSource(options, clock, logger ?? NullLogger.Instance) : null,
             AllowInsecureToken = options.AllowInsecureToken,
             UseSessions = options.UseSessions,
             TrustPolicy = LoadTrustPolicy(options),
+            OwnsCertificate = options.ClientCertificate is null,
             ClientCertificate = string.IsNullOrEmpty(options.Certificate)
-                ? null
+                ? options.ClientCertificate
                 : PemCertificate.Load(options.Certificate, options.CertificateKey),
         };
     }
 
-    private static X509ChainPolicy? LoadTrustPolicy(OrdoClientOptions options) =>
-        string.IsNullOrEmpty(options.CaCertificate) ? null : PemCertificate.LoadTrustPolicy(options.CaCertificate);
+    /// <summary>Whether an error may only mean that the token was replaced during a call or stream.</summary>
+    public bool MayNeedNewToken(OrdoErrorCode? code) =>
+        code == OrdoErrorCode.Unauthenticated && Token is { CanChange: true };
+
+    private static X509ChainPolicy? LoadTrustPolicy(OrdoClientOptions options)
+    {
+        if (options.TrustedCertificates is null)
+        {
+            return string.IsNullOrEmpty(options.CaCertificate)
+                ? null
+                : PemCertificate.LoadTrustPolicy(options.CaCertificate);
+        }
+
+        var policy = new X509ChainPolicy
+        {
+            TrustMode = X509ChainTrustMode.CustomRootTrust,
+            RevocationMode = X509RevocationMode.NoCheck,
+        };
+        policy.CustomTrustStore.AddRange(options.TrustedCertificates);
+        return policy;
+    }
+
+    private static string[] ValidateCredentialSources(OrdoClientOptions options) =>
+        options switch
+        {
+            { Token.Length: > 0, TokenProvider: not null } => ["Token and TokenProvider are both set. Remove one."],
+            { Certificate.Length: > 0, ClientCertificate: not null } =>
+            [
+                "Certificate and ClientCertificate are both set. Remove one.",
+            ],
+            { CaCertificate.Length: > 0, TrustedCertificates: not null } =>
+            [
+                "CaCertificate and TrustedCertificates are both set. Remove one.",
+            ],
+            { ClientCertificate.HasPrivateKey: false } =>
+            [
+                "ClientCertificate has no private key. Load it with its key.",
+            ],
+            { TrustedCertificates.Count: 0 } => ["TrustedCertificates is empty. Add a CA, or use null."],
+            _ => [],
+        };
 
     private static string[] ValidateCaCertificate(OrdoClientOptions options)
     {

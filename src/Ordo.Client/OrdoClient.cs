@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -24,7 +23,6 @@ namespace Ordo.Client;
 public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDisposable
 {
     private readonly ClientSettings _settings;
-    private readonly RequestPool _requestPool = new();
     private readonly CancellationTokenSource _closingTokenSource = new();
 
     /// <summary>The token of the source above, which cannot provide it after its disposal.</summary>
@@ -39,7 +37,12 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
     /// <exception cref="ArgumentException">An option is outside its limits.</exception>
     public OrdoClient(OrdoClientOptions? options = null, ILoggerFactory? loggerFactory = null)
         : this(
-            ClientSettings.FromOptions(options ?? new OrdoClientOptions(), ClientClock.Default, Random.Shared),
+            ClientSettings.FromOptions(
+                options ?? new OrdoClientOptions(),
+                ClientClock.Default,
+                Random.Shared,
+                loggerFactory?.CreateLogger<OrdoClient>()
+            ),
             loggerFactory
         ) { }
 
@@ -67,14 +70,10 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
         Leases = new LeasePool(UnaryInvoker, ConnectionManager, leaseConnector, settings, _closing);
         Initializer = new InitializationInvoker(UnaryInvoker, transport, settings, _closing);
         Admin = new OrdoAdmin(this);
-        Tree = new TreeHandle(this);
     }
 
     /// <inheritdoc/>
-    public OrdoAdmin Admin { get; }
-
-    /// <inheritdoc/>
-    public ITree Tree { get; }
+    public IOrdoAdmin Admin { get; }
 
     internal ILogger Logger { get; }
 
@@ -127,30 +126,22 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
     }
 
     /// <inheritdoc/>
-    public async IAsyncEnumerable<SequenceInfo> ListSequencesAsync(
+    public IAsyncEnumerable<SequenceInfo> ListSequencesAsync(
+        string? prefix = null,
         ReadLevel readLevel = ReadLevel.Linearizable,
-        [EnumeratorCancellation] CancellationToken cancellationToken = default
-    )
-    {
-        var request = new ListRequest { Level = ProtocolMapper.ToProtoLevel(readLevel) };
-        ListReply page;
-        do
-        {
-            page = await UnaryInvoker
-                .InvokeReadAsync(
-                    static (member, request, options) => member.SequencesClient.ListAsync(request, options),
-                    request,
-                    cancellationToken
-                )
-                .ConfigureAwait(false);
-            foreach (var sequence in page.Sequences)
+        CancellationToken cancellationToken = default
+    ) =>
+        UnaryInvoker.ListAsync(
+            static (member, request, call) => member.Sequences.ListSequencesAsync(request, call),
+            after => new ListSequencesRequest
             {
-                yield return ProtocolMapper.ToSequenceInfo(sequence);
-            }
-
-            request.After = page.Sequences.LastOrDefault()?.Name ?? "";
-        } while (page.Sequences.Count == ClientLimits.ListPageSize);
-    }
+                After = after,
+                Prefix = prefix ?? "",
+                ReadLevel = readLevel.ToProto(),
+            },
+            static page => (page.Sequences.Select(ProtocolMapper.ToModel), page.NextAfter),
+            cancellationToken
+        );
 
     /// <inheritdoc/>
     public ITopic GetTopic(string name, bool mustExist = false)
@@ -160,33 +151,25 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
     }
 
     /// <inheritdoc/>
-    public async IAsyncEnumerable<TopicInfo> ListTopicsAsync(
+    public IAsyncEnumerable<TopicInfo> ListTopicsAsync(
+        string? prefix = null,
         ReadLevel readLevel = ReadLevel.Linearizable,
-        [EnumeratorCancellation] CancellationToken cancellationToken = default
-    )
-    {
-        var request = new ListRequest { Level = ProtocolMapper.ToProtoLevel(readLevel) };
-        ListTopicsReply page;
-        do
-        {
-            page = await UnaryInvoker
-                .InvokeReadAsync(
-                    static (member, request, options) => member.TopicsClient.ListAsync(request, options),
-                    request,
-                    cancellationToken
-                )
-                .ConfigureAwait(false);
-            foreach (var topic in page.Topics)
+        CancellationToken cancellationToken = default
+    ) =>
+        UnaryInvoker.ListAsync(
+            static (member, request, call) => member.Topics.ListTopicsAsync(request, call),
+            after => new ListTopicsRequest
             {
-                yield return ProtocolMapper.ToTopicInfo(topic);
-            }
-
-            request.After = page.Topics.LastOrDefault()?.Name ?? "";
-        } while (page.Topics.Count == ClientLimits.ListPageSize);
-    }
+                After = after,
+                Prefix = prefix ?? "",
+                ReadLevel = readLevel.ToProto(),
+            },
+            static page => (page.Topics.Select(ProtocolMapper.ToModel), page.NextAfter),
+            cancellationToken
+        );
 
     /// <inheritdoc/>
-    public ILock Lock(string name, LockOptions? options = null)
+    public ILock GetLock(string name, LockOptions? options = null)
     {
         options ??= new LockOptions();
         ClientLimits.CheckName(name, "lock");
@@ -195,35 +178,60 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
     }
 
     /// <inheritdoc/>
-    public async IAsyncEnumerable<LockInfo> ListLocksAsync(
-        [EnumeratorCancellation] CancellationToken cancellationToken = default
-    )
-    {
-        var request = new ListRequest();
-        ListLocksReply page;
-        do
-        {
-            page = await UnaryInvoker
-                .InvokeReadAsync(
-                    static (member, request, options) => member.LocksClient.ListAsync(request, options),
-                    request,
-                    cancellationToken
-                )
-                .ConfigureAwait(false);
-            foreach (var status in page.Locks)
+    public IAsyncEnumerable<LockInfo> ListLocksAsync(
+        string? prefix = null,
+        ReadLevel readLevel = ReadLevel.Linearizable,
+        CancellationToken cancellationToken = default
+    ) =>
+        UnaryInvoker.ListAsync(
+            static (member, request, call) => member.Locks.ListLocksAsync(request, call),
+            after => new ListLocksRequest
             {
-                yield return ProtocolMapper.ToLockInfo(status);
-            }
+                After = after,
+                Prefix = prefix ?? "",
+                ReadLevel = readLevel.ToProto(),
+            },
+            static page => (page.Locks.Select(ProtocolMapper.ToModel), page.NextAfter),
+            cancellationToken
+        );
 
-            request.After = page.Locks.LastOrDefault()?.Name ?? "";
-        } while (page.Locks.Count == ClientLimits.ListPageSize);
+    /// <inheritdoc/>
+    public INode GetNode(string path)
+    {
+        ArgumentNullException.ThrowIfNull(path);
+        return new NodeHandle(this, path, fence: null);
     }
 
     /// <inheritdoc/>
-    public async Task<ClusterInfo> DescribeClusterAsync(CancellationToken cancellationToken = default) =>
-        ProtocolMapper.ToClusterInfo(
+    public async Task<IReadOnlyList<NodeResult>> CommitAsync(
+        IReadOnlyList<NodeOperation> operations,
+        LockFence? fence = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(operations);
+        var request = new CommitRequest
+        {
+            Operations = { operations.Select(operation => operation.Message) },
+            Fence = fence?.ToProto(),
+        };
+        ClientLimits.CheckTreeWrite(request);
+        var reply = await WriteInvoker
+            .InvokeAsync(
+                static (member, request, call) => member.Tree.CommitAsync(request, call),
+                request,
+                static (request, session) => request.Session = session,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return [.. reply.Results.Select(ProtocolMapper.ToModel)];
+    }
+
+    /// <inheritdoc/>
+    public async Task<ClusterInfo> GetClusterAsync(CancellationToken cancellationToken = default) =>
+        ProtocolMapper.ToModel(
             await UnaryInvoker
-                .InvokeReadAsync(UnaryCallInvoker.DescribeRpc, new DescribeRequest(), cancellationToken)
+                .InvokeReadAsync(UnaryCallInvoker.GetClusterRpc, new GetClusterRequest(), cancellationToken)
                 .ConfigureAwait(false)
         );
 
@@ -279,7 +287,11 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
         await Task.WhenAll(CloseSessionsAsync(), Leases.CloseUnusedAsync())
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await ConnectionManager.DisposeAsync().ConfigureAwait(false);
-        _settings.ClientCertificate?.Dispose();
+        if (_settings.OwnsCertificate)
+        {
+            _settings.ClientCertificate?.Dispose();
+        }
+
         _closingTokenSource.Dispose();
     }
 
@@ -287,94 +299,34 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
     internal Task CloseSessionsAsync() =>
         UnaryInvoker.CloseSessionsAsync([SessionStream.SessionId, WriteInvoker.SessionId]);
 
-    /// <summary>Queues a request for IDs. Any failure is reported through the request's task.</summary>
-    internal PendingRequest EnqueueNextIdRequest(
-        SequenceHandle sequence,
-        int count,
-        string? idempotencyKey,
-        CancellationToken cancellationToken
-    ) =>
-        EnqueueRequest(
-            sequence.Name,
-            sequence.MustExist,
-            count,
-            payload: null,
-            expectedOffset: null,
-            idempotencyKey,
-            sequence.Fence,
-            cancellationToken
-        );
-
-    /// <summary>Queues a request that publishes messages or issues formatted numbers.</summary>
-    internal PendingRequest EnqueuePayloadRequest(
-        string topic,
-        bool mustExist,
+    /// <summary>Queues a request for the session stream. Any failure is reported through the returned task.</summary>
+    /// <param name="declaration">The declaration that the cluster must confirm first, or null.</param>
+    internal ValueTask<TResult> ExecuteAsync<TResult>(
         IMessage payload,
-        long? expectedOffset,
-        string? idempotencyKey,
-        string? fence,
-        CancellationToken cancellationToken
-    ) => EnqueueRequest(topic, mustExist, count: 1, payload, expectedOffset, idempotencyKey, fence, cancellationToken);
-
-    /// <summary>
-    /// Acquires or releases a lock. Returns the fencing token, or 0 if the lease does not hold the lock.
-    /// </summary>
-    internal ValueTask<long> SendLockRequestAsync(string name, IMessage payload, CancellationToken cancellationToken)
-    {
-        var request = EnqueuePayloadRequest(
-            name,
-            mustExist: false,
-            payload,
-            expectedOffset: null,
-            idempotencyKey: null,
-            fence: null,
-            cancellationToken
-        );
-        return new ValueTask<long>(request, request.ValueTaskVersion);
-    }
-
-    private PendingRequest EnqueueRequest(
-        string name,
-        bool mustExist,
-        int count,
-        IMessage? payload,
-        long? expectedOffset,
-        string? idempotencyKey,
-        string? fence,
+        ResultReader<TResult> readResult,
+        DeclarationState? declaration,
         CancellationToken cancellationToken
     )
     {
-        var request = _requestPool.Rent();
-        var now = _settings.Clock.GetTimestamp();
-        request.Initialize(
-            name,
-            count,
-            payload,
-            expectedOffset,
-            idempotencyKey,
-            fence,
-            mustExist,
-            now,
-            now + _settings.CallTimeoutInTimestampTicks,
-            cancellationToken
-        );
-        if (Declarations?.Find(request) is { } declaration)
+        var deadline = _settings.Clock.GetTimestamp() + _settings.CallTimeoutInTimestampTicks;
+        var request = PendingRequest<TResult>.Rent(payload, readResult, deadline, cancellationToken);
+        if (declaration is { IsConfirmed: false } && _disposedFlag == 0)
         {
-            // Implicit creation would give a declared name the default definition.
-            request.MustExist = true;
-            if (!declaration.IsConfirmed && _disposedFlag == 0)
-            {
-                _ = Declarations.EnsureStartedAsync();
-                _ = SubmitAfterDeclarationAsync(request, declaration);
-                return request;
-            }
+            _ = Declarations!.EnsureStartedAsync();
+            _ = SubmitAfterDeclarationAsync(request, declaration);
+        }
+        else
+        {
+            Submit(request);
         }
 
-        Submit(request);
-        return request;
+        return request.CallerTask;
     }
 
-    private async Task SubmitAfterDeclarationAsync(PendingRequest request, DeclarationState declaration)
+    private async Task SubmitAfterDeclarationAsync<TResult>(
+        PendingRequest<TResult> request,
+        DeclarationState declaration
+    )
     {
         using var abort = CancellationTokenSource.CreateLinkedTokenSource(request.CancellationToken, _closing);
         await declaration.WaitAsync(_settings.CallTimeout, _settings.Clock, abort.Token).ConfigureAwait(false);
@@ -391,7 +343,7 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
         Submit(request);
     }
 
-    private void Submit(PendingRequest request)
+    private void Submit<TResult>(PendingRequest<TResult> request)
     {
         var cancellationToken = request.CancellationToken;
         if (_disposedFlag != 0)

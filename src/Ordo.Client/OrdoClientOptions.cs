@@ -1,3 +1,4 @@
+using System.Security.Cryptography.X509Certificates;
 using Ordo.Client.Connections;
 
 namespace Ordo.Client;
@@ -12,7 +13,7 @@ public sealed class OrdoClientOptions
 
     /// <summary>
     /// API addresses of one or more members: <c>host:port</c>, <c>http://host:port</c> or <c>https://host:port</c>.
-    /// All of them use TLS if one does, or if <see cref="CaCertificate"/> or <see cref="Certificate"/> is set.
+    /// All of them use TLS if one does, or if any certificate is set.
     /// </summary>
     /// <remarks>
     /// The client discovers the other members. An empty list selects the members that <c>ordo up</c> starts, on ports
@@ -24,7 +25,7 @@ public sealed class OrdoClientOptions
 
     /// <summary>The ID of the expected cluster, or null to accept the first cluster that the client reaches.</summary>
     /// <remarks>
-    /// The client never uses members of another cluster. <see cref="IOrdoClient.DescribeClusterAsync"/> returns the ID.
+    /// The client never uses members of another cluster. <see cref="IOrdoClient.GetClusterAsync"/> returns the ID.
     /// </remarks>
     public Guid? ClusterId { get; set; }
 
@@ -32,8 +33,16 @@ public sealed class OrdoClientOptions
     /// <remarks>Without TLS, it is sent only to loopback addresses. See <see cref="AllowInsecureToken"/>.</remarks>
     public string? Token { get; set; }
 
+    /// <summary>Returns the current bearer token. Use it instead of <see cref="Token"/> if the token changes.</summary>
+    /// <remarks>
+    /// The client calls it on the thread pool whenever it starts a gRPC call or stream, so it should cache the token.
+    /// If it fails or is slow, the client uses the previous token. A stream whose token is rejected is opened again.
+    /// The renewal of leases never waits for the callback, and uses the latest token that it has returned.
+    /// </remarks>
+    public Func<CancellationToken, ValueTask<string>>? TokenProvider { get; set; }
+
     /// <summary>
-    /// Whether <see cref="Token"/> may be sent without TLS to addresses other than loopback. The default is false.
+    /// Whether the token may be sent without TLS to addresses other than loopback. The default is false.
     /// </summary>
     /// <remarks>
     /// While this is false, such an endpoint is an error, and the client ignores such a member if it discovers one.
@@ -53,6 +62,13 @@ public sealed class OrdoClientOptions
     /// store.
     /// </summary>
     public string? CaCertificate { get; set; }
+
+    /// <summary>A certificate with its private key, to use instead of the file <see cref="Certificate"/>.</summary>
+    /// <remarks>The client does not dispose of it. Keep it usable for as long as the client.</remarks>
+    public X509Certificate2? ClientCertificate { get; set; }
+
+    /// <summary>The CAs that verify the members, to use instead of the file <see cref="CaCertificate"/>.</summary>
+    public X509Certificate2Collection? TrustedCertificates { get; set; }
 
     /// <summary>
     /// The timeout of a call, including its retries, from 10 ms to 10 minutes. The default is 10 seconds.
@@ -97,6 +113,8 @@ public sealed class OrdoClientOptions
     /// <see cref="OrdoOutcomeUnknownException"/>.
     /// </remarks>
     public bool UseSessions { get; set; } = true;
+
+    internal bool HasToken => !string.IsNullOrEmpty(Token) || TokenProvider is not null;
 
     /// <summary>Returns the URLs to which a client with these options connects. It does not use the network.</summary>
     /// <returns>The endpoints in their order, each with the scheme that the client uses.</returns>

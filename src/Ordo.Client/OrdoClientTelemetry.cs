@@ -54,11 +54,12 @@ public static class OrdoClientTelemetry
         || FailedCallCounter.Enabled
         || ActivitySource.HasListeners();
 
-    internal static async ValueTask<IdRange> MeasureNextIdCallAsync(
+    internal static async ValueTask<TResult> MeasureNextIdCallAsync<TResult>(
         string sequence,
         int count,
         TimeProvider clock,
-        Func<ValueTask<IdRange>> operation
+        Func<ValueTask<TResult>> operation,
+        Func<TResult, long> getFirstId
     )
     {
         using var activity = ActivitySource.StartActivity("ordo.next", ActivityKind.Client);
@@ -68,8 +69,8 @@ public static class OrdoClientTelemetry
         try
         {
             var ids = await operation().ConfigureAwait(false);
-            ReceivedIdCounter.Add(ids.Count);
-            activity?.SetTag("ordo.first", ids.First);
+            ReceivedIdCounter.Add(count);
+            activity?.SetTag("ordo.first", getFirstId(ids));
             return ids;
         }
         catch (Exception failure) when (failure is OrdoException or OperationCanceledException)

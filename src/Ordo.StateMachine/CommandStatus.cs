@@ -67,6 +67,9 @@ public enum CommandStatus
     /// <summary>The cluster has the maximum number of users.</summary>
     UserLimitExceeded = 26,
 
+    /// <summary>The user exists with other settings.</summary>
+    UserExists = 27,
+
     /// <summary>The sequence does not exist.</summary>
     SequenceNotFound = 32,
 

@@ -1,5 +1,4 @@
 using Ordo.Client;
-using Ordo.Client.Requests;
 using Ordo.Protocol.V1;
 
 namespace Ordo.Testing;
@@ -12,17 +11,17 @@ namespace Ordo.Testing;
 /// </remarks>
 internal sealed class FaultAssignments(OrdoFaults faults)
 {
-    public static readonly InjectedError NoLeader = new(
+    public static readonly Problem NoLeader = Problems.Create(
         OrdoErrorCode.Unavailable,
         "The cluster has no leader (a fault injected by the test)."
     );
 
-    private static readonly InjectedError Busy = new(
+    private static readonly Problem Busy = Problems.Create(
         OrdoErrorCode.Unavailable,
         "The member is too busy to accept the request (a fault injected by the test)."
     );
 
-    private static readonly InjectedError Lost = new(
+    private static readonly Problem Lost = Problems.Create(
         OrdoErrorCode.OutcomeUnknown,
         "The request or its response was lost (a fault injected by the test)."
     );
@@ -43,7 +42,7 @@ internal sealed class FaultAssignments(OrdoFaults faults)
     /// Waits while the call is paused. Then returns the error to inject, or null if the request should be forwarded to
     /// the member.
     /// </summary>
-    public async Task<InjectedError?> OnRequestAsync(SessionRequest call, CancellationToken cancellationToken)
+    public async Task<Problem?> OnRequestAsync(SessionRequest call, CancellationToken cancellationToken)
     {
         if (IsLeaderLost)
         {
@@ -53,7 +52,7 @@ internal sealed class FaultAssignments(OrdoFaults faults)
         var fault = GetOrAssignFault(call);
         if (fault.PausedCall is { } pausedCall)
         {
-            await pausedCall.SignalPausedAndWaitForResumeAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+            await pausedCall.PauseAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
             return IsLeaderLost ? NoLeader : null;
         }
 
@@ -66,13 +65,13 @@ internal sealed class FaultAssignments(OrdoFaults faults)
     }
 
     /// <summary>Returns the error that replaces the member's reply, or null if the client gets the reply.</summary>
-    /// <param name="reasonCode">The wire code of the member's error, or null or empty after a success.</param>
-    public InjectedError? OnReply(ulong sessionId, ulong number, string? reasonCode)
+    /// <param name="problem">The member's error, or null after a success.</param>
+    public Problem? OnReply(ulong sessionId, ulong number, Problem? problem)
     {
         lock (_lock)
         {
             var fault = _faultsBySession.GetValueOrDefault(sessionId)?.GetValueOrDefault(number) ?? default;
-            if (fault.Kind != FaultKind.None && reasonCode == ProtocolMapper.SessionNotFoundReasonCode)
+            if (fault.Kind != FaultKind.None && problem?.GetErrorCode() == OrdoErrorCode.SessionNotFound)
             {
                 _faultsToReassign.Enqueue(fault);
                 return null;
@@ -98,10 +97,10 @@ internal sealed class FaultAssignments(OrdoFaults faults)
                 faultsByNumber.RemoveAt(0);
             }
 
-            if (!faultsByNumber.TryGetValue(call.Number, out var fault))
+            if (!faultsByNumber.TryGetValue(call.RequestNumber, out var fault))
             {
                 fault = _faultsToReassign.TryDequeue(out var reassigned) ? reassigned : faults.DequeueFault();
-                faultsByNumber.Add(call.Number, fault);
+                faultsByNumber.Add(call.RequestNumber, fault);
             }
 
             return fault;

@@ -8,17 +8,17 @@ namespace Ordo.Testing;
 /// Injects faults into a stream of batched requests. A fault affects one request, and not the rest of its batch.
 /// </summary>
 #pragma warning disable CA1001 // The semaphore needs no disposal. A paused request may use it after the stream ends.
-internal sealed class FaultInjectingStream : IClientStreamWriter<NextFrame>, IAsyncStreamReader<NextReplyFrame>
+internal sealed class FaultInjectingStream : IClientStreamWriter<ExecuteRequest>, IAsyncStreamReader<ExecuteResponse>
 #pragma warning restore CA1001
 {
-    private readonly AsyncDuplexStreamingCall<NextFrame, NextReplyFrame> _inner;
+    private readonly AsyncDuplexStreamingCall<ExecuteRequest, ExecuteResponse> _inner;
     private readonly FaultAssignments _faults;
 
     /// <summary>
     /// The member's replies, merged with the injected error replies. The channel needs no limit, because the client has
     /// at most 1,024 pending requests on a stream.
     /// </summary>
-    private readonly Channel<NextReplyFrame> _replies = Channel.CreateUnbounded<NextReplyFrame>();
+    private readonly Channel<ExecuteResponse> _replies = Channel.CreateUnbounded<ExecuteResponse>();
 
     /// <summary>
     /// Serializes writes to the inner stream. gRPC allows only one write at a time, and a paused request may be resumed
@@ -32,7 +32,10 @@ internal sealed class FaultInjectingStream : IClientStreamWriter<NextFrame>, IAs
     /// </summary>
     private ulong _sessionId;
 
-    public FaultInjectingStream(AsyncDuplexStreamingCall<NextFrame, NextReplyFrame> inner, FaultAssignments faults)
+    public FaultInjectingStream(
+        AsyncDuplexStreamingCall<ExecuteRequest, ExecuteResponse> inner,
+        FaultAssignments faults
+    )
     {
         (_inner, _faults) = (inner, faults);
         _ = ReceiveRepliesAsync();
@@ -40,18 +43,18 @@ internal sealed class FaultInjectingStream : IClientStreamWriter<NextFrame>, IAs
 
     public WriteOptions? WriteOptions { get; set; }
 
-    public NextReplyFrame Current { get; private set; } = new();
+    public ExecuteResponse Current { get; private set; } = new();
 
-    public async Task WriteAsync(NextFrame message)
+    public async Task WriteAsync(ExecuteRequest message)
     {
         _sessionId = message.SessionId;
-        var unaffected = new NextFrame { SessionId = message.SessionId, LowestPending = message.LowestPending };
+        var unaffected = new ExecuteRequest { SessionId = message.SessionId, LowestPending = message.LowestPending };
         foreach (var item in message.Items)
         {
             var call = new SessionRequest
             {
                 SessionId = message.SessionId,
-                Number = item.Number,
+                RequestNumber = item.RequestNumber,
                 LowestPending = message.LowestPending,
             };
             var fault = _faults.OnRequestAsync(call, CancellationToken.None);
@@ -82,17 +85,18 @@ internal sealed class FaultInjectingStream : IClientStreamWriter<NextFrame>, IAs
         return true;
     }
 
-    private async Task FailOrSendAfterPauseAsync(SessionRequest call, NextItem item, Task<InjectedError?> fault)
+    private async Task FailOrSendAfterPauseAsync(SessionRequest call, RequestItem item, Task<Problem?> fault)
     {
         if (await fault.ConfigureAwait(false) is { } error)
         {
-            _replies.Writer.TryWrite(new NextReplyFrame { Items = { error.ToItemReply(item.Number) } });
+            var reply = new ResponseItem { RequestNumber = item.RequestNumber, Problem = error };
+            _replies.Writer.TryWrite(new ExecuteResponse { Items = { reply } });
             return;
         }
 
         // Send the resumed request, and ignore a failure. If the stream broke during the pause, the client repeats the
         // request on its next stream anyway.
-        var frame = new NextFrame
+        var frame = new ExecuteRequest
         {
             SessionId = call.SessionId,
             LowestPending = call.LowestPending,
@@ -101,7 +105,7 @@ internal sealed class FaultInjectingStream : IClientStreamWriter<NextFrame>, IAs
         await SendAsync(frame).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private async Task SendAsync(NextFrame frame)
+    private async Task SendAsync(ExecuteRequest frame)
     {
         await _writeLock.WaitAsync().ConfigureAwait(false);
         try
@@ -121,9 +125,11 @@ internal sealed class FaultInjectingStream : IClientStreamWriter<NextFrame>, IAs
             while (await _inner.ResponseStream.MoveNext(CancellationToken.None).ConfigureAwait(false))
             {
                 var items = _inner.ResponseStream.Current.Items.Select(reply =>
-                    _faults.OnReply(_sessionId, reply.Number, reply.Reason)?.ToItemReply(reply.Number) ?? reply
+                    _faults.OnReply(_sessionId, reply.RequestNumber, reply.Problem) is { } error
+                        ? new ResponseItem { RequestNumber = reply.RequestNumber, Problem = error }
+                        : reply
                 );
-                _replies.Writer.TryWrite(new NextReplyFrame { Items = { items } });
+                _replies.Writer.TryWrite(new ExecuteResponse { Items = { items } });
             }
         }
         catch (RpcException failure)

@@ -59,7 +59,7 @@ internal sealed class FaultInterceptor(FaultAssignments faults) : Interceptor
     )
     {
         var call = continuation(context);
-        if (call is not AsyncDuplexStreamingCall<NextFrame, NextReplyFrame> inner)
+        if (call is not AsyncDuplexStreamingCall<ExecuteRequest, ExecuteResponse> inner)
         {
             return call;
         }
@@ -80,8 +80,8 @@ internal sealed class FaultInterceptor(FaultAssignments faults) : Interceptor
 
     private bool FailsWithoutLeader(object request) =>
         faults.IsLeaderLost
-        && request is not DescribeRequest
-        && GetField(request, "level") is not Protocol.V1.ReadLevel.Local;
+        && request is not GetClusterRequest
+        && GetField(request, "read_level") is not Protocol.V1.ReadLevel.Local;
 
     private async Task<TResponse> CallUnlessLeaderIsLostAsync<TResponse>(object request, Func<Task<TResponse>> send)
     {
@@ -91,13 +91,14 @@ internal sealed class FaultInterceptor(FaultAssignments faults) : Interceptor
         }
 
         var reply = await send().ConfigureAwait(false);
-        if (faults.IsLeaderLost && reply is DescribeReply cluster)
+        if (faults.IsLeaderLost && reply is Cluster cluster)
         {
-            cluster.Leader = 0;
-            (cluster.Backend.Healthy, cluster.Backend.Detail) = (false, "No leader is known.");
+            cluster.ClearLeader();
+            cluster.Backend.Healthy = false;
+            cluster.Backend.Detail = "No leader is known.";
             foreach (var member in cluster.Members)
             {
-                member.Role = "candidate";
+                member.Role = Protocol.V1.MemberRole.Candidate;
             }
         }
 
@@ -117,12 +118,12 @@ internal sealed class FaultInterceptor(FaultAssignments faults) : Interceptor
 
         var reply = send();
         await ((Task)reply).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        var reasonCode = (reply.Exception?.InnerException as RpcException)?.Trailers.GetValue(ErrorTable.CodeTrailer);
+        var problem = (reply.Exception?.InnerException as RpcException)?.FindProblem();
 
         // A failure without an Ordo error code means that the connection broke. Do not replace that failure with an
         // injected error, because the client must reconnect.
-        var hasReply = reply.IsCompletedSuccessfully || reasonCode is not null;
-        if (hasReply && faults.OnReply(call.SessionId, call.Number, reasonCode) is { } replyError)
+        var hasReply = reply.IsCompletedSuccessfully || problem is not null;
+        if (hasReply && faults.OnReply(call.SessionId, call.RequestNumber, problem) is { } replyError)
         {
             throw replyError.ToRpcException();
         }
@@ -130,7 +131,7 @@ internal sealed class FaultInterceptor(FaultAssignments faults) : Interceptor
         return await reply.ConfigureAwait(false);
     }
 
-    private async Task<InjectedError?> WaitForRequestFaultAsync(SessionRequest call, CancellationToken cancellation)
+    private async Task<Problem?> WaitForRequestFaultAsync(SessionRequest call, CancellationToken cancellation)
     {
         try
         {

@@ -174,7 +174,7 @@ public sealed class PausedCall
     /// <summary>Lets the call continue. If the call has not been made yet, it will not pause.</summary>
     public void Resume() => _resumedCompletionSource.TrySetResult();
 
-    internal Task SignalPausedAndWaitForResumeAsync()
+    internal Task PauseAsync()
     {
         _pausedCompletionSource.TrySetResult();
         return _resumedCompletionSource.Task;

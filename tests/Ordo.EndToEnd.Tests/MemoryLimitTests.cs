@@ -69,7 +69,7 @@ public sealed class MemoryLimitTests
             using var response = await http.PostAsync("/v1/topics/t/messages", body, cancellation);
             return response.StatusCode == HttpStatusCode.ServiceUnavailable
                 && (await response.Content.ReadAsStringAsync(cancellation)).Contains(
-                    "topic-quota-exceeded",
+                    "quota-exceeded",
                     StringComparison.Ordinal
                 );
         }

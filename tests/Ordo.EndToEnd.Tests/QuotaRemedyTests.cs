@@ -87,7 +87,7 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
         Assert.Contains("does not free existing ones", await FillAsync(NextAsync), StringComparison.Ordinal);
 
         await RunAsync("seq set tickets --key-retention 1s");
-        Assert.Equal("key-quota-exceeded", (await NextAsync(MaxRequests)).ErrorCode);
+        Assert.Equal("quota-exceeded", (await NextAsync(MaxRequests)).ErrorCode);
         Assert.Null((await PostAsync("sequences/tickets/next")).ErrorCode);
 
         await RunAsync("seq rm tickets --yes");

@@ -43,13 +43,13 @@ internal static class NumberRequest
             is ArgumentException
                 or OrdoRejectedException
                 {
-                    ErrorCode: OrdoErrorCode.InvalidRequest
+                    ErrorCode: OrdoErrorCode.Invalid
                         or OrdoErrorCode.PeriodClosed
-                        or OrdoErrorCode.SequenceExhausted
-                        or OrdoErrorCode.SeriesMismatch
-                        or OrdoErrorCode.SeriesConflict
-                        or OrdoErrorCode.SeriesLimitExceeded
-                        or OrdoErrorCode.NumberTooLong
+                        or OrdoErrorCode.Exhausted
+                        or OrdoErrorCode.FormatMismatch
+                        or OrdoErrorCode.FormatMismatch
+                        or OrdoErrorCode.Exhausted
+                        or OrdoErrorCode.Exhausted
                         or OrdoErrorCode.NumberVoided,
                 };
 
@@ -67,7 +67,7 @@ internal static class NumberRequest
                 .NextAsync(record.Date.GetValueOrDefault(), key, count: 1, cancellationToken)
                 .ConfigureAwait(false);
         }
-        catch (OrdoRejectedException error) when (error.ErrorCode == OrdoErrorCode.IdempotencyKeyReused)
+        catch (OrdoRejectedException error) when (error.ErrorCode == OrdoErrorCode.KeyReused)
         {
             // No other document has this key, so a request from before a correction has succeeded.
             var earlier = await sequence

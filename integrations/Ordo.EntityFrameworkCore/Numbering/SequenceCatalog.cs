@@ -158,7 +158,7 @@ internal sealed class SequenceCatalog(IOrdoClient client, NumberingSettings sett
                 .PreviewAsync(record.Date.GetValueOrDefault(), cancellationToken: cancellationToken)
                 .ConfigureAwait(false);
         }
-        catch (OrdoRejectedException error) when (error.ErrorCode != OrdoErrorCode.SequenceRemoved)
+        catch (OrdoRejectedException error) when (error.ErrorCode != OrdoErrorCode.SequenceDeleted)
         {
             // The creation itself reports any other problem.
         }

@@ -119,10 +119,10 @@ internal sealed class SequenceReconciler(DbContext context, ISequence sequence, 
         }
         catch (OrdoRejectedException error)
             when (error.ErrorCode
-                    is OrdoErrorCode.NumberNotFound
+                    is OrdoErrorCode.NotFound
                         or OrdoErrorCode.SequenceNotFound
-                        or OrdoErrorCode.SequenceRemoved
-                        or OrdoErrorCode.NotARegister
+                        or OrdoErrorCode.SequenceDeleted
+                        or OrdoErrorCode.FormatMismatch
             )
         {
             return DiscrepancyKind.MissingInRegister;

@@ -3,13 +3,14 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Ordo.Cli.Clients;
+using Ordo.Cli.Commands;
 using Ordo.Cli.Files;
 using Ordo.Client;
 using Ordo.CommandLine;
 using Ordo.Replication;
 using Ordo.Storage;
 
-namespace Ordo.Cli.Commands;
+namespace Ordo.Cli.Backups;
 
 /// <summary><c>ordo backup FILE|DIR</c>: backs up a running cluster, once or periodically.</summary>
 internal static class BackupCommand
@@ -35,7 +36,12 @@ internal static class BackupCommand
                 text is { Length: > 0 } ? null : "FILE|DIR is empty"
             ),
         };
-        var every = DurationOption.ForBackupInterval("Keep running and take a backup at this interval.");
+        var intervalOption = new DurationOption(
+            "--interval",
+            "Keep running and take a backup at this interval.",
+            "1s",
+            "30d"
+        );
         var keep = CliOptions.IntegerOption(
             "--keep",
             "How many backups to keep in the directory. After each complete backup, the oldest ones beyond "
@@ -49,12 +55,12 @@ internal static class BackupCommand
             "Writes a backup of the running cluster, or verifies one. It includes all sequences, topics and users.",
             "ordo backup ordo.backup",
             "ordo backup verify ordo.backup",
-            "ordo backup /var/backups/ordo/ --every 1d --keep 14",
+            "ordo backup /var/backups/ordo/ --interval 1d --keep 14",
             "ordo backup - | ssh vault 'cat > ordo.backup'"
         )
         {
             path,
-            every,
+            intervalOption,
             keep,
             VerifyBackupCommand.Create(),
         };
@@ -63,18 +69,17 @@ internal static class BackupCommand
             {
                 var (destination, interval, keepCount) = (
                     GetDestination(parsed, path),
-                    parsed.GetValue(every),
+                    parsed.GetValue(intervalOption),
                     (int?)parsed.GetValue(keep)
                 );
                 var isDirectory =
                     destination != OutputTarget.StandardOutputArgument
                     && (Path.EndsInDirectorySeparator(destination) || Directory.Exists(destination));
-                if (!isDirectory && (interval ?? keepCount) is not null)
+                if (!isDirectory && (interval is not null || keepCount is not null))
                 {
-                    throw new CommandException(
-                        "--every and --keep require a directory, such as "
-                            + $"'{(destination == OutputTarget.StandardOutputArgument ? "backups" : destination)}/'.",
-                        CommandException.UsageExitCode
+                    throw CommandException.Usage(
+                        "--interval and --keep require a directory, such as "
+                            + $"'{(destination == OutputTarget.StandardOutputArgument ? "backups" : destination)}/'."
                     );
                 }
 
@@ -96,14 +101,14 @@ internal static class BackupCommand
                         parsed.PrintResult
                     );
                     await (
-                        interval is { } ms
-                            ? BackUpPeriodicallyAsync(job, TimeSpan.FromMilliseconds(ms), stop.ShutdownToken)
-                            : BackUpAndPruneOldFilesAsync(job, stop.ShutdownToken)
+                        interval is { } delay
+                            ? BackUpPeriodicallyAsync(parsed, job, delay, stop.ShutdownToken)
+                            : BackUpOnceAsync(job, stop.ShutdownToken)
                     );
                 }
                 catch (OperationCanceledException) when (stop.ShutdownToken.IsCancellationRequested)
                 {
-                    return parsed.GetValue(every) is null ? CommandException.FailureExitCode : 0;
+                    return interval is null ? CommandException.FailureExitCode : 0;
                 }
 
                 return 0;
@@ -121,17 +126,15 @@ internal static class BackupCommand
     );
 
     private static string GetDestination(ParseResult parsed, Argument<string> path) =>
-        parsed.GetValue(path)
-        ?? throw new CommandException("FILE|DIR is missing; see 'ordo backup --help'.", CommandException.UsageExitCode);
+        parsed.GetValue(path) ?? throw CommandException.Usage("FILE|DIR is missing; see 'ordo backup --help'.");
 
     private static async Task BackUpToStreamAsync(ParseResult parsed, OutputTarget stream)
     {
         var path = stream.FullPath;
         if (stream.IsStandardOutput && parsed.WantsJson)
         {
-            throw new CommandException(
-                $"--json cannot be combined with {path}, because the backup goes to standard output.",
-                CommandException.UsageExitCode
+            throw CommandException.Usage(
+                $"--json cannot be combined with {path}, because the backup goes to standard output."
             );
         }
 
@@ -148,22 +151,27 @@ internal static class BackupCommand
 
         if (!stream.IsStandardOutput)
         {
-            parsed.PrintResult($"wrote {path}, {bytes} bytes", new() { ["file"] = path, ["bytes"] = bytes });
+            parsed.PrintResult($"wrote {path}, {bytes} bytes", new JsonObject { ["file"] = path, ["bytes"] = bytes });
         }
     }
 
-    private static async Task BackUpPeriodicallyAsync(BackupOptions job, TimeSpan interval, CancellationToken stop)
+    private static async Task BackUpPeriodicallyAsync(
+        ParseResult parsed,
+        BackupOptions job,
+        TimeSpan interval,
+        CancellationToken stop
+    )
     {
         while (true)
         {
             var wait = interval;
             try
             {
-                await BackUpAndPruneOldFilesAsync(job, stop);
+                await BackUpOnceAsync(job, stop);
             }
             catch (CommandException failure)
             {
-                StandardError.WriteLine(failure.Message);
+                JsonOutput.PrintFailure(failure, parsed.WantsJson, parsed.WantsInt64AsString);
                 wait = interval < RetryDelay ? interval : RetryDelay;
             }
 
@@ -171,7 +179,7 @@ internal static class BackupCommand
         }
     }
 
-    private static async Task BackUpAndPruneOldFilesAsync(BackupOptions job, CancellationToken stop)
+    private static async Task BackUpOnceAsync(BackupOptions job, CancellationToken stop)
     {
         var file = job.IsDestinationDirectory
             ? Path.Combine(
@@ -193,7 +201,7 @@ internal static class BackupCommand
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             throw new CommandException(
-                $"The backup '{file}' was written, but printing the result or removing "
+                $"The backup '{file}' was written, but printing the result or deleting "
                     + $"older backups failed: {failure.Message}"
             );
         }
@@ -222,7 +230,10 @@ internal static class BackupCommand
         }
         catch (OrdoException failure)
         {
-            throw new CommandException($"The backup could not be downloaded. {ClientErrors.GetMessage(failure)}");
+            throw RequestFailedException.From(
+                failure,
+                $"The backup could not be downloaded. {ClientErrors.GetMessage(failure)}"
+            );
         }
     }
 

@@ -5,7 +5,7 @@ using Ordo.CommandLine;
 using Ordo.Replication;
 using Ordo.StateMachine;
 
-namespace Ordo.Cli.Commands;
+namespace Ordo.Cli.Backups;
 
 /// <summary>
 /// The options <c>--drop-user</c> and <c>--drop-all-users</c>, which prevent users from being restored from a backup.
@@ -20,7 +20,7 @@ internal sealed class RestoreDropUserOptions
 
     /// <summary>
     /// The name of a temporary admin without a token. If the backup already has the user <see cref="NewAdminName"/>,
-    /// the restore removes that user and creates it again. The cluster must always have an admin, so the temporary
+    /// the restore deletes that user and creates it again. The cluster must always have an admin, so the temporary
     /// admin exists between the two steps.
     /// </summary>
     private const string InterimAdminName = "restore-interim-admin";
@@ -29,7 +29,7 @@ internal sealed class RestoreDropUserOptions
 
     private readonly Option<string[]> _dropUserOption = new("--drop-user")
     {
-        Description = "Do not restore this user, for example because it was revoked after the backup. Can be repeated.",
+        Description = "Do not restore this user, for example because it was deleted after the backup. Can be repeated.",
         HelpName = "NAME",
         AllowMultipleArgumentsPerToken = false,
     };
@@ -52,10 +52,7 @@ internal sealed class RestoreDropUserOptions
         var dropAll = parsed.GetValue(_dropAllUsersOption);
         if (dropAll && names.Count > 0)
         {
-            throw new CommandException(
-                "Give --drop-user or --drop-all-users, not both.",
-                CommandException.UsageExitCode
-            );
+            throw CommandException.Usage("Give --drop-user or --drop-all-users, not both.");
         }
 
         if (
@@ -65,7 +62,7 @@ internal sealed class RestoreDropUserOptions
             { } error
         )
         {
-            throw new CommandException(error, CommandException.UsageExitCode);
+            throw CommandException.Usage(error);
         }
 
         return new UserChanges(
@@ -79,7 +76,7 @@ internal sealed class RestoreDropUserOptions
     internal sealed record UserChanges(IReadOnlyList<string> DroppedUserNames, string? NewAdminToken)
     {
         /// <summary>
-        /// Removes the selected users from the backup's state, and adds the new admin if there is one.
+        /// Deletes the selected users from the backup's state, and adds the new admin if there is one.
         /// </summary>
         /// <remarks>
         /// This method also revokes names that are not in the backup. A user who was created after the backup may still
@@ -107,23 +104,20 @@ internal sealed class RestoreDropUserOptions
         }
 
         /// <summary>Returns the commands that replace all users with the new admin.</summary>
-        private static List<SetAccessCommand> CreateReplaceAllUsersCommands(
-            IReadOnlyList<AccessUser> users,
-            string token
-        )
+        private static List<UserCommand> CreateReplaceAllUsersCommands(IReadOnlyList<AccessUser> users, string token)
         {
             // An admin must exist at every step, so one old admin is kept until the new admin has been added. All other
-            // users are removed first, so that adding the new admin cannot exceed the limit on users.
+            // users are deleted first, so that adding the new admin cannot exceed the limit on users.
             var digest = SHA256.HashData(Encoding.UTF8.GetBytes(token));
             var lastAdmin = users.FirstOrDefault(user => user.IsClusterAdmin)?.Name;
             var commands = users
                 .Select(user => user.Name)
                 .Where(name => name != lastAdmin)
                 .Select(CreateDropUserCommand)
-                .ToList();
+                .ToList<UserCommand>();
             if (lastAdmin == NewAdminName)
             {
-                // An earlier restore already created a user with the new admin's name. Remove that user and create it
+                // An earlier restore already created a user with the new admin's name. Delete that user and create it
                 // again, because only replacing its token would leave its client certificates valid.
                 commands.Add(CreateAddAdminCommand(InterimAdminName, digest: default));
                 commands.Add(CreateDropUserCommand(NewAdminName));
@@ -139,9 +133,9 @@ internal sealed class RestoreDropUserOptions
             return commands;
         }
 
-        private static SetAccessCommand CreateAddAdminCommand(string name, ReadOnlyMemory<byte> digest) =>
+        private static CreateUserCommand CreateAddAdminCommand(string name, ReadOnlyMemory<byte> digest) =>
             new(name, digest, [new AccessRule(Permission.Admin, "")]);
 
-        private static SetAccessCommand CreateDropUserCommand(string name) => new(name, TokenHash: default, Rules: []);
+        private static DeleteUserCommand CreateDropUserCommand(string name) => new(name);
     }
 }

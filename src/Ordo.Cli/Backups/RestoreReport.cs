@@ -1,6 +1,6 @@
 using Ordo.StateMachine;
 
-namespace Ordo.Cli.Commands;
+namespace Ordo.Cli.Backups;
 
 /// <summary>Reports what a restore may have undone, and what the operator still has to do.</summary>
 internal static class RestoreReport
@@ -14,8 +14,8 @@ internal static class RestoreReport
         output.WriteLine(
             """
             The restore has undone every change that was made after the backup. Repeat those that still matter:
-              users that were added or revoked, replaced tokens, and changed permissions
-              sequences and topics that were created, removed or reconfigured, including format changes
+              users that were created or deleted, replaced tokens, and changed permissions
+              sequences and topics that were created, deleted or reconfigured, including format changes
               numbers that were voided or archived, and periods that were closed or reopened
               published and skipped messages, checkpoints, and consumer offsets
             Idempotency keys that were first used after the backup are unknown, so a retry gets a new number.
@@ -44,15 +44,15 @@ internal static class RestoreReport
             );
             output.WriteLine($"  {newAdminToken}");
             output.WriteLine(
-                "Certificates from before this restore no longer identify any user. Issue new client " + "certificates."
+                "Certificates from before this restore no longer identify any user. Issue new client certificates."
             );
             return;
         }
 
         output.WriteLine(
-            "The restored cluster does not know which users were revoked after the backup. If you create a user "
-                + "with the name of a revoked user, the revoked user's certificates work again. To prevent that, "
-                + "run the restore again with an empty directory and --drop-user NAME. If no user was revoked "
+            "The restored cluster does not know which users were deleted after the backup. If you create a user "
+                + "with the name of a deleted user, the deleted user's certificates work again. To prevent that, "
+                + "run the restore again with an empty directory and --drop-user NAME. If no user was deleted "
                 + "after the backup, no action is needed."
         );
         if (users.Count == 0)
@@ -64,7 +64,7 @@ internal static class RestoreReport
             return;
         }
 
-        output.WriteLine("These users are restored with their old tokens, even if they were revoked after the backup:");
+        output.WriteLine("These users are restored with their old tokens, even if they were deleted after the backup:");
         foreach (var user in users)
         {
             var permissions = user.Rules.Select(rule =>

@@ -1,11 +1,12 @@
 using System.CommandLine;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Ordo.Cli.Commands;
 using Ordo.CommandLine;
 using Ordo.Replication;
 using Ordo.StateMachine;
 
-namespace Ordo.Cli.Commands;
+namespace Ordo.Cli.Backups;
 
 /// <summary><c>ordo backup verify FILE</c>: loads a backup as a restore would, and lists its contents.</summary>
 internal static partial class VerifyBackupCommand
@@ -95,12 +96,14 @@ internal static partial class VerifyBackupCommand
         output.WriteLine($"the backup is valid: {backup.Bytes} bytes");
         output.WriteLine($"cluster: {backup.ClusterId}");
         output.WriteLine($"last change: {backup.Time}");
-        PrintList("sequences", backup.Sequences, item => $"{item.Name}: last {item.LastText ?? $"{item.Last}"}");
-        PrintList("topics", backup.Topics, item => $"{item.Name}: last offset {item.Last}, {item.Messages} retained");
+        PrintList("sequences", backup.Sequences, item => $"{item.Name}: last {item.LastNumber ?? $"{item.LastId}"}");
+        PrintList("topics", backup.Topics, item =>
+            $"{item.Name}: last offset {item.LastOffset}, {item.MessageCount} retained"
+        );
         PrintList("users", backup.Users, name => name);
-        output.WriteLine($"numbers in registers: {backup.RegisterNumbers}");
-        output.WriteLine($"idempotency keys: {backup.IdempotencyKeys}");
-        output.WriteLine($"tree nodes, including built-in ones: {backup.TreeNodes}");
+        output.WriteLine($"register entries: {backup.RegisterEntryCount}");
+        output.WriteLine($"idempotency keys: {backup.IdempotencyKeyCount}");
+        output.WriteLine($"tree nodes, including built-in ones: {backup.NodeCount}");
     }
 
     private static void PrintList<T>(string title, IReadOnlyList<T> items, Func<T, string> format)
@@ -124,14 +127,14 @@ internal static partial class VerifyBackupCommand
         IReadOnlyList<SequenceSummary> Sequences,
         IReadOnlyList<TopicSummary> Topics,
         IReadOnlyList<string> Users,
-        int RegisterNumbers,
-        int IdempotencyKeys,
-        int TreeNodes
+        int RegisterEntryCount,
+        int IdempotencyKeyCount,
+        int NodeCount
     );
 
-    private sealed record SequenceSummary(string Name, long Last, string? LastText);
+    private sealed record SequenceSummary(string Name, long LastId, string? LastNumber);
 
-    private sealed record TopicSummary(string Name, long Messages, long Last);
+    private sealed record TopicSummary(string Name, long MessageCount, long LastOffset);
 
     [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
     [JsonSerializable(typeof(BackupContents))]

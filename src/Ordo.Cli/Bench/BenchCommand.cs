@@ -1,11 +1,11 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
-using Ordo.Cli.Bench;
+using Ordo.Cli.Commands;
 using Ordo.CommandLine;
 using Ordo.StateMachine;
 
-namespace Ordo.Cli.Commands;
+namespace Ordo.Cli.Bench;
 
 /// <summary><c>ordo bench</c>: measures the throughput and latency of IDs.</summary>
 internal static class BenchCommand
@@ -19,7 +19,7 @@ internal static class BenchCommand
 
     /// <summary>Adds the options that all load benchmarks share, and an action that a signal can interrupt.</summary>
     /// <param name="run">Runs the benchmark. The Boolean argument is true for JSON output.</param>
-    public static CliCommand AddBenchmarkOptionsAndAction(
+    public static CliCommand WithBenchmarkAction(
         CliCommand command,
         int defaultRounds,
         Func<ParseResult, BenchOptions, bool, CancellationToken, Task> run
@@ -33,18 +33,18 @@ internal static class BenchCommand
             HelpName = "N,…",
             CustomParser = ParseCallerCounts,
         };
-        var seconds = CliOptions.SecondsOption("--seconds", "How long each run is measured. Default: 5.", 0.1, 600);
-        var warmUp = CliOptions.SecondsOption(
+        var duration = new DurationOption("--duration", "How long each run is measured. Default: 5s.", "100ms", "10m");
+        var warmUp = new DurationOption(
             "--warm-up",
-            "How long each run warms up before it is measured. Default: 2.",
-            0,
-            600
+            "How long each run warms up before it is measured. Default: 2s.",
+            "0s",
+            "10m"
         );
         var roundsDescription =
             "The number of times to run each measurement. The median run is reported. Default: " + $"{defaultRounds}.";
         var rounds = CliOptions.IntegerOption("--rounds", roundsDescription, 1, 100);
         var data = CreateDataDirectoryOption();
-        foreach (var option in new Option[] { callers, seconds, warmUp, rounds, data })
+        foreach (var option in new Option[] { callers, duration, warmUp, rounds, data })
         {
             command.Add(option);
         }
@@ -53,7 +53,7 @@ internal static class BenchCommand
         {
             var options = new BenchOptions(
                 parsed.GetValue(callers) ?? DefaultCallerCounts,
-                parsed.GetValue(seconds) ?? TimeSpan.FromSeconds(5),
+                parsed.GetValue(duration) ?? TimeSpan.FromSeconds(5),
                 parsed.GetValue(warmUp) ?? TimeSpan.FromSeconds(2),
                 (int)(parsed.GetValue(rounds) ?? defaultRounds),
                 parsed.GetValue(data)
@@ -90,7 +90,7 @@ internal static class BenchCommand
         }
         catch (OperationCanceledException) when (stop.ShutdownToken.IsCancellationRequested)
         {
-            throw new CommandException("The benchmark was interrupted. Its processes and data were removed.");
+            throw new CommandException("The benchmark was interrupted. Its processes and data were deleted.");
         }
     }
 
@@ -110,7 +110,7 @@ internal static class BenchCommand
                 + "By default, it starts a temporary cluster on this machine and requests one ID at a time. "
                 + "To measure an existing cluster, pass --server or --context.",
             "ordo bench next",
-            "ordo bench next --callers 1,64,256 --seconds 5",
+            "ordo bench next --callers 1,64,256 --duration 5s",
             "ordo bench next --callers 64 --server 127.0.0.1:7410,7420,7430 --json"
         )
         {
@@ -127,7 +127,7 @@ internal static class BenchCommand
                 result.AddError("--members and --data cannot be combined with --server or --context");
             }
         });
-        return AddBenchmarkOptionsAndAction(command, defaultRounds: 1, async (parsed, options, json, stop) =>
+        return WithBenchmarkAction(command, defaultRounds: 1, async (parsed, options, json, stop) =>
         {
             var idsPerRequest = (int)(parsed.GetValue(count) ?? 1);
             var result = NamesCluster(parsed.CommandResult)

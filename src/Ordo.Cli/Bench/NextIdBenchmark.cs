@@ -25,7 +25,7 @@ internal sealed record NextIdBenchmarkResult(
 /// </summary>
 internal static class NextIdBenchmark
 {
-    /// <summary>Measures a temporary cluster, and removes it afterward.</summary>
+    /// <summary>Measures a temporary cluster, and deletes it afterward.</summary>
     public static async Task<NextIdBenchmarkResult> RunAsync(
         BenchOptions options,
         int memberCount,
@@ -53,7 +53,7 @@ internal static class NextIdBenchmark
         }
     }
 
-    /// <summary>Measures an existing cluster, and removes the benchmark's sequences even after a failure.</summary>
+    /// <summary>Measures an existing cluster, and deletes the benchmark's sequences even after a failure.</summary>
     public static async Task<NextIdBenchmarkResult> RunAsync(
         BenchOptions options,
         ConnectionSettings connection,
@@ -76,8 +76,8 @@ internal static class NextIdBenchmark
         }
         finally
         {
-            progress.Show("removing the benchmark's sequences");
-            await load.RemoveSequencesAsync();
+            progress.Show("deleting the benchmark's sequences");
+            await load.DeleteSequencesAsync();
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Ordo.Cli.Commands;
 using Ordo.CommandLine;
 
 namespace Ordo.Cli.Bench;
@@ -57,7 +58,7 @@ internal static class NextIdBenchmarkReport
         foreach (var run in series.MedianResultPerPlan)
         {
             table.AddRow(
-                FormatCallerCountAndTarget(run.Plan) + (run.Warnings.Count > 0 ? " *" : ""),
+                FormatPlan(run.Plan) + (run.Warnings.Count > 0 ? " *" : ""),
                 $"{run.RequestsPerSecond * series.IdsPerRequest:F0}",
                 $"{run.P50Ms:F2}",
                 $"{run.P99Ms:F2}",
@@ -83,7 +84,7 @@ internal static class NextIdBenchmarkReport
             )
         )
         {
-            Console.Out.WriteLine($"* {FormatCallerCountAndTarget(run.Plan)} callers: {warning}.");
+            Console.Out.WriteLine($"* {FormatPlan(run.Plan)} callers: {warning}.");
         }
     }
 
@@ -106,16 +107,14 @@ internal static class NextIdBenchmarkReport
             ["target"] = run.Plan.TargetRole,
             ["idsPerRequest"] = idsPerRequest,
             ["idsPerSecond"] = RoundToThreeDecimals(ids / run.MeasuredSeconds),
-            ["p50Ms"] = RoundToThreeDecimals(run.P50Ms),
-            ["p99Ms"] = RoundToThreeDecimals(run.P99Ms),
+            ["p50"] = JsonOutput.FormatDuration(TimeSpan.FromMilliseconds(run.P50Ms)),
+            ["p99"] = JsonOutput.FormatDuration(TimeSpan.FromMilliseconds(run.P99Ms)),
             ["ids"] = ids,
-            ["seconds"] = RoundToThreeDecimals(run.MeasuredSeconds),
+            ["duration"] = JsonOutput.FormatDuration(TimeSpan.FromSeconds(run.MeasuredSeconds)),
             ["flushesPerId"] = RoundToThreeDecimals(run.TotalMemberResourceUsage.DiskFlushCount / ids),
-            ["memberCpuMicrosPerId"] = RoundToThreeDecimals(
-                run.TotalMemberResourceUsage.CpuTime?.TotalMicroseconds / ids
-            ),
+            ["memberCpuPerId"] = JsonOutput.FormatDuration(run.TotalMemberResourceUsage.CpuTime / ids),
             ["memberBytesPerId"] = RoundToThreeDecimals(run.TotalMemberResourceUsage.AllocatedBytes / ids),
-            ["clientCpuMicrosPerId"] = RoundToThreeDecimals(run.ClientCpuTime.TotalMicroseconds / ids),
+            ["clientCpuPerId"] = JsonOutput.FormatDuration(run.ClientCpuTime / ids),
             ["clientBytesPerId"] = RoundToThreeDecimals(run.ClientAllocatedBytes / ids),
             ["warnings"] = new JsonArray([.. run.Warnings]),
         };
@@ -124,7 +123,7 @@ internal static class NextIdBenchmarkReport
     /// <summary>
     /// Formats the caller count, such as "64". Adds the target if it is a single member, as in "1 leader".
     /// </summary>
-    public static string FormatCallerCountAndTarget(LoadPlan plan) =>
+    public static string FormatPlan(LoadPlan plan) =>
         plan.TargetRole == LoadPlan.AllMembersTarget ? $"{plan.CallerCount}" : $"{plan.CallerCount} {plan.TargetRole}";
 
     private static double? RoundToThreeDecimals(double? value) => value is { } number ? Math.Round(number, 3) : null;

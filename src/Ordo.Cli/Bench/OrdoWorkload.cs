@@ -64,8 +64,8 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
         {
             while (true)
             {
-                var infos = await Task.WhenAll(_clients.Select(client => client.DescribeClusterAsync(timeout.Token)));
-                _memberIds = [.. infos.Select(info => info.RespondingMemberId)];
+                var infos = await Task.WhenAll(_clients.Select(client => client.GetClusterAsync(timeout.Token)));
+                _memberIds = [.. infos.Select(info => info.Responder)];
                 if (_memberIds.Distinct().Count() < _memberIds.Length)
                 {
                     throw new CommandException(
@@ -81,7 +81,7 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
                 }
 
                 // With the etcd backend, no member is the leader and all members are equivalent. Use the first one.
-                if (infos.All(info => info is { LeaderId: null, Backend.IsHealthy: true }))
+                if (infos.All(info => info is { Leader: null, Backend.Healthy: true }))
                 {
                     return 0;
                 }
@@ -99,7 +99,7 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
     }
 
     /// <summary>Returns the leader of the highest term. A member in an older term may report a former leader.</summary>
-    public static int? FindLatestLeaderId(IEnumerable<ClusterInfo> infos) => infos.MaxBy(info => info.Term)?.LeaderId;
+    public static int? FindLatestLeaderId(IEnumerable<ClusterInfo> infos) => infos.MaxBy(info => info.Term)?.Leader;
 
     public void RestartIdNumberingForNewRun()
     {
@@ -113,7 +113,7 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
     public ValueTask<long> RequestIdsAsync(int member) =>
         idsPerRequest == 1
             ? _sequenceHandlesByMember[member].NextAsync()
-            : ValidateRangeAndGetFirstIdAsync(_sequenceHandlesByMember[member].NextAsync(idsPerRequest), idsPerRequest);
+            : GetVerifiedFirstIdAsync(_sequenceHandlesByMember[member].NextRangeAsync(idsPerRequest), idsPerRequest);
 
     public MemberResourceUsage GetTotalMemberResourceUsage()
     {
@@ -125,10 +125,14 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
             var metrics = FetchMetrics(member);
             flushes += FindMetric("ordo_flushes_total");
             bytes += FindMetric("dotnet_gc_allocated_bytes_total");
-            cpu +=
-                member.ProcessId is { } id ? MemberResourceUsage.SumProcessCpuTime([id])
-                : FindMetric("process_cpu_seconds_total") is { } seconds ? TimeSpan.FromSeconds(seconds)
-                : null;
+            if (member.ProcessId is { } id)
+            {
+                cpu += MemberResourceUsage.SumProcessCpuTime([id]);
+            }
+            else
+            {
+                cpu += FindMetric("process_cpu_seconds_total") * TimeSpan.FromSeconds(1);
+            }
 
             double? FindMetric(string name) => metrics.TryGetValue(name, out var value) ? value : null;
         }
@@ -163,9 +167,9 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
     }
 
     /// <summary>
-    /// Removes the sequences of all runs. If a removal fails, this method prints which sequences may remain.
+    /// Deletes the sequences of all runs. If a deletion fails, this method prints which sequences may remain.
     /// </summary>
-    public async Task RemoveSequencesAsync()
+    public async Task DeleteSequencesAsync()
     {
         using var timeout = new CancellationTokenSource(CleanupTimeout);
         for (var run = 1; run <= _runCount; run++)
@@ -173,18 +177,18 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
             var name = $"{_sequenceNamePrefix}-{run}";
             try
             {
-                await _clients[0].GetSequence(name).RemoveAsync(timeout.Token);
+                await _clients[0].GetSequence(name).DeleteAsync(timeout.Token);
             }
             catch (Exception failure) when (failure is OrdoException or OperationCanceledException)
             {
                 StandardError.WriteLine(
-                    "The benchmark could not remove its temporary "
+                    "The benchmark could not delete its temporary "
                         + (
                             run < _runCount
                                 ? $"sequences {name} to {_sequenceNamePrefix}-{_runCount}"
                                 : $"sequence {name}"
                         )
-                        + $". Clean up with 'ordo seq rm'. Cause: {failure.Message}"
+                        + $". Clean up with 'ordo seq delete'. Cause: {failure.Message}"
                 );
                 return;
             }
@@ -195,13 +199,13 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
         await Task.WhenAll(_clients.Select(client => client.DisposeAsync().AsTask()));
 
     /// <summary>Checks that a range has the requested number of consecutive IDs, and returns the first.</summary>
-    public static long ValidateRangeAndGetFirstId(in IdRange ids, int count) =>
+    public static long GetVerifiedFirstId(in IdRange ids, int count) =>
         ids is { Step: 1 } && ids.Count == count
             ? ids.First
             : throw new CommandException($"Requested {count} consecutive IDs, but received {ids}.");
 
-    private static async ValueTask<long> ValidateRangeAndGetFirstIdAsync(ValueTask<IdRange> request, int count) =>
-        ValidateRangeAndGetFirstId(await request, count);
+    private static async ValueTask<long> GetVerifiedFirstIdAsync(ValueTask<IdRange> request, int count) =>
+        GetVerifiedFirstId(await request, count);
 
     /// <summary>
     /// Downloads a member's Prometheus metrics. The member serves them only over HTTP and not over gRPC, so this method

@@ -4,11 +4,12 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json.Nodes;
+using Ordo.Cli.Commands;
 using Ordo.Cli.Files;
 using Ordo.CommandLine;
 using Ordo.Storage;
 
-namespace Ordo.Cli.Commands;
+namespace Ordo.Cli.Certificates;
 
 /// <summary><c>ordo certs dev</c>: creates a CA and certificates, for trying TLS or for a private network.</summary>
 internal static class CertsCommand
@@ -74,9 +75,8 @@ internal static class CertsCommand
                 || subjectName.AsSpan().IndexOfAnyExcept(AllowedNameChars) >= 0
             )
             {
-                throw new CommandException(
-                    $"Invalid name '{subjectName}'. Use letters, digits, '.', '_' and '-'. The name 'ca' is reserved.",
-                    CommandException.UsageExitCode
+                throw CommandException.Usage(
+                    $"Invalid name '{subjectName}'. Use letters, digits, '.', '_' and '-'. The name 'ca' is reserved."
                 );
             }
 
@@ -85,9 +85,8 @@ internal static class CertsCommand
                 { } invalidHost
             )
             {
-                throw new CommandException(
-                    $"--host must be a name or an address, without a port, not '{invalidHost}'.",
-                    CommandException.UsageExitCode
+                throw CommandException.Usage(
+                    $"--host must be a name or an address, without a port, not '{invalidHost}'."
                 );
             }
 
@@ -95,7 +94,7 @@ internal static class CertsCommand
             {
                 Directory.CreateDirectory(outputDirectory);
                 using var ca = LoadOrCreateCa(outputDirectory);
-                IssueAndSaveCertificate(
+                IssueCertificate(
                     ca,
                     outputDirectory,
                     subjectName,
@@ -192,7 +191,7 @@ internal static class CertsCommand
     }
 
     /// <param name="hosts">The names and addresses of a member. The list is empty for a user.</param>
-    private static void IssueAndSaveCertificate(
+    private static void IssueCertificate(
         X509Certificate2 ca,
         string directory,
         string name,
@@ -260,8 +259,8 @@ internal static class CertsCommand
     /// Waits until the next whole second, and returns it as the start of validity for a user's certificate.
     /// </summary>
     /// <remarks>
-    /// If a user was revoked and later created again, the cluster rejects certificates whose validity began before the
-    /// revocation. A new certificate must therefore not be backdated. X.509 stores only whole seconds, so the time is
+    /// If a user was deleted and later created again, the cluster rejects certificates whose validity began before the
+    /// deletion. A new certificate must therefore not be backdated. X.509 stores only whole seconds, so the time is
     /// rounded up.
     /// </remarks>
     private static DateTimeOffset WaitForNextSecond()

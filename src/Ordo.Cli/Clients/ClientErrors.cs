@@ -7,11 +7,6 @@ namespace Ordo.Cli.Clients;
 /// <summary>Turns the exceptions of the client library into the one line that a command prints.</summary>
 internal static class ClientErrors
 {
-    /// <summary>Whether the exception reports a failed call, or an argument that the client library rejected.</summary>
-    public static bool IsClientError(Exception failure) =>
-        failure is OrdoException
-        || (failure is ArgumentException && failure.Source == typeof(OrdoClient).Assembly.GetName().Name);
-
     public static string GetMessage(Exception failure)
     {
         var message = failure.Message.ReplaceLineEndings(" ");
@@ -34,8 +29,20 @@ internal static class ClientErrors
     /// Adds the generated idempotency key to the error message. The user can safely repeat the command with that key.
     /// </summary>
     public static CommandException WithGeneratedKey(OrdoOutcomeUnknownException failure, string key) =>
-        new($"{GetMessage(failure)} The idempotency key is {key}. It expires within an hour.");
+        RequestFailedException.From(
+            failure,
+            $"{GetMessage(failure)} The idempotency key is {key}. It expires within an hour."
+        );
 
-    /// <param name="kind">"sequence", "topic" or "node".</param>
-    public static CommandException NotFound(string kind, string name) => new($"There is no {kind} '{name}'.");
+    public static CommandException SequenceNotFound(string name) =>
+        new RequestFailedException(OrdoErrorCode.SequenceNotFound, $"There is no sequence '{name}'.");
+
+    public static CommandException TopicNotFound(string name) =>
+        new RequestFailedException(OrdoErrorCode.TopicNotFound, $"There is no topic '{name}'.");
+
+    public static CommandException NodeNotFound(string path) =>
+        new RequestFailedException(OrdoErrorCode.NodeNotFound, $"There is no node '{path}'.");
+
+    public static CommandException UserNotFound(string name) =>
+        new RequestFailedException(OrdoErrorCode.NotFound, $"There is no user '{name}'.");
 }

@@ -104,7 +104,7 @@ internal static class ClientFactory
         }
         catch (InvalidOperationException failure)
         {
-            throw new CommandException(failure.Message, CommandException.UsageExitCode);
+            throw CommandException.Usage(failure.Message);
         }
     }
 
@@ -132,7 +132,7 @@ internal static class ClientFactory
         }
         catch (ArgumentException failure)
         {
-            throw new CommandException(ClientErrors.GetMessage(failure), CommandException.UsageExitCode);
+            throw CommandException.Usage(ClientErrors.GetMessage(failure));
         }
     }
 

@@ -1,4 +1,4 @@
-using Ordo.Cli.Commands;
+using Ordo.Cli.Contexts;
 using Ordo.CommandLine;
 
 namespace Ordo.Cli.Clients;
@@ -38,9 +38,8 @@ internal static class ConnectionResolver
         {
             if (namedContext is not null)
             {
-                throw new CommandException(
-                    $"The context '{name}' does not list {unlisted.Url}. Omit --server, or update the context.",
-                    CommandException.UsageExitCode
+                throw CommandException.Usage(
+                    $"The context '{name}' does not list {unlisted.Url}. Omit --server, or update the context."
                 );
             }
 
@@ -60,7 +59,7 @@ internal static class ConnectionResolver
             CaPath = options.Ca ?? Variable(CaVariable) ?? context?.Ca,
             CertificatePath = certificate ?? context?.Certificate,
             CertificateKeyPath = certificate is null ? context?.CertificateKey : Variable(CertificateKeyVariable),
-            Timeout = DurationOption.ToTimeSpan(options.TimeoutMs ?? context?.TimeoutMs),
+            Timeout = options.Timeout ?? context?.Timeout,
             ContextName = name,
             IgnoredContextName = name is null ? file.Current : null,
         };
@@ -95,10 +94,7 @@ internal static class ConnectionResolver
             null => null,
             "true" or "1" => true,
             "false" or "0" => false,
-            _ => throw new CommandException(
-                $"{AllowInsecureTokenVariable} must be true or false.",
-                CommandException.UsageExitCode
-            ),
+            _ => throw CommandException.Usage($"{AllowInsecureTokenVariable} must be true or false."),
         };
 
     private static string? NullIfEmpty(string? text) => text is "" ? null : text;
@@ -112,10 +108,9 @@ internal static class ConnectionResolver
 
         return ApiServerAddress.TryParseList(text, out var servers)
             ? servers
-            : throw new CommandException(
+            : throw CommandException.Usage(
                 $"{source} must be host:port or a comma-separated list, such as host1:7410,host2:7410 or "
-                    + $"localhost:7410,7420, not '{text}'.",
-                CommandException.UsageExitCode
+                    + $"localhost:7410,7420, not '{text}'."
             );
     }
 
@@ -123,9 +118,8 @@ internal static class ConnectionResolver
     {
         if (token.AsSpan().ContainsAnyExceptInRange(' ', '~'))
         {
-            throw new CommandException(
-                "The token must be one line of ASCII characters, as printed by 'ordo access grant'.",
-                CommandException.UsageExitCode
+            throw CommandException.Usage(
+                "The token must be one line of ASCII characters, as printed by 'ordo user create'."
             );
         }
     }

@@ -1,15 +1,16 @@
 using System.CommandLine;
-using System.Text.Json;
-using System.Text.Json.Serialization;
-using Ordo.Cli.Clients;
+using Ordo.Cli.Backups;
+using Ordo.Cli.Commands;
 using Ordo.Client;
 using Ordo.CommandLine;
+using Ordo.Server.Json;
 using Ordo.Server.Options;
+using Proto = Ordo.Protocol.V1;
 
-namespace Ordo.Cli.Commands;
+namespace Ordo.Cli.Cluster;
 
 /// <summary><c>ordo cluster</c>: creates the cluster, shows its status, and changes its members and leader.</summary>
-internal static partial class ClusterCommand
+internal static class ClusterCommand
 {
     public static CliCommand Create()
     {
@@ -37,21 +38,11 @@ internal static partial class ClusterCommand
     }
 
     /// <summary>
-    /// Changes the role "unreachable" to "unknown" while the etcd backend is unhealthy. With that backend, members
+    /// Returns false for an unreachable member while the etcd backend is unhealthy. With that backend, members
     /// exchange their status only through etcd. A missing status therefore does not prove that a member is down.
     /// </summary>
-    internal static ClusterInfo MarkUnknownMembers(ClusterInfo cluster)
-    {
-        if (cluster.Backend is not { IsHealthy: false, Endpoints.Count: > 0 })
-        {
-            return cluster;
-        }
-
-        var members = cluster.Members.Select(member =>
-            member.Role == "unreachable" ? member with { Role = "unknown" } : member
-        );
-        return cluster with { Members = [.. members] };
-    }
+    internal static bool IsStatusKnown(ClusterInfo cluster, ClusterMember member) =>
+        member.Role != MemberRole.Unreachable || cluster.Backend is not { Healthy: false, Endpoints.Count: > 0 };
 
     private static CliCommand CreateStatusCommand()
     {
@@ -64,10 +55,9 @@ internal static partial class ClusterCommand
         command.SetAction(async parsed =>
         {
             var cluster = await ClusterProbe.FetchStatusAsync(parsed.GetConnection());
-            cluster = MarkUnknownMembers(cluster);
             if (parsed.WantsJson)
             {
-                JsonOutput.Print(ToJson(cluster), ClusterJsonContext.Default.ClusterJson);
+                parsed.PrintJson(cluster.ToProto());
             }
             else
             {
@@ -100,24 +90,27 @@ internal static partial class ClusterCommand
             var target = (int)parsed.GetValue(member);
             using var client = await parsed.ConnectAsync();
             var leader = await client.Admin.TransferLeaderAsync(target == 0 ? null : target);
-            parsed.PrintResult($"member {leader} is the leader", new() { ["leader"] = leader });
+            parsed.PrintResult(
+                $"member {leader} is the leader",
+                new Proto.TransferLeaderResponse { Leader = (uint)leader }
+            );
         });
         return command;
     }
 
     private static CliCommand CreateSettingsCommand()
     {
-        var autoCreate = new Option<string>("--auto-create-sequences")
+        var autoCreate = new Option<bool?>("--auto-create-sequences")
         {
-            Description =
-                "Whether a request for IDs may create its sequence. Turn this off to reject misspelled names.",
+            Description = "Whether a request for IDs may create its sequence. Use false to reject misspelled names.",
+            HelpName = "true|false",
+            Arity = ArgumentArity.ExactlyOne,
         };
-        autoCreate.AcceptOnlyFromAmong("on", "off");
         var command = new CliCommand(
             "settings",
             "Shows or changes the settings that are stored in the cluster.",
             "ordo cluster settings",
-            "ordo cluster settings --auto-create-sequences off"
+            "ordo cluster settings --auto-create-sequences false"
         )
         {
             autoCreate,
@@ -125,24 +118,21 @@ internal static partial class ClusterCommand
         command.SetAction(async parsed =>
         {
             using var client = await parsed.ConnectAsync();
-            var settings = await client.Admin.GetSettingsAsync();
-            if (parsed.GetValue(autoCreate) is { } value)
-            {
-                settings = settings with { AutoCreateSequences = value == "on" };
-                await client.Admin.SetSettingsAsync(settings);
-            }
-
+            var update = new ClusterSettingsUpdate { AutoCreateSequences = parsed.GetValue(autoCreate) };
+            var settings = update.AutoCreateSequences is null
+                ? await client.Admin.GetSettingsAsync()
+                : await client.Admin.UpdateSettingsAsync(update);
             parsed.PrintResult(
-                $"auto-create-sequences: {(settings.AutoCreateSequences ? "on" : "off")}",
-                new() { ["autoCreateSequences"] = settings.AutoCreateSequences }
+                $"auto-create-sequences: {(settings.AutoCreateSequences ? "true" : "false")}",
+                settings.ToProto()
             );
         });
         return command;
     }
 
-    private static string DescribeLeaderAndBackend(ClusterInfo cluster)
+    private static string Summarize(ClusterInfo cluster)
     {
-        var leadership = cluster.LeaderId is { } leader
+        var leadership = cluster.Leader is { } leader
             ? $"leader: member {leader}, term {cluster.Term}"
             : "no leader is known";
         if (cluster.Backend is not { } backend)
@@ -150,7 +140,7 @@ internal static partial class ClusterCommand
             return leadership;
         }
 
-        var health = backend.IsHealthy ? "healthy" : $"unhealthy: {backend.Detail}";
+        var health = backend.Healthy ? "healthy" : $"unhealthy: {backend.Detail}";
         return backend.Endpoints.Count > 0
             ? $"backend: {backend.Name} at {string.Join(", ", backend.Endpoints)}, {health}"
             : $"{leadership}; backend: {backend.Name}, {health}";
@@ -164,19 +154,19 @@ internal static partial class ClusterCommand
             return;
         }
 
-        Console.Out.WriteLine(DescribeLeaderAndBackend(cluster));
+        Console.Out.WriteLine(Summarize(cluster));
 
-        var table = new TextTable("member", "role", "voter", "applied", "behind", "version", "address");
+        var table = new TextTable("member", "role", "voter", "applied", "lag", "version", "address");
         foreach (var member in cluster.Members)
         {
-            var isKnown = member.Role != "unknown";
+            var isKnown = IsStatusKnown(cluster, member);
             table.AddRow(
                 $"{member.Id}",
-                member.Role,
-                member.IsVoter ? "yes" : "no",
+                isKnown ? ApiJson.GetName(member.Role) : "unknown",
+                member.Voter ? "yes" : "no",
                 isKnown ? $"{member.AppliedIndex}" : "-",
                 isKnown ? $"{member.Lag}" : "-",
-                ShortenVersion(member.Version),
+                ShortenVersion(member.Version ?? "-"),
                 member.Address
             );
         }
@@ -193,64 +183,6 @@ internal static partial class ClusterCommand
         version.Split('+') switch
         {
             [var number, { Length: > 7 } commit] => $"{number}+{commit[..7]}",
-            [""] => "-",
             _ => version,
         };
-
-    private static ClusterJson ToJson(ClusterInfo cluster) =>
-        new(
-            cluster.LeaderId,
-            cluster.Term,
-            [.. cluster.Members.Select(ToJson)],
-            cluster.Backend is { } backend ? ToJson(backend) : null,
-            cluster.RespondingMemberId,
-            cluster.Id,
-            cluster.SuspendedSequenceCount,
-            cluster.AreNewNamesSuspended,
-            cluster.QuotaWarnings
-        );
-
-    private static BackendJson ToJson(ClusterBackend backend) =>
-        new(backend.Name, backend.Endpoints, backend.IsHealthy, backend.Detail);
-
-    private static MemberJson ToJson(ClusterMember member) =>
-        new(
-            member.Id,
-            member.Role,
-            member.IsVoter,
-            member.AppliedIndex,
-            member.Address,
-            member.Version,
-            member.FlushTime?.TotalMilliseconds,
-            member.Lag
-        );
-
-    private sealed record ClusterJson(
-        int? Leader,
-        long Term,
-        IReadOnlyList<MemberJson> Members,
-        BackendJson? Backend,
-        int Responder,
-        Guid? ClusterId,
-        int SuspendedSequences,
-        bool NewNamesSuspended,
-        IReadOnlyList<string> QuotaWarnings
-    );
-
-    private sealed record BackendJson(string Name, IReadOnlyList<string> Endpoints, bool Healthy, string Detail);
-
-    private sealed record MemberJson(
-        int Id,
-        string Role,
-        bool Voter,
-        long Applied,
-        string Address,
-        string Version,
-        double? FlushMs,
-        long Lag
-    );
-
-    [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
-    [JsonSerializable(typeof(ClusterJson))]
-    private sealed partial class ClusterJsonContext : JsonSerializerContext;
 }

@@ -1,6 +1,6 @@
 using Ordo.Client;
 
-namespace Ordo.Cli.Commands;
+namespace Ordo.Cli.Cluster;
 
 /// <summary>Finds the conditions that need an operator even if the cluster has a quorum.</summary>
 internal static class ClusterWarnings
@@ -11,11 +11,11 @@ internal static class ClusterWarnings
         if (count > 0)
         {
             var subject = count == 1 ? "1 sequence is" : $"{count:N0} sequences are";
-            yield return $"{subject} suspended after a restore, and cannot issue numbers. See 'ordo seq ls'. Export "
+            yield return $"{subject} suspended after a restore, and cannot issue numbers. See 'ordo seq list'. Export "
                 + "the numbers that are in use, and run 'ordo seq resume --used FILE'.";
         }
 
-        if (cluster.AreNewNamesSuspended)
+        if (cluster.NewNamesSuspended)
         {
             yield return "New sequence names are suspended after a restore. When your file of used numbers covers "
                 + "the whole cluster, run 'ordo seq resume --used FILE --all'.";

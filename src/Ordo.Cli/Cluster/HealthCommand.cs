@@ -1,9 +1,10 @@
 using System.Text.Json.Nodes;
 using Ordo.Cli.Clients;
+using Ordo.Cli.Commands;
 using Ordo.Client;
 using Ordo.CommandLine;
 
-namespace Ordo.Cli.Commands;
+namespace Ordo.Cli.Cluster;
 
 /// <summary><c>ordo cluster health</c>: reports through its exit code whether the cluster has a quorum.</summary>
 internal static class HealthCommand
@@ -22,7 +23,7 @@ internal static class HealthCommand
             var verdict = $"{(isHealthy ? "healthy" : "unhealthy")}: {detail}";
             parsed.PrintResult(
                 string.Join(Environment.NewLine, warnings.Select(ClusterWarnings.ToLine).Prepend(verdict)),
-                new()
+                new JsonObject
                 {
                     ["healthy"] = isHealthy,
                     ["detail"] = detail,
@@ -32,7 +33,7 @@ internal static class HealthCommand
                     ["warnings"] = new JsonArray([.. warnings]),
                 }
             );
-            return isHealthy ? 0 : CommandException.FailureExitCode;
+            return isHealthy ? 0 : RequestFailedException.UnavailableExitCode;
         });
         return command;
     }
@@ -47,13 +48,13 @@ internal static class HealthCommand
             var backend = cluster.Backend!;
             if (cluster.Id is null)
             {
-                return new Health(IsHealthy: false, backend.Detail, Tolerance: null, Warnings: []);
+                return new Health(Healthy: false, backend.Detail ?? "", Tolerance: null, Warnings: []);
             }
 
             var tolerance = backend.Endpoints.Count == 0 ? FaultTolerance.Of(cluster.Members) : null;
             var summary = tolerance?.ToString() ?? $"The log is stored in {backend.Name}";
             return new Health(
-                hasQuorum && backend.IsHealthy,
+                hasQuorum && backend.Healthy,
                 $"{(hasQuorum ? "" : "No quorum. ")}{summary}. {backend.Detail}".TrimEnd(),
                 tolerance,
                 [.. ClusterWarnings.Find(cluster)]
@@ -61,9 +62,9 @@ internal static class HealthCommand
         }
         catch (OrdoUnavailableException failure)
         {
-            return new Health(IsHealthy: false, ClientErrors.GetMessage(failure), Tolerance: null, Warnings: []);
+            return new Health(Healthy: false, ClientErrors.GetMessage(failure), Tolerance: null, Warnings: []);
         }
     }
 
-    private sealed record Health(bool IsHealthy, string Detail, FaultTolerance? Tolerance, string[] Warnings);
+    private sealed record Health(bool Healthy, string Detail, FaultTolerance? Tolerance, string[] Warnings);
 }

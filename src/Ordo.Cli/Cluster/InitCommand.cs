@@ -1,7 +1,9 @@
 using Ordo.Cli.Clients;
+using Ordo.Cli.Commands;
 using Ordo.CommandLine;
+using Proto = Ordo.Protocol.V1;
 
-namespace Ordo.Cli.Commands;
+namespace Ordo.Cli.Cluster;
 
 /// <summary><c>ordo cluster init</c>: creates a cluster from members with empty data directories.</summary>
 internal static class InitCommand
@@ -28,7 +30,7 @@ internal static class InitCommand
                 }
             );
             var id = await client.Admin.InitializeClusterAsync(new ProgressPrinter());
-            parsed.PrintResult($"initialized cluster {id}", new() { ["clusterId"] = id.ToString() });
+            parsed.PrintResult($"initialized cluster {id}", new Proto.InitializeClusterResponse { Id = id.ToString() });
         });
         return command;
     }

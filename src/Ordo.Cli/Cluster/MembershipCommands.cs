@@ -1,12 +1,14 @@
 using System.CommandLine;
 using System.Diagnostics;
-using System.Text.Json.Nodes;
 using Ordo.Cli.Clients;
+using Ordo.Cli.Commands;
 using Ordo.Client;
 using Ordo.CommandLine;
+using Ordo.Server.Json;
 using Ordo.Server.Options;
+using Proto = Ordo.Protocol.V1;
 
-namespace Ordo.Cli.Commands;
+namespace Ordo.Cli.Cluster;
 
 /// <summary>The subcommands of <c>ordo cluster</c> that add, promote, remove and replace members.</summary>
 internal static class MembershipCommands
@@ -49,7 +51,7 @@ internal static class MembershipCommands
         var learner = new Option<bool>("--learner")
         {
             Description =
-                "Add the member as a learner, which replicates the log and serves requests but does not " + "vote.",
+                "Add the member as a learner, which replicates the log and serves requests but does not vote.",
         };
         var command = new CliCommand(
             "add",
@@ -65,12 +67,12 @@ internal static class MembershipCommands
         {
             using var client = await parsed.ConnectAsync();
             var id = await client.Admin.AddMemberAsync($"{parsed.GetRequiredValue(address)}", parsed.GetValue(learner));
-            await WaitForNewRoleAsync(parsed, client, id);
+            parsed.PrintResult(await WaitForNewRoleAsync(client, id), new Proto.AddMemberResponse { Id = (uint)id });
         });
         return command;
     }
 
-    private static CliCommand CreateMemberCommand(string name, string description, Func<OrdoAdmin, int, Task> change)
+    private static CliCommand CreateMemberCommand(string name, string description, Func<IOrdoAdmin, int, Task> change)
     {
         var member = CliOptions.IntegerArgument("ID", "The ID of the member.", 1, ClusterFile.MaxMembers);
         var command = new CliCommand(name, description, $"ordo cluster {name} 2") { member };
@@ -79,7 +81,7 @@ internal static class MembershipCommands
             using var client = await parsed.ConnectAsync();
             var id = parsed.GetRequiredValue(member);
             await change(client.Admin, id);
-            await WaitForNewRoleAsync(parsed, client, id);
+            parsed.PrintResult(await WaitForNewRoleAsync(client, id));
         });
         return command;
     }
@@ -87,7 +89,7 @@ internal static class MembershipCommands
     private static CliCommand CreateRemoveCommand()
     {
         var member = CliOptions.IntegerArgument("ID", "The ID of the member.", 1, ClusterFile.MaxMembers);
-        var yes = new Option<bool>("--yes") { Description = "Do not ask for confirmation. Required in scripts." };
+        var yes = CommonOptions.Yes();
         var command = new CliCommand(
             "remove",
             "Removes a member from the cluster permanently. It first shows the effect on fault tolerance.",
@@ -110,8 +112,7 @@ internal static class MembershipCommands
             using var client = await ClientFactory.ConnectAsync(connection);
             await client.Admin.RemoveMemberAsync(id);
             parsed.PrintResult(
-                $"member {id} was removed. Its data directory was kept, but the cluster no longer needs it.",
-                new() { ["member"] = id }
+                $"member {id} was removed. Its data directory was kept, but the cluster no longer needs it."
             );
         });
         return command;
@@ -120,21 +121,21 @@ internal static class MembershipCommands
     private static void ConfirmRemoval(ClusterInfo cluster, int id)
     {
         var removed = cluster.Members.FirstOrDefault(member => member.Id == id)
-            ?? throw new CommandException($"There is no member {id}. See 'ordo cluster status'.");
+            ?? throw new RequestFailedException(
+                OrdoErrorCode.NotFound,
+                $"There is no member {id}. See 'ordo cluster status'."
+            );
         var remaining = cluster.Members.Where(member => member != removed);
-        var effect = removed.IsVoter
+        var effect = removed.Voter
             ? $"Now: {FaultTolerance.Of(cluster.Members)}. Without member {id}: {FaultTolerance.Of(remaining)}."
             : $"Member {id} does not vote, so removing it does not change the fault tolerance.";
         if (Console.IsInputRedirected)
         {
-            throw new CommandException(
-                $"{effect} Nothing was removed. In a script, confirm with --yes.",
-                CommandException.UsageExitCode
-            );
+            throw CommandException.Usage($"{effect} Nothing was removed. In a script, confirm with --yes.");
         }
 
         Console.Error.WriteLine(effect);
-        RemovalPrompt.Confirm($"member {id} ({removed.Address})", "ID", $"{id}");
+        Confirmation.Confirm($"This permanently removes member {id} ({removed.Address}).", "ID", $"{id}");
     }
 
     /// <summary>Reports the progress of a member until it has reached its new role.</summary>
@@ -143,47 +144,44 @@ internal static class MembershipCommands
     /// and would report the old role.
     /// </param>
     /// <param name="id">The ID of the member.</param>
-    private static async Task WaitForNewRoleAsync(ParseResult parsed, OrdoClient client, int id)
+    /// <returns>A description of the new role.</returns>
+    private static async Task<string> WaitForNewRoleAsync(OrdoClient client, int id)
     {
         var startedAt = Stopwatch.GetTimestamp();
         var (lastReportedAt, lastReachableAt) = (startedAt, startedAt);
         while (true)
         {
-            var cluster = await client.DescribeClusterAsync();
+            var cluster = await client.GetClusterAsync();
             var member = cluster.Members.FirstOrDefault(member => member.Id == id)
                 ?? throw new CommandException(
                     $"Member {id} was removed while this command was waiting for it to become a voter or learner. "
                         + "Run 'ordo cluster status' to see the current members."
                 );
-            var result = new JsonObject { ["member"] = id, ["role"] = member.Role };
             switch (member.Role)
             {
-                case "awaited" when Stopwatch.GetElapsedTime(startedAt) > MaxWaitForMemberToConnect:
-                    parsed.PrintResult($"member {id} can now rejoin. Start it with an empty data directory.", result);
-                    return;
-                case "learner":
-                    parsed.PrintResult($"member {id} is a learner", result);
-                    return;
-                case "unreachable" when Stopwatch.GetElapsedTime(lastReachableAt) > UnreachableTimeout:
+                case MemberRole.Awaited when Stopwatch.GetElapsedTime(startedAt) > MaxWaitForMemberToConnect:
+                    return $"member {id} can now rejoin. Start it with an empty data directory.";
+                case MemberRole.Learner:
+                    return $"member {id} is a learner";
+                case MemberRole.Unreachable when Stopwatch.GetElapsedTime(lastReachableAt) > UnreachableTimeout:
                     throw new CommandException(
                         $"Member {id} belongs to the cluster, but cannot be reached. Check that member's log output. "
                             + "The member catches up automatically once it is reachable."
                     );
-                case not ("awaited" or "joining" or "unreachable"):
-                    parsed.PrintResult($"member {id} is a voter", result);
-                    return;
+                case not (MemberRole.Awaited or MemberRole.Joining or MemberRole.Unreachable):
+                    return $"member {id} is a voter";
             }
 
-            if (member.Role != "unreachable")
+            if (member.Role != MemberRole.Unreachable)
             {
                 lastReachableAt = Stopwatch.GetTimestamp();
             }
 
-            if (member.Role != "awaited" && Stopwatch.GetElapsedTime(lastReportedAt) > ProgressInterval)
+            if (member.Role != MemberRole.Awaited && Stopwatch.GetElapsedTime(lastReportedAt) > ProgressInterval)
             {
                 lastReportedAt = Stopwatch.GetTimestamp();
 
-                StandardError.WriteLine($"member {id} is {member.Role}: {member.Lag} entries behind");
+                StandardError.WriteLine($"member {id} is {ApiJson.GetName(member.Role)}: {member.Lag} entries behind");
             }
 
             await Task.Delay(PollInterval);

@@ -1,14 +1,15 @@
 using System.CommandLine;
 using System.Globalization;
-using System.Text.Json;
-using System.Text.Json.Serialization;
+using Ordo.Cli.Commands;
 using Ordo.Client;
 using Ordo.CommandLine;
+using Ordo.Server.Json;
+using Proto = Ordo.Protocol.V1;
 
-namespace Ordo.Cli.Commands;
+namespace Ordo.Cli.Cluster;
 
 /// <summary><c>ordo cluster quotas</c>: shows how much of each quota the cluster and each user have used.</summary>
-internal static partial class QuotasCommand
+internal static class QuotasCommand
 {
     private const int DefaultUserCount = 10;
 
@@ -34,15 +35,15 @@ internal static partial class QuotasCommand
         command.SetAction(async parsed =>
         {
             using var client = await parsed.ConnectAsync();
-            var quotas = await client.Admin.ListQuotasAsync();
+            var quotas = await client.Admin.GetQuotasAsync();
             if (parsed.WantsJson)
             {
-                JsonOutput.Print(new QuotaListJson(quotas), QuotasJsonContext.Default.QuotaListJson);
+                parsed.PrintJson(new Proto.GetQuotasResponse { Quotas = { quotas.Select(ProtoMapper.ToProto) } });
                 return;
             }
 
             PrintTable(quotas, parsed.GetValue(all));
-            foreach (var warning in (await client.DescribeClusterAsync()).QuotaWarnings)
+            foreach (var warning in (await client.GetClusterAsync()).QuotaWarnings)
             {
                 Console.Out.WriteLine(ClusterWarnings.ToLine(warning));
             }
@@ -74,25 +75,19 @@ internal static partial class QuotasCommand
 
     private static bool IsNotable(QuotaInfo quota) => quota.UsedPercent >= NotablePercent;
 
-    private static bool IsUnused(QuotaInfo quota) => quota is { Count: 0, Bytes: 0, MaxBytes: 0 };
+    private static bool IsUnused(QuotaInfo quota) => quota is { Count: 0, Bytes: 0, MaxBytes: null };
 
     private static string[] FormatRow(QuotaInfo quota) =>
         [
             quota.User ?? "(cluster)",
-            quota.Resource,
+            ApiJson.GetName(quota.Resource),
             quota.Count > 0 || quota.MaxCount > 0 ? $"{quota.Count}" : "-",
             quota.MaxCount > 0 ? $"{quota.MaxCount}" : "-",
             quota.Bytes > 0 || quota.MaxBytes > 0 ? FormatMebibytes(quota.Bytes) : "-",
-            quota.MaxBytes > 0 ? FormatMebibytes(quota.MaxBytes) : "-",
+            quota.MaxBytes is { } maxBytes ? FormatMebibytes(maxBytes) : "-",
             quota.MaxCount > 0 || quota.MaxBytes > 0 ? $"{Math.Floor(quota.UsedPercent)}%" : "-",
         ];
 
     private static string FormatMebibytes(long bytes) =>
         (bytes / 1024.0 / 1024).ToString("F1", CultureInfo.InvariantCulture);
-
-    private sealed record QuotaListJson(IReadOnlyList<QuotaInfo> Quotas);
-
-    [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
-    [JsonSerializable(typeof(QuotaListJson))]
-    private sealed partial class QuotasJsonContext : JsonSerializerContext;
 }

@@ -6,14 +6,18 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
+using Google.Protobuf;
+using Google.Protobuf.WellKnownTypes;
+using Ordo.Cli.Clients;
+using Ordo.Client;
+using Ordo.CommandLine;
+using Ordo.Server.Json;
+using Proto = Ordo.Protocol.V1;
 
 namespace Ordo.Cli.Commands;
 
 /// <summary>Formats the output of <c>--json</c>.</summary>
-/// <remarks>
-/// Each command file declares the records that it prints, and a serializer context for them. Where the REST API has the
-/// same operation, the records have the shape of its response.
-/// </remarks>
+/// <remarks>Only results that have no message in the API, such as a benchmark's, define their own JSON.</remarks>
 internal static class JsonOutput
 {
     // The output is not embedded in HTML, so quotes and non-ASCII letters need no escaping.
@@ -22,7 +26,8 @@ internal static class JsonOutput
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 
-    public static void Print<T>(T value, JsonTypeInfo<T> type) => Console.Out.WriteLine(Format(value, type));
+    public static void Print<T>(T value, JsonTypeInfo<T> type) =>
+        Console.Out.WriteLine(Write(writer => JsonSerializer.Serialize(writer, value, type)));
 
     public static void Print(JsonObject value) => Console.Out.WriteLine(Write(writer => value.WriteTo(writer)));
 
@@ -41,11 +46,57 @@ internal static class JsonOutput
         }
     }
 
-    public static string Format<T>(T value, JsonTypeInfo<T> type) =>
-        Write(writer => JsonSerializer.Serialize(writer, value, type));
+    public static void PrintResult(this ParseResult parsed, string text, IMessage message) =>
+        Console.Out.WriteLine(parsed.WantsJson ? parsed.FormatJson(message) : text);
+
+    public static void PrintResult(this ParseResult parsed, TextTable table, IMessage message)
+    {
+        if (parsed.WantsJson)
+        {
+            parsed.PrintJson(message);
+        }
+        else
+        {
+            table.WriteToConsole();
+        }
+    }
+
+    public static void PrintJson(this ParseResult parsed, IMessage message) =>
+        Console.Out.WriteLine(parsed.FormatJson(message));
+
+    public static string FormatJson(this ParseResult parsed, IMessage message) =>
+        ApiJsonWriter.Format(message, parsed.WantsInt64AsString);
+
+    /// <summary>Prints one line on standard error. As JSON, it is a problem like those of the HTTP API.</summary>
+    public static void PrintFailure(CommandException failure, bool json, bool int64AsString)
+    {
+        if (!json)
+        {
+            StandardError.WriteLine(failure.Message);
+            return;
+        }
+
+        // Any other failure has no kind, because the command may have done a part of its work.
+        var problem = failure switch
+        {
+            RequestFailedException request => request.Problem,
+            { ExitCode: CommandException.UsageExitCode } => Problems.Create(OrdoErrorCode.Invalid, failure.Message),
+            _ => new Proto.Problem
+            {
+                Status = 500,
+                Title = "Command Failed",
+                Code = "command-failed",
+                Detail = failure.Message,
+            },
+        };
+        StandardError.WriteRawLine(ApiJsonWriter.Format(problem, int64AsString));
+    }
+
+    public static string? FormatDuration(TimeSpan? duration) =>
+        duration is { } value ? TimeText.Format(value.ToDuration()) : null;
 
     public static string? FormatTime(DateTimeOffset? time) =>
-        time?.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
+        time is { } value ? TimeText.Format(value.ToTimestamp()) : null;
 
     public static string? FormatDate(DateOnly? date) => date?.ToString("O", CultureInfo.InvariantCulture);
 

@@ -23,8 +23,6 @@ internal static class NameArgument
     /// <summary>Returns an error message, or null if the name is valid.</summary>
     public static string? ValidateSequenceName(string? name) => Validate(name, "sequence");
 
-    public static string? ValidateConsumerName(string? name) => Validate(name, "consumer");
-
     private static string? Validate(string? name, string kind) =>
         name is "." or ".." // In a URL, "." and ".." mean the current and the parent path.
             ? $"Invalid {kind} name '{name}'. This name cannot be used in a URL"

@@ -1,9 +1,11 @@
 using System.CommandLine;
+using Ordo.Cli.Clients;
+using Ordo.Cli.Commands;
 using Ordo.Cli.Topics;
 using Ordo.Client;
 using Ordo.CommandLine;
 
-namespace Ordo.Cli.Commands;
+namespace Ordo.Cli.Consumers;
 
 /// <summary><c>ordo consumer</c>: shows the lag of consumers, moves them, and replays their dead letters.</summary>
 internal static class ConsumerCliCommand
@@ -21,6 +23,8 @@ internal static class ConsumerCliCommand
             CreateGetCommand(),
             CreateNewConsumerCommand(),
             CreateUpdateCommand(),
+            CreateFetchCommand("fetch", "Prints the messages that a consumer has not acknowledged.", isWatching: false),
+            CreateFetchCommand("watch", "Fetches messages, and waits for new ones until Ctrl-C.", isWatching: true),
             CreateAckCommand(),
             CreateReplayCommand(),
             CreateDeleteCommand(),
@@ -39,7 +43,6 @@ internal static class ConsumerCliCommand
         {
             topic,
         };
-        command.Aliases.Add("ls");
         command.SetAction(async parsed =>
         {
             using var client = await parsed.ConnectAsync();
@@ -49,7 +52,7 @@ internal static class ConsumerCliCommand
                     .ListTopicsAsync()
                     .Where(info => info.ConsumerCount > 0)
                     .SelectMany(info => client.GetTopic(info.Name).ListConsumersAsync());
-            ConsumerPrinter.PrintList(await consumers.ToListAsync(), parsed.WantsJson);
+            ConsumerPrinter.PrintList(parsed, await consumers.ToListAsync());
         });
         return command;
     }
@@ -62,7 +65,6 @@ internal static class ConsumerCliCommand
                 + "read their topic with 'ordo topic read NAME --json'.",
             "ordo consumer get orders billing"
         );
-        command.Aliases.Add("show");
         return SetConsumerAction(command, async (parsed, consumer) =>
         {
             var info = await consumer.GetAsync() ?? throw NotFound(consumer);
@@ -72,63 +74,77 @@ internal static class ConsumerCliCommand
 
     private static CliCommand CreateNewConsumerCommand()
     {
-        var start = new StartOptions();
         var command = new CliCommand(
             "create",
             "Creates a consumer, by default at the oldest retained message. An existing consumer keeps its position.",
             "ordo consumer create orders billing",
-            "ordo consumer create orders billing --from end"
-        )
-        {
-            start.From,
-            start.Last,
-            start.Since,
-        };
+            "ordo consumer create orders billing --last 0"
+        );
+        var start = new StartOptions(command);
         return SetConsumerAction(command, async (parsed, consumer) =>
         {
-            var info = await consumer.CreateAsync(start.Parse(parsed) ?? TopicStart.Oldest);
+            var info = await consumer.CreateAsync(start.Parse(parsed));
             Print(
                 parsed,
                 info,
-                $"{(info.AlreadyExisted ? "exists" : "created")} {info.Name} at offset {info.NextOffset}"
+                $"{(info.AlreadyExisted is true ? "exists" : "created")} {info.Name} at offset {info.NextOffset}"
             );
         });
     }
 
     private static CliCommand CreateUpdateCommand()
     {
-        var start = new StartOptions();
         var command = new CliCommand(
             "update",
             "Moves a consumer, so that it skips or repeats messages. The consumer can be running.",
-            "ordo consumer update orders billing --from 17",
+            "ordo consumer update orders billing --offset 17",
             "ordo consumer update orders billing --since 2h"
-        )
-        {
-            start.From,
-            start.Last,
-            start.Since,
-        };
-        command.Aliases.Add("set");
-        command.Validators.Add(result =>
-        {
-            if ((result.GetResult(start.From) ?? result.GetResult(start.Last) ?? result.GetResult(start.Since)) is null)
-            {
-                result.AddError("The new position is missing. Use --from, --last or --since");
-            }
-        });
+        );
+        var start = new StartOptions(command, isRequired: true);
         return SetConsumerAction(command, async (parsed, consumer) =>
         {
-            var info = await consumer.UpdateAsync(start.Parse(parsed)!.Value);
+            var info = await consumer.UpdateAsync(start.Parse(parsed));
             Print(parsed, info, $"{info.Name} continues at offset {info.NextOffset}");
         });
+    }
+
+    private static CliCommand CreateFetchCommand(string verb, string description, bool isWatching)
+    {
+        var topicName = CreateTopicArgument("The topic.");
+        var name = NameArgument.ForConsumer("The consumer.");
+        var limit = TopicReadCommands.CreateLimitOption();
+        var acknowledge = new Option<bool>("--ack")
+        {
+            Description =
+                "Acknowledge the messages once they are written to standard output, even if no program reads them. "
+                + "To get only some, use --limit instead of 'head'.",
+        };
+        var command = new CliCommand(
+            verb,
+            $"{description} To acknowledge them, use --ack or 'ordo consumer ack'.",
+            $"ordo consumer {verb} orders billing --limit 1 --ack"
+        )
+        {
+            topicName,
+            name,
+            limit,
+            acknowledge,
+        };
+        command.SetAction(async parsed =>
+        {
+            using var client = await parsed.ConnectAsync();
+            var topic = client.GetTopic(parsed.GetRequiredValue(topicName));
+            using var run = new TopicReadRun(parsed, topic, isWatching, parsed.GetValue(limit));
+            await run.FetchAsync(topic.GetConsumer(parsed.GetRequiredValue(name)), parsed.GetValue(acknowledge));
+        });
+        return command;
     }
 
     private static CliCommand CreateAckCommand()
     {
         var ackId = new Argument<string>("ack-id")
         {
-            Description = "The ackId that 'ordo topic read --consumer NAME --json' printed with the message.",
+            Description = "The ackId that 'ordo consumer fetch --json' printed with the message.",
             HelpName = "ACK_ID",
         };
         var command = new CliCommand(
@@ -177,7 +193,6 @@ internal static class ConsumerCliCommand
             "Deletes a consumer. Stop its application first, which would otherwise start again at the oldest message.",
             "ordo consumer delete orders billing"
         );
-        command.Aliases.Add("rm");
         return SetConsumerAction(command, async (parsed, consumer) =>
         {
             if (!await consumer.DeleteAsync())
@@ -210,9 +225,12 @@ internal static class ConsumerCliCommand
     private static Argument<string> CreateTopicArgument(string description) =>
         NameArgument.ForTopic(description, argumentName: "topic");
 
-    private static CommandException NotFound(ITopicConsumer consumer) =>
-        new($"There is no consumer '{consumer.Name}' of this topic. See 'ordo consumer list'.");
+    private static RequestFailedException NotFound(ITopicConsumer consumer) =>
+        new RequestFailedException(
+            OrdoErrorCode.ConsumerNotFound,
+            $"There is no consumer '{consumer.Name}' of this topic. See 'ordo consumer list'."
+        );
 
     private static void Print(ParseResult parsed, ConsumerInfo consumer, string text) =>
-        Console.Out.WriteLine(parsed.WantsJson ? ConsumerPrinter.FormatJson(consumer) : text);
+        parsed.PrintResult(text, consumer.ToProto());
 }

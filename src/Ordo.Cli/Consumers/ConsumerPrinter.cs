@@ -1,26 +1,17 @@
-using System.Text.Json;
-using System.Text.Json.Serialization;
+using System.CommandLine;
 using Ordo.Cli.Commands;
 using Ordo.Client;
 using Ordo.CommandLine;
 using Ordo.Primitives;
+using Proto = Ordo.Protocol.V1;
 
-namespace Ordo.Cli.Topics;
+namespace Ordo.Cli.Consumers;
 
 /// <summary>Prints consumers as text or JSON.</summary>
-internal static partial class ConsumerPrinter
+internal static class ConsumerPrinter
 {
-    public static void PrintList(IEnumerable<ConsumerInfo> consumers, bool json)
+    public static void PrintList(ParseResult parsed, IReadOnlyList<ConsumerInfo> consumers)
     {
-        if (json)
-        {
-            JsonOutput.Print(
-                new ConsumerListJson([.. consumers.Select(ToJson)]),
-                ConsumerJsonContext.Default.ConsumerListJson
-            );
-            return;
-        }
-
         var table = new TextTable("topic", "consumer", "next offset", "lag", "lag age", "dead letters", "state");
         foreach (var consumer in consumers)
         {
@@ -35,11 +26,11 @@ internal static partial class ConsumerPrinter
             );
         }
 
-        table.WriteToConsole();
+        parsed.PrintResult(
+            table,
+            new Proto.ListConsumersResponse { Consumers = { consumers.Select(ProtoMapper.ToProto) } }
+        );
     }
-
-    public static string FormatJson(ConsumerInfo consumer) =>
-        JsonOutput.Format(ToJson(consumer), ConsumerJsonContext.Default.ConsumerJson);
 
     public static string FormatDetails(ConsumerInfo consumer) =>
         $"""
@@ -51,7 +42,7 @@ internal static partial class ConsumerPrinter
             lag age: {FormatAge(consumer.LagAge)}
             trimmed: {consumer.TrimmedCount}
             attempts: {consumer.Attempts}
-            error: {LineSanitizer.Sanitize(consumer.Error ?? "none")}
+            error: {LineSanitizer.Sanitize(consumer.ErrorMessage ?? "none")}
             dead letters: {consumer.DeadLetterCount}
             dead-letter topic: {consumer.DeadLetterTopic ?? "none"}
             """;
@@ -60,8 +51,8 @@ internal static partial class ConsumerPrinter
         consumer switch
         {
             { TrimmedCount: > 0 } => "blocked",
-            { Error: not null } or { Attempts: > 1 } => "retrying",
-            { IsReplaying: true } => "replaying",
+            { ErrorMessage: not null } or { Attempts: > 1 } => "retrying",
+            { Replaying: true } => "replaying",
             { Lag: > 0 } => "behind",
             _ => "caught up",
         };
@@ -74,39 +65,4 @@ internal static partial class ConsumerPrinter
             { Minutes: > 0 } => $"{age.Minutes}m{age.Seconds}s",
             _ => $"{age.Seconds}s",
         };
-
-    private static ConsumerJson ToJson(ConsumerInfo consumer) =>
-        new(
-            consumer.Topic,
-            consumer.Name,
-            consumer.NextOffset,
-            consumer.Lag,
-            (long)consumer.LagAge.TotalMilliseconds,
-            consumer.TrimmedCount,
-            consumer.Attempts,
-            consumer.Error,
-            consumer.DeadLetterTopic,
-            consumer.DeadLetterCount,
-            consumer.IsReplaying
-        );
-
-    private sealed record ConsumerListJson(IReadOnlyList<ConsumerJson> Consumers);
-
-    private sealed record ConsumerJson(
-        string Topic,
-        string Name,
-        long NextOffset,
-        long Lag,
-        long LagAgeMs,
-        long TrimmedCount,
-        int Attempts,
-        string? Error,
-        string? DeadLetterTopic,
-        long DeadLetterCount,
-        bool Replaying
-    );
-
-    [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
-    [JsonSerializable(typeof(ConsumerListJson))]
-    private sealed partial class ConsumerJsonContext : JsonSerializerContext;
 }

@@ -1,9 +1,9 @@
 using System.Text.Json.Nodes;
-using Ordo.Cli.Demo;
+using Ordo.Cli.Commands;
 using Ordo.Cli.Local;
 using Ordo.CommandLine;
 
-namespace Ordo.Cli.Commands;
+namespace Ordo.Cli.Demo;
 
 /// <summary><c>ordo demo</c>: kills the leader of a temporary cluster, and shows that no ID is lost.</summary>
 internal static class DemoCommand
@@ -11,29 +11,29 @@ internal static class DemoCommand
     public static CliCommand Create()
     {
         var kills = CliOptions.IntegerOption("--kills", "How many times the leader is killed. Default: 3.", 0, 1000);
-        var seconds = CliOptions.SecondsOption(
-            "--seconds",
-            "How many seconds the demo requests IDs before each leader kill, and after the last kill. Default: 3.",
-            0.1,
-            600
+        var interval = new DurationOption(
+            "--interval",
+            "How long the demo requests IDs before each leader kill, and after the last kill. Default: 3s.",
+            "100ms",
+            "10m"
         );
         var command = new CliCommand(
             "demo",
             "Demonstrates failover. It requests IDs from a temporary cluster of three processes, kills the leader, "
                 + "measures the downtime and restarts the killed member.",
             "ordo demo",
-            "ordo demo --kills 1 --seconds 1",
+            "ordo demo --kills 1 --interval 1s",
             "ordo demo --kills 20 --json"
         )
         {
             kills,
-            seconds,
+            interval,
         };
         command.SetAction(async parsed =>
         {
             var plan = new DemoPlan(
                 (int)(parsed.GetValue(kills) ?? 3),
-                parsed.GetValue(seconds) ?? TimeSpan.FromSeconds(3)
+                parsed.GetValue(interval) ?? TimeSpan.FromSeconds(3)
             );
             return await RunAsync(plan, parsed.WantsJson);
         });
@@ -47,15 +47,12 @@ internal static class DemoCommand
         DemoResult result;
         try
         {
-            await using IDemoView view =
-                json ? new PlainDemoView(output: null)
-                : Console.IsOutputRedirected ? new PlainDemoView(Console.Out)
-                : new LiveDemoView();
+            await using var view = CreateView(json);
             result = await DemoRun.RunAsync(plan, Path.Combine(directory.Path, "demo"), view, stop.ShutdownToken);
         }
         catch (OperationCanceledException) when (stop.ShutdownToken.IsCancellationRequested)
         {
-            throw new CommandException("The demo was interrupted during startup. Its processes and data were removed.");
+            throw new CommandException("The demo was interrupted during startup. Its processes and data were deleted.");
         }
 
         Console.Out.WriteLine(json ? FormatJson(result) : FormatText(result));
@@ -64,9 +61,19 @@ internal static class DemoCommand
             : throw new CommandException($"An ID was lost or duplicated: {result.IdViolation}.");
     }
 
+    private static IDemoView CreateView(bool json)
+    {
+        if (json)
+        {
+            return new PlainDemoView(output: null);
+        }
+
+        return Console.IsOutputRedirected ? new PlainDemoView(Console.Out) : new LiveDemoView();
+    }
+
     private static string FormatText(DemoResult result)
     {
-        var downtimes = result.Failovers.Select(kill => $"{kill.LongestGapBetweenIds.TotalMilliseconds:F0}");
+        var downtimes = result.Failovers.Select(kill => $"{kill.LongestDowntime.TotalMilliseconds:F0}");
         var failoverSummary =
             result.Failovers.Count == 0
                 ? "no member was killed"
@@ -86,10 +93,10 @@ internal static class DemoCommand
                 .. result.Failovers.Select(kill => new JsonObject
                 {
                     ["member"] = kill.KilledMemberId,
-                    ["failoverMs"] = Math.Round(kill.LongestGapBetweenIds.TotalMilliseconds, 1),
-                    ["longestWaitMs"] = Math.Round(kill.LongestCallerWait.TotalMilliseconds, 1),
+                    ["failoverTime"] = JsonOutput.FormatDuration(kill.LongestDowntime),
+                    ["longestWait"] = JsonOutput.FormatDuration(kill.LongestCallerWait),
                     ["leader"] = kill.NewLeaderId,
-                    ["recoveryMs"] = Math.Round(kill.RestartToReadyDuration.TotalMilliseconds, 1),
+                    ["recoveryTime"] = JsonOutput.FormatDuration(kill.RestartToReadyDuration),
                 }),
             ]),
         }.ToJsonString();

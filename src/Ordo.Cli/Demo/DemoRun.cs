@@ -3,6 +3,7 @@ using Ordo.Cli.Bench;
 using Ordo.Cli.Local;
 using Ordo.Client;
 using Ordo.CommandLine;
+using Ordo.Server.Json;
 using Ordo.Server.Options;
 
 namespace Ordo.Cli.Demo;
@@ -72,7 +73,7 @@ internal sealed class DemoRun(
             .Select(_ => new OrdoClient(new OrdoClientOptions { Endpoints = endpoints, Timeout = FailoverTimeout }))
             .ToList();
         using var scenario = CancellationTokenSource.CreateLinkedTokenSource(stop, stopSource.Token);
-        var monitorTask = MonitorAndRenderClusterAsync(observer);
+        var monitorTask = MonitorClusterAsync(observer);
         var callersTask = new DemoCallers(_statistics, stopSource).RunAsync(
             Enumerable.Range(0, CallerCount).Select(caller => CreateNextIdRequester(clients[caller % MemberCount]))
         );
@@ -112,18 +113,18 @@ internal sealed class DemoRun(
         for (var kill = 0; kill < plan.KillCount; kill++)
         {
             await Task.Delay(plan.KillInterval, stop);
-            await KillLeaderMeasureAndRestartAsync(stop);
+            await MeasureFailoverAsync(stop);
         }
 
         await Task.Delay(plan.KillInterval, stop);
     }
 
-    private async Task KillLeaderMeasureAndRestartAsync(CancellationToken stop)
+    private async Task MeasureFailoverAsync(CancellationToken stop)
     {
         // Wait until every caller has received an ID before killing the leader. On a slow machine, the time that
         // callers need to connect would otherwise count as failover time.
         await WaitUntilAllCallersAreServedAsync(since: Stopwatch.GetTimestamp(), stop);
-        var victim = await WaitForLeaderAsync(excludedId: 0, stop);
+        var victim = await WaitForLeaderAsync(excludedId: null, stop);
         _statistics.ResetWaitTimes();
         _killedMember = victim;
         await cluster.KillMemberAsync(victim);
@@ -132,7 +133,7 @@ internal sealed class DemoRun(
         var leader = await WaitForLeaderAsync(excludedId: victim.Id, stop);
         await WaitUntilAllCallersAreServedAsync(since: killedAt, stop);
 
-        var (failoverTime, longestWait) = (_statistics.GetLongestGapBetweenIds(), _statistics.GetLongestCallerWait());
+        var (failoverTime, longestWait) = (_statistics.GetLongestDowntime(), _statistics.GetLongestCallerWait());
         WriteEventToView(
             $"failover took {failoverTime.TotalMilliseconds:F0} ms; max latency {longestWait.TotalMilliseconds:F0} "
                 + $"ms; member {leader.Id} is the leader"
@@ -159,12 +160,12 @@ internal sealed class DemoRun(
     }
 
     /// <summary>Waits for a leader other than the excluded member.</summary>
-    private async Task<ClusterFileMember> WaitForLeaderAsync(int excludedId, CancellationToken stop)
+    private async Task<ClusterFileMember> WaitForLeaderAsync(int? excludedId, CancellationToken stop)
     {
         var startedAt = Stopwatch.GetTimestamp();
         while (Stopwatch.GetElapsedTime(startedAt) < FailoverTimeout)
         {
-            if (_clusterInfo?.LeaderId is { } id && id != excludedId)
+            if (_clusterInfo?.Leader is { } id && id != excludedId)
             {
                 return cluster.Members.Single(member => member.Id == id);
             }
@@ -176,7 +177,7 @@ internal sealed class DemoRun(
     }
 
     /// <summary>Polls and renders the cluster status until the demo ends. A failure here stops the demo.</summary>
-    private async Task MonitorAndRenderClusterAsync(OrdoClient observer)
+    private async Task MonitorClusterAsync(OrdoClient observer)
     {
         var (ids, sampledAt, rate) = (0, Stopwatch.GetTimestamp(), 0.0);
         try
@@ -207,7 +208,7 @@ internal sealed class DemoRun(
     {
         try
         {
-            _clusterInfo = await observer.DescribeClusterAsync(stopSource.Token);
+            _clusterInfo = await observer.GetClusterAsync(stopSource.Token);
         }
         catch (Exception failure) when (failure is OrdoException or OperationCanceledException)
         {
@@ -217,8 +218,8 @@ internal sealed class DemoRun(
 
     private DemoMember ToDemoMember(ClusterFileMember member)
     {
-        var role = _clusterInfo?.Members.FirstOrDefault(info => info.Id == member.Id)?.Role ?? "-";
-        return new DemoMember(member.Id, role, cluster.GetProcessId(member));
+        var role = _clusterInfo?.Members.FirstOrDefault(info => info.Id == member.Id)?.Role;
+        return new DemoMember(member.Id, role is null ? "-" : ApiJson.GetName(role), cluster.GetProcessId(member));
     }
 
     private void WriteEventToView(string message) => view.WriteEvent(_statistics.Elapsed, message);

@@ -6,7 +6,7 @@ namespace Ordo.Cli.Demo;
 /// <summary>The measurements of one failover.</summary>
 internal sealed record FailoverResult(
     int KilledMemberId,
-    TimeSpan LongestGapBetweenIds,
+    TimeSpan LongestDowntime,
     TimeSpan LongestCallerWait,
     int NewLeaderId,
     TimeSpan RestartToReadyDuration
@@ -21,7 +21,7 @@ internal sealed class DemoStatistics(IdAndLatencyRecorder recorder, int callers)
     private readonly Lock _lock = new();
     private readonly long[] _lastRequestedAtByCaller = new long[callers];
     private long _lastIdReceivedAt = Stopwatch.GetTimestamp();
-    private TimeSpan _longestGapBetweenIds;
+    private TimeSpan _longestDowntime;
     private TimeSpan _longestCallerWait;
     private long _highestId;
 
@@ -44,7 +44,7 @@ internal sealed class DemoStatistics(IdAndLatencyRecorder recorder, int callers)
                 Stopwatch.GetElapsedTime(_lastIdReceivedAt, now),
                 Stopwatch.GetElapsedTime(requestedAt, now)
             );
-            _longestGapBetweenIds = stall > _longestGapBetweenIds ? stall : _longestGapBetweenIds;
+            _longestDowntime = stall > _longestDowntime ? stall : _longestDowntime;
             _longestCallerWait = wait > _longestCallerWait ? wait : _longestCallerWait;
             _lastIdReceivedAt = now;
             _lastRequestedAtByCaller[caller] = requestedAt;
@@ -69,7 +69,7 @@ internal sealed class DemoStatistics(IdAndLatencyRecorder recorder, int callers)
     {
         lock (_lock)
         {
-            (_longestGapBetweenIds, _longestCallerWait) = (TimeSpan.Zero, TimeSpan.Zero);
+            (_longestDowntime, _longestCallerWait) = (TimeSpan.Zero, TimeSpan.Zero);
         }
     }
 
@@ -77,12 +77,12 @@ internal sealed class DemoStatistics(IdAndLatencyRecorder recorder, int callers)
     /// Returns the longest pause between IDs. The measurement starts at the last call to <see cref="ResetWaitTimes"/>.
     /// The time since the latest ID also counts as a pause.
     /// </summary>
-    public TimeSpan GetLongestGapBetweenIds()
+    public TimeSpan GetLongestDowntime()
     {
         lock (_lock)
         {
             var current = Stopwatch.GetElapsedTime(_lastIdReceivedAt);
-            return current > _longestGapBetweenIds ? current : _longestGapBetweenIds;
+            return current > _longestDowntime ? current : _longestDowntime;
         }
     }
 

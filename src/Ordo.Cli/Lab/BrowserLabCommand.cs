@@ -8,12 +8,11 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.FileProviders;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Ordo.Cli.Lab;
 using Ordo.CommandLine;
 using Ordo.Server;
 using Ordo.Shared;
 
-namespace Ordo.Cli.Commands;
+namespace Ordo.Cli.Lab;
 
 /// <summary><c>ordo lab</c>: serves a web page that simulates a cluster and lets the user inject faults.</summary>
 internal static class BrowserLabCommand

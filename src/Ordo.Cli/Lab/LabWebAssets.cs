@@ -43,10 +43,9 @@ internal sealed class LabWebAssets : IDisposable
         {
             return File.Exists(Path.Combine(folder, "_framework", "dotnet.js"))
                 ? new LabWebAssets(Path.GetFullPath(folder), sourceRoot: null)
-                : throw new CommandException(
+                : throw CommandException.Usage(
                     $"There is no built copy of the lab (the simulator's web page) in '{folder}'. Unpack lab.zip "
-                        + "from an Ordo release, and specify the folder that contains the unpacked files.",
-                    CommandException.UsageExitCode
+                        + "from an Ordo release, and specify the folder that contains the unpacked files."
                 );
         }
 
@@ -57,10 +56,9 @@ internal sealed class LabWebAssets : IDisposable
         }
 
         return root is null
-            ? throw new CommandException(
+            ? throw CommandException.Usage(
                 "The source code of the lab was not found, so the lab cannot be built. Unpack lab.zip from "
-                    + $"an Ordo release into a folder, and then run: {ProgramName.AsInvoked} lab FOLDER.",
-                CommandException.UsageExitCode
+                    + $"an Ordo release into a folder, and then run: {ProgramName.AsInvoked} lab FOLDER."
             )
             : new LabWebAssets(await BuildIfSourcesChangedAsync(root, stop), root);
     }

@@ -1,64 +1,65 @@
 using System.CommandLine;
-using System.Text.Json;
-using System.Text.Json.Serialization;
+using Ordo.Cli.Clients;
+using Ordo.Cli.Commands;
 using Ordo.Client;
 using Ordo.CommandLine;
+using Proto = Ordo.Protocol.V1;
 
-namespace Ordo.Cli.Commands;
+namespace Ordo.Cli.Leases;
 
-/// <summary><c>ordo lease</c>: lists and revokes leases.</summary>
-internal static partial class LeaseCliCommand
+/// <summary><c>ordo lease</c>: shows and deletes leases.</summary>
+internal static class LeaseCliCommand
 {
     public static CliCommand Create() =>
-        new("lease", "Lists and revokes the leases with which clients hold locks.", "ordo lease list")
+        new("lease", "Shows and deletes the leases with which clients hold locks.", "ordo lease list")
         {
             CreateListCommand(),
-            CreateRevokeCommand(),
+            CreateGetCommand(),
+            CreateDeleteCommand(),
         };
 
     private static CliCommand CreateListCommand()
     {
         var command = new CliCommand("list", "Lists the leases.", "ordo lease list");
-        command.Aliases.Add("ls");
         command.SetAction(async parsed =>
         {
             using var client = await parsed.ConnectAsync();
             var leases = await client.Admin.ListLeasesAsync().ToListAsync();
-            if (parsed.WantsJson)
-            {
-                JsonOutput.Print(new LeaseListJson([.. leases.Select(ToJson)]), LeaseJsonContext.Default.LeaseListJson);
-                return;
-            }
-
-            var table = new TextTable("id", "ttl", "user", "locks");
-            foreach (var lease in leases)
-            {
-                var ttl = DurationOption.Format((long)lease.Ttl.TotalMilliseconds);
-                table.AddRow($"{lease.Id}", ttl, lease.User ?? "-", $"{lease.LockCount}");
-            }
-
-            table.WriteToConsole();
+            parsed.PrintResult(
+                ToTable(leases),
+                new Proto.ListLeasesResponse { Leases = { leases.Select(ProtoMapper.ToProto) } }
+            );
         });
         return command;
     }
 
-    private static CliCommand CreateRevokeCommand()
+    private static CliCommand CreateGetCommand()
     {
-        var id = new Argument<long>("id")
+        var id = CreateIdArgument();
+        var command = new CliCommand("get", "Shows a lease.", "ordo lease get 42") { id };
+        command.SetAction(async parsed =>
         {
-            Description = "The lease, as shown by 'ordo lease list' or 'ordo locks NAME'.",
-            HelpName = "ID",
-            CustomParser = result => CliOptions.ParseInteger(result, "ID", 1, long.MaxValue) ?? 0,
-        };
+            using var client = await parsed.ConnectAsync();
+            var leaseId = parsed.GetRequiredValue(id);
+            var lease = await client.Admin.GetLeaseAsync(leaseId) ?? throw NotFound(leaseId);
+            parsed.PrintResult(ToTable([lease]), lease.ToProto());
+        });
+        return command;
+    }
+
+    private static CliCommand CreateDeleteCommand()
+    {
+        var id = CreateIdArgument();
         var command = new CliCommand(
-            "revoke",
-            "Ends a lease. Its fencing tokens are rejected at once. Its locks are granted again only after its TTL, "
-                + "because the holder may still be working.",
-            "ordo lease revoke 42"
+            "delete",
+            "Ends a lease by revoking it. Its fencing tokens are rejected at once. Its locks are granted again only "
+                + "after its TTL, because the holder may still be working.",
+            "ordo lease delete 42"
         )
         {
             id,
         };
+        command.Aliases.Add("revoke");
         command.SetAction(async parsed =>
         {
             using var client = await parsed.ConnectAsync();
@@ -69,22 +70,33 @@ internal static partial class LeaseCliCommand
             }
             catch (OrdoRejectedException rejection) when (rejection.ErrorCode == OrdoErrorCode.LeaseNotFound)
             {
-                throw new CommandException($"There is no lease {leaseId}. Run 'ordo lease list' to see the leases.");
+                throw NotFound(leaseId);
             }
 
-            parsed.PrintResult($"revoked lease {leaseId}");
+            parsed.PrintResult($"deleted lease {leaseId}");
         });
         return command;
     }
 
-    private static LeaseJson ToJson(LeaseInfo lease) =>
-        new($"{lease.Id}", lease.Ttl.TotalSeconds, lease.User, lease.LockCount);
+    private static Argument<long> CreateIdArgument() =>
+        new("id")
+        {
+            Description = "The lease, as shown by 'ordo lease list' or 'ordo lock get NAME'.",
+            HelpName = "ID",
+            CustomParser = result => CliOptions.ParseInteger(result, "ID", 1, long.MaxValue) ?? 0,
+        };
 
-    private sealed record LeaseListJson(IReadOnlyList<LeaseJson> Leases);
+    private static RequestFailedException NotFound(long id) =>
+        new(OrdoErrorCode.LeaseNotFound, $"There is no lease {id}. Run 'ordo lease list' to see the leases.");
 
-    private sealed record LeaseJson(string Id, double TtlSeconds, string? User, int LockCount);
+    private static TextTable ToTable(IEnumerable<LeaseInfo> leases)
+    {
+        var table = new TextTable("id", "ttl", "user", "locks");
+        foreach (var lease in leases)
+        {
+            table.AddRow($"{lease.Id}", DurationOption.Format(lease.Ttl), lease.User ?? "-", $"{lease.LockCount}");
+        }
 
-    [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
-    [JsonSerializable(typeof(LeaseListJson))]
-    private sealed partial class LeaseJsonContext : JsonSerializerContext;
+        return table;
+    }
 }

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Ordo.Cli.Commands;
 using Ordo.Server.Options;
 
 namespace Ordo.Cli.Local;
@@ -52,7 +53,7 @@ internal sealed class JsonClusterEventReporter(string dataDirectory) : IClusterE
                 ["member"] = member.Id,
                 ["reason"] = reason,
                 ["restart"] = restartCommand,
-                ["restartDelayMs"] = (long?)restartDelay?.TotalMilliseconds,
+                ["restartDelay"] = JsonOutput.FormatDuration(restartDelay),
             }
         );
 

@@ -120,7 +120,7 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
             if (cluster is not null && DiffersFromOptions(cluster, members, basePort) && WasNeverStarted(path, cluster))
             {
                 ClusterPorts.EnsureFree(BuildClusterFileFromOptions(members, basePort).Members);
-                DeleteConfigAndMemberData(path, cluster);
+                DeleteClusterFiles(path, cluster);
                 cluster = null;
             }
 
@@ -216,7 +216,7 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
             return !opened.Identity.HasEverStarted;
         });
 
-    private static void DeleteConfigAndMemberData(string path, ClusterFile cluster)
+    private static void DeleteClusterFiles(string path, ClusterFile cluster)
     {
         File.Delete(path);
         foreach (var member in cluster.Members)

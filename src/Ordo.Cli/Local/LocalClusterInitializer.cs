@@ -1,3 +1,4 @@
+using Ordo.Cli.Clients;
 using Ordo.Client;
 using Ordo.CommandLine;
 
@@ -55,7 +56,10 @@ internal static class LocalClusterInitializer
         }
         catch (OrdoException failure)
         {
-            throw new CommandException($"Cannot initialize the cluster of '{folder.ConfigPath}'. {failure.Message}");
+            throw RequestFailedException.From(
+                failure,
+                $"Cannot initialize the cluster of '{folder.ConfigPath}'. {failure.Message}"
+            );
         }
     }
 }

@@ -1,4 +1,4 @@
-using Ordo.Cli.Clients;
+using Ordo.Cli.Contexts;
 using Ordo.CommandLine;
 using Ordo.Server.Options;
 

@@ -1,11 +1,11 @@
 using System.CommandLine;
-using Ordo.Cli.Local;
+using Ordo.Cli.Serve;
 using Ordo.CommandLine;
 using Ordo.Server;
 using Ordo.Server.Metrics;
 using Ordo.Server.Options;
 
-namespace Ordo.Cli.Commands;
+namespace Ordo.Cli.Local;
 
 /// <summary><c>ordo up</c>: runs a whole cluster on this machine until it receives a signal.</summary>
 internal static class UpCommand

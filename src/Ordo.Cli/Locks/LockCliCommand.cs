@@ -1,142 +1,147 @@
 using System.CommandLine;
-using System.CommandLine.Parsing;
-using Ordo.Cli.Clients;
-using Ordo.Cli.Locks;
+using Ordo.Cli.Commands;
 using Ordo.Client;
 using Ordo.CommandLine;
-using Ordo.StateMachine;
+using Ordo.Primitives;
+using Proto = Ordo.Protocol.V1;
 
-namespace Ordo.Cli.Commands;
+namespace Ordo.Cli.Locks;
 
-/// <summary><c>ordo lock NAME -- COMMAND</c>: runs a command while holding a lock.</summary>
+/// <summary><c>ordo lock</c> with its subcommands, which apply if the command line has no <c>--</c>.</summary>
 internal static class LockCliCommand
 {
     public static CliCommand Create()
     {
-        var name = NameArgument.ForLock("The lock.");
-        var commandLine = new Argument<string[]>("command")
+        var command = LockRunCommand.Create();
+        CliCommand[] subcommands =
+        [
+            CreateListCommand(),
+            CreateGetCommand(),
+            CreateWatchCommand(),
+            CreateDeleteReservationsCommand(),
+        ];
+        foreach (var subcommand in subcommands)
         {
-            Description = "The program and its arguments. They must follow --, and are passed on unchanged.",
-            HelpName = "COMMAND",
-        };
-        var ttl = DurationOption.ForLeaseTtl(
-            "How long the lock stays held after this process dies or loses its connection. Default: 10s."
-        );
-        var noWait = new Option<bool>("--no-wait")
-        {
-            Description = $"Exit with code {LockedCommandRunner.BusyExitCode} instead of waiting if the lock is held.",
-        };
-        var wait = DurationOption.ForLockWait(
-            $"Exit with code {LockedCommandRunner.BusyExitCode} if the lock is still held after this time. By default, "
-                + "the wait has no limit and continues through outages."
-        );
-        var holdAtLeast = DurationOption.ForHoldAtLeast(
-            "Keep the lock taken for this long after it was acquired, even if the command ends earlier, so that a "
-                + "cron job on several machines runs once. Implies --no-wait unless --wait is given."
-        );
-        var limit = CliOptions.IntegerOption(
-            "--limit",
-            "How many commands may hold the lock at once. All of them must use the same limit. Default: 1.",
-            1,
-            LockRules.MaxHolders
-        );
-        var value = new Option<string>("--value")
-        {
-            Description = "A text that shows others who holds the lock. Default: HOST:PID.",
-            HelpName = "TEXT",
-            CustomParser = CliOptions.CreateValidatingParser(text => LockRules.ValidateValue(text!)),
-        };
-        var command = new CliCommand(
-            "lock",
-            "Runs a command while holding a lock, and returns the command's exit code. If the lock is lost, stops "
-                + $"the command and exits with code {LockedCommandRunner.LostExitCode}. The command gets the fencing "
-                + $"token in {LockedCommandRunner.TokenVariable}.",
-            "ordo lock nightly -- ./report.sh",
-            "ordo lock nightly --ttl 30s --no-wait -- ./report.sh --full",
-            "ordo lock nightly --hold-at-least 10m -- ./report.sh",
-            "ordo lock builds --limit 3 -- make",
-            "ordo lock nightly -- sh -c 'ordo next reports --fence \"$ORDO_FENCE\"'"
-        )
-        {
-            name,
-            commandLine,
-            ttl,
-            noWait,
-            wait,
-            holdAtLeast,
-            limit,
-            value,
-        };
-        command.SetAction(parsed =>
-        {
-            var arguments = GetCommandLine(parsed, commandLine);
-            var defaults = new LockOptions();
-            var options = new LockOptions
+            // In `ordo lock nightly ls`, the user has forgotten the separator, and does not want to list the locks.
+            subcommand.Validators.Add(result =>
             {
-                Ttl = DurationOption.ToTimeSpan(parsed.GetValue(ttl)) ?? defaults.Ttl,
-                Limit = (int)(parsed.GetValue(limit) ?? defaults.Limit),
-                Value = parsed.GetValue(value) ?? $"{Environment.MachineName}:{Environment.ProcessId}",
-                HoldAtLeast = TimeSpan.FromMilliseconds(parsed.GetValue(holdAtLeast) ?? 0),
-            };
-            var maxWait = GetMaxWait(parsed.GetValue(wait), parsed.GetValue(noWait), parsed.GetValue(holdAtLeast));
-            return Run(parsed, parsed.GetRequiredValue(name), options, arguments, maxWait);
+                if (result.GetResult(command.Arguments[0]) is { Tokens.Count: > 0 } || command.Options.Any(result.Has))
+                {
+                    result.AddError("To run a command, use 'ordo lock NAME -- COMMAND'");
+                }
+            });
+            command.Add(subcommand);
+        }
+
+        return command;
+    }
+
+    private static CliCommand CreateListCommand()
+    {
+        var prefix = CommonOptions.Prefix();
+        var readLevel = CommonOptions.ReadLevel();
+        var command = new CliCommand("list", "Lists the locks that are in use.", "ordo lock list")
+        {
+            prefix,
+            readLevel,
+        };
+        command.SetAction(async parsed =>
+        {
+            using var client = await parsed.ConnectAsync();
+            var locks = client.ListLocksAsync(parsed.GetValue(prefix), parsed.GetValue(readLevel) ?? default);
+            PrintList(parsed, await locks.ToListAsync());
         });
         return command;
     }
 
-    /// <summary>Returns how long to wait for the lock, or null for no limit.</summary>
-    private static TimeSpan? GetMaxWait(long? waitMs, bool noWait, long? holdAtLeastMs)
+    private static CliCommand CreateGetCommand()
     {
-        if (waitMs is not null && noWait)
-        {
-            throw new CommandException("Use either --wait or --no-wait.", CommandException.UsageExitCode);
-        }
-
-        return DurationOption.ToTimeSpan(waitMs ?? (noWait || holdAtLeastMs is not null ? 0 : null));
+        var readLevel = CommonOptions.ReadLevel();
+        var command = CreateSubcommand("get", "Shows the holders and waiters of a lock.", async (parsed, target) =>
+            PrintLock(parsed, await target.GetAsync(parsed.GetValue(readLevel) ?? default))
+        );
+        command.Add(readLevel);
+        return command;
     }
 
-    /// <remarks>This method is synchronous, because <see cref="SignalForwarder"/> needs the main thread.</remarks>
-    private static int Run(
-        ParseResult parsed,
-        string name,
-        LockOptions options,
-        string[] commandLine,
-        TimeSpan? maxWait
-    )
-    {
-        StandardError.BypassConsole();
-        if (ProcessTree.CanAdoptUnrelatedProcesses)
+    private static CliCommand CreateWatchCommand() =>
+        CreateSubcommand("watch", "Shows a lock whenever its holders change, until Ctrl-C.", async (parsed, target) =>
         {
-            return SignalForwarder.Run(ProcessTree.RerunInChildAsync);
-        }
+            await foreach (var state in target.WatchAsync())
+            {
+                PrintLock(parsed, state);
+            }
+        });
 
-        var connection = parsed.GetConnection();
-        using var client = ClientFactory.CreateForCommand(connection);
-        var waiter = new LockWaiter(client.Lock(name, options), options.Limit, maxWait, token =>
-            ClientFactory.ConnectAsync(client, connection, token)
+    private static CliCommand CreateDeleteReservationsCommand() =>
+        CreateSubcommand(
+            "delete-reservations",
+            "Ends the reservations that earlier runs have left with --hold-at-least.",
+            async (parsed, target) =>
+            {
+                await target.DeleteReservationsAsync();
+                parsed.PrintResult($"deleted the reservations of {target.Name}");
+            }
         );
-        return SignalForwarder.Run(signals =>
-            new LockedCommandRunner(waiter, options.Ttl, signals).RunAsync(commandLine)
-        );
+
+    private static CliCommand CreateSubcommand(string verb, string description, Func<ParseResult, ILock, Task> action)
+    {
+        var name = NameArgument.ForLock("The lock.");
+        var command = new CliCommand(verb, description, $"ordo lock {verb} nightly") { name };
+        command.SetAction(async parsed =>
+        {
+            using var client = await parsed.ConnectAsync();
+            await action(parsed, client.GetLock(parsed.GetRequiredValue(name)));
+        });
+        return command;
     }
 
-    /// <summary>
-    /// Checks that the command is exactly what follows <c>--</c>. The parser alone would accept a misspelled option as
-    /// the program, or the program as the name of the lock.
-    /// </summary>
-    private static string[] GetCommandLine(ParseResult parsed, Argument<string[]> commandLine)
+    private static void PrintList(ParseResult parsed, List<LockInfo> locks)
     {
-        var arguments = parsed.GetValue(commandLine) ?? [];
-        var countAfterSeparator = parsed.Tokens.SkipWhile(token => token.Type != TokenType.DoubleDash).Skip(1).Count();
-        if (arguments is [not "", ..] && arguments.Length == countAfterSeparator)
+        var table = new TextTable("name", "max holders", "holders", "waiters", "revoked", "reserved", "first holder");
+        foreach (var state in locks)
         {
-            return arguments;
+            table.AddRow(
+                state.Name,
+                $"{state.MaxHolders}",
+                $"{state.HolderCount}",
+                $"{state.WaiterCount}",
+                $"{state.RevokedHolderCount}",
+                $"{state.ReservationCount}",
+                state.Holders is [var first, ..] ? LineSanitizer.Sanitize(first.Value) : "-"
+            );
         }
 
-        var cause =
-            arguments.Length > countAfterSeparator
-                ? $"Unexpected argument '{arguments[0]}'"
-                : "The name of the lock or the command is missing";
-        throw new CommandException($"{cause}. Use 'ordo lock NAME -- COMMAND'.", CommandException.UsageExitCode);
+        parsed.PrintResult(table, new Proto.ListLocksResponse { Locks = { locks.Select(ProtoMapper.ToProto) } });
+    }
+
+    private static void PrintLock(ParseResult parsed, LockInfo state)
+    {
+        var table = new TextTable("state", "lease", "token", "value");
+        foreach (var holder in state.Holders)
+        {
+            table.AddRow("holding", $"{holder.LeaseId}", $"{holder.Token}", LineSanitizer.Sanitize(holder.Value));
+        }
+
+        for (var i = 0; i < state.RevokedHolderCount; i++)
+        {
+            table.AddRow("revoked", "-", "-", "-");
+        }
+
+        for (var i = 0; i < state.ReservationCount; i++)
+        {
+            table.AddRow("reserved", "-", "-", i == 0 ? $"until {JsonOutput.FormatTime(state.ReservedUntil)}" : "-");
+        }
+
+        foreach (var waiter in state.Waiters)
+        {
+            table.AddRow("waiting", $"{waiter.LeaseId}", "-", LineSanitizer.Sanitize(waiter.Value));
+        }
+
+        parsed.PrintResult(table, state.ToProto());
+        if (!parsed.WantsJson && state.WaiterCount > state.Waiters.Count)
+        {
+            StandardError.WriteLine($"Only the first {state.Waiters.Count} of {state.WaiterCount} waiters are shown.");
+        }
     }
 }

@@ -11,7 +11,7 @@ namespace Ordo.Cli.Locks;
 /// <param name="connect">Connects the client, and fails quickly if no member listens.</param>
 internal sealed class LockWaiter(
     ILock ordoLock,
-    int holderLimit,
+    int maxHolders,
     TimeSpan? maxWait,
     Func<CancellationToken, Task> connect
 )
@@ -23,7 +23,7 @@ internal sealed class LockWaiter(
 
     private readonly Stopwatch _waited = Stopwatch.StartNew();
 
-    /// <summary>Who had the lock when the wait began, or null if the cluster has not answered yet.</summary>
+    /// <summary>Who had the lock when the wait began, or null if the cluster has not responded yet.</summary>
     private string? _occupant;
 
     private TimeSpan Remaining =>
@@ -90,14 +90,16 @@ internal sealed class LockWaiter(
         if (maxWait == TimeSpan.Zero)
         {
             var held = await ordoLock.TryAcquireAsync(TimeSpan.Zero, cancellationToken);
-            _occupant = held is null ? DescribeOccupant(await ordoLock.GetAsync(cancellationToken)) : null;
+            _occupant = held is null
+                ? DescribeOccupant(await ordoLock.GetAsync(cancellationToken: cancellationToken))
+                : null;
             return held;
         }
 
-        var state = await ordoLock.GetAsync(cancellationToken);
+        var state = await ordoLock.GetAsync(cancellationToken: cancellationToken);
         _occupant = DescribeOccupant(state);
         var takenCount = state.HolderCount + state.RevokedHolderCount + state.ReservationCount;
-        if (state.Limit == holderLimit && takenCount >= holderLimit)
+        if (state.MaxHolders == maxHolders && takenCount >= maxHolders)
         {
             StandardError.WriteLine($"Waiting for the lock '{ordoLock.Name}', which is {_occupant}.");
         }
@@ -105,15 +107,19 @@ internal sealed class LockWaiter(
         return await ordoLock.TryAcquireAsync(Remaining, cancellationToken);
     }
 
-    private CommandException CreateWaitEndedException()
+    private RequestFailedException CreateWaitEndedException()
     {
         if (_occupant is null)
         {
-            return new($"The lock '{ordoLock.Name}' was not acquired, because the cluster did not answer in time.");
+            return new(
+                OrdoErrorCode.Unavailable,
+                $"The lock '{ordoLock.Name}' was not acquired, because the cluster did not respond in time."
+            );
         }
 
         var cause = maxWait == TimeSpan.Zero ? $"is {_occupant}" : "was not granted before the end of the wait";
         return new(
+            OrdoErrorCode.LockHeld,
             $"The lock '{ordoLock.Name}' {cause}. The command was not started.",
             LockedCommandRunner.BusyExitCode
         );

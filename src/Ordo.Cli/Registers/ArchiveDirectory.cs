@@ -21,7 +21,7 @@ internal sealed partial class ArchiveDirectory(string path)
 
     /// <summary>Creates the directory if it is missing, and waits until no other run uses it.</summary>
     /// <remarks>
-    /// A run deletes its new file if the cluster rejects the removal. The lock keeps another run from relying on that
+    /// A run deletes its new file if the cluster rejects the archiving. The lock keeps another run from relying on that
     /// file. The operating system releases the lock when the process ends.
     /// </remarks>
     public async Task<IDisposable> LockAsync(CancellationToken stop)

@@ -1,5 +1,4 @@
 using Ordo.Cli.Clients;
-using Ordo.Cli.Commands;
 using Ordo.Client;
 using Ordo.CommandLine;
 using Ordo.StateMachine;
@@ -50,7 +49,7 @@ internal sealed class ArchiveRun(ArchiveDirectory directory, DateOnly? closeBefo
     /// <summary>Returns whether the last day of a period is earlier than a date.</summary>
     internal static bool EndsBefore(RegisterInfo register, string period, DateOnly date)
     {
-        var rule = PeriodRule.Parse(NumberRegisterCommands.FormatPeriod(register.Period), register.YearStart);
+        var rule = register.GetPeriodRule();
         return rule.Kind != PeriodKind.None
             && rule.TryParsePeriodName(period, out var start)
             && rule.GetNextPeriodStartDate(start) <= date;
@@ -65,10 +64,10 @@ internal sealed class ArchiveRun(ArchiveDirectory directory, DateOnly? closeBefo
     {
         var name = sequence.Name;
         progress.Show(progressText);
-        var info = await sequence.GetAsync(cancellationToken: stop) ?? throw ClientErrors.NotFound("sequence", name);
+        var info = await sequence.GetAsync(cancellationToken: stop) ?? throw ClientErrors.SequenceNotFound(name);
         var register = info.Register
             ?? throw new CommandException("The sequence has no format, so it has nothing to archive.");
-        if (register is { Period: NumberPeriod.Never, UnarchivedPeriods: [{ IsClosed: false }] })
+        if (register is { Period: NumberPeriod.Never, UnarchivedPeriods: [{ Closed: false }] })
         {
             var advice = $"It has no periods. To archive its numbers, run 'ordo seq register {name} --archive FILE'.";
             _report.Skipped.Add(new SequenceMessage(name, advice));
@@ -78,7 +77,7 @@ internal sealed class ArchiveRun(ArchiveDirectory directory, DateOnly? closeBefo
 
         var duePeriods = register
             .UnarchivedPeriods.Where(period =>
-                period.IsClosed || (closeBefore is { } date && EndsBefore(register, period.Name, date))
+                period.Closed || (closeBefore is { } date && EndsBefore(register, period.Name, date))
             )
             .ToList();
         if (duePeriods.Count < register.UnarchivedPeriods.Count)
@@ -91,7 +90,7 @@ internal sealed class ArchiveRun(ArchiveDirectory directory, DateOnly? closeBefo
             directory.Prepare(name);
         }
 
-        foreach (var (period, isClosed) in duePeriods)
+        foreach (var (period, isClosed) in duePeriods.Select(due => (due.Name, due.Closed)))
         {
             stop.ThrowIfCancellationRequested();
             if (!isClosed)
@@ -107,12 +106,12 @@ internal sealed class ArchiveRun(ArchiveDirectory directory, DateOnly? closeBefo
 
             if (isDryRun)
             {
-                _report.Archived.Add(new ArchivedPeriodItem(name, period, File: null, Removed: null));
+                _report.Archived.Add(new ArchivedPeriodItem(name, period, File: null, ArchivedCount: null));
                 Print($"would archive {period} of {name} in {directory.GetSequencePath(name)}");
             }
             else if (await directory.ArchiveAsync(sequence, period, stop) is { } result)
             {
-                _report.Archived.Add(new ArchivedPeriodItem(name, period, result.File, result.Removed));
+                _report.Archived.Add(new ArchivedPeriodItem(name, period, result.File, result.ArchivedCount));
                 Print(result.Summary);
             }
         }
@@ -138,6 +137,6 @@ internal sealed record ArchiveReport(
 internal sealed record ClosedPeriodItem(string Name, string Period);
 
 /// <summary>An archived period. The file and the count are null in a dry run.</summary>
-internal sealed record ArchivedPeriodItem(string Name, string Period, string? File, long? Removed);
+internal sealed record ArchivedPeriodItem(string Name, string Period, string? File, long? ArchivedCount);
 
 internal sealed record SequenceMessage(string Name, string Message);

@@ -8,7 +8,7 @@ using Ordo.Storage;
 namespace Ordo.Cli.Registers;
 
 /// <summary>
-/// Writes the entries of a register to a new file. Once the file is durable, the entries are removed from the register.
+/// Writes the entries of a register to a new file. Once the file is durable, the entries are deleted from the register.
 /// </summary>
 internal static class RegisterArchiver
 {
@@ -26,7 +26,7 @@ internal static class RegisterArchiver
     /// <summary>Archives all entries, or those of one period.</summary>
     /// <remarks>
     /// Another client may void a number that is already in the file. The file is then outdated, so the cluster refuses
-    /// to remove the entries. In that case, this method writes the file again.
+    /// to delete the entries. In that case, this method writes the file again.
     /// </remarks>
     /// <param name="earlierFiles">
     /// Archives that an interrupted run may have left. If one of them has exactly the entries of the register, it is
@@ -46,12 +46,14 @@ internal static class RegisterArchiver
             var (file, position, written) = await WriteFileAsync(sequence, period, newFile, earlierFiles, stop);
             try
             {
-                var removed = await sequence.ArchiveAsync(position, period, CancellationToken.None);
-                return new ArchiveResult(file, written, removed);
+                var deleted = period is null
+                    ? await sequence.ArchiveAllEntriesAsync(position, CancellationToken.None)
+                    : await sequence.ArchiveEntriesAsync(position, period, CancellationToken.None);
+                return new ArchiveResult(file, written, deleted);
             }
             catch (OrdoRejectedException rejection)
             {
-                // A rejection guarantees that no entry was removed, so a new file can be deleted. After any other
+                // A rejection guarantees that no entry was deleted, so a new file can be deleted. After any other
                 // failure, the file may be the only copy of the entries.
                 if (file == newFile)
                 {
@@ -65,16 +67,18 @@ internal static class RegisterArchiver
             }
             catch (OrdoException failure)
             {
-                throw new CommandException(
+                throw RequestFailedException.From(
+                    failure,
                     $"The archive {file} was written and contains "
                         + $"{RegisterCsvFile.FormatNumberCount(written)}. Keep this file. Its entries may or may "
-                        + "not still be in the register, because the request to remove them was not confirmed: "
+                        + "not still be in the register, because the request to delete them was not confirmed: "
                         + ClientErrors.GetMessage(failure)
                 );
             }
         }
 
-        throw new CommandException(
+        throw new RequestFailedException(
+            OrdoErrorCode.RegisterChanged,
             "Nothing was archived, because every attempt was interrupted: another client voided numbers "
                 + "while the archive file was being written. Try again later."
         );
@@ -96,7 +100,7 @@ internal static class RegisterArchiver
         {
             throw new CommandException(
                 "--archive needs a file and cannot write to standard output, a pipe or a device. The numbers must be "
-                    + "on disk before they are removed from the register. To print the numbers, use --csv."
+                    + "on disk before they are deleted from the register. To print the numbers, use --csv."
             );
         }
 
@@ -106,7 +110,7 @@ internal static class RegisterArchiver
     }
 
     /// <summary>Writes the register durably to a file, which must not exist, unless an earlier file is equal.</summary>
-    private static async Task<(string File, ulong Position, long Count)> WriteFileAsync(
+    private static async Task<(string File, long Position, long Count)> WriteFileAsync(
         ISequence sequence,
         string? period,
         string file,
@@ -118,8 +122,9 @@ internal static class RegisterArchiver
         {
             using var output = new PendingFile(file, isSecret: true);
             await using var writer = new StreamWriter(output.Stream, bufferSize: BufferSizeInChars, leaveOpen: true);
-            var pages = sequence.ReadRegisterAsync(new RegisterFilter { Period = period }, cancellationToken: stop);
-            var (position, count) = await RegisterCsvFile.WriteAsync(pages, writer);
+            var pages = sequence.ListEntriesAsync(new RegisterFilter { Period = period }, cancellationToken: stop);
+            var (listedAt, count) = await RegisterCsvFile.WriteAsync(pages, writer);
+            var position = listedAt ?? throw new IOException("The member did not send the position of the register.");
             await writer.FlushAsync(stop);
             if (earlierFiles.FirstOrDefault(earlier => HasContent(earlier, output.Stream)) is { } equalFile)
             {
@@ -138,9 +143,10 @@ internal static class RegisterArchiver
                         or OperationCanceledException
             )
         {
-            throw new CommandException(
-                $"'{file}' was not written, and nothing was removed from the register: {failure.Message}"
-            );
+            var message = $"'{file}' was not written, and nothing was deleted from the register: {failure.Message}";
+            throw failure is OrdoException unavailable
+                ? RequestFailedException.From(unavailable, message)
+                : new CommandException(message);
         }
     }
 
@@ -168,18 +174,18 @@ internal static class RegisterArchiver
 }
 
 /// <param name="Written">How many entries the file has.</param>
-/// <param name="Removed">How many entries were removed. Another client may have archived the others first.</param>
-internal sealed record ArchiveResult(string File, long Written, long Removed)
+/// <param name="ArchivedCount">How many entries were deleted. Another client may have archived the others.</param>
+internal sealed record ArchiveResult(string File, long Written, long ArchivedCount)
 {
     public string Summary
     {
         get
         {
             var overlap =
-                Removed < Written
-                    ? $"; the file also contains {Written - Removed} more that another client had already archived"
+                ArchivedCount < Written
+                    ? $"; the file also has {Written - ArchivedCount} more that another client had already archived"
                     : "";
-            return $"archived {RegisterCsvFile.FormatNumberCount(Removed)} in {File}{overlap}";
+            return $"archived {RegisterCsvFile.FormatNumberCount(ArchivedCount)} in {File}{overlap}";
         }
     }
 }

@@ -2,11 +2,12 @@ using Microsoft.VisualBasic.FileIO;
 using Ordo.Cli.Commands;
 using Ordo.Client;
 using Ordo.CommandLine;
+using Ordo.Server.Features;
 using Ordo.StateMachine;
 
 namespace Ordo.Cli.Registers;
 
-/// <summary>Writes and reads registers as CSV (RFC 4180), in the same form as the REST API.</summary>
+/// <summary>Writes and reads registers as CSV (RFC 4180), in the same form as the HTTP API.</summary>
 internal static class RegisterCsvFile
 {
     private const int ColumnCount = 8;
@@ -14,20 +15,23 @@ internal static class RegisterCsvFile
     /// <summary>Writes a register. Nothing is written if the read fails before its first page.</summary>
     /// <returns>
     /// The position in the cluster's log at which the register was read, and the number of entries written.
+    /// A filtered register has no position.
     /// </returns>
-    public static async Task<(ulong Position, long Count)> WriteAsync(
+    public static async Task<(long? Position, long Count)> WriteAsync(
         IAsyncEnumerable<RegisterEntryPage> pages,
         TextWriter output,
         RegisterCsvFormat format = default
     )
     {
-        ulong? position = null;
+        long? position = null;
+        var hasHeader = false;
         long count = 0;
         await foreach (var page in pages)
         {
-            if (position is null)
+            if (!hasHeader)
             {
                 await output.WriteAsync(format.Header);
+                hasHeader = true;
             }
 
             foreach (var entry in page.Entries)
@@ -35,11 +39,11 @@ internal static class RegisterCsvFile
                 await output.WriteAsync(format.FormatLine(RegisterCsvRow.From(entry).Fields));
             }
 
-            position = page.Position;
+            position ??= page.Position;
             count += page.Entries.Count;
         }
 
-        return (position ?? 0, count);
+        return (position, count);
     }
 
     /// <summary>Reads an archive, which is a CSV file of numbers that were moved out of a register.</summary>
@@ -103,26 +107,13 @@ internal static class RegisterCsvFile
 /// <summary>One entry of a register as CSV fields, without quotes or escapes.</summary>
 internal readonly record struct RegisterCsvRow(string[] Fields)
 {
-    public string FormattedNumber => Fields[0];
+    public string Number => Fields[0];
     public string Period => Fields[1];
-    public string DocumentDate => Fields[3];
+    public string Date => Fields[3];
     public string IdempotencyKey => Fields[5];
     public bool IsVoid => Fields[6].Length > 0 || VoidReason.Length > 0;
     public string VoidReason => Fields[7];
 
-    public static RegisterCsvRow From(RegisterEntry entry)
-    {
-        string?[] fields =
-        [
-            entry.Number,
-            entry.Period,
-            $"{entry.Id}",
-            JsonOutput.FormatDate(entry.DocumentDate),
-            JsonOutput.FormatTime(entry.IssuedAt),
-            entry.IdempotencyKey,
-            JsonOutput.FormatTime(entry.VoidedAt),
-            entry.VoidReason,
-        ];
-        return new RegisterCsvRow([.. fields.Select(field => field ?? "")]);
-    }
+    public static RegisterCsvRow From(RegisterEntry entry) =>
+        new([.. RegisterCsv.ToFields(entry.ToProto()).Select(field => field ?? "")]);
 }

@@ -1,4 +1,3 @@
-using Ordo.Cli.Commands;
 using Ordo.Client;
 using Ordo.StateMachine;
 
@@ -7,7 +6,7 @@ namespace Ordo.Cli.Registers;
 /// <summary>
 /// A mismatch between a register and the user's documents, such as an issued number that no invoice uses.
 /// </summary>
-internal sealed record RegisterDiscrepancy(string Number, string Date, string Key, string Description);
+internal sealed record RegisterDiscrepancy(string Number, string Date, string IdempotencyKey, string Description);
 
 /// <summary>Compares the numbers in a register with the numbers on the user's documents, such as invoices.</summary>
 internal sealed class RegisterReconciliation(IEnumerable<string> documentNumbers)
@@ -34,28 +33,28 @@ internal sealed class RegisterReconciliation(IEnumerable<string> documentNumbers
     /// </summary>
     public int OlderThanRegisterCount { get; private set; }
 
-    public void CompareRowWithDocuments(RegisterCsvRow line)
+    public void CompareRowWithDocuments(RegisterCsvRow row)
     {
         RegisterRowCount++;
-        VoidedNumberCount += line.IsVoid ? 1 : 0;
-        if (line.DocumentDate.Length == 0 && !_unmatchedDocumentCountsByNumber.ContainsKey(line.FormattedNumber))
+        VoidedNumberCount += row.IsVoid ? 1 : 0;
+        if (row.Date.Length == 0 && !_unmatchedDocumentCountsByNumber.ContainsKey(row.Number))
         {
-            _undatedRows.Add(line);
+            _undatedRows.Add(row);
         }
         else
         {
-            Compare(line, line.FormattedNumber);
+            Compare(row, row.Number);
         }
     }
 
-    private void Compare(RegisterCsvRow line, string documentNumber)
+    private void Compare(RegisterCsvRow row, string documentNumber)
     {
         var occurrences = _unmatchedDocumentCountsByNumber.Remove(documentNumber, out var count) ? count : 0;
-        var description = (line.IsVoid, occurrences) switch
+        var description = (row.IsVoid, occurrences) switch
         {
             (true, 0) or (false, 1) => null,
-            (true, _) => $"void ({line.VoidReason}), but issued",
-            (false, 0) => line.DocumentDate.Length == 0
+            (true, _) => $"void ({row.VoidReason}), but issued",
+            (false, 0) => row.Date.Length == 0
                 ? "not issued on any of your documents; the date and idempotency key are unknown, because the "
                     + "cluster was restored from a backup that lacks this number, or the sequence was advanced"
                 : "not issued",
@@ -63,9 +62,7 @@ internal sealed class RegisterReconciliation(IEnumerable<string> documentNumbers
         };
         if (description is not null)
         {
-            _differences.Add(
-                new RegisterDiscrepancy(documentNumber, line.DocumentDate, line.IdempotencyKey, description)
-            );
+            _differences.Add(new RegisterDiscrepancy(documentNumber, row.Date, row.IdempotencyKey, description));
         }
     }
 
@@ -76,9 +73,9 @@ internal sealed class RegisterReconciliation(IEnumerable<string> documentNumbers
     /// <param name="periodFilter">The only period that was compared; null for all.</param>
     public void ClassifyUnmatchedNumbers(RegisterInfo register, string? periodFilter)
     {
-        var rule = PeriodRule.Parse(NumberRegisterCommands.FormatPeriod(register.Period), register.YearStart);
+        var rule = register.GetPeriodRule();
         CompareUndatedRows(register, rule);
-        var formats = register.Formats.Select(entry => StateMachine.NumberFormat.Parse(entry.Format, rule)).ToList();
+        var formats = register.Formats.Select(entry => NumberFormat.Parse(entry.Format, rule)).ToList();
         var periods = register.Periods.ToDictionary(period => (period.Name, period.Series ?? ""));
         var firstPeriod = register.Periods is [var first, ..] ? first.Name : null;
         foreach (var number in _unmatchedDocumentCountsByNumber.Keys.Order(StringComparer.Ordinal))
@@ -126,8 +123,8 @@ internal sealed class RegisterReconciliation(IEnumerable<string> documentNumbers
         var documents = _unmatchedDocumentCountsByNumber.Keys.ToLookup(Identify);
         foreach (var row in _undatedRows)
         {
-            var document = Identify(row.FormattedNumber) is { } number ? documents[number].FirstOrDefault() : null;
-            Compare(row, document ?? row.FormattedNumber);
+            var document = Identify(row.Number) is { } number ? documents[number].FirstOrDefault() : null;
+            Compare(row, document ?? row.Number);
         }
 
         ParsedNumber? Identify(string text) =>

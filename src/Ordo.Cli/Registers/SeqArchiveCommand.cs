@@ -3,11 +3,11 @@ using System.CommandLine.Parsing;
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Ordo.Cli.Registers;
+using Ordo.Cli.Commands;
 using Ordo.CommandLine;
 using Ordo.StateMachine;
 
-namespace Ordo.Cli.Commands;
+namespace Ordo.Cli.Registers;
 
 /// <summary><c>ordo seq archive</c>: moves the closed periods of many sequences into a directory.</summary>
 internal static partial class SeqArchiveCommand
@@ -20,20 +20,18 @@ internal static partial class SeqArchiveCommand
             HelpName = "NAME",
             Arity = ArgumentArity.ZeroOrMore,
         };
-        var prefix = new Option<string>("--prefix")
-        {
-            Description = "Archive every sequence that has a format and whose name starts with this text.",
-            HelpName = "TEXT",
-            CustomParser = NumberRegisterCommands.CreateNonEmptyParser("--prefix"),
-        };
+        var prefix = CommonOptions.Text(
+            "--prefix",
+            "TEXT",
+            "Archive every sequence that has a format and whose name starts with this text."
+        );
         var all = new Option<bool>("--all") { Description = "Archive every sequence that has a format." };
-        var to = new Option<string>("--to")
-        {
-            Description = "The directory for the files, which are named SEQUENCE/PERIOD.csv. It is created if needed.",
-            HelpName = "DIR",
-            Required = true,
-            CustomParser = NumberRegisterCommands.CreateNonEmptyParser("--to"),
-        };
+        var to = CommonOptions.Text(
+            "--to",
+            "DIR",
+            "The directory for the files, which are named SEQUENCE/PERIOD.csv. It is created if needed."
+        );
+        to.Required = true;
         var closeBefore = new Option<DateOnly?>("--close-before")
         {
             Description =
@@ -80,10 +78,8 @@ internal static partial class SeqArchiveCommand
             if ((parsed.GetValue(all) ? "" : parsed.GetValue(prefix)) is { } namePrefix)
             {
                 var matches = client
-                    .ListSequencesAsync()
-                    .Where(info =>
-                        info.Format is not null && info.Name.StartsWith(namePrefix, StringComparison.Ordinal)
-                    )
+                    .ListSequencesAsync(namePrefix)
+                    .Where(info => info.Format is not null)
                     .Select(info => info.Name);
                 selected = selected.Concat(await matches.ToListAsync());
             }
@@ -104,7 +100,7 @@ internal static partial class SeqArchiveCommand
             try
             {
                 var report = await run.RunAsync(sequences, stop.ShutdownToken);
-                return PrintReport(report, run.SequenceWithOpenPeriod, parsed.WantsJson);
+                PrintReport(report, run.SequenceWithOpenPeriod, parsed.WantsJson);
             }
             catch (OperationCanceledException)
             {
@@ -114,8 +110,7 @@ internal static partial class SeqArchiveCommand
         return command;
     }
 
-    /// <returns>The exit code.</returns>
-    private static int PrintReport(ArchiveReport report, string? sequenceWithOpenPeriod, bool json)
+    private static void PrintReport(ArchiveReport report, string? sequenceWithOpenPeriod, bool json)
     {
         if (json)
         {
@@ -134,12 +129,11 @@ internal static partial class SeqArchiveCommand
 
         if (report.Errors.Count == 0)
         {
-            return 0;
+            return;
         }
 
         var failed = report.Errors.Count == 1 ? "1 sequence" : $"{report.Errors.Count} sequences";
-        StandardError.WriteLine($"Archiving failed for {failed}. Fix the errors above, and run the command again.");
-        return CommandException.FailureExitCode;
+        throw new CommandException($"Archiving failed for {failed}. Fix the errors above, and run the command again.");
     }
 
     /// <summary>Parses a date or an age. An age needs its unit, so that the year 2026 is not read as an age.</summary>

@@ -1,9 +1,8 @@
 using System.CommandLine;
-using Ordo.Client;
 using Ordo.CommandLine;
 using Ordo.StateMachine;
 
-namespace Ordo.Cli.Commands;
+namespace Ordo.Cli.Registers;
 
 /// <summary><c>--series</c>: selects one series of a sequence.</summary>
 internal sealed class SeriesOption : Option<string>
@@ -17,8 +16,4 @@ internal sealed class SeriesOption : Option<string>
             text is { Length: > 0 } ? SeriesRules.Validate(text) : "--series is empty"
         );
     }
-
-    /// <summary>Returns the handle of a series, or the given handle if the option was omitted.</summary>
-    public static ISequence Apply(ISequence sequence, string? series) =>
-        series is null ? sequence : sequence.WithSeries(series);
 }

@@ -75,10 +75,7 @@ internal sealed class ResumePlan
             plan.AddNamed(plan._sequences[name], usage);
         }
 
-        plan.Omitted =
-        [
-            .. sequences.Where(sequence => sequence.IsSuspended && !plan._usages.ContainsKey(sequence.Name)),
-        ];
+        plan.Omitted = [.. sequences.Where(sequence => sequence.Suspended && !plan._usages.ContainsKey(sequence.Name))];
         if (all is not null)
         {
             plan.CheckOmitted(all.Skip);
@@ -119,7 +116,7 @@ internal sealed class ResumePlan
     private bool NeedsFile(SequenceInfo sequence)
     {
         var hasOnlySkipped =
-            sequence is { IsSuspended: false, Format: null }
+            sequence is { Suspended: false, Format: null }
             && (sequence.LastId - sequence.Start) / sequence.Step == All?.Skip - 1;
         return SequenceUsage.HasIssuedNumbers(sequence) && !hasOnlySkipped;
     }
@@ -155,7 +152,7 @@ internal sealed class ResumePlan
         {
             { IsNone: true } => null,
             { Number: "" } =>
-                $"is empty. Remove the row, or write '{row.Sequence},none' if the sequence has no numbers.",
+                $"is empty. Delete the row, or write '{row.Sequence},none' if the sequence has no numbers.",
             _ => usage.Add(row.Number),
         };
     }
@@ -198,7 +195,7 @@ internal sealed class ResumePlan
     private void AddNamed(SequenceInfo sequence, SequenceUsage usage)
     {
         var counters = usage.Compare();
-        if (!sequence.IsSuspended && counters.TrueForAll(counter => counter.Ahead <= 0))
+        if (!sequence.Suspended && counters.TrueForAll(counter => counter.Ahead <= 0))
         {
             return;
         }
@@ -241,7 +238,7 @@ internal sealed class ResumePlan
         {
             ({ MustBeNamed: true }, _) =>
                 "The file must name this sequence, because its name was already suspended in the backup or was "
-                    + $"removed. Add its numbers, or the row '{sequence.Name},none' if it has none.",
+                    + $"deleted. Add its numbers, or the row '{sequence.Name},none' if it has none.",
             ({ Format: not null }, _) => null,
             (_, null) =>
                 "The sequence has no format and no row. Add its highest ID to the file, or pass --skip N with at "

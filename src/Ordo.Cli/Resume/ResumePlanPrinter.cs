@@ -21,7 +21,7 @@ internal static class ResumePlanPrinter
         WriteList(
             output,
             "Sequences that the file resumes",
-            [.. plan.Named.Where(named => named.Sequence.IsSuspended).Select(named => named.Sequence.Name)]
+            [.. plan.Named.Where(named => named.Sequence.Suspended).Select(named => named.Sequence.Name)]
         );
         var raised = plan
             .Named.SelectMany(named => named.Counters)

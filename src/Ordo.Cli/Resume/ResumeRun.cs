@@ -5,7 +5,7 @@ using Ordo.CommandLine;
 namespace Ordo.Cli.Resume;
 
 /// <summary>Sends the requests of a plan. Each is idempotent, so an interrupted run can be repeated.</summary>
-internal sealed class ResumeRun(OrdoAdmin admin, ResumePlan plan)
+internal sealed class ResumeRun(IOrdoAdmin admin, ResumePlan plan)
 {
     private const int ProgressInterval = 250;
 
@@ -61,7 +61,7 @@ internal sealed class ResumeRun(OrdoAdmin admin, ResumePlan plan)
         try
         {
             var isChanged = await request;
-            if (sequence.IsSuspended)
+            if (sequence.Suspended)
             {
                 Interlocked.Increment(ref _resumedCount);
             }

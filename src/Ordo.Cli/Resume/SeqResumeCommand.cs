@@ -2,26 +2,24 @@ using System.CommandLine;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Ordo.Cli.Clients;
-using Ordo.Cli.Resume;
+using Ordo.Cli.Commands;
 using Ordo.Client;
 using Ordo.CommandLine;
 
-namespace Ordo.Cli.Commands;
+namespace Ordo.Cli.Resume;
 
 /// <summary><c>ordo seq resume</c>: lets sequences issue numbers again after a restore.</summary>
 internal static partial class SeqResumeCommand
 {
     public static CliCommand Create()
     {
-        var used = new Option<string>("--used")
-        {
-            Description =
-                "The numbers in use, as CSV rows of sequence,number, or - for standard input. Export them after you "
+        var used = CommonOptions.Text(
+            "--used",
+            "FILE",
+            "The numbers in use, as CSV rows of sequence,number, or - for standard input. Export them after you "
                 + "have stopped the applications. A header is optional. The row NAME,none names a sequence that has "
-                + "no numbers.",
-            HelpName = "FILE",
-            CustomParser = NumberRegisterCommands.CreateNonEmptyParser("--used"),
-        };
+                + "no numbers."
+        );
         var all = new Option<bool>("--all")
         {
             Description =
@@ -35,7 +33,7 @@ internal static partial class SeqResumeCommand
             long.MaxValue
         );
         var dryRun = new Option<bool>("--dry-run") { Description = "Show the plan, and change nothing." };
-        var yes = new Option<bool>("--yes") { Description = "Do not ask for confirmation. Required in scripts." };
+        var yes = CommonOptions.Yes();
         var command = new CliCommand(
             "resume",
             "Resumes suspended sequences after a restore. Each continues after its highest numbers in use.",
@@ -90,7 +88,7 @@ internal static partial class SeqResumeCommand
             }
 
             ThrowIfFailed(plan, run);
-            if (resumeAll is null && (await client.DescribeClusterAsync()).AreNewNamesSuspended)
+            if (resumeAll is null && (await client.GetClusterAsync()).NewNamesSuspended)
             {
                 report.WriteLine("New names stay suspended until you run this command with --all.");
             }
@@ -107,7 +105,10 @@ internal static partial class SeqResumeCommand
             && !user.Permissions.Admin.Contains("")
         )
         {
-            throw new CommandException("--all needs the admin permission on all names. Omit it, or ask an admin.");
+            throw new RequestFailedException(
+                OrdoErrorCode.Forbidden,
+                "--all needs the admin permission on all names. Omit it, or ask an admin."
+            );
         }
 
         var sequences = await client.ListSequencesAsync().ToArrayAsync();
@@ -118,7 +119,7 @@ internal static partial class SeqResumeCommand
             if (sequences[index] is { Format: not null, Name: var name })
             {
                 sequences[index] = await client.GetSequence(name).GetAsync(cancellationToken: stop)
-                    ?? throw ClientErrors.NotFound("sequence", name);
+                    ?? throw ClientErrors.SequenceNotFound(name);
             }
         });
         if (path is null)
@@ -141,10 +142,7 @@ internal static partial class SeqResumeCommand
     {
         if (Console.IsInputRedirected)
         {
-            throw new CommandException(
-                "Nothing was changed. To confirm the plan without a terminal, add --yes.",
-                CommandException.UsageExitCode
-            );
+            throw CommandException.Usage("Nothing was changed. To confirm the plan without a terminal, add --yes.");
         }
 
         Console.Error.Write("Apply this plan? It cannot be undone. [y/N] ");
@@ -162,7 +160,8 @@ internal static partial class SeqResumeCommand
         }
         catch (OrdoException failure)
         {
-            throw new CommandException(
+            throw RequestFailedException.From(
+                failure,
                 $"The run did not finish, and it is safe to repeat. {ClientErrors.GetMessage(failure)}"
             );
         }
@@ -212,7 +211,7 @@ internal static partial class SeqResumeCommand
 
     private sealed record ResumeJson(
         bool Changed,
-        int ResumedSequences,
+        int ResumedSequenceCount,
         bool ResumedNewNames,
         IEnumerable<string> Named,
         IEnumerable<CounterComparison> Counters,

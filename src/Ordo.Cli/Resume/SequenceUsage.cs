@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Ordo.Cli.Commands;
+using Ordo.Cli.Registers;
 using Ordo.Client;
 using Ordo.StateMachine;
 
@@ -28,7 +28,7 @@ internal sealed class SequenceUsage
             return;
         }
 
-        _rule = PeriodRule.Parse(NumberRegisterCommands.FormatPeriod(register.Period), register.YearStart);
+        _rule = register.GetPeriodRule();
         _formats = new FormatSchedule(
             _rule,
             register.Formats.Select(format => (format.FromPeriod ?? "", format.Format))
@@ -69,7 +69,7 @@ internal sealed class SequenceUsage
         if (SequenceRules.ParseId(number) is not { } id)
         {
             return "is not an ID, and the sequence has no format. Correct the row. If the sequence should have a "
-                + $"format, run 'ordo seq rm {_sequence.Name}', and create it again with --format.";
+                + $"format, run 'ordo seq delete {_sequence.Name}', and create it again with --format.";
         }
 
         KeepHighest(default, id, number);
@@ -81,8 +81,8 @@ internal sealed class SequenceUsage
         if (formats.ParseNumber(number) is not var (date, series, id))
         {
             return $"does not match the format of its period. The newest format is {_sequence.Format}. Correct the "
-                + "row, or remove it if the number is from another system. If the format changed after the backup, "
-                + $"run 'ordo seq set {_sequence.Name} --format FORMAT --from-period PERIOD'.";
+                + "row, or delete it if the number is from another system. If the format changed after the backup, "
+                + $"run 'ordo seq update {_sequence.Name} --format FORMAT --from-period PERIOD'.";
         }
 
         KeepHighest(new Counter(_rule.GetPeriodStartDate(date), series), id, number);

@@ -2,22 +2,15 @@ using Ordo.Cli.Clients;
 using Ordo.Client;
 using Ordo.CommandLine;
 
-namespace Ordo.Cli.Watch;
-
-internal sealed record IdRequestLoopOptions(
-    string SequenceName,
-    int IdsPerRequest,
-    TimeSpan DelayBetweenRequests,
-    bool PrintAsJson
-);
+namespace Ordo.Cli.Sequences;
 
 /// <summary>Requests and prints IDs continuously. In a terminal, it also shows a status line.</summary>
 internal sealed class IdRequestLoop(
-    IdRequestLoopOptions options,
+    TimeSpan interval,
     Func<CancellationToken, Task<IdRange>> requestIds,
+    Action<IdRange> print,
     ConnectionMonitor connections,
     IdRequestStatistics statistics,
-    TextWriter output,
     TimeProvider clock
 )
 {
@@ -39,13 +32,13 @@ internal sealed class IdRequestLoop(
         {
             while (true)
             {
-                await RequestAndPrintIdsAsync(status, stop);
+                await RequestOnceAsync(status, stop);
                 await DelayBetweenRequestsAsync(status, stop);
             }
         }
-        catch (OrdoCanceledException canceled)
+        catch (OrdoCanceledException<IdRange> canceled)
         {
-            await AwaitAndPrintPendingResponseAsync(canceled, status);
+            await FinishPendingRequestAsync(canceled, status);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
@@ -53,7 +46,7 @@ internal sealed class IdRequestLoop(
         }
     }
 
-    private async Task RequestAndPrintIdsAsync(ProgressLine status, CancellationToken stop)
+    private async Task RequestOnceAsync(ProgressLine status, CancellationToken stop)
     {
         _lastRequestStartedAt = clock.GetTimestamp();
         try
@@ -83,7 +76,7 @@ internal sealed class IdRequestLoop(
 
     private async Task DelayBetweenRequestsAsync(ProgressLine status, CancellationToken stop)
     {
-        var remaining = options.DelayBetweenRequests;
+        var remaining = interval;
         while (remaining > TimeSpan.Zero)
         {
             var delay = _isTerminal && remaining > StatusLineRefreshInterval ? StatusLineRefreshInterval : remaining;
@@ -93,7 +86,7 @@ internal sealed class IdRequestLoop(
         }
     }
 
-    private async Task AwaitAndPrintPendingResponseAsync(OrdoCanceledException canceled, ProgressLine status)
+    private async Task FinishPendingRequestAsync(OrdoCanceledException<IdRange> canceled, ProgressLine status)
     {
         try
         {
@@ -122,16 +115,7 @@ internal sealed class IdRequestLoop(
         var latency = clock.GetElapsedTime(_lastRequestStartedAt);
         statistics.RecordResponse(ids, latency);
         status.Clear();
-        var issued = new IssuedIds(options.SequenceName, ids, IdempotencyKey: null);
-        output.WriteLine(
-            options.PrintAsJson
-                ? issued.ToJson(json =>
-                {
-                    json.WriteNumber("latencyMs", Math.Round(latency.TotalMilliseconds, 3));
-                    json.WriteString("member", connections.CurrentMemberAddress);
-                })
-                : issued.ToText()
-        );
+        print(ids);
         ShowStatus(status, waiting: null);
     }
 

@@ -1,8 +1,8 @@
 using Ordo.Client;
 
-namespace Ordo.Cli.Watch;
+namespace Ordo.Cli.Sequences;
 
-/// <summary>The statistics of <c>ordo next --watch</c>, which requests IDs continuously.</summary>
+/// <summary>The statistics of <c>ordo next --interval</c>, which requests IDs continuously.</summary>
 internal sealed class IdRequestStatistics(TimeProvider clock)
 {
     /// <summary>

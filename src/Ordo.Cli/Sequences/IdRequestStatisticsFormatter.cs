@@ -1,7 +1,7 @@
-namespace Ordo.Cli.Watch;
+namespace Ordo.Cli.Sequences;
 
 /// <summary>
-/// Formats the status line and the summary of <c>ordo next --watch</c>, which requests IDs continuously.
+/// Formats the status line and the summary of <c>ordo next --interval</c>, which requests IDs continuously.
 /// </summary>
 internal static class IdRequestStatisticsFormatter
 {

@@ -1,9 +1,10 @@
 using System.CommandLine;
 using Ordo.Cli.Clients;
+using Ordo.Cli.Commands;
 using Ordo.Client;
 using Ordo.CommandLine;
 
-namespace Ordo.Cli.Commands;
+namespace Ordo.Cli.Sequences;
 
 /// <summary><c>ordo client</c>: requests one ID for each line that says "get", from a terminal or a pipe.</summary>
 internal static class InteractiveClientCommand
@@ -29,19 +30,18 @@ internal static class InteractiveClientCommand
         {
             sequence,
         };
-        command.SetAction(parsed =>
-            RunAsync(parsed.GetConnection(), parsed.GetRequiredValue(sequence), parsed.WantsJson)
-        );
+        command.SetAction(parsed => RunAsync(parsed, parsed.GetRequiredValue(sequence)));
         return command;
     }
 
-    private static async Task<int> RunAsync(ConnectionSettings connection, string sequence, bool json)
+    private static async Task<int> RunAsync(ParseResult parsed, string sequence)
     {
+        var connection = parsed.GetConnection();
         using var client = ClientFactory.CreateForCommand(connection);
         var exitCode = 0;
         while (true)
         {
-            (json ? Console.Error : Console.Out).Write(Prompt);
+            (parsed.WantsJson ? Console.Error : Console.Out).Write(Prompt);
             var line = StandardInput.Reader.ReadLine()?.Trim();
             if (line is null or "quit")
             {
@@ -58,17 +58,16 @@ internal static class InteractiveClientCommand
             try
             {
                 await ClientFactory.ConnectAsync(client, connection);
-                var issued = new IssuedIds(sequence, await client.GetSequence(sequence).NextAsync(count: 1, key), key);
-                Console.Out.WriteLine(json ? issued.ToJson() : $"Received id: {issued.Ids.First}");
+                var ids = await client.GetSequence(sequence).NextRangeAsync(count: 1, key);
+                parsed.PrintResult($"Received id: {ids.First}", ids.ToProto(sequence, hasKey: false));
             }
             catch (OrdoException failure)
             {
-                StandardError.WriteLine(
-                    failure is OrdoOutcomeUnknownException unknown
-                        ? ClientErrors.WithGeneratedKey(unknown, key).Message
-                        : ClientErrors.GetMessage(failure)
-                );
-                exitCode = CommandException.FailureExitCode;
+                var error = failure is OrdoOutcomeUnknownException unknown
+                    ? ClientErrors.WithGeneratedKey(unknown, key)
+                    : RequestFailedException.From(failure);
+                JsonOutput.PrintFailure(error, parsed.WantsJson, parsed.WantsInt64AsString);
+                exitCode = error.ExitCode;
             }
         }
     }

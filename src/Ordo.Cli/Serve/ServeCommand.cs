@@ -7,7 +7,7 @@ using Ordo.CommandLine;
 using Ordo.Server;
 using Ordo.Server.Options;
 
-namespace Ordo.Cli.Commands;
+namespace Ordo.Cli.Serve;
 
 /// <summary><c>ordo serve</c>: runs one member until it is asked to stop.</summary>
 internal static class ServeCommand

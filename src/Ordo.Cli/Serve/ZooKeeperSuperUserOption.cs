@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Ordo.Server.Options;
 
-namespace Ordo.Cli.Commands;
+namespace Ordo.Cli.Serve;
 
 /// <summary>The option <c>--zookeeper-super</c> of the commands that run members.</summary>
 internal static class ZooKeeperSuperUserOption

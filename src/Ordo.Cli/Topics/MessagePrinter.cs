@@ -1,5 +1,4 @@
-using System.Text.Json;
-using System.Text.Json.Serialization;
+using System.CommandLine;
 using System.Text.Unicode;
 using Ordo.Cli.Commands;
 using Ordo.Client;
@@ -8,7 +7,7 @@ using Ordo.Primitives;
 namespace Ordo.Cli.Topics;
 
 /// <summary>Prints messages, one per line.</summary>
-internal static partial class MessagePrinter
+internal static class MessagePrinter
 {
     // Messages with these content types are printed as text. The form type is included because curl sends it by
     // default.
@@ -20,19 +19,20 @@ internal static partial class MessagePrinter
         "application/x-www-form-urlencoded",
     ];
 
-    public static void Print(TextWriter output, IEnumerable<TopicMessage> messages, bool json)
+    public static void Print(ParseResult parsed, TextWriter output, IEnumerable<TopicMessage> messages)
     {
-        foreach (var message in messages.Select(ToJson))
+        foreach (var message in messages)
         {
             output.WriteLine(
-                json
-                    ? JsonOutput.Format(message, MessageJsonContext.Default.MessageJson)
-                    : $"{message.Offset}\t{LineSanitizer.Sanitize(message.Data ?? message.Base64!)}"
+                parsed.WantsJson ? parsed.FormatJson(message.ToProto()) : $"{message.Offset}\t{FormatData(message)}"
             );
         }
 
         output.Flush();
     }
+
+    private static string FormatData(TopicMessage message) =>
+        IsText(message) ? LineSanitizer.Sanitize(message.Text) : Convert.ToBase64String(message.Data.Span);
 
     private static bool IsText(TopicMessage message)
     {
@@ -44,37 +44,4 @@ internal static partial class MessagePrinter
             || TextMediaTypes.Contains(mediaType, StringComparer.OrdinalIgnoreCase);
         return isTextType && Utf8.IsValid(message.Data.Span);
     }
-
-    private static MessageJson ToJson(TopicMessage message)
-    {
-        var isText = IsText(message);
-        return new MessageJson(
-            message.Offset,
-            JsonOutput.FormatTime(message.Timestamp),
-            message.ContentType,
-            Data: isText ? message.Text : null,
-            Base64: isText ? null : Convert.ToBase64String(message.Data.Span),
-            Headers: message.Headers.Count > 0 ? message.Headers : null,
-            AckId: message.AckId.Length > 0 ? message.AckId : null,
-            Cursor: $"{message.TopicId}-{message.Offset}"
-        );
-    }
-
-    private sealed record MessageJson(
-        long Offset,
-        string? Time,
-        string Type,
-        string? Data,
-        string? Base64,
-        IReadOnlyDictionary<string, string>? Headers,
-        string? AckId,
-        string Cursor
-    );
-
-    [JsonSourceGenerationOptions(
-        JsonSerializerDefaults.Web,
-        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull
-    )]
-    [JsonSerializable(typeof(MessageJson))]
-    private sealed partial class MessageJsonContext : JsonSerializerContext;
 }

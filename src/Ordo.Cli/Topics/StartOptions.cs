@@ -16,65 +16,75 @@ internal sealed class StartOptions
         "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK",
     ];
 
-    public Option<string> From { get; } =
-        new("--from")
-        {
-            Description =
-                "Start at an offset, at 'oldest', at 'end', or at a cursor that --json printed. Unlike an offset, a "
-                + "cursor is rejected if the topic has since been recreated or restored from a backup.",
-            HelpName = "OFFSET|CURSOR",
-            CustomParser = CliOptions.CreateValidatingParser(static text =>
-                ParseFrom(text) is null
-                    ? $"Use an offset from 1 to {long.MaxValue}, oldest, end, or a cursor that --json printed."
-                    : null
-            ),
-        };
+    private readonly Option<long?> _offset = CliOptions.IntegerOption(
+        "--offset",
+        "Start at this offset.",
+        1,
+        long.MaxValue
+    );
 
-    public Option<long?> Last { get; } =
-        CliOptions.IntegerOption("--last", "Start with this many of the newest messages.", 0, long.MaxValue);
+    private readonly Option<long?> _topicId = CliOptions.IntegerOption(
+        "--topic-id",
+        "With --offset: fail unless the topic has this ID, which changes when it is recreated or restored.",
+        1,
+        long.MaxValue
+    );
 
-    public Option<string> Since { get; } =
-        new("--since")
-        {
-            Description =
-                "Start with the messages since a time such as 2026-12-31T08:00:00Z, or of the last 10m, 2h or 7d. "
-                + "A time without a zone is local.",
-            HelpName = "TIME",
-            CustomParser = CliOptions.CreateValidatingParser(static text =>
-                ParseTime(text!) is null
-                    ? $"--since must be a time such as 2026-12-31T08:00:00Z or an age such as 10m, not '{text}'"
-                    : null
-            ),
-        };
+    private readonly Option<bool> _oldest = new("--oldest") { Description = "Start at the oldest retained message." };
 
-    /// <summary>Returns null if the user has set none of the options.</summary>
-    /// <exception cref="CommandException">The user has set several.</exception>
-    public TopicStart? Parse(ParseResult parsed) =>
-        (parsed.GetValue(From), parsed.GetValue(Last), parsed.GetValue(Since)) switch
-        {
-            (var from, null, null) => ParseFrom(from),
-            (null, { } count, null) => TopicStart.Last(count),
-            (null, null, { } since) => TopicStart.Since(ParseTime(since)!.Value),
-            _ => throw new CommandException(
-                "Use only one of --from, --last and --since.",
-                CommandException.UsageExitCode
-            ),
-        };
+    private readonly Option<long?> _last = CliOptions.IntegerOption(
+        "--last",
+        "Start with this many of the newest messages. With 0, start at the end.",
+        0,
+        long.MaxValue
+    );
 
-    private static TopicStart? ParseFrom(string? text) =>
-        text switch
+    private readonly Option<string> _since = new("--since")
+    {
+        Description =
+            "Start with the messages since a time such as 2026-12-31T08:00:00Z, or of the last 10m, 2h or 7d. "
+            + "A time without a zone is local.",
+        HelpName = "TIME",
+        CustomParser = CliOptions.CreateValidatingParser(static text =>
+            ParseTime(text!) is null
+                ? $"--since must be a time such as 2026-12-31T08:00:00Z or an age such as 10m, not '{text}'"
+                : null
+        ),
+    };
+
+    /// <summary>Adds the options to a command.</summary>
+    public StartOptions(CliCommand command, bool isRequired = false)
+    {
+        Option[] positions = [_offset, _last, _since, _oldest];
+        foreach (var (index, position) in positions.Index())
         {
-            "oldest" => TopicStart.Oldest,
-            "end" => TopicStart.End,
-            _ => ParseCursor(text),
+            command.Add(position);
+            command.RejectCombination(position, positions[(index + 1)..]);
+        }
+
+        command.Add(_topicId);
+        command.RequireFor(_offset, _topicId);
+        if (isRequired)
+        {
+            command.RequireOneOf(positions);
+        }
+    }
+
+    public TopicStart Parse(ParseResult parsed) =>
+        (parsed.GetValue(_offset), parsed.GetValue(_last), parsed.GetValue(_since)) switch
+        {
+            ({ } offset, _, _) => new TopicCursor(offset, parsed.GetValue(_topicId)),
+            (_, { } count, _) => TopicStart.Last(count),
+            (_, _, { } since) => TopicStart.Since(ParseTime(since)!.Value),
+            _ => TopicStart.Oldest,
         };
 
     private static DateTimeOffset? ParseTime(string text)
     {
-        if (DurationOption.TryParse(text) is { } ageMs)
+        if (DurationOption.TryParse(text) is { } age)
         {
             var nowMs = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
-            return DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(0, nowMs - ageMs));
+            return DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(0, nowMs - (long)age.TotalMilliseconds));
         }
 
         var iso = text.Replace(' ', 'T');
@@ -87,22 +97,5 @@ internal sealed class StartOptions
         )
             ? time
             : null;
-    }
-
-    /// <summary>
-    /// Parses an offset or a REST API cursor, and returns null for anything else. A cursor consists of the topic ID, a
-    /// hyphen, and the last offset that was read.
-    /// </summary>
-    private static TopicCursor? ParseCursor(string? text)
-    {
-        return text?.Split('-').Select(ParseNumber).ToArray() switch
-        {
-            [> 0 and var offset] => new TopicCursor(offset),
-            [> 0 and var topicId, >= 0 and < long.MaxValue and var last] => new TopicCursor(last + 1, (ulong)topicId),
-            _ => null,
-        };
-
-        static long ParseNumber(string digits) =>
-            long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : -1;
     }
 }

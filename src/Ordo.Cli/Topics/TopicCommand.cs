@@ -1,61 +1,65 @@
 using System.CommandLine;
-using System.Text.Json;
-using System.Text.Json.Serialization;
 using Ordo.Cli.Clients;
-using Ordo.Cli.Topics;
+using Ordo.Cli.Commands;
+using Ordo.Cli.Consumers;
 using Ordo.Client;
 using Ordo.CommandLine;
+using Ordo.Server.Json;
+using Proto = Ordo.Protocol.V1;
 
-namespace Ordo.Cli.Commands;
+namespace Ordo.Cli.Topics;
 
 /// <summary><c>ordo topic</c>: publishes and reads messages, and manages topics.</summary>
-internal static partial class TopicCommand
+internal static class TopicCommand
 {
     public static CliCommand Create() =>
         new(
             "topic",
             "Publishes and reads messages, and manages topics.",
             "ordo topic publish events \"The shop is open\"",
-            "ordo topic read events --follow",
-            "ordo topic ls"
+            "ordo topic watch events",
+            "ordo topic list"
         )
         {
             TopicPublishCommand.Create(),
-            TopicReadCommand.Create(),
+            TopicReadCommands.CreateReadCommand(),
+            TopicReadCommands.CreateWatchCommand(),
             CreateListCommand(),
             CreateNewTopicCommand(),
-            CreateShowCommand(),
-            CreateSetCommand(),
+            CreateGetCommand(),
+            CreateUpdateCommand(),
             CreateSkipCommand(),
             CreateTrimCommand(),
-            CreateRemoveCommand(),
+            CreateDeleteCommand(),
         };
 
     private static CliCommand CreateListCommand()
     {
+        var prefix = CommonOptions.Prefix();
+        var readLevel = CommonOptions.ReadLevel();
         var command = new CliCommand(
-            "ls",
+            "list",
             "Lists the topics that you may read.",
-            "ordo topic ls",
-            "ordo topic ls --json"
-        );
+            "ordo topic list",
+            "ordo topic list --json"
+        )
+        {
+            prefix,
+            readLevel,
+        };
         command.SetAction(async parsed =>
         {
             using var client = await parsed.ConnectAsync();
-            var topics = await client.ListTopicsAsync().ToListAsync();
-            if (parsed.WantsJson)
-            {
-                JsonOutput.Print(new TopicListJson([.. topics.Select(ToJson)]), TopicJsonContext.Default.TopicListJson);
-                return;
-            }
-
-            var table = new TextTable("name", "first", "last", "bytes");
+            var topics = await client
+                .ListTopicsAsync(parsed.GetValue(prefix), parsed.GetValue(readLevel) ?? default)
+                .ToListAsync();
+            var table = new TextTable("name", "first offset", "last offset", "bytes");
             foreach (var topic in topics)
             {
-                table.AddRow(topic.Name, $"{topic.FirstOffset}", $"{topic.LastOffset}", $"{topic.SizeInBytes}");
+                table.AddRow(topic.Name, $"{topic.FirstOffset}", $"{topic.LastOffset}", $"{topic.Bytes}");
             }
 
-            table.WriteToConsole();
+            parsed.PrintResult(table, new Proto.ListTopicsResponse { Topics = { topics.Select(ProtoMapper.ToProto) } });
         });
         return command;
     }
@@ -66,88 +70,86 @@ internal static partial class TopicCommand
         var retention = new RetentionOptions();
         var command = new CliCommand(
             "create",
-            "Creates a topic. If the topic already exists with the same retention limits, the command "
+            "Creates a topic. If the topic already exists with the same retention, the command "
                 + "succeeds and changes nothing.",
             "ordo topic create events --max-age 7d",
             "ordo topic create events --max-messages 100000 --max-bytes 10000000"
         )
         {
             name,
-            retention.MaxMessages,
-            retention.MaxBytes,
-            retention.MaxAge,
-            retention.RequireCheckpoint,
         };
+        Array.ForEach(retention.All, command.Add);
         command.SetAction(async parsed =>
         {
-            var limits = retention.Parse(parsed);
             using var client = await parsed.ConnectAsync();
             var topic = await client
                 .GetTopic(parsed.GetRequiredValue(name))
-                .CreateAsync(
-                    new TopicRetention(
-                        limits.MaxMessages,
-                        limits.MaxBytes,
-                        limits.MaxAge,
-                        limits.RequireCheckpoint ?? false
-                    )
-                );
-            var summary = $"{(topic.AlreadyExisted ? "exists" : "created")} {topic.Name}";
-            Console.Out.WriteLine(parsed.WantsJson ? FormatJson(topic) : summary);
+                .CreateAsync(new TopicOptions { Retention = retention.Parse(parsed) });
+            var summary = $"{(topic.AlreadyExisted is true ? "exists" : "created")} {topic.Name}";
+            parsed.PrintResult(summary, topic.ToProto());
         });
         return command;
     }
 
-    private static CliCommand CreateSetCommand()
+    private static CliCommand CreateUpdateCommand()
     {
         var name = CreateNameArgument();
         var retention = new RetentionOptions();
+        var limits = Enum.GetValues<RetentionLimit>()
+            .Except([RetentionLimit.Unspecified])
+            .ToDictionary(limit => ApiJson.GetName(limit));
+        var clear = new Option<string[]>("--clear")
+        {
+            Description = "A limit that no longer applies. Can be repeated.",
+        };
+        clear.AcceptOnlyFromAmong([.. limits.Keys]);
         var command = new CliCommand(
-            "set",
-            "Changes the retention limits of a topic. Limits that you omit stay the same. If you lower a "
-                + "limit, the oldest messages may be deleted immediately.",
-            "ordo topic set events --max-age 2h",
-            "ordo topic set events --max-messages 0"
+            "update",
+            "Changes the retention of a topic. Limits that you omit stay the same. If you lower a "
+                + "limit, the oldest messages may be trimmed immediately.",
+            "ordo topic update events --max-age 2h",
+            "ordo topic update events --clear max-messages"
         )
         {
             name,
-            retention.MaxMessages,
-            retention.MaxBytes,
-            retention.MaxAge,
-            retention.RequireCheckpoint,
+            clear,
         };
+        command.RequireOneOf([.. retention.All, clear]);
+        Array.ForEach(retention.All, command.Add);
         command.SetAction(async parsed =>
         {
             using var client = await parsed.ConnectAsync();
-            var topic = await client
-                .GetTopic(parsed.GetRequiredValue(name))
-                .UpdateRetentionAsync(retention.Parse(parsed));
-            PrintTopic(topic, parsed.WantsJson);
+            var update = new TopicUpdate
+            {
+                Retention = retention.Parse(parsed),
+                Clear = [.. (parsed.GetValue(clear) ?? []).Select(limit => limits[limit])],
+            };
+            var topic = await client.GetTopic(parsed.GetRequiredValue(name)).UpdateAsync(update);
+            parsed.PrintResult(Describe(topic), topic.ToProto());
         });
         return command;
     }
 
-    private static CliCommand CreateShowCommand()
+    private static CliCommand CreateGetCommand()
     {
         var name = CreateNameArgument();
-        var command = new CliCommand(
-            "show",
-            "Shows a topic, its retention limits and its consumers.",
-            "ordo topic show events"
-        )
+        var readLevel = CommonOptions.ReadLevel();
+        var command = new CliCommand("get", "Shows a topic, its retention and its consumers.", "ordo topic get events")
         {
             name,
+            readLevel,
         };
         command.SetAction(async parsed =>
         {
             using var client = await parsed.ConnectAsync();
             var topic = client.GetTopic(parsed.GetRequiredValue(name));
-            var info = await topic.GetAsync() ?? throw ClientErrors.NotFound("topic", topic.Name);
-            PrintTopic(info, parsed.WantsJson);
+            var info = await topic.GetAsync(parsed.GetValue(readLevel) ?? default)
+                ?? throw ClientErrors.TopicNotFound(topic.Name);
+            parsed.PrintResult(Describe(info), info.ToProto());
             if (!parsed.WantsJson && info.ConsumerCount > 0)
             {
                 Console.Out.WriteLine();
-                ConsumerPrinter.PrintList(await topic.ListConsumersAsync().ToListAsync(), json: false);
+                ConsumerPrinter.PrintList(parsed, await topic.ListConsumersAsync().ToListAsync());
             }
         });
         return command;
@@ -160,7 +162,7 @@ internal static partial class TopicCommand
         var command = new CliCommand(
             "skip",
             "Makes replicas skip a message that they cannot apply. A replica is application state that is built "
-                + "from the topic (AddReplica). Other readers still receive the message.",
+                + "from the topic (AddOrdoReplica). Other readers still receive the message.",
             "ordo topic skip events 17"
         )
         {
@@ -185,7 +187,7 @@ internal static partial class TopicCommand
         before.Required = true;
         var command = new CliCommand(
             "trim",
-            "Permanently removes the messages before an offset, even if consumers have not read them. However, the "
+            "Permanently deletes the messages before an offset, even if consumers have not read them. However, the "
                 + "topic keeps any messages that replicas need to rebuild their state.",
             "ordo topic trim orders --before 1000"
         )
@@ -199,7 +201,7 @@ internal static partial class TopicCommand
             using var client = await parsed.ConnectAsync();
             var topic = await client.GetTopic(parsed.GetRequiredValue(name)).TrimAsync(offset);
             var summary = $"{topic.Name} starts at offset {topic.FirstOffset}";
-            Console.Out.WriteLine(parsed.WantsJson ? FormatJson(topic) : summary);
+            parsed.PrintResult(summary, topic.ToProto());
             if (topic.FirstOffset < offset)
             {
                 throw new CommandException(
@@ -213,46 +215,56 @@ internal static partial class TopicCommand
         return command;
     }
 
-    private static CliCommand CreateRemoveCommand() =>
-        RemoveSequenceOrTopicCommand.Create(
-            "topic",
-            "its messages",
-            CreateNameArgument(),
-            "Removes a topic with its messages and consumers. Any replicated state that applications have built "
-                + "from the topic is reset to empty.",
-            "ordo topic rm events",
-            (client, name) => client.GetTopic(name).RemoveAsync()
-        );
-
-    private static void PrintTopic(TopicInfo topic, bool json)
+    private static CliCommand CreateDeleteCommand()
     {
-        var output = Console.Out;
-        if (json)
+        var name = CreateNameArgument();
+        var yes = CommonOptions.Yes();
+        var command = new CliCommand(
+            "delete",
+            "Deletes a topic with its messages and consumers. Any replicated state that applications have built "
+                + "from the topic is reset to empty.",
+            "ordo topic delete events",
+            "ordo topic delete events --yes"
+        )
         {
-            output.WriteLine(FormatJson(topic));
-            return;
-        }
-
-        var retention = topic.Retention;
-        var maxAge = retention.MaxAge is { } age ? DurationOption.Format((long)age.TotalMilliseconds) : "none";
-        output.WriteLine($"name: {topic.Name}");
-        output.WriteLine($"id: {topic.Id}");
-        output.WriteLine($"first: {topic.FirstOffset}");
-        output.WriteLine($"last: {topic.LastOffset}");
-        output.WriteLine($"bytes: {topic.SizeInBytes}");
-        output.WriteLine($"checkpoint: {topic.CheckpointOffset}");
-        output.WriteLine($"max messages: {FormatLimit(retention.MaxMessages)}");
-        output.WriteLine($"max bytes: {FormatLimit(retention.MaxBytes)}");
-        output.WriteLine($"max age: {maxAge}");
-        if (retention.RequireCheckpoint)
+            name,
+            yes,
+        };
+        command.SetAction(async parsed =>
         {
-            output.WriteLine("require checkpoint: yes");
-        }
+            var target = parsed.GetRequiredValue(name);
+            if (!parsed.GetValue(yes))
+            {
+                Confirmation.ConfirmDeletion($"the topic '{target}' and its messages", "name", target);
+            }
 
-        output.WriteLine($"consumers: {topic.ConsumerCount}");
+            using var client = await parsed.ConnectAsync();
+            if (!await client.GetTopic(target).DeleteAsync())
+            {
+                throw ClientErrors.TopicNotFound(target);
+            }
+
+            parsed.PrintResult($"deleted {target}");
+        });
+        return command;
     }
 
-    private static string FormatLimit(long? limit) => limit is null ? "none" : $"{limit}";
+    private static string Describe(TopicInfo topic) =>
+        $"""
+            name: {topic.Name}
+            id: {topic.Id}
+            first offset: {topic.FirstOffset}
+            last offset: {topic.LastOffset}
+            bytes: {topic.Bytes}
+            checkpoint offset: {FormatOptional(topic.CheckpointOffset)}
+            max messages: {FormatOptional(topic.Retention.MaxMessages)}
+            max bytes: {FormatOptional(topic.Retention.MaxBytes)}
+            max age: {(topic.Retention.MaxAge is { } age ? DurationOption.Format(age) : "none")}
+            require checkpoint: {(topic.Retention.RequireCheckpoint is true ? "yes" : "no")}
+            consumers: {topic.ConsumerCount}
+            """;
+
+    private static string FormatOptional(long? value) => value is null ? "none" : $"{value}";
 
     private static Argument<string> CreateNameArgument() => NameArgument.ForTopic("The topic.");
 
@@ -263,86 +275,4 @@ internal static partial class TopicCommand
             HelpName = "OFFSET",
             CustomParser = result => CliOptions.ParseInteger(result, "OFFSET", 1, long.MaxValue) ?? 0,
         };
-
-    private static string FormatJson(TopicInfo topic) =>
-        JsonOutput.Format(ToJson(topic), TopicJsonContext.Default.TopicJson);
-
-    private static TopicJson ToJson(TopicInfo topic)
-    {
-        var retention = topic.Retention;
-        var limits = new LimitsJson(
-            retention.MaxMessages ?? 0,
-            retention.MaxBytes ?? 0,
-            (long)(retention.MaxAge?.TotalMilliseconds ?? 0),
-            retention.RequireCheckpoint
-        );
-        return new TopicJson(
-            topic.Name,
-            topic.Id,
-            topic.FirstOffset,
-            topic.LastOffset,
-            topic.SizeInBytes,
-            limits,
-            topic.CheckpointOffset,
-            topic.ConsumerCount
-        );
-    }
-
-    private sealed class RetentionOptions
-    {
-        public Option<long?> MaxMessages { get; } =
-            CliOptions.IntegerOption(
-                "--max-messages",
-                "The most messages that the topic retains. The oldest are deleted first. 0 means no limit.",
-                0,
-                long.MaxValue
-            );
-
-        public Option<long?> MaxBytes { get; } =
-            CliOptions.IntegerOption(
-                "--max-bytes",
-                "The maximum total size of the topic's messages, in bytes. The oldest are deleted first. 0 "
-                    + "means no limit.",
-                0,
-                long.MaxValue
-            );
-
-        public Option<long?> MaxAge { get; } = DurationOption.ForMaxMessageAge("How long a message is retained.");
-
-        public Option<bool?> RequireCheckpoint { get; } =
-            new("--require-checkpoint")
-            {
-                Description =
-                    "Retain each message until an application has applied it and saved a checkpoint (a copy of its "
-                    + "state). This option is required for a topic that stores replicated state (AddReplica).",
-            };
-
-        public TopicRetentionUpdate Parse(ParseResult parsed) =>
-            new()
-            {
-                MaxMessages = parsed.GetValue(MaxMessages),
-                MaxBytes = parsed.GetValue(MaxBytes),
-                MaxAge = DurationOption.ToTimeSpan(parsed.GetValue(MaxAge)),
-                RequireCheckpoint = parsed.GetValue(RequireCheckpoint),
-            };
-    }
-
-    private sealed record TopicListJson(IReadOnlyList<TopicJson> Topics);
-
-    private sealed record TopicJson(
-        string Name,
-        ulong Id,
-        long First,
-        long Last,
-        long Bytes,
-        LimitsJson Limits,
-        long Checkpoint,
-        int ConsumerCount
-    );
-
-    private sealed record LimitsJson(long MaxMessages, long MaxBytes, long MaxAgeMs, bool OnlyCovered);
-
-    [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
-    [JsonSerializable(typeof(TopicListJson))]
-    private sealed partial class TopicJsonContext : JsonSerializerContext;
 }

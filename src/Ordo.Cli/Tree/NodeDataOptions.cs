@@ -3,7 +3,7 @@ using System.Text;
 using Ordo.CommandLine;
 using Ordo.StateMachine;
 
-namespace Ordo.Cli.Commands;
+namespace Ordo.Cli.Tree;
 
 /// <summary>The sources of a node's data: the argument <c>DATA</c>, a file or standard input.</summary>
 internal sealed class NodeDataOptions(bool defaultsToStandardInput)
@@ -39,7 +39,7 @@ internal sealed class NodeDataOptions(bool defaultsToStandardInput)
 
         return file is null
             ? Encoding.UTF8.GetBytes(text)
-            : throw new CommandException("Specify DATA or --file, but not both.", CommandException.UsageExitCode);
+            : throw CommandException.Usage("Specify DATA or --file, but not both.");
     }
 
     private ReadOnlyMemory<byte> ReadDefault()

@@ -1,9 +1,8 @@
 using System.CommandLine;
-using Ordo.Cli.Wal;
 using Ordo.CommandLine;
 using Ordo.Storage;
 
-namespace Ordo.Cli.Commands;
+namespace Ordo.Cli.Wal;
 
 /// <summary>
 /// <c>ordo wal DIR|FILE</c>: prints the log of a member. It only reads, so the member may be running.

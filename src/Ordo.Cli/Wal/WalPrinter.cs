@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Ordo.Cli.Commands;
 using Ordo.Primitives;
 using Ordo.Raft;
 using Ordo.Replication;
@@ -91,7 +92,7 @@ internal abstract partial class WalPrinter
     protected static string? FormatCommandClusterTime(CommandEnvelope envelope) =>
         envelope.ClusterTimeMs == 0
             ? null
-            : $"{DateTimeOffset.FromUnixTimeMilliseconds(envelope.ClusterTimeMs).UtcDateTime:yyyy-MM-dd'T'HH:mm:ss.fff'Z'}";
+            : JsonOutput.FormatTime(DateTimeOffset.FromUnixTimeMilliseconds(envelope.ClusterTimeMs));
 
     [GeneratedRegex("[A-Z]")]
     private static partial Regex UppercaseLetterRegex();

@@ -15,6 +15,8 @@ internal static class EndpointPolicy
             .ToList();
         var requiresTls =
             endpoints.Exists(UsesTls)
+            || options.ClientCertificate is not null
+            || options.TrustedCertificates is not null
             || !string.IsNullOrEmpty(options.CaCertificate)
             || !string.IsNullOrEmpty(options.Certificate);
         return requiresTls ? endpoints.ConvertAll(WithTls) : endpoints;
@@ -29,7 +31,7 @@ internal static class EndpointPolicy
                 + "Use host:port, http://host:port or https://host:port.";
         }
 
-        if (!Resolve(options).TrueForAll(endpoint => Allows(endpoint, options.Token, options.AllowInsecureToken)))
+        if (!Resolve(options).TrueForAll(endpoint => Allows(endpoint, options.HasToken, options.AllowInsecureToken)))
         {
             yield return "Token would be sent without TLS to an address other than loopback. Put https:// before the "
                 + "address. To send the token in clear text, set AllowInsecureToken, or pass --allow-insecure-token "
@@ -38,8 +40,8 @@ internal static class EndpointPolicy
     }
 
     /// <summary>Returns whether a client may connect to a configured or discovered address.</summary>
-    public static bool Allows(Uri address, string? token, bool allowInsecureToken) =>
-        string.IsNullOrEmpty(token) || allowInsecureToken || UsesTls(address) || IsLoopback(address);
+    public static bool Allows(Uri address, bool hasToken, bool allowInsecureToken) =>
+        !hasToken || allowInsecureToken || UsesTls(address) || IsLoopback(address);
 
     private static bool UsesTls(Uri address) => address.Scheme == Uri.UriSchemeHttps;
 

@@ -45,7 +45,7 @@ internal sealed class IdleAcknowledger
     {
         if (sessionId != 0)
         {
-            Volatile.Write(ref _request, new() { SessionId = sessionId, LowestPending = nextRequestNumber });
+            Volatile.Write(ref _request, new() { Id = sessionId, LowestPending = nextRequestNumber });
             _timer.Change(Delay, Timeout.InfiniteTimeSpan);
         }
     }
@@ -59,7 +59,7 @@ internal sealed class IdleAcknowledger
         }
 
         Task call = connection.Channel.CallUnaryAsync(
-            static (member, request, options) => member.SequencesClient.AcknowledgeResponsesAsync(request, options),
+            static (member, request, options) => member.Sessions.AcknowledgeResponsesAsync(request, options),
             request,
             _settings.CallTimeout,
             _closingToken

@@ -17,7 +17,7 @@ internal static class InitialConnection
         while (
             await invoker.TryGetConnectionAsync(deadline, failsFast: false, cancellationToken).ConfigureAwait(false)
                 is null
-            && connections.UninitializedDescribeReply is null
+            && connections.UninitializedCluster is null
         )
         {
             invoker.ThrowIfClosed();

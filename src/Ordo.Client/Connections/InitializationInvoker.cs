@@ -2,7 +2,7 @@ using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Connections;
 
-/// <summary>Implements <see cref="OrdoAdmin.InitializeClusterAsync"/>.</summary>
+/// <summary>Implements <see cref="IOrdoAdmin.InitializeClusterAsync"/>.</summary>
 /// <remarks>
 /// It opens its own connections, because the client's shared connection accepts only the members of a cluster.
 /// </remarks>
@@ -59,7 +59,7 @@ internal sealed class InitializationInvoker(
 
                     failures[endpoint] = failure;
                     mayHaveTakenEffect |= failure is { MayHaveTakenEffect: true, IsTlsFailure: false };
-                    if (failure.ReasonCode.Length > 0)
+                    if (failure.Problem is not null)
                     {
                         // One member's answer is enough, because that member has asked all others.
                         reason = failure.Message;
@@ -96,16 +96,17 @@ internal sealed class InitializationInvoker(
         CancellationToken cancellationToken
     )
     {
-        var waitMs = (uint)Math.Clamp(invoker.GetRemainingTime(deadline).TotalMilliseconds, MinWaitMs, MaxWaitMs);
+        var waitMs = Math.Clamp(invoker.GetRemainingTime(deadline).TotalMilliseconds, MinWaitMs, MaxWaitMs);
+        var wait = TimeSpan.FromMilliseconds(waitMs);
         using var channel = new MemberChannel(transport.Connect(endpoint), settings.Clock);
         var reply = await channel
             .CallUnaryAsync(
-                static (member, request, options) => member.ClusterClient.InitializeAsync(request, options),
-                new InitializeRequest { AttemptId = attemptId.ToString(), WaitMs = waitMs },
-                settings.ConnectTimeout + TimeSpan.FromMilliseconds(waitMs),
+                static (member, request, options) => member.Cluster.InitializeClusterAsync(request, options),
+                new InitializeClusterRequest { AttemptId = attemptId.ToString(), Wait = wait.ToProto() },
+                settings.ConnectTimeout + wait,
                 cancellationToken
             )
             .ConfigureAwait(false);
-        return Guid.Parse(reply.ClusterId);
+        return Guid.Parse(reply.Id);
     }
 }

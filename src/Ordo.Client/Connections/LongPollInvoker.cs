@@ -1,3 +1,5 @@
+using Google.Protobuf.WellKnownTypes;
+
 namespace Ordo.Client.Connections;
 
 /// <summary>Makes reads whose reply the member delays until something has changed.</summary>
@@ -19,7 +21,9 @@ internal sealed class LongPollInvoker(UnaryCallInvoker invoker, ClientSettings s
 
     public LongPollSlot RequestSlot() => new(_slots);
 
-    /// <summary>Sends a request that joins a queue in the cluster, and requests a slot for polling that queue.</summary>
+    /// <summary>
+    /// Sends a request that joins a queue in the cluster, and requests a slot for polling that queue.
+    /// </summary>
     /// <remarks>
     /// The waiter at the front of the queue needs a slot, or it notices its turn late and delays all others. Slots are
     /// granted in the order of sending, but a request can overtake those that are in flight when it is sent. This
@@ -52,11 +56,11 @@ internal sealed class LongPollInvoker(UnaryCallInvoker invoker, ClientSettings s
 
     /// <summary>Makes one poll. It may return early without a change, so call it in a loop.</summary>
     /// <param name="slot">Until it is granted, the poll waits in the client and then makes an ordinary read.</param>
-    /// <param name="createRequest">Creates the request, given how many milliseconds the member may wait.</param>
+    /// <param name="createRequest">Creates the request, given how long the member may wait.</param>
     public async Task<TReply> PollAsync<TRequest, TReply>(
         LongPollSlot slot,
         UnaryRpc<TRequest, TReply> method,
-        Func<long, TRequest> createRequest,
+        Func<Duration, TRequest> createRequest,
         TimeSpan maxWait,
         CancellationToken cancellationToken
     )

@@ -1,6 +1,6 @@
 using System.Security.Authentication;
 using Grpc.Core;
-using Ordo.Client.Requests;
+using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Connections;
 
@@ -17,18 +17,18 @@ internal sealed class MemberCallException(StatusCode statusCode, string detail, 
     private const int InadequateSecurity = 0xC;
 
     public MemberCallException(RpcException failure)
-        : this(failure.StatusCode, FormatStatus(failure.Status), failure) =>
-        ReasonCode = failure.Trailers.GetValue(ErrorTable.CodeTrailer) ?? "";
+        : this(failure.StatusCode, FormatStatus(failure.Status), failure) => Problem = failure.FindProblem();
 
     public StatusCode StatusCode { get; } = statusCode;
 
-    /// <summary>The member's error code, or an empty string if the error came from the transport.</summary>
-    public string ReasonCode { get; } = "";
+    /// <summary>The member's error, or null if the failure came from the transport.</summary>
+    public Problem? Problem { get; }
+
+    public OrdoErrorCode? ErrorCode => Problem?.GetErrorCode();
 
     /// <summary>Whether the member did not accept the client's credentials.</summary>
     public bool IsAuthenticationFailure =>
-        StatusCode == StatusCode.Unauthenticated
-        || ReasonCode == ErrorTable.Get(OrdoErrorCode.TooManyAuthenticationFailures).WireCode;
+        StatusCode == StatusCode.Unauthenticated || ErrorCode == OrdoErrorCode.TooManyFailures;
 
     /// <summary>
     /// Whether any part of the request may have been sent. If false, this attempt was certainly not executed.
@@ -45,9 +45,7 @@ internal sealed class MemberCallException(StatusCode statusCode, string detail, 
 
     /// <summary>Whether the member may have executed the request, although the attempt has failed.</summary>
     public bool MayHaveTakenEffect =>
-        ErrorTable.TryParse(ReasonCode, out var code)
-            ? ErrorTable.Get(code).Kind == ErrorKind.OutcomeUnknown
-            : WasRequestSent && ProtocolMapper.ToRejectedExceptionOrNull(this) is null;
+        WasRequestSent && ErrorCode != OrdoErrorCode.Unavailable && ToRejectionOrNull() is null;
 
     /// <summary>Whether the member reset the stream without processing it (RFC 9113, section 8.7).</summary>
     public bool IsHttp2RefusedStream =>
@@ -55,9 +53,12 @@ internal sealed class MemberCallException(StatusCode statusCode, string detail, 
 
     /// <summary>Returns the exception for the caller if the member has rejected the request, or null.</summary>
     public OrdoException? ToRejectionOrNull() =>
-        ErrorTable.TryParse(ReasonCode, out var code) && code == OrdoErrorCode.OffsetOutOfRange
-            ? ErrorTable.CreateException(code, Message, (InnerException as RpcException)?.Trailers)
-            : ProtocolMapper.ToRejectedExceptionOrNull(this);
+        StatusCode == StatusCode.Unimplemented
+            ? new OrdoRejectedException(
+                OrdoErrorCode.Invalid,
+                $"The member that received this call runs a version of Ordo that is too old to support it: {Message}"
+            )
+            : Problem?.ToRejectionOrNull();
 
     private IEnumerable<Exception> GetInnerExceptions()
     {

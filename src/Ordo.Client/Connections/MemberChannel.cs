@@ -20,31 +20,28 @@ internal sealed class MemberChannel : IDisposable
     {
         _connection = connection;
         _clock = clock;
-        var invoker = connection.Invoker;
-        AccessControlClient = new AccessControl.AccessControlClient(invoker);
-        ClusterClient = new Cluster.ClusterClient(invoker);
-        SequencesClient = new Sequences.SequencesClient(invoker);
-        RegistersClient = new Registers.RegistersClient(invoker);
-        TopicsClient = new Topics.TopicsClient(invoker);
-        LeasesClient = new Leases.LeasesClient(invoker);
-        ConsumersClient = new Consumers.ConsumersClient(invoker);
-        LocksClient = new Locks.LocksClient(invoker);
-        TreeClient = new Tree.TreeClient(invoker);
+        Cluster = new(connection.Invoker);
+        Tree = new(connection.Invoker);
+        Sessions = new(connection.Invoker);
+        Sequences = new(connection.Invoker);
+        Registers = new(connection.Invoker);
+        Topics = new(connection.Invoker);
+        Consumers = new(connection.Invoker);
+        Leases = new(connection.Invoker);
+        Locks = new(connection.Invoker);
+        Users = new(connection.Invoker);
     }
 
-    public AccessControl.AccessControlClient AccessControlClient { get; }
-
-    public Cluster.ClusterClient ClusterClient { get; }
-    public Sequences.SequencesClient SequencesClient { get; }
-
-    public Registers.RegistersClient RegistersClient { get; }
-    public Topics.TopicsClient TopicsClient { get; }
-
-    public Leases.LeasesClient LeasesClient { get; }
-
-    public Consumers.ConsumersClient ConsumersClient { get; }
-    public Locks.LocksClient LocksClient { get; }
-    public Tree.TreeClient TreeClient { get; }
+    public ClusterService.ClusterServiceClient Cluster { get; }
+    public TreeService.TreeServiceClient Tree { get; }
+    public SessionService.SessionServiceClient Sessions { get; }
+    public SequenceService.SequenceServiceClient Sequences { get; }
+    public RegisterService.RegisterServiceClient Registers { get; }
+    public TopicService.TopicServiceClient Topics { get; }
+    public ConsumerService.ConsumerServiceClient Consumers { get; }
+    public LeaseService.LeaseServiceClient Leases { get; }
+    public LockService.LockServiceClient Locks { get; }
+    public UserService.UserServiceClient Users { get; }
 
     /// <inheritdoc cref="ITransportConnection.ReadCount"/>
     public long ReadCount => _connection.ReadCount;
@@ -121,7 +118,7 @@ internal sealed class MemberChannel : IDisposable
                 _ => new MemberCallException(StatusCode.Unavailable, _closeReason ?? ClosedMessage, failure),
             };
             error =
-                (sendTracker?.CompleteAndCheckIfSent() ?? true) && !error.IsHttp2RefusedStream
+                (sendTracker?.Complete() ?? true) && !error.IsHttp2RefusedStream
                     ? error
                     : new MemberCallException(error.StatusCode, error.Message, error) { WasRequestSent = false };
             throw wasCanceled && cancellationToken.IsCancellationRequested
@@ -135,11 +132,13 @@ internal sealed class MemberChannel : IDisposable
     }
 
     /// <exception cref="MemberCallException">The channel was closed.</exception>
-    public AsyncDuplexStreamingCall<NextFrame, NextReplyFrame> OpenNextIdStream(CancellationToken cancellationToken)
+    public AsyncDuplexStreamingCall<ExecuteRequest, ExecuteResponse> OpenSessionStream(
+        CancellationToken cancellationToken
+    )
     {
         try
         {
-            return SequencesClient.NextStream(cancellationToken: cancellationToken);
+            return Sessions.Execute(cancellationToken: cancellationToken);
         }
         catch (ObjectDisposedException disposed)
         {

@@ -39,7 +39,7 @@ internal sealed class MemberConnection(Uri address, MemberChannel channel)
     }
 
     /// <summary>Records an "unavailable" reply, and returns whether the client should fail over.</summary>
-    public bool RecordUnavailableAndCheckThreshold(TimeSpan now)
+    public bool RecordUnavailable(TimeSpan now)
     {
         lock (_lock)
         {

@@ -48,7 +48,7 @@ internal sealed partial class MemberConnectionManager
     private async Task FollowLeaderAsync(MemberConnection current)
     {
         // No member leads during an election, or if the cluster uses the etcd backend.
-        var status = await TryDescribeAsync(current, _settings.StallTimeout).ConfigureAwait(false);
+        var status = await TryGetClusterAsync(current, _settings.StallTimeout).ConfigureAwait(false);
         var shouldMove = status is { Leader: not 0 } && !IsFromLeader(status);
         foreach (var address in _configuredEndpoints.Where(address => address != current.Address))
         {
@@ -66,7 +66,7 @@ internal sealed partial class MemberConnectionManager
     {
         if (FindPreviousConnection(address) is { } previous)
         {
-            if (await TryDescribeAsync(previous, _settings.StallTimeout).ConfigureAwait(false) is { } status)
+            if (await TryGetClusterAsync(previous, _settings.StallTimeout).ConfigureAwait(false) is { } status)
             {
                 return IsFromLeader(status) && TryMove(current, previous);
             }
@@ -132,17 +132,17 @@ internal sealed partial class MemberConnectionManager
         previous?.Channel.Dispose();
     }
 
-    private bool IsFromLeader(DescribeReply? status) =>
+    private bool IsFromLeader(Cluster? status) =>
         status is not null
-        && status.Leader == status.ResponderId
-        && Guid.TryParse(status.ClusterId, out var clusterId)
+        && status.Leader == status.Responder
+        && Guid.TryParse(status.Id, out var clusterId)
         && clusterId == _expectedClusterId;
 
-    private async Task<DescribeReply?> TryDescribeAsync(MemberConnection connection, TimeSpan timeout)
+    private async Task<Cluster?> TryGetClusterAsync(MemberConnection connection, TimeSpan timeout)
     {
         try
         {
-            return await DescribeClusterAsync(connection.Channel, timeout, _clientClosingToken).ConfigureAwait(false);
+            return await GetClusterAsync(connection.Channel, timeout, _clientClosingToken).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is MemberCallException or OperationCanceledException)
         {

@@ -15,9 +15,9 @@ internal sealed partial class MemberConnectionManager
     }
 
     /// <summary>Adds the members in a cluster status. Returns false if the status describes another cluster.</summary>
-    public bool TryLearnMembers(Uri source, DescribeReply description)
+    public bool TryLearnMembers(Uri source, Cluster description)
     {
-        if (!Guid.TryParse(description.ClusterId, out var clusterId) || clusterId != _expectedClusterId)
+        if (!Guid.TryParse(description.Id, out var clusterId) || clusterId != _expectedClusterId)
         {
             return false;
         }

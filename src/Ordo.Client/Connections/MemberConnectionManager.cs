@@ -79,7 +79,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     /// does not stay connected to a member without a cluster. It returns this saved reply when the application asks for
     /// the status.
     /// </summary>
-    public DescribeReply? UninitializedDescribeReply { get; private set; }
+    public Cluster? UninitializedCluster { get; private set; }
 
     /// <summary>
     /// The error that every call gets if the endpoints belong to several clusters or to the wrong cluster. Null if the
@@ -148,7 +148,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     }
 
     /// <summary>Closes a failed connection. Further reports about the same connection are ignored.</summary>
-    public void ReportFailureAndDisconnect(MemberConnection connection, string reason)
+    public void Disconnect(MemberConnection connection, string reason)
     {
         lock (_lock)
         {
@@ -191,11 +191,9 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     /// </summary>
     public void ReportUnavailableResponse(MemberConnection connection)
     {
-        if (
-            _transport.SupportsFailover && connection.RecordUnavailableAndCheckThreshold(_settings.ElapsedSinceCreation)
-        )
+        if (_transport.SupportsFailover && connection.RecordUnavailable(_settings.ElapsedSinceCreation))
         {
-            ReportFailureAndDisconnect(
+            Disconnect(
                 connection,
                 "The member answered several requests in a row by reporting that it is unavailable."
             );
@@ -392,13 +390,13 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
             var channel = new MemberChannel(_transport.Connect(address, endPoint), _settings.Clock);
             try
             {
-                var status = await DescribeClusterAsync(channel, timeout, attemptToken).ConfigureAwait(false);
+                var status = await GetClusterAsync(channel, timeout, attemptToken).ConfigureAwait(false);
                 var connection = new MemberConnection(address, channel) { EndPoint = endPoint };
                 channel.StallDetector = new StallDetector(
                     _settings,
                     () => channel.ReadCount,
-                    () => TryDescribeAsync(connection, Timeout.InfiniteTimeSpan),
-                    reason => ReportFailureAndDisconnect(connection, reason)
+                    () => TryGetClusterAsync(connection, Timeout.InfiniteTimeSpan),
+                    reason => Disconnect(connection, reason)
                 );
                 return new OpenedConnection(connection, status);
             }
@@ -428,7 +426,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         var (address, opening) = attempt;
         OpenedConnection? opened = null;
         MemberConnection? connection = null;
-        UninitializedDescribeReply = null;
+        UninitializedCluster = null;
         try
         {
             opened = await opening.ConfigureAwait(false);
@@ -443,7 +441,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
                 return null;
             }
 
-            return connection = SetCurrentConnectionAndLearnMembers(opened.Connection, opened.Status);
+            return connection = AdoptConnection(opened.Connection, opened.Status);
         }
         catch (MemberCallException failure)
         {
@@ -470,11 +468,11 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     }
 
     /// <summary>Returns why a reachable member cannot be used, or null if it can.</summary>
-    private async Task<string?> ValidateMemberClusterIdAsync(Uri address, DescribeReply description)
+    private async Task<string?> ValidateMemberClusterIdAsync(Uri address, Cluster description)
     {
-        if (!Guid.TryParse(description.ClusterId, out var clusterId))
+        if (!Guid.TryParse(description.Id, out var clusterId))
         {
-            UninitializedDescribeReply = description;
+            UninitializedCluster = description;
             return description.Backend?.Detail is { Length: > 0 } advice ? advice : "The member belongs to no cluster.";
         }
 
@@ -514,7 +512,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     /// Checks that all configured endpoints belong to one cluster, before the first request is sent. If they belong to
     /// several, the client cannot know which cluster the application means.
     /// </summary>
-    private async Task CheckEndpointClusterIdsAsync(Uri address, Guid clusterId, DescribeReply description)
+    private async Task CheckEndpointClusterIdsAsync(Uri address, Guid clusterId, Cluster description)
     {
         var knownAddresses = description
             .Members.Select(member =>
@@ -545,10 +543,10 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     {
         // Ignore an unreachable endpoint for now. Its cluster ID is checked if the client connects to it later.
         using var opened = await TryOpenAsync(address, _settings.ClusterIdCheckTimeout).ConfigureAwait(false);
-        return (address, Guid.TryParse(opened?.Status.ClusterId, out var clusterId) ? clusterId : null);
+        return (address, Guid.TryParse(opened?.Status.Id, out var clusterId) ? clusterId : null);
     }
 
-    private void LearnMembers(Uri source, DescribeReply description)
+    private void LearnMembers(Uri source, Cluster description)
     {
         lock (_lock)
         {
@@ -556,7 +554,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
             {
                 if (
                     MemberAddress.TryParse(member.Address, source, out var address)
-                    && EndpointPolicy.Allows(address, _settings.AccessToken, _settings.AllowInsecureToken)
+                    && EndpointPolicy.Allows(address, _settings.Token is not null, _settings.AllowInsecureToken)
                 )
                 {
                     _memberSelector.AddMember(address);
@@ -565,10 +563,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         }
     }
 
-    private MemberConnection? SetCurrentConnectionAndLearnMembers(
-        MemberConnection connection,
-        DescribeReply description
-    )
+    private MemberConnection? AdoptConnection(MemberConnection connection, Cluster description)
     {
         LearnMembers(connection.Address, description);
         if (!TrySetCurrentConnection(connection))
@@ -577,7 +572,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         }
 
         OrdoClientTelemetry.RecordConnectionOpened(FormatAddress(connection.Address));
-        LogConnected((int)description.ResponderId, FormatAddress(connection.Address));
+        LogConnected((int)description.Responder, FormatAddress(connection.Address));
         return connection;
     }
 
@@ -616,11 +611,11 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         );
     }
 
-    private static Task<DescribeReply> DescribeClusterAsync(
+    private static Task<Cluster> GetClusterAsync(
         MemberChannel channel,
         TimeSpan timeout,
         CancellationToken cancellationToken
-    ) => channel.CallUnaryAsync(UnaryCallInvoker.DescribeRpc, new DescribeRequest(), timeout, cancellationToken);
+    ) => channel.CallUnaryAsync(UnaryCallInvoker.GetClusterRpc, new GetClusterRequest(), timeout, cancellationToken);
 
     private static string FormatAddress(Uri address) => address.GetLeftPart(UriPartial.Authority);
 
@@ -641,7 +636,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
 
     private sealed record ConnectionAttempt(Uri Address, Task<OpenedConnection> Opening);
 
-    private sealed record OpenedConnection(MemberConnection Connection, DescribeReply Status) : IDisposable
+    private sealed record OpenedConnection(MemberConnection Connection, Cluster Status) : IDisposable
     {
         public void Dispose() => Connection.Channel.Dispose();
     }

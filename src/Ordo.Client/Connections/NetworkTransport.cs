@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using Grpc.Core;
-using Grpc.Core.Interceptors;
 using Grpc.Net.Client;
 
 namespace Ordo.Client.Connections;
@@ -50,13 +49,12 @@ internal sealed class NetworkConnection : ITransportConnection
             handler.SslOptions.ClientCertificates = [certificate];
         }
 
+        HttpMessageHandler sender = settings.Token is { } token ? new BearerTokenHandler(token, handler) : handler;
         _channel = GrpcChannel.ForAddress(
             address,
-            new GrpcChannelOptions { HttpHandler = new SendTrackingHandler(handler), DisposeHttpClient = true }
+            new GrpcChannelOptions { HttpHandler = new SendTrackingHandler(sender), DisposeHttpClient = true }
         );
-        Invoker = settings.AccessToken is not { Length: > 0 } token
-            ? _channel.CreateCallInvoker()
-            : _channel.Intercept(headers => AddBearerToken(headers, token));
+        Invoker = _channel.CreateCallInvoker();
     }
 
     public CallInvoker Invoker { get; }
@@ -76,9 +74,6 @@ internal sealed class NetworkConnection : ITransportConnection
         _channel.Dispose();
         _socket?.Dispose();
     }
-
-    private static Metadata AddBearerToken(Metadata headers, string token) =>
-        [.. headers, new Metadata.Entry("authorization", $"Bearer {token}")];
 
     private async ValueTask<Stream> ConnectSocketOnceAsync(
         SocketsHttpConnectionContext context,
@@ -106,6 +101,20 @@ internal sealed class NetworkConnection : ITransportConnection
         {
             socket.Dispose();
             throw;
+        }
+    }
+
+    private sealed class BearerTokenHandler(BearerTokenSource source, HttpMessageHandler inner)
+        : DelegatingHandler(inner)
+    {
+        protected override async Task<HttpResponseMessage> SendAsync(
+            HttpRequestMessage request,
+            CancellationToken cancellationToken
+        )
+        {
+            var token = await source.GetAsync(cancellationToken).ConfigureAwait(false);
+            request.Headers.TryAddWithoutValidation("authorization", $"Bearer {token}");
+            return await base.SendAsync(request, cancellationToken).ConfigureAwait(false);
         }
     }
 

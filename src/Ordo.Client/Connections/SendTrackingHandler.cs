@@ -37,8 +37,7 @@ internal sealed class SendTrackingHandler(HttpMessageHandler innerHandler) : Del
         private int _state;
 
         /// <summary>Returns whether the request was sent, and prevents it from being sent later.</summary>
-        public bool CompleteAndCheckIfSent() =>
-            Interlocked.CompareExchange(ref _state, CompletedState, comparand: 0) == SentState;
+        public bool Complete() => Interlocked.CompareExchange(ref _state, CompletedState, comparand: 0) == SentState;
 
         /// <summary>Marks the request as sent. Returns false if the call has ended and must not be sent.</summary>
         public bool TryMarkSent() => Interlocked.CompareExchange(ref _state, SentState, comparand: 0) != CompletedState;

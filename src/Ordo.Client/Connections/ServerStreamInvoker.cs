@@ -108,7 +108,8 @@ internal sealed class ServerStreamInvoker(
             catch (MemberCallException failure)
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                throw failure.ToRejectionOrNull()
+                var rejection = settings.MayNeedNewToken(failure.ErrorCode) ? null : failure.ToRejectionOrNull();
+                throw rejection
                     ?? connections.PermanentError
                     ?? new OrdoUnavailableException($"The response was interrupted. {failure.Message}", failure);
             }

@@ -1,4 +1,3 @@
-using Ordo.Client.Requests;
 using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Connections;
@@ -28,7 +27,7 @@ internal sealed class SessionWriteInvoker(
     /// <exception cref="OrdoRejectedException">The write was rejected and changed nothing.</exception>
     /// <exception cref="OrdoUnavailableException">The write had no effect, and a retry may succeed.</exception>
     /// <exception cref="OrdoOutcomeUnknownException">The write may have taken effect.</exception>
-    public async Task<TReply> InvokeWriteAsync<TRequest, TReply>(
+    public async Task<TReply> InvokeAsync<TRequest, TReply>(
         UnaryRpc<TRequest, TReply> method,
         TRequest request,
         Action<TRequest, SessionRequest> setSession,
@@ -98,7 +97,7 @@ internal sealed class SessionWriteInvoker(
         return new SessionRequest
         {
             SessionId = SessionId,
-            Number = _lastRequestNumber,
+            RequestNumber = _lastRequestNumber,
             LowestPending = _lastRequestNumber,
         };
     }
@@ -133,14 +132,14 @@ internal sealed class SessionWriteInvoker(
             SessionId = (
                 await invoker
                     .InvokeAsync(
-                        UnaryCallInvoker.OpenSessionRpc,
-                        new OpenSessionRequest(),
+                        UnaryCallInvoker.CreateSessionRpc,
+                        new CreateSessionRequest(),
                         deadline,
                         static _ => { },
                         cancellationToken
                     )
                     .ConfigureAwait(false)
-            ).SessionId;
+            ).Id;
             _lastRequestNumber = 0;
         }
     }
@@ -152,12 +151,12 @@ internal sealed class SessionWriteInvoker(
 
         public void RecordFailureOrThrow(MemberCallException failure)
         {
-            if (failure.ReasonCode == ProtocolMapper.SessionNotFoundReasonCode)
+            if (failure.ErrorCode == OrdoErrorCode.SessionNotFound)
             {
                 throw new SessionEndedException();
             }
 
-            if (failure.ReasonCode == ProtocolMapper.ResponseDiscardedReasonCode)
+            if (failure.ErrorCode == OrdoErrorCode.ResponseDiscarded)
             {
                 // The cluster has deleted its stored response to this request, so a retry cannot reveal the outcome.
                 throw new OrdoOutcomeUnknownException(
@@ -165,17 +164,16 @@ internal sealed class SessionWriteInvoker(
                 );
             }
 
-            if (ProtocolMapper.ToRejectedExceptionOrNull(failure) is { } rejection)
+            if (failure.ToRejectionOrNull() is OrdoRejectedException rejection)
             {
                 // The cluster stores some rejections in the session and returns them for every attempt of the request.
                 // Such a rejection proves that no earlier attempt succeeded. Any other rejection applies only to this
                 // attempt, so an earlier unknown outcome stays unknown.
-                IsOutcomeUnknown &= !ProtocolMapper.IsRejectionStoredInSession(rejection.ErrorCode);
+                IsOutcomeUnknown &= !ErrorTable.Get(rejection.ErrorCode).IsStoredInSession;
             }
             else
             {
-                IsOutcomeUnknown |=
-                    failure.WasRequestSent && failure.ReasonCode != ProtocolMapper.UnavailableReasonCode;
+                IsOutcomeUnknown |= failure.MayHaveTakenEffect;
             }
         }
     }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Google.Protobuf;
 using Ordo.Client.Requests;
 using Ordo.Protocol.V1;
@@ -17,18 +18,18 @@ internal sealed class SessionlessWriteInvoker(UnaryCallInvoker invoker, ClientSe
     /// <summary>
     /// Requests IDs or publishes messages in one unary call. Passes the result or the error to the waiting caller.
     /// </summary>
-    public async Task CompleteAsync(PendingRequest request)
+    public async Task CompleteAsync<TResult>(PendingRequest<TResult> request)
     {
         // Cancellation ends the caller's wait, but the request continues. A client with sessions behaves the same way.
         // The caller can still get the result from OrdoCanceledException.Outcome.
-        var outcome = SendAsync(request);
+        var outcome = SendAsync(request.Payload, request.ReadResult);
         try
         {
             request.SetResult(await outcome.WaitAsync(request.CancellationToken).ConfigureAwait(false));
         }
         catch (OperationCanceledException)
         {
-            request.SetException(new OrdoCanceledException(outcome, request.CancellationToken));
+            request.SetException(new OrdoCanceledException<TResult>(outcome, request.CancellationToken));
         }
 #pragma warning disable CA1031 // The caller of the request receives the exception.
         catch (Exception failure)
@@ -41,13 +42,12 @@ internal sealed class SessionlessWriteInvoker(UnaryCallInvoker invoker, ClientSe
     /// <summary>Whether a second copy of the request is harmless, even if it arrives after later requests.</summary>
     /// <remarks>
     /// Creating or configuring something does not qualify. After a retry has reported success, the delayed first
-    /// attempt could overwrite a later change, or recreate a removed sequence and so repeat its IDs.
+    /// attempt could overwrite a later change, or recreate a deleted sequence and so repeat its IDs.
     /// </remarks>
     private static bool IsIdempotent(object? request) =>
         request
-            is NextRequest { Key.Length: > 0 }
-                or IssueRequest { Key.Length: > 0 }
-                or PublishRequest { Key.Length: > 0 }
+            is NextRequest { HasIdempotencyKey: true }
+                or PublishRequest { HasIdempotencyKey: true }
                 or AcquireLockRequest
                 or AcknowledgeRequest
                 or DeadLetterRequest;
@@ -55,87 +55,41 @@ internal sealed class SessionlessWriteInvoker(UnaryCallInvoker invoker, ClientSe
     private static OrdoOutcomeUnknownException CreateOutcomeUnknownException(Exception cause) =>
         new($"{cause.Message} The request may have taken effect.", cause);
 
-    private static Publication ToPublication(IMessage payload) =>
-        payload as Publication ?? new Publication { Messages = { (Protocol.V1.NewMessage)payload } };
-
-    private async Task<IdRange> SendAsync(PendingRequest request)
+    private async Task<TResult> SendAsync<TResult>(IMessage payload, ResultReader<TResult> readResult)
     {
-        var name = request.SequenceOrTopicName;
-        var key = request.IdempotencyKey ?? "";
-        if (request.Payload is null)
+        var response = new ResponseItem();
+        switch (payload)
         {
-            var ids = await InvokeWithFenceAsync(
-                    static (member, request, options) => member.SequencesClient.NextAsync(request, options),
-                    new NextRequest
-                    {
-                        Name = name,
-                        Count = (uint)request.RequestedIdCount,
-                        MustExist = request.MustExist,
-                        Key = key,
-                    },
-                    request.Fence
-                )
-                .ConfigureAwait(false);
-            return ProtocolMapper.ToIdRange(ids);
+            case NextRequest next:
+                response.Next = await InvokeAsync(
+                        static (member, request, call) => member.Sequences.NextAsync(request, call),
+                        next,
+                        CancellationToken.None
+                    )
+                    .ConfigureAwait(false);
+                break;
+            case PublishRequest publish:
+                response.Publish = await InvokeAsync(
+                        static (member, request, call) => member.Topics.PublishAsync(request, call),
+                        publish,
+                        CancellationToken.None
+                    )
+                    .ConfigureAwait(false);
+                break;
+            case AcquireLockRequest acquire:
+                response.AcquireLock = await InvokeAsync(
+                        static (member, request, call) => member.Locks.AcquireLockAsync(request, call),
+                        acquire,
+                        CancellationToken.None
+                    )
+                    .ConfigureAwait(false);
+                break;
+            default:
+                throw new UnreachableException($"A {payload.GetType().Name} needs a client session.");
         }
 
-        if (request.Payload is LockAcquisition acquisition)
-        {
-            var grant = await InvokeWithFenceAsync(
-                    static (member, request, options) => member.LocksClient.AcquireAsync(request, options),
-                    new AcquireLockRequest { Name = name, Acquisition = acquisition },
-                    request.Fence
-                )
-                .ConfigureAwait(false);
-            return new IdRange((long)grant.Token, (long)grant.Token);
-        }
-
-        if (request.Payload is Issue issue)
-        {
-            var numbers = await InvokeWithFenceAsync(
-                    static (member, request, options) => member.RegistersClient.IssueAsync(request, options),
-                    new IssueRequest
-                    {
-                        Name = name,
-                        Issue = issue,
-                        Key = key,
-                    },
-                    request.Fence
-                )
-                .ConfigureAwait(false);
-            return ProtocolMapper.ToIdRange(numbers);
-        }
-
-        var publish = new PublishRequest
-        {
-            Topic = name,
-            Publication = ToPublication(request.Payload),
-            MustExist = request.MustExist,
-            Key = key,
-        };
-        if (request.ExpectedOffset is { } expectedOffset)
-        {
-            publish.ExpectOffset = expectedOffset;
-        }
-
-        var offsets = await InvokeWithFenceAsync(
-                static (member, request, options) => member.TopicsClient.PublishAsync(request, options),
-                publish,
-                request.Fence
-            )
-            .ConfigureAwait(false);
-        return new IdRange(offsets.First, offsets.Last)
-        {
-            IsReplayed = offsets.Replayed,
-            KeyExpiresAt = ProtocolMapper.ToTimeOrNull(offsets.KeyExpiresMs),
-        };
+        return readResult(response, indexInGroup: null);
     }
-
-    private Task<TReply> InvokeWithFenceAsync<TRequest, TReply>(
-        UnaryRpc<TRequest, TReply> method,
-        TRequest request,
-        string? fence
-    ) => InvokeAsync(FenceHeader.AddTo(method, fence), request, CancellationToken.None);
 
     /// <summary>Sends a write, and resends it while that is safe.</summary>
     public async Task<TReply> InvokeAsync<TRequest, TReply>(

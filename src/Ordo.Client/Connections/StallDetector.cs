@@ -20,7 +20,7 @@ internal sealed class StallDetector : IDisposable
     private const int MaxProbesWithoutQuorum = 2;
 
     private readonly Func<long> _getReadCount;
-    private readonly Func<Task<DescribeReply?>> _probe;
+    private readonly Func<Task<Cluster?>> _probe;
     private readonly Action<string> _onStall;
     private readonly TimeSpan _checkInterval;
     private readonly int _maxSilentChecksDuringUpload;
@@ -42,7 +42,7 @@ internal sealed class StallDetector : IDisposable
     public StallDetector(
         ClientSettings settings,
         Func<long> getReadCount,
-        Func<Task<DescribeReply?>> probe,
+        Func<Task<Cluster?>> probe,
         Action<string> onStall
     )
     {

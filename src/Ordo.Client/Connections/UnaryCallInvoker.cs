@@ -1,5 +1,6 @@
+using System.Runtime.CompilerServices;
+using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
-using Ordo.Client.Requests;
 using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Connections;
@@ -12,14 +13,14 @@ internal sealed class UnaryCallInvoker(
     CancellationToken closingToken
 )
 {
-    public static readonly UnaryRpc<DescribeRequest, DescribeReply> DescribeRpc = static (member, request, options) =>
-        member.ClusterClient.DescribeAsync(request, options);
+    public static readonly UnaryRpc<GetClusterRequest, Cluster> GetClusterRpc = static (member, request, options) =>
+        member.Cluster.GetClusterAsync(request, options);
 
-    public static readonly UnaryRpc<OpenSessionRequest, OpenSessionReply> OpenSessionRpc = static (
+    public static readonly UnaryRpc<CreateSessionRequest, CreateSessionResponse> CreateSessionRpc = static (
         member,
         request,
         options
-    ) => member.SequencesClient.OpenSessionAsync(request, options);
+    ) => member.Sessions.CreateSessionAsync(request, options);
 
     public TimeSpan DeadlineForNewCall => settings.ElapsedSinceCreation + settings.CallTimeout;
 
@@ -41,12 +42,12 @@ internal sealed class UnaryCallInvoker(
     /// <summary>
     /// Describes the cluster. If no known member is reachable, the call fails without waiting for its deadline.
     /// </summary>
-    public async Task<DescribeReply> DescribeClusterFailFastAsync(CancellationToken cancellationToken)
+    public async Task<Cluster> GetClusterFailFastAsync(CancellationToken cancellationToken)
     {
         ThrowIfClosed();
         var policy = new CallPolicy(DeadlineForNewCall, settings.StallTimeout) { FailsFast = true, IsLocalRead = true };
         return await RetryAsync(
-                (member, token) => member.SendAsync(DescribeRpc, new DescribeRequest(), token),
+                (member, token) => member.SendAsync(GetClusterRpc, new GetClusterRequest(), token),
                 policy,
                 cancellationToken
             )
@@ -69,12 +70,36 @@ internal sealed class UnaryCallInvoker(
                     is OrdoErrorCode.SequenceNotFound
                         or OrdoErrorCode.TopicNotFound
                         or OrdoErrorCode.ConsumerNotFound
-                        or OrdoErrorCode.IdempotencyKeyNotFound
-                        or OrdoErrorCode.CheckpointNotFound
+                        or OrdoErrorCode.LeaseNotFound
+                        or OrdoErrorCode.NodeNotFound
+                        or OrdoErrorCode.NotFound
             )
         {
             return null;
         }
+    }
+
+    /// <summary>Reads all pages of a list.</summary>
+    /// <param name="createRequest">Creates the request for a page, given its <c>after</c>.</param>
+    public async IAsyncEnumerable<TItem> ListAsync<TRequest, TReply, TItem>(
+        UnaryRpc<TRequest, TReply> method,
+        Func<string, TRequest> createRequest,
+        Func<TReply, (IEnumerable<TItem> Items, string NextAfter)> readPage,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
+    {
+        var after = "";
+        do
+        {
+            var page = readPage(
+                await InvokeReadAsync(method, createRequest(after), cancellationToken).ConfigureAwait(false)
+            );
+            after = page.NextAfter;
+            foreach (var item in page.Items)
+            {
+                yield return item;
+            }
+        } while (after.Length > 0);
     }
 
     /// <summary>Makes a unary call. <see cref="CallPolicy"/> describes the parameters.</summary>
@@ -97,10 +122,10 @@ internal sealed class UnaryCallInvoker(
     }
 
     /// <summary>Makes a read whose reply the member may delay. A retry waits only for the rest of the time.</summary>
-    /// <param name="createRequest">Creates the request, given how many milliseconds the member may wait.</param>
+    /// <param name="createRequest">Creates the request, given how long the member may wait.</param>
     public Task<TReply> InvokePollAsync<TRequest, TReply>(
         UnaryRpc<TRequest, TReply> method,
-        Func<long, TRequest> createRequest,
+        Func<Duration, TRequest> createRequest,
         TimeSpan wait,
         CancellationToken cancellationToken
     )
@@ -112,11 +137,8 @@ internal sealed class UnaryCallInvoker(
         };
         return RetryAsync(PollAsync, policy, cancellationToken);
 
-        Task<TReply> PollAsync(MemberChannel member, CancellationToken token)
-        {
-            var waitMs = (long)Math.Ceiling(GetRemainingTime(waitUntil).TotalMilliseconds);
-            return member.SendAsync(method, createRequest(waitMs), token);
-        }
+        Task<TReply> PollAsync(MemberChannel member, CancellationToken token) =>
+            member.SendAsync(method, createRequest(GetRemainingTime(waitUntil).ToProto()), token);
     }
 
     /// <summary>Repeats an attempt until it succeeds or is rejected, or until the policy ends the call.</summary>
@@ -133,7 +155,7 @@ internal sealed class UnaryCallInvoker(
         using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, closingToken);
         try
         {
-            return await RunAttemptsAsync(attempt, policy, linkedSource.Token).ConfigureAwait(false);
+            return await RunWithCurrentTokenAsync(attempt, policy, linkedSource.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException canceled)
         {
@@ -196,12 +218,11 @@ internal sealed class UnaryCallInvoker(
 
         try
         {
-            var requests = openSessions.Select(session => new CloseSessionRequest { SessionId = session });
+            var requests = openSessions.Select(session => new DeleteSessionRequest { Id = session });
             await Task.WhenAll(
                     requests.Select(request =>
                         connection.Channel.CallUnaryAsync(
-                            static (member, request, options) =>
-                                member.SequencesClient.CloseSessionAsync(request, options),
+                            static (member, request, options) => member.Sessions.DeleteSessionAsync(request, options),
                             request,
                             settings.CloseSessionTimeout,
                             CancellationToken.None
@@ -222,6 +243,23 @@ internal sealed class UnaryCallInvoker(
     {
         var remaining = deadline - settings.ElapsedSinceCreation;
         return remaining > TimeSpan.Zero ? remaining : TimeSpan.Zero;
+    }
+
+    /// <summary>Repeats a call once if its token may have been replaced since the call began.</summary>
+    private async Task<TReply> RunWithCurrentTokenAsync<TReply>(
+        CallAttempt<TReply> attempt,
+        CallPolicy policy,
+        CancellationToken cancellationToken
+    )
+    {
+        try
+        {
+            return await RunAttemptsAsync(attempt, policy, cancellationToken).ConfigureAwait(false);
+        }
+        catch (OrdoRejectedException rejection) when (settings.MayNeedNewToken(rejection.ErrorCode))
+        {
+            return await RunAttemptsAsync(attempt, policy, cancellationToken).ConfigureAwait(false);
+        }
     }
 
     private async Task<TReply> RunAttemptsAsync<TReply>(
@@ -254,9 +292,9 @@ internal sealed class UnaryCallInvoker(
 
             if (connection is null)
             {
-                if (connections.UninitializedDescribeReply is TReply status)
+                if (connections.UninitializedCluster is TReply status)
                 {
-                    return status; // Describe also works on a member that belongs to no cluster.
+                    return status; // GetCluster also works on a member that belongs to no cluster.
                 }
 
                 continue;
@@ -277,7 +315,7 @@ internal sealed class UnaryCallInvoker(
             catch (MemberCallException failure)
             {
                 wasSent |= failure.WasRequestSent;
-                lastMemberError = failure.ReasonCode.Length > 0 ? failure.Message : lastMemberError;
+                lastMemberError = failure.Problem is not null ? failure.Message : lastMemberError;
                 if (failure is { StatusCode: StatusCode.DeadlineExceeded, WasRequestSent: true })
                 {
                     lastMemberError ??=
@@ -289,8 +327,7 @@ internal sealed class UnaryCallInvoker(
                 {
                     policy.OnFailure?.Invoke(failure);
                 }
-                catch (OrdoOutcomeUnknownException)
-                    when (failure.ReasonCode != ProtocolMapper.ResponseDiscardedReasonCode)
+                catch (OrdoOutcomeUnknownException) when (failure.ErrorCode != OrdoErrorCode.ResponseDiscarded)
                 {
                     // This write cannot be retried. Still report the failure, so that later calls use another member.
                     // Blame the member for a timeout only if it had at least StallTimeout to respond.
@@ -308,7 +345,7 @@ internal sealed class UnaryCallInvoker(
 
                 // Delay only after an error reply. After a connection failure, the connection manager applies its own
                 // backoff.
-                if (failure.ReasonCode.Length > 0)
+                if (failure.Problem is not null)
                 {
                     await DelayBeforeRetryAsync(failure, retryCount++, policy.Deadline, cancellationToken)
                         .ConfigureAwait(false);
@@ -387,12 +424,17 @@ internal sealed class UnaryCallInvoker(
 
     private static bool IsLocalRead(object? request) =>
         request
-            is DescribeRequest
+            is GetClusterRequest
                 or GetCurrentUserRequest
-                or GetRequest { Level: Protocol.V1.ReadLevel.Local }
-                or GetKeyRequest { Level: Protocol.V1.ReadLevel.Local }
-                or ListRequest { Level: Protocol.V1.ReadLevel.Local }
-                or GetTopicRequest { Level: Protocol.V1.ReadLevel.Local };
+                or GetSequenceRequest { ReadLevel: Protocol.V1.ReadLevel.Local }
+                or ListSequencesRequest { ReadLevel: Protocol.V1.ReadLevel.Local }
+                or GetIdempotencyKeyRequest { ReadLevel: Protocol.V1.ReadLevel.Local }
+                or PreviewNumberRequest { ReadLevel: Protocol.V1.ReadLevel.Local }
+                or GetTopicRequest { ReadLevel: Protocol.V1.ReadLevel.Local }
+                or ListTopicsRequest { ReadLevel: Protocol.V1.ReadLevel.Local }
+                or GetLockRequest { ReadLevel: Protocol.V1.ReadLevel.Local }
+                or ListLocksRequest { ReadLevel: Protocol.V1.ReadLevel.Local }
+                or GetQuotasRequest { ReadLevel: Protocol.V1.ReadLevel.Local };
 
     private void ReportSuccessUnlessLocalRead(MemberConnection connection, CallPolicy policy)
     {
@@ -408,7 +450,7 @@ internal sealed class UnaryCallInvoker(
     /// </summary>
     private void ReportCallFailure(MemberConnection connection, MemberCallException failure, bool isCallerDeadline)
     {
-        if (failure.ReasonCode.Length > 0)
+        if (failure.Problem is not null)
         {
             connections.ReportUnavailableResponse(connection);
         }
@@ -416,7 +458,7 @@ internal sealed class UnaryCallInvoker(
         {
             // Disconnect after any transport failure, except when the caller's own deadline expired. In that case, the
             // member may be healthy and merely had too little time.
-            connections.ReportFailureAndDisconnect(connection, failure.Message);
+            connections.Disconnect(connection, failure.Message);
         }
     }
 

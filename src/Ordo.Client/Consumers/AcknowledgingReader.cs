@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 
 namespace Ordo.Client;
 
-/// <summary>Implements <see cref="ITopicConsumer.ReadAsync"/> by fetching and acknowledging pages.</summary>
+/// <summary>Implements <see cref="ITopicConsumer.ConsumeAsync"/> by fetching and acknowledging pages.</summary>
 internal sealed class AcknowledgingReader(OrdoClient client, ITopic topic, ITopicConsumer consumer)
 {
     private static readonly TimeSpan FetchWait = TimeSpan.FromSeconds(30);
@@ -60,18 +60,8 @@ internal sealed class AcknowledgingReader(OrdoClient client, ITopic topic, ITopi
         consumer.FetchAsync(wait: FetchWait, cancellationToken: cancellationToken);
 
     /// <summary>Returns false if the consumer was moved. The next fetch then continues at its new position.</summary>
-    private async Task<bool> TryAcknowledgeAsync(string ackId, CancellationToken cancellationToken)
-    {
-        try
-        {
-            await consumer.AcknowledgeAsync(ackId, cancellationToken).ConfigureAwait(false);
-            return true;
-        }
-        catch (OrdoRejectedException rejection) when (rejection.ErrorCode == OrdoErrorCode.ConsumerMoved)
-        {
-            return false;
-        }
-    }
+    private Task<bool> TryAcknowledgeAsync(string ackId, CancellationToken cancellationToken) =>
+        Rejections.TryAsync(consumer.AcknowledgeAsync(ackId, cancellationToken), OrdoErrorCode.ConsumerMoved);
 
     /// <summary>Repeats a call until the cluster is available again.</summary>
     private async Task<T> RetryAsync<T>(Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken)

@@ -1,5 +1,4 @@
 using Ordo.Client.Connections;
-using Ordo.Client.Requests;
 using Ordo.Protocol.V1;
 
 namespace Ordo.Client;
@@ -14,11 +13,12 @@ internal sealed class ConsumerHandle(OrdoClient client, TopicHandle topic, strin
 
     public Task<ConsumerInfo> CreateAsync(TopicStart start = default, CancellationToken cancellationToken = default) =>
         ChangeAsync(
-            static (member, request, options) => member.ConsumersClient.CreateAsync(request, options),
+            static (member, request, options) => member.Consumers.CreateConsumerAsync(request, options),
             new CreateConsumerRequest
             {
                 Topic = topic.Name,
-                Consumer = name,
+                Name = name,
+                Fence = topic.Fence,
                 Start = start.ToProto(nameof(start)),
             },
             static (request, session) => request.Session = session,
@@ -29,94 +29,84 @@ internal sealed class ConsumerHandle(OrdoClient client, TopicHandle topic, strin
     {
         var reply = await client
             .UnaryInvoker.InvokeReadOrDefaultAsync(
-                static (member, request, options) => member.ConsumersClient.GetAsync(request, options),
-                new GetConsumerRequest { Topic = topic.Name, Consumer = name },
+                static (member, request, options) => member.Consumers.GetConsumerAsync(request, options),
+                new GetConsumerRequest { Topic = topic.Name, Name = name },
                 cancellationToken
             )
             .ConfigureAwait(false);
-        return reply is null ? null : ProtocolMapper.ToConsumerInfo(reply);
+        return reply?.ToModel();
     }
 
     public Task<ConsumerInfo> UpdateAsync(TopicStart start, CancellationToken cancellationToken = default) =>
         ChangeAsync(
-            static (member, request, options) => member.ConsumersClient.UpdateAsync(request, options),
+            static (member, request, options) => member.Consumers.UpdateConsumerAsync(request, options),
             new UpdateConsumerRequest
             {
                 Topic = topic.Name,
-                Consumer = name,
+                Name = name,
+                Fence = topic.Fence,
                 Start = start.ToProto(nameof(start)),
             },
             static (request, session) => request.Session = session,
             cancellationToken
         );
 
-    public async Task<bool> DeleteAsync(CancellationToken cancellationToken = default)
-    {
-        try
-        {
-            await topic
-                .WriteAsync(
-                    static (member, request, options) => member.ConsumersClient.DeleteAsync(request, options),
-                    new DeleteConsumerRequest { Topic = topic.Name, Consumer = name },
-                    static (request, session) => request.Session = session,
-                    cancellationToken
-                )
-                .ConfigureAwait(false);
-            return true;
-        }
-        catch (OrdoRejectedException rejection) when (ConsumerCreation.IsMissing(rejection))
-        {
-            return false;
-        }
-    }
+    public Task<bool> DeleteAsync(CancellationToken cancellationToken = default) =>
+        Rejections.TryAsync(
+            client.WriteInvoker.InvokeAsync(
+                static (member, request, call) => member.Consumers.DeleteConsumerAsync(request, call),
+                new DeleteConsumerRequest
+                {
+                    Topic = topic.Name,
+                    Name = name,
+                    Fence = topic.Fence,
+                },
+                static (request, session) => request.Session = session,
+                cancellationToken
+            ),
+            OrdoErrorCode.ConsumerNotFound,
+            OrdoErrorCode.TopicNotFound
+        );
 
-    public IAsyncEnumerable<TopicMessage> ReadAsync(CancellationToken cancellationToken = default) =>
+    public IAsyncEnumerable<TopicMessage> ConsumeAsync(CancellationToken cancellationToken = default) =>
         new AcknowledgingReader(client, topic, this).ReadAsync(cancellationToken);
 
     public async Task<ConsumerMessagePage> FetchAsync(
-        int maxCount = 1000,
+        int limit = 1000,
         TimeSpan wait = default,
         string? after = null,
         CancellationToken cancellationToken = default
     )
     {
-        ClientLimits.CheckPage(maxCount, wait);
+        ClientLimits.CheckPage(limit, wait);
         client.UnaryInvoker.ThrowIfClosed();
         var reply = await client
             .UnaryInvoker.InvokePollAsync(
-                static (member, request, options) => member.ConsumersClient.FetchAsync(request, options),
-                waitMs => new FetchRequest
+                static (member, request, options) => member.Consumers.FetchMessagesAsync(request, options),
+                remaining => new FetchMessagesRequest
                 {
                     Topic = topic.Name,
-                    Consumer = name,
-                    Limit = (uint)maxCount,
-                    WaitMs = (uint)waitMs,
+                    Name = name,
+                    Limit = (uint)limit,
+                    Wait = remaining,
                     After = after ?? "",
                 },
                 wait,
                 cancellationToken
             )
             .ConfigureAwait(false);
-        return new ConsumerMessagePage
-        {
-            Messages =
-            [
-                .. reply.Deliveries.Select(item =>
-                    ProtocolMapper.ToTopicMessage(item.Message, item.TopicId, item.AckId)
-                ),
-            ],
-            AckId = ProtocolMapper.NullIfEmpty(reply.AckId),
-            Consumer = ProtocolMapper.ToConsumerInfo(reply.Consumer),
-        };
+        return reply.ToModel();
     }
 
+    // Acknowledging and dead-lettering need no client session, because the ack ID makes a second copy harmless.
     public Task AcknowledgeAsync(string ackId, CancellationToken cancellationToken = default) =>
-        WriteIdempotentAsync(
-            static (member, request, options) => member.ConsumersClient.AcknowledgeAsync(request, options),
+        client.SessionlessInvoker.InvokeAsync(
+            static (member, request, options) => member.Consumers.AcknowledgeAsync(request, options),
             new AcknowledgeRequest
             {
                 Topic = topic.Name,
-                Consumer = name,
+                Name = name,
+                Fence = topic.Fence,
                 AckId = ackId,
             },
             cancellationToken
@@ -128,15 +118,16 @@ internal sealed class ConsumerHandle(OrdoClient client, TopicHandle topic, strin
         string? errorMessage,
         CancellationToken cancellationToken = default
     ) =>
-        topic.WriteAsync(
-            static (member, request, options) => member.ConsumersClient.RecordAttemptsAsync(request, options),
+        client.WriteInvoker.InvokeAsync(
+            static (member, request, options) => member.Consumers.RecordAttemptsAsync(request, options),
             new RecordAttemptsRequest
             {
                 Topic = topic.Name,
-                Consumer = name,
+                Name = name,
+                Fence = topic.Fence,
                 AckId = ackId,
                 Attempts = attempts,
-                Error = Shorten(errorMessage),
+                ErrorMessage = Shorten(errorMessage),
             },
             static (request, session) => request.Session = session,
             cancellationToken
@@ -149,15 +140,16 @@ internal sealed class ConsumerHandle(OrdoClient client, TopicHandle topic, strin
         string errorMessage,
         CancellationToken cancellationToken = default
     ) =>
-        WriteIdempotentAsync(
-            static (member, request, options) => member.ConsumersClient.DeadLetterAsync(request, options),
+        client.SessionlessInvoker.InvokeAsync(
+            static (member, request, options) => member.Consumers.DeadLetterAsync(request, options),
             new DeadLetterRequest
             {
                 Topic = topic.Name,
-                Consumer = name,
+                Name = name,
+                Fence = topic.Fence,
                 AckId = ackId,
                 Attempts = attempts,
-                Error = Shorten(errorMessage),
+                ErrorMessage = Shorten(errorMessage),
                 DeadLetterTopic = deadLetterTopic,
             },
             cancellationToken
@@ -165,7 +157,12 @@ internal sealed class ConsumerHandle(OrdoClient client, TopicHandle topic, strin
 
     public Task<ConsumerInfo> ReplayAsync(long? fromOffset = null, CancellationToken cancellationToken = default)
     {
-        var replay = new ReplayRequest { Topic = topic.Name, Consumer = name };
+        var replay = new ReplayRequest
+        {
+            Topic = topic.Name,
+            Name = name,
+            Fence = topic.Fence,
+        };
         if (fromOffset is { } offset)
         {
             ClientLimits.CheckOffset(offset, min: 1, nameof(fromOffset));
@@ -173,7 +170,7 @@ internal sealed class ConsumerHandle(OrdoClient client, TopicHandle topic, strin
         }
 
         return ChangeAsync(
-            static (member, request, options) => member.ConsumersClient.ReplayAsync(request, options),
+            static (member, request, options) => member.Consumers.ReplayAsync(request, options),
             replay,
             static (request, session) => request.Session = session,
             cancellationToken
@@ -188,14 +185,7 @@ internal sealed class ConsumerHandle(OrdoClient client, TopicHandle topic, strin
         Action<TRequest, SessionRequest> setSession,
         CancellationToken cancellationToken
     ) =>
-        ProtocolMapper.ToConsumerInfo(
-            await topic.WriteAsync(method, request, setSession, cancellationToken).ConfigureAwait(false)
+        ProtocolMapper.ToModel(
+            await client.WriteInvoker.InvokeAsync(method, request, setSession, cancellationToken).ConfigureAwait(false)
         );
-
-    /// <summary>Sends a write that needs no client session, because its ack ID makes a second copy harmless.</summary>
-    private Task<TReply> WriteIdempotentAsync<TRequest, TReply>(
-        UnaryRpc<TRequest, TReply> method,
-        TRequest request,
-        CancellationToken cancellationToken
-    ) => client.SessionlessInvoker.InvokeAsync(FenceHeader.AddTo(method, topic.Fence), request, cancellationToken);
 }

@@ -27,7 +27,7 @@ public sealed record ConsumerInfo
     public int Attempts { get; init; }
 
     /// <summary>Gets why the last attempt failed, or null before the first attempt and during a recorded one.</summary>
-    public string? Error { get; init; }
+    public string? ErrorMessage { get; init; }
 
     /// <summary>Gets the topic of the latest dead letters, or null.</summary>
     public string? DeadLetterTopic { get; init; }
@@ -36,8 +36,8 @@ public sealed record ConsumerInfo
     public long DeadLetterCount { get; init; }
 
     /// <summary>Gets whether the consumer has yet to finish a replay.</summary>
-    public bool IsReplaying { get; init; }
+    public bool Replaying { get; init; }
 
-    /// <summary>Gets whether <see cref="ITopicConsumer.CreateAsync"/> found an existing consumer.</summary>
-    public bool AlreadyExisted { get; init; }
+    /// <summary>After <c>CreateAsync</c>, whether it already existed. Otherwise, null.</summary>
+    public bool? AlreadyExisted { get; init; }
 }

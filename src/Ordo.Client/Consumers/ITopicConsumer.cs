@@ -4,7 +4,7 @@ namespace Ordo.Client;
 /// <remarks>
 /// <para>
 /// Delivery is at least once. Processes that read for the same consumer get the same messages. Most applications use
-/// <c>AddTopicConsumer</c>, which keeps one process active, retries failed messages and handles dead letters.
+/// <c>AddOrdoConsumer</c>, which keeps one process active, retries failed messages and handles dead letters.
 /// </para>
 /// <para>
 /// The user needs the read permission on the topic. All methods except <see cref="GetAsync"/> also need the write
@@ -64,10 +64,10 @@ public interface ITopicConsumer
     /// <exception cref="OrdoUnavailableException">
     /// The read could not begin before the timeout, or the embedded member has stopped.
     /// </exception>
-    IAsyncEnumerable<TopicMessage> ReadAsync(CancellationToken cancellationToken = default);
+    IAsyncEnumerable<TopicMessage> ConsumeAsync(CancellationToken cancellationToken = default);
 
     /// <summary>Reads one page of the messages that the consumer has not acknowledged. This changes nothing.</summary>
-    /// <param name="maxCount">The maximum number of messages, at least 1. A page ends at 1,000 or at 256 KiB.</param>
+    /// <param name="limit">The maximum number of messages, from 1 to 1,000. A page also ends at 256 KiB.</param>
     /// <param name="wait">How long to wait for a message, up to 5 minutes. It is added to the call's timeout.</param>
     /// <param name="after">The ack ID of the previous page, to look ahead without acknowledging, or null.</param>
     /// <param name="cancellationToken">Cancels the read.</param>
@@ -77,7 +77,7 @@ public interface ITopicConsumer
     /// <exception cref="OrdoOffsetOutOfRangeException">Messages that it has not acknowledged were trimmed.</exception>
     /// <exception cref="OrdoUnavailableException">No member completed the read before the timeout.</exception>
     Task<ConsumerMessagePage> FetchAsync(
-        int maxCount = 1000,
+        int limit = 1000,
         TimeSpan wait = default,
         string? after = null,
         CancellationToken cancellationToken = default

@@ -14,23 +14,16 @@ internal abstract record Declaration(string Kind, string Name)
     public abstract Task<SequenceInfo?> ApplyAsync(IOrdoClient client, CancellationToken cancellationToken);
 }
 
-internal sealed record PlainSequenceDeclaration(string Name, long Start, long Step, TimeSpan? KeyRetention)
-    : Declaration(SequenceKind, Name)
-{
-    public override async Task<SequenceInfo?> ApplyAsync(IOrdoClient client, CancellationToken cancellationToken) =>
-        await client.GetSequence(Name).CreateAsync(Start, Step, KeyRetention, cancellationToken).ConfigureAwait(false);
-}
-
-internal sealed record RegisterDeclaration(string Name, NumberFormat Format) : Declaration(SequenceKind, Name)
+internal sealed record SequenceDeclaration(string Name, SequenceOptions Options) : Declaration(SequenceKind, Name)
 {
     // A record compares a dictionary by reference, so the start IDs need their own comparison.
     public override bool HasSameDefinition(Declaration other) =>
-        other is RegisterDeclaration { Format: var otherFormat }
-        && Format == otherFormat with { PeriodStartIds = Format.PeriodStartIds }
-        && Format.PeriodStartIds.ToHashSet().SetEquals(otherFormat.PeriodStartIds);
+        other is SequenceDeclaration { Options: var otherOptions }
+        && Options == otherOptions with { PeriodStartIds = Options.PeriodStartIds }
+        && Options.PeriodStartIds.ToHashSet().SetEquals(otherOptions.PeriodStartIds);
 
     public override async Task<SequenceInfo?> ApplyAsync(IOrdoClient client, CancellationToken cancellationToken) =>
-        await client.GetSequence(Name).CreateAsync(Format, cancellationToken).ConfigureAwait(false);
+        await client.GetSequence(Name).CreateAsync(Options, cancellationToken).ConfigureAwait(false);
 }
 
 internal sealed record TopicDeclaration(string Name, TopicRetention? Retention) : Declaration(TopicKind, Name)
@@ -39,7 +32,10 @@ internal sealed record TopicDeclaration(string Name, TopicRetention? Retention) 
     {
         try
         {
-            await client.GetTopic(Name).CreateAsync(Retention, cancellationToken).ConfigureAwait(false);
+            await client
+                .GetTopic(Name)
+                .CreateAsync(new TopicOptions { Retention = Retention }, cancellationToken)
+                .ConfigureAwait(false);
         }
         catch (OrdoRejectedException rejection)
             when (Retention is null && rejection.ErrorCode == OrdoErrorCode.ConfigurationMismatch)

@@ -1,8 +1,6 @@
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Ordo.Client.Requests;
-using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Declarations;
 
@@ -35,16 +33,8 @@ internal sealed partial class DeclarationService(
 
     private IEnumerable<DeclarationState> Unconfirmed => _states.Values.Where(state => !state.IsConfirmed);
 
-    /// <summary>Returns the declaration on which a request depends, or null if its name is not declared.</summary>
-    public DeclarationState? Find(PendingRequest request) =>
-        request.Payload switch
-        {
-            null or Issue => _states.GetValueOrDefault((Declaration.SequenceKind, request.SequenceOrTopicName)),
-            Protocol.V1.NewMessage or Publication => _states.GetValueOrDefault(
-                (Declaration.TopicKind, request.SequenceOrTopicName)
-            ),
-            _ => null,
-        };
+    /// <summary>Returns the declaration of a name, or null if it is not declared.</summary>
+    public DeclarationState? Find(string kind, string name) => _states.GetValueOrDefault((kind, name));
 
     /// <summary>
     /// Starts to send the declarations, and returns the first attempt. The client also calls this method, because an
@@ -126,14 +116,14 @@ internal sealed partial class DeclarationService(
         {
             if (kind == Declaration.SequenceKind)
             {
-                await ThrowIfRemovedAsync(client.GetSequence(name)).ConfigureAwait(false);
+                await ThrowIfDeletedAsync(client.GetSequence(name)).ConfigureAwait(false);
             }
 
             var sequence = await state.Declaration.ApplyAsync(client, _stopping.Token).ConfigureAwait(false);
-            if (sequence?.RemovedSequenceNextId is { } removedNextId)
+            if (sequence?.DeletedNextId is { } deletedNextId)
             {
-                // The sequence was removed between the two calls.
-                LogRecreated(name, sequence.Start, removedNextId);
+                // The sequence was deleted between the two calls.
+                LogRecreated(name, sequence.Start, deletedNextId);
             }
 
             LogConfirmed(kind, name);
@@ -147,18 +137,18 @@ internal sealed partial class DeclarationService(
         }
     }
 
-    /// <summary>Keeps a restart from recreating a removed sequence, which would repeat its IDs.</summary>
-    private async Task ThrowIfRemovedAsync(ISequence sequence)
+    /// <summary>Keeps a restart from recreating a deleted sequence, which would repeat its IDs.</summary>
+    private async Task ThrowIfDeletedAsync(ISequence sequence)
     {
         try
         {
-            // A preview is the read that distinguishes a removed sequence from an unknown one. The date does not
+            // A preview is the read that distinguishes a deleted sequence from an unknown one. The date does not
             // matter.
             await sequence
-                .PreviewAsync(new DateOnly(2001, 1, 1), cancellationToken: _stopping.Token)
+                .PreviewNumberAsync(new DateOnly(2001, 1, 1), cancellationToken: _stopping.Token)
                 .ConfigureAwait(false);
         }
-        catch (OrdoRejectedException rejection) when (rejection.ErrorCode != OrdoErrorCode.SequenceRemoved)
+        catch (OrdoRejectedException rejection) when (rejection.ErrorCode != OrdoErrorCode.SequenceDeleted)
         {
             // The declaration itself reports any other problem.
         }
@@ -173,8 +163,8 @@ internal sealed partial class DeclarationService(
     [LoggerMessage(
         EventId = 34,
         Level = LogLevel.Warning,
-        Message = "Created the removed sequence {Name} again, because the application declares it. It starts at "
-            + "{Start}, and the removed sequence would have continued at {RemovedNextId}. Check for repeated IDs."
+        Message = "Created the deleted sequence {Name} again, because the application declares it. It starts at "
+            + "{Start}, and the deleted sequence would have continued at {DeletedNextId}. Check for repeated IDs."
     )]
-    private partial void LogRecreated(string name, long start, long removedNextId);
+    private partial void LogRecreated(string name, long start, long deletedNextId);
 }

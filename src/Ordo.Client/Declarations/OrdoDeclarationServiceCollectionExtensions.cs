@@ -10,7 +10,7 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// <summary>Declares the sequences and topics that an application needs.</summary>
 public static class OrdoDeclarationServiceCollectionExtensions
 {
-    /// <summary>Declares a sequence of formatted numbers, which is created at startup unless it exists.</summary>
+    /// <summary>Declares a sequence, which is created at startup unless it exists.</summary>
     /// <remarks>
     /// <para>
     /// Also call <c>AddOrdoClient()</c> or <c>AddOrdoMember()</c>, in any order. The host sends the declaration before
@@ -27,62 +27,34 @@ public static class OrdoDeclarationServiceCollectionExtensions
     /// </remarks>
     /// <param name="services">The application's services.</param>
     /// <param name="name">The name of the sequence.</param>
-    /// <param name="format">The format and the other settings of the sequence.</param>
+    /// <param name="options">The settings, or null for the plain IDs 1, 2, 3 and so on.</param>
     /// <param name="serviceKey">The key of the <see cref="IOrdoClient"/>, or null for the default client.</param>
     /// <returns>The same services, for chaining.</returns>
     /// <exception cref="ArgumentException">An argument is outside its limits.</exception>
     /// <exception cref="InvalidOperationException">The sequence is already declared differently.</exception>
     /// <example>
     /// <code>
-    /// builder.Services.AddOrdoSequence("invoices", new NumberFormat("INV-{yyyy}-{id:00000}", NumberPeriod.Year));
+    /// builder.Services.AddOrdoSequence("invoices", new SequenceOptions { Format = "INV-{id:00000}" });
     /// </code>
     /// </example>
     public static IServiceCollection AddOrdoSequence(
         this IServiceCollection services,
         string name,
-        NumberFormat format,
+        SequenceOptions? options = null,
         string? serviceKey = null
     )
     {
-        ArgumentNullException.ThrowIfNull(format);
-        ClientLimits.CheckSequenceSettings(format.Start, step: 1, format.KeyRetention);
-        return Add(services, new RegisterDeclaration(name, format), serviceKey);
-    }
-
-    /// <summary>Declares a sequence of plain IDs, which is created at startup unless it exists.</summary>
-    /// <inheritdoc cref="AddOrdoSequence(IServiceCollection, string, NumberFormat, string?)" path="/remarks"/>
-    /// <param name="services">The application's services.</param>
-    /// <param name="name">The name of the sequence.</param>
-    /// <param name="start">The first ID, at least 0.</param>
-    /// <param name="step">The difference between consecutive IDs, from 1 to 1,000,000,000.</param>
-    /// <param name="keyRetention">
-    /// How long idempotency keys are kept, from 1 second to 30 days. Null means 7 days for a new sequence, and accepts
-    /// the retention of an existing one.
-    /// </param>
-    /// <param name="serviceKey">The key of the <see cref="IOrdoClient"/>, or null for the default client.</param>
-    /// <returns>The same services, for chaining.</returns>
-    /// <exception cref="ArgumentException">An argument is outside its limits.</exception>
-    /// <exception cref="InvalidOperationException">The sequence is already declared differently.</exception>
-    public static IServiceCollection AddOrdoSequence(
-        this IServiceCollection services,
-        string name,
-        long start = 1,
-        long step = 1,
-        TimeSpan? keyRetention = null,
-        string? serviceKey = null
-    )
-    {
-        ClientLimits.CheckSequenceSettings(start, step, keyRetention);
-        return Add(services, new PlainSequenceDeclaration(name, start, step, keyRetention), serviceKey);
+        options ??= new SequenceOptions();
+        ClientLimits.CheckSequenceOptions(options);
+        return Add(services, new SequenceDeclaration(name, options), serviceKey);
     }
 
     /// <summary>Declares a topic, which is created at startup unless it exists.</summary>
-    /// <inheritdoc cref="AddOrdoSequence(IServiceCollection, string, NumberFormat, string?)" path="/remarks"/>
+    /// <inheritdoc cref="AddOrdoSequence" path="/remarks"/>
     /// <param name="services">The application's services.</param>
     /// <param name="name">The name of the topic. Do not declare the topic of a replica, which creates its own.</param>
-    /// <param name="retention">
-    /// When old messages are trimmed. Null keeps all messages of a new topic, and accepts the retention of an existing
-    /// one.
+    /// <param name="options">
+    /// The settings. Without a retention, a new topic keeps all messages, and an existing one keeps its retention.
     /// </param>
     /// <param name="serviceKey">The key of the <see cref="IOrdoClient"/>, or null for the default client.</param>
     /// <returns>The same services, for chaining.</returns>
@@ -91,9 +63,9 @@ public static class OrdoDeclarationServiceCollectionExtensions
     public static IServiceCollection AddOrdoTopic(
         this IServiceCollection services,
         string name,
-        TopicRetention? retention = null,
+        TopicOptions? options = null,
         string? serviceKey = null
-    ) => Add(services, new TopicDeclaration(name, retention), serviceKey);
+    ) => Add(services, new TopicDeclaration(name, options?.Retention), serviceKey);
 
     private static IServiceCollection Add(IServiceCollection services, Declaration declaration, string? serviceKey)
     {

@@ -49,7 +49,7 @@ internal sealed class ClientConfiguration(string? serviceKey)
             );
         }
 
-        configuration.GetSection(Section).Bind(options);
+        BindSection(configuration.GetSection(Section), options);
         var connectionString = configuration[ConnectionStringKey];
         if (string.IsNullOrWhiteSpace(connectionString))
         {
@@ -67,6 +67,23 @@ internal sealed class ClientConfiguration(string? serviceKey)
         {
             options.Token = string.IsNullOrEmpty(options.Token) ? token : throw CreateConflictError(Token);
         }
+    }
+
+    /// <remarks>Binding the whole object would also try to bind the callback and the certificate objects.</remarks>
+    private static void BindSection(IConfiguration section, OrdoClientOptions options)
+    {
+        options.Endpoints = [.. options.Endpoints, .. section.GetSection(Endpoints).Get<string[]>() ?? []];
+        options.ClusterId = section.GetValue(nameof(options.ClusterId), options.ClusterId);
+        options.Token = section.GetValue(nameof(options.Token), options.Token);
+        options.AllowInsecureToken = section.GetValue(nameof(options.AllowInsecureToken), options.AllowInsecureToken);
+        options.Certificate = section.GetValue(nameof(options.Certificate), options.Certificate);
+        options.CertificateKey = section.GetValue(nameof(options.CertificateKey), options.CertificateKey);
+        options.CaCertificate = section.GetValue(nameof(options.CaCertificate), options.CaCertificate);
+        options.Timeout = section.GetValue(nameof(options.Timeout), options.Timeout);
+        options.ConnectTimeout = section.GetValue(nameof(options.ConnectTimeout), options.ConnectTimeout);
+        options.StallTimeout = section.GetValue(nameof(options.StallTimeout), options.StallTimeout);
+        options.MaxBackoff = section.GetValue(nameof(options.MaxBackoff), options.MaxBackoff);
+        options.UseSessions = section.GetValue(nameof(options.UseSessions), options.UseSessions);
     }
 
     private Dictionary<string, string> ParseSettings(string connectionString)

@@ -1,6 +1,6 @@
 namespace Ordo.Client;
 
-/// <summary>Processes the messages of a consumer that was registered with <c>AddTopicConsumer</c>.</summary>
+/// <summary>Processes the messages of a consumer that was registered with <c>AddOrdoConsumer</c>.</summary>
 /// <remarks>Each call has its own scope. Inject <see cref="IHeldLock"/> to fence the handler's writes.</remarks>
 public interface ITopicMessageHandler
 {

@@ -3,6 +3,7 @@ using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Ordo.Client;
@@ -72,38 +73,48 @@ public static class OrdoClientServiceCollectionExtensions
     /// Also call <c>AddOrdoClient()</c> or <c>AddOrdoMember()</c>. At startup, the host waits up to
     /// <see cref="ReplicaOptions.StartTimeout"/> for the replica to catch up with its topic. Startup fails if the state
     /// cannot be serialized, or if the cluster rejects the replica within that time. This method also registers the
-    /// health check <c>ordo-replica-{topic}</c>. The check fails until the replica has caught up, and whenever the
-    /// replica cannot apply a command.
+    /// health check <c>ordo-replica-{topic}</c>, or <c>ordo-replica-{serviceKey}-{topic}</c>. The check fails until the
+    /// replica has caught up, and whenever the replica cannot apply a command.
     /// </remarks>
     /// <param name="services">The application's services.</param>
     /// <param name="topic">The topic that stores the commands. Do not use it for anything else.</param>
     /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="serviceKey">The key of both the client and the replica, or null for the default client.</param>
     /// <typeparam name="TState">
     /// The state, which implements <see cref="IReplicatedState{TCommand, TResult}"/>.
     /// </typeparam>
     /// <returns>The same services, for chaining.</returns>
     /// <example>
     /// <code>
-    /// builder.Services.AddOrdoClient().AddReplica&lt;Counter&gt;("counter");
+    /// builder.Services.AddOrdoClient().AddOrdoReplica&lt;Counter&gt;("counter");
     /// </code>
     /// </example>
     /// <exception cref="InvalidOperationException">The state is already registered with another topic.</exception>
     [RequiresUnreferencedCode(ReplicaFactory.ReflectionWarning)]
     [RequiresDynamicCode(ReplicaFactory.ReflectionWarning)]
-    public static IServiceCollection AddReplica<TState>(
+    public static IServiceCollection AddOrdoReplica<TState>(
         this IServiceCollection services,
         string topic,
-        ReplicaOptions? options = null
+        ReplicaOptions? options = null,
+        string? serviceKey = null
     )
         where TState : class, new() =>
-        AddReplicaCore<TState>(services, topic, ReplicaFactory.WithReflection<TState>(serializer: null), options);
+        AddReplicaCore<TState>(
+            services,
+            topic,
+            ReplicaFactory.WithReflection<TState>(serializer: null),
+            options,
+            serviceKey
+        );
 
     /// <summary>Adds an <see cref="IReplica{TState}"/> that saves its checkpoints with your own serializer.</summary>
-    /// <inheritdoc cref="AddReplica{TState}(IServiceCollection, string, ReplicaOptions?)" path="/remarks"/>
+    /// <inheritdoc cref="AddOrdoReplica{TState}(IServiceCollection, string, ReplicaOptions?, string?)"
+    ///     path="/remarks"/>
     /// <param name="services">The application's services.</param>
     /// <param name="topic">The topic of the state, which nothing else should use.</param>
     /// <param name="serializer">Converts the state to and from the bytes of a checkpoint.</param>
     /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="serviceKey">The key of both the client and the replica, or null for the default client.</param>
     /// <typeparam name="TState">
     /// The state, which implements <see cref="IReplicatedState{TCommand, TResult}"/>.
     /// </typeparam>
@@ -111,23 +122,25 @@ public static class OrdoClientServiceCollectionExtensions
     /// <exception cref="InvalidOperationException">The state is already registered with another topic.</exception>
     [RequiresUnreferencedCode(ReplicaFactory.ReflectionWarning)]
     [RequiresDynamicCode(ReplicaFactory.ReflectionWarning)]
-    public static IServiceCollection AddReplica<TState>(
+    public static IServiceCollection AddOrdoReplica<TState>(
         this IServiceCollection services,
         string topic,
         IReplicaSerializer<TState> serializer,
-        ReplicaOptions? options = null
+        ReplicaOptions? options = null,
+        string? serviceKey = null
     )
         where TState : class, new()
     {
         ArgumentNullException.ThrowIfNull(serializer);
-        return AddReplicaCore(services, topic, ReplicaFactory.WithReflection(serializer), options);
+        return AddReplicaCore(services, topic, ReplicaFactory.WithReflection(serializer), options, serviceKey);
     }
 
     /// <summary>
     /// Adds an <see cref="IReplica{TState}"/> that is safe for trimming and native AOT. All replicas of the topic must
     /// use this form, because it stores results in another format.
     /// </summary>
-    /// <inheritdoc cref="AddReplica{TState}(IServiceCollection, string, ReplicaOptions?)" path="/remarks"/>
+    /// <inheritdoc cref="AddOrdoReplica{TState}(IServiceCollection, string, ReplicaOptions?, string?)"
+    ///     path="/remarks"/>
     /// <typeparam name="TState">The type of the replicated state.</typeparam>
     /// <typeparam name="TCommand">The type of its commands.</typeparam>
     /// <typeparam name="TResult">The type of the result of a command.</typeparam>
@@ -140,19 +153,27 @@ public static class OrdoClientServiceCollectionExtensions
     /// <param name="commandType">Serializes commands, in place of <see cref="ReplicaOptions.JsonOptions"/>.</param>
     /// <param name="resultType">Serializes the results of commands that have an idempotency key.</param>
     /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="serviceKey">The key of both the client and the replica, or null for the default client.</param>
     /// <returns>The same services, for chaining.</returns>
     /// <exception cref="InvalidOperationException">The state is already registered with another topic.</exception>
     /// <exception cref="ArgumentException">The JSON settings omit fields or allow unmapped members.</exception>
-    public static IServiceCollection AddReplica<TState, TCommand, TResult>(
+    public static IServiceCollection AddOrdoReplica<TState, TCommand, TResult>(
         this IServiceCollection services,
         string topic,
         IReplicaSerializer<TState> serializer,
         JsonTypeInfo<TCommand> commandType,
         JsonTypeInfo<TResult> resultType,
-        ReplicaOptions? options = null
+        ReplicaOptions? options = null,
+        string? serviceKey = null
     )
         where TState : class, IReplicatedState<TCommand, TResult>, new() =>
-        AddReplicaCore(services, topic, ReplicaFactory.WithoutReflection(serializer, commandType, resultType), options);
+        AddReplicaCore(
+            services,
+            topic,
+            ReplicaFactory.WithoutReflection(serializer, commandType, resultType),
+            options,
+            serviceKey
+        );
 
     /// <summary>
     /// Adds a health check for the client. The check passes if a member reports a leader or a healthy etcd backend. In
@@ -187,34 +208,40 @@ public static class OrdoClientServiceCollectionExtensions
         IServiceCollection services,
         string topic,
         Func<ITopic, ReplicaOptions, Replica<TState>> createReplica,
-        ReplicaOptions? options
+        ReplicaOptions? options,
+        string? serviceKey
     )
         where TState : class, new()
     {
         ArgumentNullException.ThrowIfNull(services);
-        var conflict = ServiceRegistrations
-            .GetInstances<ReplicaRegistration>(services)
-            .Find(other => other.StateType == typeof(TState) && other.Topic != topic);
-        if (conflict is not null)
+        var earlier = ServiceRegistrations
+            .GetInstances<ReplicaRegistration>(services, serviceKey)
+            .Find(other => other.StateType == typeof(TState));
+        if (earlier is null)
+        {
+            // AddHostedService would ignore the replica of the same state for another client.
+            services.AddSingleton<IHostedService>(GetService);
+        }
+        else if (earlier.Topic != topic)
         {
             throw new InvalidOperationException(
-                $"The replica of {typeof(TState).Name} is registered for both '{conflict.Topic}' and '{topic}', but "
+                $"The replica of {typeof(TState).Name} is registered for both '{earlier.Topic}' and '{topic}', but "
                     + "only one of them can be injected. Give each topic its own state class."
             );
         }
 
-        services.AddSingleton(new ReplicaRegistration(typeof(TState), topic));
-        services.AddSingleton(provider =>
+        services.AddKeyedSingleton(serviceKey, new ReplicaRegistration(typeof(TState), topic));
+        services.AddKeyedSingleton(serviceKey, (provider, _) =>
         {
             var logger = provider.GetRequiredService<ILoggerFactory>().CreateLogger($"Ordo.Replica.{topic}");
             var settings = (options ?? new ReplicaOptions()) with { Logger = logger };
-            var replica = createReplica(ServiceRegistrations.GetClient(provider).GetTopic(topic), settings);
+            var replica = createReplica(ServiceRegistrations.GetClient(provider, serviceKey).GetTopic(topic), settings);
             return new ReplicaHostedService<TState>(replica, settings);
         });
-        services.AddSingleton<IReplica<TState>>(GetReplica);
+        services.AddKeyedSingleton<IReplica<TState>>(serviceKey, (provider, _) => GetReplica(provider));
         services.Configure<HealthCheckServiceOptions>(checks =>
         {
-            var name = $"ordo-replica-{topic}";
+            var name = serviceKey is null ? $"ordo-replica-{topic}" : $"ordo-replica-{serviceKey}-{topic}";
             if (!checks.Registrations.Any(check => string.Equals(check.Name, name, StringComparison.OrdinalIgnoreCase)))
             {
                 checks.Registrations.Add(
@@ -222,10 +249,12 @@ public static class OrdoClientServiceCollectionExtensions
                 );
             }
         });
-        return services.AddHostedService(provider => provider.GetRequiredService<ReplicaHostedService<TState>>());
+        return services;
 
-        static Replica<TState> GetReplica(IServiceProvider provider) =>
-            provider.GetRequiredService<ReplicaHostedService<TState>>().Replica;
+        ReplicaHostedService<TState> GetService(IServiceProvider provider) =>
+            provider.GetRequiredKeyedService<ReplicaHostedService<TState>>(serviceKey);
+
+        Replica<TState> GetReplica(IServiceProvider provider) => GetService(provider).Replica;
     }
 
     private static void AddOptions(

@@ -40,8 +40,7 @@ public static class OrdoConfigurationBuilderExtensions
     {
         public IConfigurationProvider Build(IConfigurationBuilder builder) =>
             new TreeConfigurationProvider(
-                client.Tree,
-                path,
+                client.GetNode(path),
                 isOptional,
                 ClientClock.Of(client),
                 (client as OrdoClient)?.Logger ?? NullLogger.Instance

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Diagnostics.HealthChecks;
-using Ordo.Client.Requests;
 
 namespace Ordo.Client.Hosting;
 
@@ -15,9 +14,7 @@ internal sealed class OrdoHealthCheck(IOrdoClient client) : IHealthCheck
     )
     {
         var cluster = await CheckClusterAsync(context, cancellationToken).ConfigureAwait(false);
-        return await ReplicaHealthTracker
-            .CombineClientAndReplicaHealthAsync(client, cluster, context)
-            .ConfigureAwait(false);
+        return await ReplicaHealthTracker.IncludeReplicasAsync(client, cluster, context).ConfigureAwait(false);
     }
 
     private async Task<HealthCheckResult> CheckClusterAsync(
@@ -29,25 +26,23 @@ internal sealed class OrdoHealthCheck(IOrdoClient client) : IHealthCheck
         {
             // A health check must report an outage immediately instead of retrying until the timeout.
             var cluster = client is OrdoClient grpcClient
-                ? ProtocolMapper.ToClusterInfo(
-                    await grpcClient.UnaryInvoker.DescribeClusterFailFastAsync(cancellationToken).ConfigureAwait(false)
+                ? ProtocolMapper.ToModel(
+                    await grpcClient.UnaryInvoker.GetClusterFailFastAsync(cancellationToken).ConfigureAwait(false)
                 )
-                : await client.DescribeClusterAsync(cancellationToken).ConfigureAwait(false);
-            if (cluster is { LeaderId: null, Backend: { Endpoints.Count: > 0 } backend })
+                : await client.GetClusterAsync(cancellationToken).ConfigureAwait(false);
+            if (cluster is { Leader: null, Backend: { Endpoints.Count: > 0 } backend })
             {
-                var description = $"Connected to member {cluster.RespondingMemberId}. The backend is {backend.Name}.";
-                return backend.IsHealthy
+                var description = $"Connected to member {cluster.Responder}. The backend is {backend.Name}.";
+                return backend.Healthy
                     ? HealthCheckResult.Healthy(description)
                     : new HealthCheckResult(context.Registration.FailureStatus, $"{description} {backend.Detail}");
             }
 
-            return cluster.LeaderId is { } leader
-                ? HealthCheckResult.Healthy(
-                    $"Connected to member {cluster.RespondingMemberId}. The leader is member {leader}."
-                )
+            return cluster.Leader is { } leader
+                ? HealthCheckResult.Healthy($"Connected to member {cluster.Responder}. The leader is member {leader}.")
                 : new HealthCheckResult(
                     context.Registration.FailureStatus,
-                    $"Member {cluster.RespondingMemberId} does not know of a current leader. Check that a "
+                    $"Member {cluster.Responder} does not know of a current leader. Check that a "
                         + "quorum of members is running."
                 );
         }

@@ -29,32 +29,34 @@ public static class OrdoLeaderServiceCollectionExtensions
     /// <param name="services">The application's services.</param>
     /// <param name="name">The name of the lock.</param>
     /// <param name="options">
-    /// The settings of the lock, or null for the defaults. With a limit of N, up to N processes run the service.
+    /// The settings of the lock, or null for the defaults. Up to <see cref="LockOptions.MaxHolders"/> processes run the
+    /// service.
     /// </param>
+    /// <param name="serviceKey">The key of the <see cref="IOrdoClient"/>, or null for the default client.</param>
     /// <typeparam name="TService">The service. Do not also register it with <c>AddHostedService</c>.</typeparam>
     /// <returns>The same services, for chaining.</returns>
     /// <exception cref="ArgumentException">The name or an option is invalid.</exception>
     /// <exception cref="InvalidOperationException">Another registration uses the same lock.</exception>
     /// <example>
     /// <code>
-    /// builder.Services.AddOrdoClient().AddLeaderService&lt;NightlyJob&gt;("nightly");
+    /// builder.Services.AddOrdoClient().AddOrdoLeaderService&lt;NightlyJob&gt;("nightly");
     /// </code>
     /// </example>
-    public static IServiceCollection AddLeaderService<
+    public static IServiceCollection AddOrdoLeaderService<
         [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TService
-    >(this IServiceCollection services, string name, LockOptions? options = null)
+    >(this IServiceCollection services, string name, LockOptions? options = null, string? serviceKey = null)
         where TService : BackgroundService
     {
         ArgumentNullException.ThrowIfNull(services);
 
         // A private key ensures a new instance for each term, even if the application also registers the type.
-        var serviceKey = new object();
-        AddElection(services, name, options ?? new LockOptions(), (provider, held, termEnding) =>
+        var instanceKey = new object();
+        AddElection(services, serviceKey, name, options ?? new LockOptions(), (provider, held, termEnding) =>
             ScopedHeldLock.RunInScopeAsync(provider, held, scope =>
-                LeaderServiceRunner.RunAsync(scope.GetRequiredKeyedService<TService>(serviceKey), termEnding)
+                LeaderServiceRunner.RunAsync(scope.GetRequiredKeyedService<TService>(instanceKey), termEnding)
             )
         );
-        return services.AddKeyedScoped<TService>(serviceKey);
+        return services.AddKeyedScoped<TService>(instanceKey);
     }
 
     /// <summary>Adds a consumer that handles a topic's messages in order, in one process at a time.</summary>
@@ -80,25 +82,32 @@ public static class OrdoLeaderServiceCollectionExtensions
     /// The name of the consumer, without ':'. Together with the topic's name, it can have up to 190 characters.
     /// </param>
     /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="serviceKey">The key of the <see cref="IOrdoClient"/>, or null for the default client.</param>
     /// <typeparam name="THandler">The handler. It is added as a scoped service, unless it is registered.</typeparam>
     /// <returns>The same services, for chaining.</returns>
     /// <exception cref="ArgumentException">A name or an option is invalid.</exception>
     /// <exception cref="InvalidOperationException">Another registration uses the same lock.</exception>
     /// <example>
     /// <code>
-    /// builder.Services.AddOrdoClient().AddTopicConsumer&lt;BillingHandler&gt;("orders", "billing");
+    /// builder.Services.AddOrdoClient().AddOrdoConsumer&lt;BillingHandler&gt;("orders", "billing");
     /// </code>
     /// </example>
-    public static IServiceCollection AddTopicConsumer<
+    public static IServiceCollection AddOrdoConsumer<
         [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler
-    >(this IServiceCollection services, string topic, string name, TopicConsumerOptions? options = null)
+    >(
+        this IServiceCollection services,
+        string topic,
+        string name,
+        TopicConsumerOptions? options = null,
+        string? serviceKey = null
+    )
         where THandler : class, ITopicMessageHandler
     {
         ArgumentNullException.ThrowIfNull(services);
         options ??= new TopicConsumerOptions();
         TopicConsumerRegistration.CheckArguments(topic, name, options);
-        var consumer = new TopicConsumerRegistration(topic, name, typeof(THandler), options);
-        AddElection(services, consumer.LockName, options.Lock, (provider, held, termEnding) =>
+        var consumer = new TopicConsumerRegistration(topic, name, typeof(THandler), options, serviceKey);
+        AddElection(services, serviceKey, consumer.LockName, options.Lock, (provider, held, termEnding) =>
             new TopicConsumer(consumer, provider, held, termEnding).RunAsync()
         );
         AddConsumerHealthCheck(services);
@@ -106,11 +115,17 @@ public static class OrdoLeaderServiceCollectionExtensions
         return services;
     }
 
-    private static void AddElection(IServiceCollection services, string lockName, LockOptions options, LeaderWork work)
+    private static void AddElection(
+        IServiceCollection services,
+        string? serviceKey,
+        string lockName,
+        LockOptions options,
+        LeaderWork work
+    )
     {
         ClientLimits.CheckName(lockName, "lock");
         ClientLimits.CheckLockOptions(options);
-        if (services.Any(service => service.ServiceType == typeof(LeaderWork) && Equals(service.ServiceKey, lockName)))
+        if (ServiceRegistrations.GetInstances<Election>(services, serviceKey).Contains(new Election(lockName)))
         {
             throw new InvalidOperationException(
                 $"Another leader service or consumer already uses the lock '{lockName}', so only one of them would "
@@ -123,16 +138,16 @@ public static class OrdoLeaderServiceCollectionExtensions
             options = options with { Value = $"{Environment.MachineName}:{Environment.ProcessId}" };
         }
 
-        services.AddKeyedSingleton(lockName, work);
+        services.AddKeyedSingleton(serviceKey, new Election(lockName));
         ScopedHeldLock.Register(services);
 
         // AddHostedService would ignore every election after the first, because they all have the same type.
         services.AddSingleton<IHostedService>(provider =>
         {
-            var client = ServiceRegistrations.GetClient(provider);
+            var client = ServiceRegistrations.GetClient(provider, serviceKey);
             return new LeaderElection(
-                client.Lock(lockName, options),
-                provider.GetRequiredKeyedService<LeaderWork>(lockName),
+                client.GetLock(lockName, options),
+                work,
                 provider,
                 ClientClock.Of(client),
                 provider.GetRequiredService<ILogger<LeaderElection>>()
@@ -153,4 +168,6 @@ public static class OrdoLeaderServiceCollectionExtensions
             .AddHealthChecks()
             .AddCheck<TopicConsumerHealthCheck>(TopicConsumerHealthCheck.Name, HealthStatus.Degraded);
     }
+
+    private sealed record Election(string LockName);
 }

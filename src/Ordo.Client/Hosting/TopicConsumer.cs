@@ -49,7 +49,10 @@ internal sealed partial class TopicConsumer
         _held = held;
         _termEnding = termEnding;
         _start = registration.Options.Start;
-        _topic = services.GetRequiredService<IOrdoClient>().GetTopic(registration.Topic).WithFence(held.Fence);
+        _topic = ServiceRegistrations
+            .GetClient(services, registration.ServiceKey)
+            .GetTopic(registration.Topic)
+            .WithFence(held.Fence);
         _consumer = _topic.GetConsumer(registration.Name);
         _health = services.GetRequiredService<TopicConsumerHealthCheck>();
         _logger = services.GetRequiredService<ILogger<TopicConsumer>>();
@@ -104,7 +107,7 @@ internal sealed partial class TopicConsumer
         }
 
         _hasProgressed |= page.AckId is null;
-        var attempts = new Attempts(page.Consumer.Attempts, page.Consumer.Error);
+        var attempts = new Attempts(page.Consumer.Attempts, page.Consumer.ErrorMessage);
         if (attempts.Count == 0)
         {
             MarkHealthy();
@@ -177,7 +180,7 @@ internal sealed partial class TopicConsumer
 
         if (await TryHandleAsync(message).ConfigureAwait(false) is not { } failure)
         {
-            await WriteAsync(message, token => _consumer.AcknowledgeAsync(message.AckId, token)).ConfigureAwait(false);
+            await WriteAsync(message, token => _consumer.AcknowledgeAsync(message.AckId!, token)).ConfigureAwait(false);
             return true;
         }
 
@@ -245,13 +248,13 @@ internal sealed partial class TopicConsumer
     private async Task DeadLetterAsync(TopicMessage message, Attempts attempts, Exception? failure)
     {
         var (topic, error) = (Options.DeadLetterTopic!, attempts.Error!);
-        await _consumer.DeadLetterAsync(message.AckId, topic, attempts.Count, error, _held.Lost).ConfigureAwait(false);
+        await _consumer.DeadLetterAsync(message.AckId!, topic, attempts.Count, error, _held.Lost).ConfigureAwait(false);
         LogDeadLettered(failure, message.Offset, _topic.Name, _consumer.Name, topic, error);
     }
 
     private Task RecordAsync(TopicMessage message, Attempts attempts) =>
         WriteAsync(message, token =>
-            _consumer.RecordAttemptsAsync(message.AckId, attempts.Count, attempts.Error, token)
+            _consumer.RecordAttemptsAsync(message.AckId!, attempts.Count, attempts.Error, token)
         );
 
     /// <summary>

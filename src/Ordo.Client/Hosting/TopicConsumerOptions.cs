@@ -1,6 +1,6 @@
 namespace Ordo.Client;
 
-/// <summary>The settings of a consumer that is registered with <c>AddTopicConsumer</c>.</summary>
+/// <summary>The settings of a consumer that is registered with <c>AddOrdoConsumer</c>.</summary>
 public sealed record TopicConsumerOptions
 {
     /// <summary>
@@ -9,7 +9,7 @@ public sealed record TopicConsumerOptions
     /// <remarks>If the topic does not exist yet either, the consumer receives all of its messages.</remarks>
     public TopicStart Start { get; init; }
 
-    /// <summary>The settings of the lock that selects the active process. Its limit must be 1.</summary>
+    /// <summary>The settings of the lock that selects the active process. It must allow only one holder.</summary>
     public LockOptions Lock { get; init; } = new();
 
     /// <summary>The delay before the first retry. It must be positive. The default is 1 second.</summary>

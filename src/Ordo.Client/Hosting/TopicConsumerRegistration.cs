@@ -1,11 +1,12 @@
 namespace Ordo.Client.Hosting;
 
-/// <summary>The arguments of one call of <c>AddTopicConsumer</c>.</summary>
+/// <summary>The arguments of one call of <c>AddOrdoConsumer</c>.</summary>
 internal sealed record TopicConsumerRegistration(
     string Topic,
     string Name,
     Type HandlerType,
-    TopicConsumerOptions Options
+    TopicConsumerOptions Options,
+    string? ServiceKey
 )
 {
     /// <summary>
@@ -37,7 +38,7 @@ internal sealed record TopicConsumerRegistration(
     private static string? FindError(string topic, TopicConsumerOptions options) =>
         options switch
         {
-            { Lock: not { Limit: 1 } } => "A consumer is active in only one process. Use a lock with the limit 1.",
+            { Lock: not { MaxHolders: 1 } } => "A consumer is active in only one process. Set MaxHolders to 1.",
             { DeadLetterAfterAttempts: < 1 } =>
                 $"Invalid DeadLetterAfterAttempts {options.DeadLetterAfterAttempts}. Use at least 1.",
             { RetryDelay.Ticks: <= 0 } => $"Invalid RetryDelay {options.RetryDelay}. Use a positive delay.",

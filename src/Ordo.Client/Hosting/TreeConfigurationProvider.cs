@@ -10,8 +10,7 @@ namespace Ordo.Client.Hosting;
 /// and do not change while a callback binds options.
 /// </remarks>
 internal sealed partial class TreeConfigurationProvider(
-    ITree tree,
-    string path,
+    INode subtree,
     bool isOptional,
     TimeProvider clock,
     ILogger logger
@@ -35,13 +34,13 @@ internal sealed partial class TreeConfigurationProvider(
         try
         {
 #pragma warning disable VSTHRD002 // Load is synchronous. The read runs on the thread pool, so it cannot deadlock.
-            var nodes = Task.Run(() => tree.GetSubtreeAsync(path, stopping), stopping).GetAwaiter().GetResult();
+            var nodes = Task.Run(() => subtree.GetSubtreeAsync(stopping), stopping).GetAwaiter().GetResult();
 #pragma warning restore VSTHRD002
             if (nodes.Count == 0 && !isOptional)
             {
                 throw new OrdoRejectedException(
                     OrdoErrorCode.NodeNotFound,
-                    $"The configuration node '{path}' does not exist. Create it, or make the source optional."
+                    $"The configuration node '{subtree.Path}' does not exist. Create it, or make the source optional."
                 );
             }
 
@@ -49,7 +48,7 @@ internal sealed partial class TreeConfigurationProvider(
         }
         catch (OrdoException failure) when (isOptional)
         {
-            LogLoadFailed(logger, path, failure);
+            LogLoadFailed(logger, subtree.Path, failure);
         }
 
         _isWatching = true;
@@ -89,7 +88,7 @@ internal sealed partial class TreeConfigurationProvider(
             }
             catch (OrdoException failure)
             {
-                LogLoadFailed(logger, path, failure);
+                LogLoadFailed(logger, subtree.Path, failure);
                 await Task.Delay(RetryDelay, clock, stopping).ConfigureAwait(false);
             }
             catch (ObjectDisposedException)
@@ -102,13 +101,13 @@ internal sealed partial class TreeConfigurationProvider(
     private async Task ReloadAfterEachChangeAsync(CancellationToken stopping)
     {
         long loadedPosition = 0;
-        var watch = tree.WatchAsync(path, recursive: true, afterPosition: null, stopping);
+        var watch = subtree.WatchAsync(recursive: true, afterPosition: null, stopping);
         await foreach (var changeSet in watch.ConfigureAwait(false))
         {
             // After a burst of changes, one read covers all of them.
-            if (changeSet.HasMissedChanges || changeSet.Position > loadedPosition)
+            if (changeSet.Missed || changeSet.Position > loadedPosition)
             {
-                var nodes = await tree.GetSubtreeAsync(path, stopping).ConfigureAwait(false);
+                var nodes = await subtree.GetSubtreeAsync(stopping).ConfigureAwait(false);
                 loadedPosition = nodes is [var root, ..] ? root.Position : changeSet.Position;
                 ReplaceIfChanged(ToSettings(nodes));
             }
@@ -130,18 +129,18 @@ internal sealed partial class TreeConfigurationProvider(
         catch (AggregateException failure)
         {
             // For example, the new options are invalid. Keep watching, so that a correction takes effect.
-            LogCallbackFailed(logger, path, failure);
+            LogCallbackFailed(logger, subtree.Path, failure);
         }
     }
 
-    private Dictionary<string, string?> ToSettings(IReadOnlyList<TreeNodeInfo> nodes)
+    private Dictionary<string, string?> ToSettings(IReadOnlyList<NodeInfo> nodes)
     {
         var settings = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
 
         // The root has no key, and a parent without data is only a section.
         foreach (var node in nodes.Skip(1).Where(node => !node.Data.IsEmpty || node.Metadata.ChildCount == 0))
         {
-            var names = node.Path[path.Length..].Split('/', StringSplitOptions.RemoveEmptyEntries);
+            var names = node.Path[subtree.Path.Length..].Split('/', StringSplitOptions.RemoveEmptyEntries);
             settings[ConfigurationPath.Combine(names)] = DecodeValue(node.Data);
         }
 

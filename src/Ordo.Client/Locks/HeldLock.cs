@@ -41,12 +41,13 @@ internal sealed class HeldLock(OrdoClient client, ClientLease lease, LockFence f
     {
         try
         {
-            var release = new LockRelease { Lease = lease.Id };
+            var release = new ReleaseLockRequest { Name = fence.LockName, LeaseId = lease.Id };
 
             // Do not delay a shutdown for the whole call timeout if the cluster is unavailable.
             using var timeout = new CancellationTokenSource(client.Settings.StallTimeout, client.Settings.Clock);
-            await client.SendLockRequestAsync(fence.LockName, release, timeout.Token).ConfigureAwait(false);
-            return true;
+            return await client
+                .ExecuteAsync(release, static (_, _) => true, declaration: null, timeout.Token)
+                .ConfigureAwait(false);
         }
         catch (Exception failure)
             when (failure is OrdoException or ObjectDisposedException or OperationCanceledException)

@@ -8,7 +8,7 @@ namespace Ordo.Client;
 /// </remarks>
 /// <example>
 /// <code>
-/// await using var held = await client.Lock("nightly").AcquireAsync();
+/// await using var held = await client.GetLock("nightly").AcquireAsync();
 /// long id = await client.GetSequence("reports").WithFence(held.Fence).NextAsync();
 /// await WriteReportAsync(id, held.Lost);
 /// </code>
@@ -51,17 +51,21 @@ public interface ILock
     Task DeleteReservationsAsync(CancellationToken cancellationToken = default);
 
     /// <summary>Reads who holds the lock and who waits for it.</summary>
+    /// <param name="readLevel">The consistency of the read.</param>
     /// <param name="cancellationToken">Cancels the read.</param>
     /// <returns>The state of the lock. A lock that is not in use has no holders.</returns>
     /// <exception cref="OrdoUnavailableException">No member completed the read before the timeout.</exception>
-    Task<LockInfo> GetAsync(CancellationToken cancellationToken = default);
+    Task<LockInfo> GetAsync(
+        ReadLevel readLevel = ReadLevel.Linearizable,
+        CancellationToken cancellationToken = default
+    );
 
     /// <summary>Returns the state of the lock now, and again whenever its holders have changed.</summary>
     /// <remarks>Brief holders can be skipped. While the cluster is unavailable, the enumeration waits.</remarks>
     /// <param name="cancellationToken">Ends the enumeration.</param>
     /// <returns>An endless sequence of states.</returns>
     /// <exception cref="OrdoRejectedException">The user lacks the read permission.</exception>
-    IAsyncEnumerable<LockInfo> ObserveAsync(CancellationToken cancellationToken = default);
+    IAsyncEnumerable<LockInfo> WatchAsync(CancellationToken cancellationToken = default);
 }
 
 /// <summary>One acquisition of a lock. Disposing of it releases the lock, and never throws.</summary>
@@ -89,7 +93,9 @@ public interface IHeldLock : IAsyncDisposable
     long LeaseId { get; }
 
     /// <summary>Gets whether the lock is neither lost nor released. Once it is false, it stays false.</summary>
-    /// <remarks>This reads the monotonic clock, so it is correct even if <see cref="Lost"/> has not fired yet.</remarks>
+    /// <remarks>
+    /// This reads the monotonic clock, so it is correct even if <see cref="Lost"/> has not fired yet.
+    /// </remarks>
     bool IsHeld { get; }
 
     /// <summary>

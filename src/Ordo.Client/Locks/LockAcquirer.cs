@@ -80,7 +80,7 @@ internal sealed class LockAcquirer(OrdoClient client, string name, LockOptions o
             }
 
             var token = await RequestTokenAsync(lease, cancellationToken).ConfigureAwait(false);
-            if (token == 0)
+            if (token is null)
             {
                 return (IsFinal: true, null);
             }
@@ -89,7 +89,7 @@ internal sealed class LockAcquirer(OrdoClient client, string name, LockOptions o
             if (!IsTooLateForJob && lease.TryBeginWork())
             {
                 mustCloseLease = false;
-                return (IsFinal: true, new HeldLock(client, lease, new LockFence(name, token)));
+                return (IsFinal: true, new HeldLock(client, lease, new LockFence(name, token.Value)));
             }
         }
         catch (OrdoRejectedException rejection) when (rejection.ErrorCode == OrdoErrorCode.LockHeld)
@@ -120,51 +120,65 @@ internal sealed class LockAcquirer(OrdoClient client, string name, LockOptions o
             $"The lock '{name}' is taken, perhaps only by an interrupted attempt of this call. Check that the job ran."
         );
 
+    private static long? GetToken(LockGrant grant) => grant.HasToken ? (long)grant.Token : null;
+
     private static bool CanRetryWithNewLease(Exception failure) =>
         failure
             is OperationCanceledException
                 or OrdoOutcomeUnknownException
                 or OrdoRejectedException { ErrorCode: OrdoErrorCode.LeaseNotFound or OrdoErrorCode.LockNotHeld };
 
-    /// <summary>Requests the lock and waits for it. Returns 0 if the lease is still in the queue at the end.</summary>
+    /// <summary>
+    /// Requests the lock and waits for it. Returns null if the lease is still in the queue at the end.
+    /// </summary>
     /// <exception cref="OperationCanceledException">The caller has canceled, or the lease was lost.</exception>
-    private async ValueTask<long> RequestTokenAsync(ClientLease lease, CancellationToken cancellationToken)
+    private async ValueTask<long?> RequestTokenAsync(ClientLease lease, CancellationToken cancellationToken)
     {
-        var acquisition = new LockAcquisition
+        var acquisition = new AcquireLockRequest
         {
-            Lease = lease.Id,
-            Limit = (uint)options.Limit,
+            Name = name,
+            LeaseId = lease.Id,
+            MaxHolders = (uint)options.MaxHolders,
             Value = options.Value,
-            HoldAtLeastMs = (long)Math.Ceiling(options.HoldAtLeast.TotalMilliseconds),
-            Enqueue = Now < _waitUntil,
+            HoldAtLeast = options.HoldAtLeast > TimeSpan.Zero ? options.HoldAtLeast.ToProto() : null,
         };
+        if (Now < _waitUntil)
+        {
+            acquisition.Enqueue = true;
+        }
 
         var (token, slot) = await client
             .LongPollInvoker.JoinQueueAsync(
-                () => client.SendLockRequestAsync(name, acquisition, cancellationToken),
+                () =>
+                    client.ExecuteAsync(
+                        acquisition,
+                        static (response, _) => GetToken(response.AcquireLock),
+                        declaration: null,
+                        cancellationToken
+                    ),
                 cancellationToken
             )
             .ConfigureAwait(false);
         using var slotScope = slot;
-        _hasJoinedQueue |= token == 0;
-        while (token == 0 && Now < _waitUntil)
+        _hasJoinedQueue |= token is null;
+        while (token is null && Now < _waitUntil)
         {
             using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, lease.Lost);
             var grant = await client
                 .LongPollInvoker.PollAsync(
                     slot,
-                    static (member, request, call) => member.LocksClient.WaitAsync(request, call),
-                    waitMs => new WaitForLockRequest
+                    static (member, request, call) => member.Locks.GetLockGrantAsync(request, call),
+                    remaining => new GetLockGrantRequest
                     {
                         Name = name,
-                        Lease = lease.Id,
-                        WaitMs = waitMs,
+                        LeaseId = lease.Id,
+                        Wait = remaining,
                     },
                     _waitUntil - Now,
                     ending.Token
                 )
                 .ConfigureAwait(false);
-            token = (long)grant.Token;
+            token = GetToken(grant);
         }
 
         return token;

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Ordo.Client.Requests;
 using Ordo.Protocol.V1;
 
 namespace Ordo.Client;
@@ -26,17 +25,29 @@ internal sealed class LockHandle(OrdoClient client, string name, LockOptions opt
     }
 
     public Task DeleteReservationsAsync(CancellationToken cancellationToken = default) =>
-        client.WriteInvoker.InvokeWriteAsync(
-            static (member, request, call) => member.LocksClient.DeleteReservationsAsync(request, call),
+        client.WriteInvoker.InvokeAsync(
+            static (member, request, call) => member.Locks.DeleteLockReservationsAsync(request, call),
             new DeleteLockReservationsRequest { Name = name },
             static (request, session) => request.Session = session,
             cancellationToken
         );
 
-    public async Task<LockInfo> GetAsync(CancellationToken cancellationToken = default) =>
-        await WaitForChangeAsync(known: null, cancellationToken).ConfigureAwait(false);
+    public async Task<LockInfo> GetAsync(
+        ReadLevel readLevel = ReadLevel.Linearizable,
+        CancellationToken cancellationToken = default
+    )
+    {
+        var reply = await client
+            .UnaryInvoker.InvokeReadAsync(
+                static (member, request, call) => member.Locks.GetLockAsync(request, call),
+                new GetLockRequest { Name = name, ReadLevel = readLevel.ToProto() },
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return reply.ToModel();
+    }
 
-    public async IAsyncEnumerable<LockInfo> ObserveAsync(
+    public async IAsyncEnumerable<LockInfo> WatchAsync(
         [EnumeratorCancellation] CancellationToken cancellationToken = default
     )
     {
@@ -47,7 +58,10 @@ internal sealed class LockHandle(OrdoClient client, string name, LockOptions opt
             LockInfo current;
             try
             {
-                current = await WaitForChangeAsync(known, cancellationToken).ConfigureAwait(false);
+                var read = known is null
+                    ? GetAsync(ReadLevel.Linearizable, cancellationToken)
+                    : WaitForChangeAsync(known, cancellationToken);
+                current = await read.ConfigureAwait(false);
                 failureCount = 0;
             }
             catch (OrdoUnavailableException)
@@ -58,7 +72,7 @@ internal sealed class LockHandle(OrdoClient client, string name, LockOptions opt
                 continue;
             }
 
-            if (known is null || !current.Holders.SequenceEqual(known.Holders))
+            if (known is null || !GetTokens(current).SequenceEqual(GetTokens(known)))
             {
                 known = current;
                 yield return current;
@@ -66,25 +80,27 @@ internal sealed class LockHandle(OrdoClient client, string name, LockOptions opt
         }
     }
 
-    /// <summary>Reads the lock. If a state is already known, first waits a while for the holders to change.</summary>
-    private async Task<LockInfo> WaitForChangeAsync(LockInfo? known, CancellationToken cancellationToken)
+    private static IEnumerable<ulong> GetTokens(LockInfo info) =>
+        info.Holders.Select(holder => (ulong)holder.Token.GetValueOrDefault());
+
+    /// <summary>Waits a while for the holders to change, and then reads the lock.</summary>
+    private async Task<LockInfo> WaitForChangeAsync(LockInfo known, CancellationToken cancellationToken)
     {
-        var knownTokens = known?.Holders.Select(holder => (ulong)holder.Token) ?? [];
         using var slot = client.LongPollInvoker.RequestSlot();
         var status = await client
             .LongPollInvoker.PollAsync(
                 slot,
-                static (member, request, call) => member.LocksClient.GetAsync(request, call),
-                waitMs => new GetLockRequest
+                static (member, request, call) => member.Locks.WatchLockAsync(request, call),
+                remaining => new WatchLockRequest
                 {
                     Name = name,
-                    WaitMs = waitMs,
-                    KnownTokens = { knownTokens },
+                    Wait = remaining,
+                    KnownTokens = { GetTokens(known) },
                 },
-                known is null ? TimeSpan.Zero : UnlimitedWait,
+                UnlimitedWait,
                 cancellationToken
             )
             .ConfigureAwait(false);
-        return ProtocolMapper.ToLockInfo(status);
+        return status.ToModel();
     }
 }

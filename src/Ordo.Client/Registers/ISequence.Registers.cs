@@ -30,25 +30,8 @@ public partial interface ISequence
     /// not checked.
     /// </exception>
     /// <exception cref="OrdoUnavailableException">No member answered in time.</exception>
-    Task<IdRange> PreviewAsync(
+    Task<DocumentNumber> PreviewNumberAsync(
         DateOnly date,
-        ReadLevel readLevel = ReadLevel.Linearizable,
-        CancellationToken cancellationToken = default
-    );
-
-    /// <summary>Looks up an idempotency key, even if its numbers have been voided.</summary>
-    /// <remarks>To get numbers that you may use, call <see cref="GetByIdempotencyKeyAsync"/> instead.</remarks>
-    /// <param name="idempotencyKey">1 to 200 visible ASCII characters.</param>
-    /// <param name="readLevel">The consistency of the read.</param>
-    /// <param name="cancellationToken">Cancels the call.</param>
-    /// <returns>
-    /// The IDs that were issued for the key, and whether any is void. Null if the sequence does not exist, or if the
-    /// key is unknown or has expired.
-    /// </returns>
-    /// <exception cref="ArgumentException">The key is invalid.</exception>
-    /// <exception cref="OrdoUnavailableException">No member answered in time.</exception>
-    Task<IdempotencyKeyStatus?> DescribeIdempotencyKeyAsync(
-        string idempotencyKey,
         ReadLevel readLevel = ReadLevel.Linearizable,
         CancellationToken cancellationToken = default
     );
@@ -65,35 +48,11 @@ public partial interface ISequence
     /// <exception cref="OrdoUnavailableException">
     /// No member responded in time, or the read was interrupted. Start again, because it cannot be resumed.
     /// </exception>
-    IAsyncEnumerable<RegisterEntryPage> ReadRegisterAsync(
+    IAsyncEnumerable<RegisterEntryPage> ListEntriesAsync(
         RegisterFilter? filter = null,
         ReadLevel readLevel = ReadLevel.Linearizable,
         CancellationToken cancellationToken = default
     );
-
-    /// <summary>Changes the format, starting with the period after the last number that is not void.</summary>
-    /// <remarks>Periods that have numbers keep their format, even if all of their numbers are void.</remarks>
-    /// <param name="format">See <see cref="NumberFormat.Format"/>.</param>
-    /// <param name="cancellationToken">Ends the wait. The format may still be changed.</param>
-    /// <returns>The changed sequence. <see cref="SequenceInfo.FormatFromPeriod"/> names the first period.</returns>
-    /// <exception cref="OrdoRejectedException">
-    /// The register does not exist, or its numbering never restarts. The call is also rejected if the format is invalid
-    /// or could produce a number that was already issued.
-    /// </exception>
-    /// <exception cref="OrdoUnavailableException">The format was not changed.</exception>
-    /// <exception cref="OrdoOutcomeUnknownException">The format may have been changed. A retry is safe.</exception>
-    Task<SequenceInfo> SetFormatAsync(string format, CancellationToken cancellationToken = default);
-
-    /// <summary>Changes the format from a given period on. Later periods that have numbers keep their format.</summary>
-    /// <param name="format">See <see cref="NumberFormat.Format"/>.</param>
-    /// <param name="fromPeriod">
-    /// A period such as <c>2027</c>, or null for the one after the last number that is not void. If the period has
-    /// numbers in another format, the call is rejected with <see cref="OrdoErrorCode.FormatImmutable"/>.
-    /// </param>
-    /// <param name="cancellationToken">Ends the wait. The format may still be changed.</param>
-    /// <returns>The changed sequence. <see cref="SequenceInfo.FormatFromPeriod"/> names the first period.</returns>
-    /// <inheritdoc cref="SetFormatAsync(string, CancellationToken)" path="/exception"/>
-    Task<SequenceInfo> SetFormatAsync(string format, string? fromPeriod, CancellationToken cancellationToken = default);
 
     /// <summary>Closes a period, so that it issues no more numbers in any series.</summary>
     /// <param name="period">The name of the period, such as <c>2026</c>, <c>2026-Q4</c> or <c>2026-W53</c>.</param>
@@ -108,22 +67,24 @@ public partial interface ISequence
     /// <inheritdoc cref="ClosePeriodAsync"/>
     Task ReopenPeriodAsync(string period, CancellationToken cancellationToken = default);
 
-    /// <summary>Removes entries that you have read with <see cref="ReadRegisterAsync"/> and stored elsewhere.</summary>
-    /// <remarks>
-    /// This method removes entries regardless of the ID, date or number filter of your read. To avoid losing entries,
-    /// read without a filter, or filter only by the period that you archive.
-    /// </remarks>
+    /// <summary>Deletes the entries of a period that you have listed and stored elsewhere.</summary>
     /// <param name="position">
     /// The <see cref="RegisterEntryPage.Position"/> of the read. Numbers that were issued later stay in the register.
     /// </param>
-    /// <param name="period">The only period to archive, or null for all periods.</param>
-    /// <param name="cancellationToken">Ends the wait. The entries may still be removed.</param>
-    /// <returns>The number of entries that were removed.</returns>
+    /// <param name="period">The period that you have listed.</param>
+    /// <param name="cancellationToken">Ends the wait. The entries may still be deleted.</param>
+    /// <returns>The number of entries that were deleted.</returns>
     /// <exception cref="OrdoRejectedException">
-    /// Nothing was removed. The code <see cref="OrdoErrorCode.RegisterChanged"/> means that a number was voided after
+    /// Nothing was deleted. The code <see cref="OrdoErrorCode.RegisterChanged"/> means that a number was voided after
     /// you read the register.
     /// </exception>
-    /// <exception cref="OrdoUnavailableException">Nothing was removed.</exception>
-    /// <exception cref="OrdoOutcomeUnknownException">The entries may have been removed. Keep your copy.</exception>
-    Task<long> ArchiveAsync(ulong position, string? period = null, CancellationToken cancellationToken = default);
+    /// <exception cref="OrdoUnavailableException">Nothing was deleted.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">The entries may have been deleted. Keep your copy.</exception>
+    Task<long> ArchiveEntriesAsync(long position, string period, CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Deletes the entries of all periods. First list them without a filter, and store them elsewhere.
+    /// </summary>
+    /// <inheritdoc cref="ArchiveEntriesAsync"/>
+    Task<long> ArchiveAllEntriesAsync(long position, CancellationToken cancellationToken = default);
 }

@@ -1,6 +1,3 @@
-using System.Globalization;
-using System.Runtime.CompilerServices;
-using Ordo.Client.Requests;
 using Ordo.Protocol.V1;
 
 namespace Ordo.Client;
@@ -10,161 +7,170 @@ internal sealed partial class SequenceHandle
     public ISequence WithSeries(string series)
     {
         ClientLimits.CheckSeries(series);
-        return new SequenceHandle(client, Name, MustExist) { Fence = Fence, Series = series };
+        return new SequenceHandle(client, name, mustExist) { Fence = Fence, Series = series };
     }
 
-    public async Task<IdRange> PreviewAsync(
+    public ValueTask<DocumentNumber> NextNumberAsync(
+        DateOnly date,
+        string? idempotencyKey = null,
+        CancellationToken cancellationToken = default
+    ) =>
+        IssueAsync(
+            CreateNumberRequest(date, count: 1, idempotencyKey),
+            static (response, _) => response.Next.ToNumber(index: 0),
+            static number => number.Id,
+            cancellationToken
+        );
+
+    public ValueTask<IReadOnlyList<DocumentNumber>> NextNumbersAsync(
+        DateOnly date,
+        int count,
+        string? idempotencyKey = null,
+        CancellationToken cancellationToken = default
+    ) =>
+        IssueAsync(
+            CreateNumberRequest(date, count, idempotencyKey),
+            static (response, _) => response.Next.ToNumbers(),
+            static numbers => numbers[0].Id,
+            cancellationToken
+        );
+
+    public async Task<DocumentNumber> PreviewNumberAsync(
         DateOnly date,
         ReadLevel readLevel = ReadLevel.Linearizable,
         CancellationToken cancellationToken = default
     )
     {
-        ClientLimits.CheckDocumentDateAndNumberCount(date, 1);
+        ClientLimits.CheckNumberRequest(date, count: 1);
+        var request = new PreviewNumberRequest
+        {
+            Name = name,
+            Date = date.ToProto(),
+            ReadLevel = readLevel.ToProto(),
+        };
+        if (Series is not null)
+        {
+            request.Series = Series;
+        }
+
         var reply = await client
             .UnaryInvoker.InvokeReadAsync(
-                static (member, request, options) => member.RegistersClient.PreviewAsync(request, options),
-                new PreviewRequest
-                {
-                    Name = Name,
-                    Date = date.ToString("O", CultureInfo.InvariantCulture),
-                    Series = Series,
-                    Level = ProtocolMapper.ToProtoLevel(readLevel),
-                },
+                static (member, request, call) => member.Registers.PreviewNumberAsync(request, call),
+                request,
                 cancellationToken
             )
             .ConfigureAwait(false);
-        return ProtocolMapper.ToIdRange(reply);
+        return reply.ToNumber(index: 0);
     }
 
-    public async Task<IdempotencyKeyStatus?> DescribeIdempotencyKeyAsync(
-        string idempotencyKey,
-        ReadLevel readLevel = ReadLevel.Linearizable,
+    public Task<VoidedNumberInfo> VoidNumberAsync(
+        string number,
+        string reason,
         CancellationToken cancellationToken = default
-    )
-    {
-        ArgumentNullException.ThrowIfNull(idempotencyKey);
-        ClientLimits.CheckIdempotencyKey(idempotencyKey);
-        var reply = await client
-            .UnaryInvoker.InvokeReadOrDefaultAsync(
-                static (member, request, options) => member.SequencesClient.DescribeKeyAsync(request, options),
-                new GetKeyRequest
-                {
-                    Name = Name,
-                    Key = idempotencyKey,
-                    Level = ProtocolMapper.ToProtoLevel(readLevel),
-                },
-                cancellationToken
-            )
-            .ConfigureAwait(false);
-        return reply is null ? null : new IdempotencyKeyStatus(ProtocolMapper.ToIdRange(reply.Ids), reply.Voided);
-    }
+    ) => VoidAsync(new VoidNumberRequest { Number = number, Reason = reason }, cancellationToken);
 
-    public async IAsyncEnumerable<RegisterEntryPage> ReadRegisterAsync(
+    public Task<VoidedNumberInfo> VoidNumberAsync(
+        long id,
+        string reason,
+        CancellationToken cancellationToken = default
+    ) => VoidAsync(new VoidNumberRequest { Id = id, Reason = reason }, cancellationToken);
+
+    public IAsyncEnumerable<RegisterEntryPage> ListEntriesAsync(
         RegisterFilter? filter = null,
         ReadLevel readLevel = ReadLevel.Linearizable,
-        [EnumeratorCancellation] CancellationToken cancellationToken = default
-    )
-    {
-        var request = new ReadLinesRequest
-        {
-            Name = Name,
-            Period = filter?.Period ?? "",
-            FromId = filter?.FromId ?? 0,
-            FromDate = filter?.FromDate?.ToString("O", CultureInfo.InvariantCulture) ?? "",
-            ToDate = filter?.ToDate?.ToString("O", CultureInfo.InvariantCulture) ?? "",
-            Number = filter?.Number ?? "",
-            Series = Series,
-            Level = ProtocolMapper.ToProtoLevel(readLevel),
-        };
-        if (filter?.ToId is { } toId)
-        {
-            request.ToId = toId;
-        }
-
-        var pages = client.StreamInvoker.ReadAsync(
-            member => member.RegistersClient.ReadLines(request),
-            cancellationToken
-        );
-        await foreach (var page in pages.ConfigureAwait(false))
-        {
-            yield return new RegisterEntryPage([.. page.Lines.Select(ProtocolMapper.ToRegisterEntry)], page.Position);
-        }
-    }
-
-    public Task<SequenceInfo> SetFormatAsync(string format, CancellationToken cancellationToken = default) =>
-        SetFormatAsync(format, fromPeriod: null, cancellationToken);
-
-    public async Task<SequenceInfo> SetFormatAsync(
-        string format,
-        string? fromPeriod,
         CancellationToken cancellationToken = default
     )
     {
-        ArgumentNullException.ThrowIfNull(format);
-        if (fromPeriod is not null)
+        filter ??= new RegisterFilter();
+        if (filter.Limit is { } limit)
         {
-            ArgumentException.ThrowIfNullOrEmpty(fromPeriod);
+            ArgumentOutOfRangeException.ThrowIfNegativeOrZero(limit);
         }
 
-        var reply = await WriteAsync(
-                static (member, request, options) => member.RegistersClient.SetFormatAsync(request, options),
-                new SetFormatRequest
-                {
-                    Name = Name,
-                    Format = format,
-                    FromPeriod = fromPeriod ?? "",
-                },
-                static (request, session) => request.Session = session,
-                cancellationToken
-            )
-            .ConfigureAwait(false);
-        return ProtocolMapper.ToSequenceInfo(reply);
+        var request = (filter with { Series = filter.Series ?? Series }).ToRequest();
+        request.Name = name;
+        request.ReadLevel = readLevel.ToProto();
+        return client
+            .StreamInvoker.ReadAsync(member => member.Registers.ListEntries(request), cancellationToken)
+            .Select(ProtocolMapper.ToModel);
     }
 
     public Task ClosePeriodAsync(string period, CancellationToken cancellationToken = default) =>
-        CloseOrReopenPeriodAsync(period, reopen: false, cancellationToken);
-
-    public Task ReopenPeriodAsync(string period, CancellationToken cancellationToken = default) =>
-        CloseOrReopenPeriodAsync(period, reopen: true, cancellationToken);
-
-    public async Task<long> ArchiveAsync(
-        ulong position,
-        string? period = null,
-        CancellationToken cancellationToken = default
-    )
-    {
-        var reply = await WriteAsync(
-                static (member, request, options) => member.RegistersClient.ArchiveAsync(request, options),
-                new ArchiveRequest
-                {
-                    Name = Name,
-                    Position = position,
-                    Period = period ?? "",
-                },
-                static (request, session) => request.Session = session,
-                cancellationToken
-            )
-            .ConfigureAwait(false);
-        return reply.Removed;
-    }
-
-    private Task<ClosePeriodReply> CloseOrReopenPeriodAsync(
-        string period,
-        bool reopen,
-        CancellationToken cancellationToken
-    )
-    {
-        ArgumentNullException.ThrowIfNull(period);
-        return WriteAsync(
-            static (member, request, options) => member.RegistersClient.ClosePeriodAsync(request, options),
+        client.WriteInvoker.InvokeAsync(
+            static (member, request, call) => member.Registers.ClosePeriodAsync(request, call),
             new ClosePeriodRequest
             {
-                Name = Name,
+                Name = name,
+                Fence = Fence,
                 Period = period,
-                Reopen = reopen,
             },
             static (request, session) => request.Session = session,
             cancellationToken
         );
+
+    public Task ReopenPeriodAsync(string period, CancellationToken cancellationToken = default) =>
+        client.WriteInvoker.InvokeAsync(
+            static (member, request, call) => member.Registers.ReopenPeriodAsync(request, call),
+            new ReopenPeriodRequest
+            {
+                Name = name,
+                Fence = Fence,
+                Period = period,
+            },
+            static (request, session) => request.Session = session,
+            cancellationToken
+        );
+
+    public Task<long> ArchiveEntriesAsync(
+        long position,
+        string period,
+        CancellationToken cancellationToken = default
+    ) => ArchiveAsync(new ArchiveEntriesRequest { Position = (ulong)position, Period = period }, cancellationToken);
+
+    public Task<long> ArchiveAllEntriesAsync(long position, CancellationToken cancellationToken = default) =>
+        ArchiveAsync(new ArchiveEntriesRequest { Position = (ulong)position, AllPeriods = true }, cancellationToken);
+
+    private NextRequest CreateNumberRequest(DateOnly date, int count, string? idempotencyKey)
+    {
+        ClientLimits.CheckNumberRequest(date, count);
+        var request = CreateRequest(count, idempotencyKey);
+        request.Date = date.ToProto();
+        if (Series is not null)
+        {
+            request.Series = Series;
+        }
+
+        return request;
+    }
+
+    private async Task<VoidedNumberInfo> VoidAsync(VoidNumberRequest request, CancellationToken cancellationToken)
+    {
+        request.Name = name;
+        request.Fence = Fence;
+        var reply = await client
+            .WriteInvoker.InvokeAsync(
+                static (member, request, call) => member.Registers.VoidNumberAsync(request, call),
+                request,
+                static (request, session) => request.Session = session,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return reply.ToModel();
+    }
+
+    private async Task<long> ArchiveAsync(ArchiveEntriesRequest request, CancellationToken cancellationToken)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative((long)request.Position, "position");
+        request.Name = name;
+        request.Fence = Fence;
+        var reply = await client
+            .WriteInvoker.InvokeAsync(
+                static (member, request, call) => member.Registers.ArchiveEntriesAsync(request, call),
+                request,
+                static (request, session) => request.Session = session,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return reply.ArchivedCount;
     }
 }

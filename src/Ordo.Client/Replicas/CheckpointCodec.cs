@@ -36,7 +36,7 @@ internal sealed class CheckpointCodec<TState>
         {
             // Serialize a new instance as a trial, so that problems show at startup. The declared field types do not
             // reveal every problem. For example, a dictionary's comparer may have been made from a lambda.
-            EncodeAndVerify(new TState(), []);
+            EncodeVerified(new TState(), []);
         }
         catch (NotSupportedException failure)
         {
@@ -57,11 +57,11 @@ internal sealed class CheckpointCodec<TState>
     /// <exception cref="NotSupportedException">
     /// The state cannot be saved, or the decoded copy differs from the original.
     /// </exception>
-    public byte[] EncodeAndVerify(TState state, IEnumerable<StoredCommandResult> results) =>
-        CombineStateAndResults(EncodeAndVerifyState(state), results);
+    public byte[] EncodeVerified(TState state, IEnumerable<StoredCommandResult> results) =>
+        Combine(EncodeVerifiedState(state), results);
 
-    /// <summary>Creates a checkpoint from the output of <see cref="EncodeAndVerifyState"/>.</summary>
-    public static byte[] CombineStateAndResults(byte[] state, IEnumerable<StoredCommandResult> results) =>
+    /// <summary>Creates a checkpoint from the output of <see cref="EncodeVerifiedState"/>.</summary>
+    public static byte[] Combine(byte[] state, IEnumerable<StoredCommandResult> results) =>
         [
             .. JsonSerializer.SerializeToUtf8Bytes([.. results], StoredResultJsonContext.Default.Results),
             ResultsStateSeparator,
@@ -72,10 +72,10 @@ internal sealed class CheckpointCodec<TState>
     /// <exception cref="NotSupportedException">
     /// The state cannot be saved, or the decoded copy differs from the original.
     /// </exception>
-    public byte[] EncodeAndVerifyState(TState state)
+    public byte[] EncodeVerifiedState(TState state)
     {
         var data = _serializer.Serialize(state);
-        if (_findDifference(state, Decode(CombineStateAndResults(data, [])).State) is { } difference)
+        if (_findDifference(state, Decode(Combine(data, [])).State) is { } difference)
         {
             throw new NotSupportedException(
                 $"A checkpoint would lose data. When the state was serialized and restored as a test, {difference}"

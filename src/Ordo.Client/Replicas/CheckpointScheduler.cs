@@ -31,29 +31,23 @@ internal sealed partial class CheckpointScheduler(ITopic topic, ReplicaOptions o
     /// </summary>
     public async Task CreateTopicWithRetentionAsync(CancellationToken cancellationToken)
     {
-        try
+        var retention = new TopicRetention
         {
-            await topic
-                .CreateAsync(
-                    new TopicRetention(
-                        MaxMessages: 2L * options.CheckpointInterval,
-                        MaxBytes: 2 * CheckpointIntervalBytes,
-                        RequireCheckpoint: true
-                    ),
-                    cancellationToken
-                )
-                .ConfigureAwait(false);
-        }
-        catch (OrdoRejectedException rejection) when (rejection.ErrorCode == OrdoErrorCode.ConfigurationMismatch)
-        {
-            // The topic already exists with different retention settings. Keep those settings.
-        }
+            MaxMessages = 2L * options.CheckpointInterval,
+            MaxBytes = 2 * CheckpointIntervalBytes,
+            RequireCheckpoint = true,
+        };
+
+        // If the topic already exists with another retention, it keeps that retention.
+        var creation = topic.CreateAsync(new TopicOptions { Retention = retention }, cancellationToken);
+        await Rejections.TryAsync(creation, OrdoErrorCode.ConfigurationMismatch).ConfigureAwait(false);
     }
 
     public void OnCheckpointLoaded(TopicCheckpoint? checkpoint) =>
-        ScheduleNext(checkpoint?.Offset ?? 0, checkpoint?.State.Length ?? 0);
+        ScheduleNext(checkpoint?.Offset ?? 0, checkpoint?.Data.Length ?? 0);
 
-    public bool RecordMessageAndCheckIfDue(TopicMessage message)
+    /// <summary>Counts a message, and returns whether a checkpoint is due after it.</summary>
+    public bool RecordMessage(TopicMessage message)
     {
         _bytesSinceCheckpoint += message.Data.Length + ClientLimits.GetHeadersSize(message.Headers);
         return message.Offset >= _nextCheckpointOffset
@@ -78,7 +72,7 @@ internal sealed partial class CheckpointScheduler(ITopic topic, ReplicaOptions o
             if (topicInfo?.Id == lastMessage.TopicId && topicInfo.CheckpointOffset > _lastCheckpointOffset)
             {
                 _lastSaveFailure = null;
-                ScheduleNext(topicInfo.CheckpointOffset, _stateSizeInBytes);
+                ScheduleNext(topicInfo.CheckpointOffset.Value, _stateSizeInBytes);
                 return;
             }
 
@@ -116,8 +110,7 @@ internal sealed partial class CheckpointScheduler(ITopic topic, ReplicaOptions o
             // removed. After a removal, this replica reloads its state by itself.
             OrdoRejectedException rejection => rejection.ErrorCode
                 is OrdoErrorCode.CheckpointOutdated
-                    or OrdoErrorCode.CheckpointIncomplete
-                    or OrdoErrorCode.MessageNotFound
+                    or OrdoErrorCode.NotFound
                     or OrdoErrorCode.TopicNotFound,
             _ => failure is OrdoException,
         };

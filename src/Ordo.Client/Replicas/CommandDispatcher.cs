@@ -51,7 +51,7 @@ internal abstract class CommandDispatcher<TState>
 
     /// <summary>Serializes a command, and verifies that deserializing the JSON produces an equal command.</summary>
     /// <exception cref="ArgumentException">The JSON would lose data.</exception>
-    public byte[] SerializeAndVerifyCommand<TCommand>(TCommand command)
+    public byte[] SerializeCommand<TCommand>(TCommand command)
     {
         var json = SerializeCommand(command, typeof(TCommand));
         if (command is not null && FindDifference(command, json) is { } difference)

@@ -152,7 +152,7 @@ internal sealed partial class Replica<TState>(
     public async Task SyncAsync(CancellationToken cancellationToken = default)
     {
         var topicInfo = await topic.GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
-        await WaitUntilAppliedAsync(new TopicCursor(topicInfo?.LastOffset ?? 0, topicInfo?.Id ?? 0))
+        await WaitUntilAppliedAsync(new TopicCursor(topicInfo?.LastOffset ?? 0, topicInfo?.Id))
             .WaitAsync(cancellationToken)
             .ConfigureAwait(false);
     }
@@ -165,7 +165,7 @@ internal sealed partial class Replica<TState>(
     )
     {
         ClientLimits.CheckIdempotencyKey(idempotencyKey);
-        var json = dispatcher.SerializeAndVerifyCommand(command);
+        var json = dispatcher.SerializeCommand(command);
         var target = fence is null ? topic : topic.WithFence(fence);
         var submitTask = idempotencyKey is null
             ? SubmitWithoutKeyAsync(target, json, cancellationToken)
@@ -270,7 +270,7 @@ internal sealed partial class Replica<TState>(
 
         try
         {
-            return await PublishWithKeyAndAwaitResultAsync(target, json, idempotencyKey, keyHash, cancellationToken)
+            return await ExecuteWithKeyAsync(target, json, idempotencyKey, keyHash, cancellationToken)
                 .ConfigureAwait(false);
         }
         finally
@@ -282,7 +282,7 @@ internal sealed partial class Replica<TState>(
         }
     }
 
-    private async Task<object?> PublishWithKeyAndAwaitResultAsync(
+    private async Task<object?> ExecuteWithKeyAsync(
         ITopic target,
         byte[] json,
         string idempotencyKey,
@@ -375,7 +375,7 @@ internal sealed partial class Replica<TState>(
             {
                 if (_state is null)
                 {
-                    await EnsureTopicAndLoadCheckpointAsync(cancellationToken).ConfigureAwait(false);
+                    await LoadStateAsync(cancellationToken).ConfigureAwait(false);
                 }
                 else if (_lastTopicFailure is not null)
                 {
@@ -385,7 +385,7 @@ internal sealed partial class Replica<TState>(
                 }
 
                 _lastTopicFailure = null;
-                await ApplyMessagesAndCheckpointAsync(cancellationToken).ConfigureAwait(false);
+                await ApplyMessagesAsync(cancellationToken).ConfigureAwait(false);
                 if (_state is null)
                 {
                     continue;
@@ -397,14 +397,14 @@ internal sealed partial class Replica<TState>(
                             or OrdoRejectedException { ErrorCode: OrdoErrorCode.TopicNotFound }
                 )
             {
-                // The next message was trimmed, or the topic was removed, so reload the state from a checkpoint. That
+                // The next message was trimmed, or the topic was deleted, so reload the state from a checkpoint. That
                 // checkpoint may already include commands that callers are waiting for. This replica would never apply
                 // those commands or see their results, so fail the waiting calls.
                 _state = null;
                 FailPendingCommands(
                     new OrdoOutcomeUnknownException(
                         "The command may or may not have been applied. The replica is reloading its state. Either "
-                            + "its topic was removed, or the topic deleted messages that the replica had not read "
+                            + "its topic was deleted, or the topic deleted messages that the replica had not read "
                             + "yet."
                     )
                 );
@@ -438,14 +438,14 @@ internal sealed partial class Replica<TState>(
     }
 
     /// <summary>Creates the topic if necessary, and loads its newest checkpoint or the initial state.</summary>
-    private async Task EnsureTopicAndLoadCheckpointAsync(CancellationToken cancellationToken)
+    private async Task LoadStateAsync(CancellationToken cancellationToken)
     {
         var topicInfo = await topic.GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
         if (topicInfo is null)
         {
             await _checkpointScheduler.CreateTopicWithRetentionAsync(cancellationToken).ConfigureAwait(false);
             topicInfo = await topic.GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false)
-                ?? throw new OrdoUnavailableException("The topic was removed.");
+                ?? throw new OrdoUnavailableException("The topic was deleted.");
         }
 
         // Read the checkpoint after the topic's offsets. In the opposite order, another replica could save a checkpoint
@@ -463,8 +463,8 @@ internal sealed partial class Replica<TState>(
                 );
             }
 
-            var (state, results) = checkpoint is null ? (new TState(), []) : checkpointCodec.Decode(checkpoint.State);
-            ReplaceStateAndCursor(state, results, cursor);
+            var (state, results) = checkpoint is null ? (new TState(), []) : checkpointCodec.Decode(checkpoint.Data);
+            InstallState(state, results, cursor);
         }
         catch (NotSupportedException failure)
         {
@@ -476,12 +476,12 @@ internal sealed partial class Replica<TState>(
         CompleteAppliedOffsetWaiters();
     }
 
-    private void ReplaceStateAndCursor(TState state, StoredCommandResult[] results, TopicCursor cursor)
+    private void InstallState(TState state, StoredCommandResult[] results, TopicCursor cursor)
     {
         bool isRecreatedTopic;
         lock (_lock)
         {
-            isRecreatedTopic = _nextMessageCursor.TopicId != 0 && _nextMessageCursor.TopicId != cursor.TopicId;
+            isRecreatedTopic = _nextMessageCursor.TopicId is not null && _nextMessageCursor.TopicId != cursor.TopicId;
             _minReadableOffset = isRecreatedTopic ? 0 : _minReadableOffset;
             (_state, _nextMessageCursor) = (state, cursor);
             _resultCache.ReplaceAll(results);
@@ -510,13 +510,13 @@ internal sealed partial class Replica<TState>(
     }
 
     /// <summary>Applies messages as they arrive. Returns when a command cannot be applied.</summary>
-    private async Task ApplyMessagesAndCheckpointAsync(CancellationToken cancellationToken)
+    private async Task ApplyMessagesAsync(CancellationToken cancellationToken)
     {
-        await foreach (var message in topic.ReadAsync(_nextMessageCursor, cancellationToken).ConfigureAwait(false))
+        await foreach (var message in topic.WatchAsync(_nextMessageCursor, cancellationToken).ConfigureAwait(false))
         {
-            var isDue = _checkpointScheduler.RecordMessageAndCheckIfDue(message);
+            var isDue = _checkpointScheduler.RecordMessage(message);
             byte[]? verifiedState = null;
-            if (message.IsSkipped)
+            if (message.Skipped)
             {
                 SkipMessage(message);
             }
@@ -562,7 +562,7 @@ internal sealed partial class Replica<TState>(
                 result = dispatcher.Apply(state, command);
                 if (verifyState)
                 {
-                    verifiedState = checkpointCodec.EncodeAndVerifyState(state);
+                    verifiedState = checkpointCodec.EncodeVerifiedState(state);
                 }
 
                 if (message.Headers.TryGetValue(KeyHashHeader, out var keyHash))
@@ -649,8 +649,8 @@ internal sealed partial class Replica<TState>(
     /// </summary>
     private byte[] EncodeCheckpoint(byte[]? verifiedState) =>
         verifiedState is null
-            ? checkpointCodec.EncodeAndVerify(_state!, _resultCache.All)
-            : CheckpointCodec<TState>.CombineStateAndResults(verifiedState, _resultCache.All);
+            ? checkpointCodec.EncodeVerified(_state!, _resultCache.All)
+            : CheckpointCodec<TState>.Combine(verifiedState, _resultCache.All);
 
     /// <summary>Waits until the message at the cursor has been applied.</summary>
     private Task WaitUntilAppliedAsync(TopicCursor cursor)
@@ -660,7 +660,7 @@ internal sealed partial class Replica<TState>(
             if (
                 _state is not null
                 && _nextMessageCursor.Offset > cursor.Offset
-                && (_nextMessageCursor.TopicId == cursor.TopicId || cursor.TopicId == 0)
+                && (_nextMessageCursor.TopicId == cursor.TopicId || cursor.TopicId is null)
             )
             {
                 return Task.CompletedTask;
@@ -719,7 +719,7 @@ internal sealed partial class Replica<TState>(
     /// retry cannot succeed until an operator intervenes.
     /// </summary>
     private OrdoRejectedException CreateStallException(StallInfo stall) =>
-        new(OrdoErrorCode.InvalidRequest, FormatStallMessage(stall), stall.Cause);
+        new(OrdoErrorCode.Invalid, FormatStallMessage(stall), stall.Cause);
 
     private string FormatStallMessage(StallInfo stall) =>
         stall.OccurredWhileLoadingCheckpoint

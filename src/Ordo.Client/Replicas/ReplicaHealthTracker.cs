@@ -29,7 +29,7 @@ internal sealed class ReplicaHealthTracker
     public void RemoveHealthCheck(IHealthCheck replica) => _replicaHealthChecks.TryRemove(replica, out _);
 
     /// <summary>Returns the worst of a client's own health and the health of its replicas.</summary>
-    public static async Task<HealthCheckResult> CombineClientAndReplicaHealthAsync(
+    public static async Task<HealthCheckResult> IncludeReplicasAsync(
         IOrdoClient? client,
         HealthCheckResult clientHealth,
         HealthCheckContext context

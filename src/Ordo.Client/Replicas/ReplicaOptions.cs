@@ -40,15 +40,15 @@ public sealed record ReplicaOptions
     public int MaxStoredResults { get; init; } = 10_000;
 
     /// <summary>
-    /// How long the host waits at startup for a replica from <c>AddReplica</c> to catch up. After this time, the host
-    /// starts anyway and the replica continues in the background. Until the replica has caught up, its health check
-    /// fails, and <c>Read</c> and <c>SubmitAsync</c> throw. The default is 10 seconds. Use
+    /// How long the host waits at startup for a replica from <c>AddOrdoReplica</c> to catch up. After this time, the
+    /// host starts anyway and the replica continues in the background. Until the replica has caught up, its health
+    /// check fails, and <c>Read</c> and <c>SubmitAsync</c> throw. The default is 10 seconds. Use
     /// <see cref="Timeout.InfiniteTimeSpan"/> to wait without a limit.
     /// </summary>
     public TimeSpan StartTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// The logger for the replica's failures. By default, nothing is logged. <c>AddReplica</c> replaces it with the
+    /// The logger for the replica's failures. By default, nothing is logged. <c>AddOrdoReplica</c> replaces it with the
     /// host's logger.
     /// </summary>
     public ILogger Logger { get; init; } = NullLogger.Instance;

@@ -4,7 +4,7 @@ namespace Ordo.Client.Requests;
 
 /// <summary>
 /// Builds frames, which are the gRPC messages that each carry a batch of requests. It reuses the same objects for every
-/// frame, so that sending allocates nothing.
+/// frame, so that sending allocates only the request of a merged group.
 /// </summary>
 internal sealed class RequestFrameBuilder
 {
@@ -17,10 +17,10 @@ internal sealed class RequestFrameBuilder
     /// <summary>An upper bound for the tags, lengths, numbers and trace context of one item.</summary>
     private const int ItemOverheadBytes = 128;
 
-    private readonly List<NextItem> _reusableItems = [];
+    private readonly List<RequestItem> _reusableItems = [];
     private int _batchBytes;
 
-    public NextFrame Frame { get; } = new();
+    public ExecuteRequest Frame { get; } = new();
 
     /// <summary>Whether the request fits into the frame. The first request always fits.</summary>
     public bool HasCapacityFor(PendingRequest request) =>
@@ -40,57 +40,32 @@ internal sealed class RequestFrameBuilder
         var index = Frame.Items.Count;
         if (index == _reusableItems.Count)
         {
-            _reusableItems.Add(new NextItem());
+            _reusableItems.Add(new RequestItem());
         }
 
         var item = _reusableItems[index];
-        item.Number = request.Group.LastNumber;
-        item.Name = request.SequenceOrTopicName;
-
-        // The member treats a count of 0 as 1. Sending 0 saves space, because protobuf omits default values.
-        var idCount = request.Group.IsMerged ? request.Group.Count : request.RequestedIdCount;
-        item.Count = idCount == 1 ? 0 : (uint)idCount;
-        item.MustExist = request.MustExist;
-        item.Key = request.IdempotencyKey ?? "";
-        item.Fence = request.Fence ?? "";
+        item.RequestNumber = request.Group.LastNumber;
         item.TraceParent = request.TraceParent ?? "";
-        item.ClearExpectOffset();
-        if (request.ExpectedOffset is { } expectedOffset)
+        switch (request.Payload)
         {
-            item.ExpectOffset = expectedOffset;
-        }
-
-        item.ClearPayload();
-        if (request.Payload is Protocol.V1.NewMessage message)
-        {
-            item.Message = message;
-        }
-        else if (request.Payload is Publication publication)
-        {
-            item.Publication = publication;
-        }
-        else if (request.Payload is Issue issue)
-        {
-            item.Issue = issue;
-        }
-        else if (request.Payload is LockAcquisition acquisition)
-        {
-            item.Acquire = acquisition;
-        }
-        else if (request.Payload is LockRelease release)
-        {
-            item.Release = release;
+            case NextRequest next:
+                item.Next = request.Group.IsMerged ? new NextRequest(next) { Count = (uint)request.Group.Count } : next;
+                break;
+            case PublishRequest publish:
+                item.Publish = publish;
+                break;
+            case AcquireLockRequest acquire:
+                item.AcquireLock = acquire;
+                break;
+            default:
+                item.ReleaseLock = (ReleaseLockRequest)request.Payload;
+                break;
         }
 
         _batchBytes += EstimateSize(request);
         Frame.Items.Add(item);
     }
 
-    /// <summary>Returns an upper bound for the encoded size. Names, idempotency keys and fences are ASCII.</summary>
-    private static int EstimateSize(PendingRequest request) =>
-        ItemOverheadBytes
-        + request.SequenceOrTopicName.Length
-        + (request.IdempotencyKey?.Length ?? 0)
-        + (request.Fence?.Length ?? 0)
-        + request.PayloadBytes;
+    /// <summary>Returns an upper bound for the encoded size.</summary>
+    private static int EstimateSize(PendingRequest request) => ItemOverheadBytes + request.PayloadBytes;
 }

@@ -18,16 +18,4 @@ internal readonly record struct RequestGroup(ulong FirstNumber, ulong LastNumber
     public int Count => (int)(LastNumber - FirstNumber) + 1;
 
     public bool IsMerged => LastNumber > FirstNumber;
-
-    /// <summary>Returns the part of the item's result that belongs to one request.</summary>
-    public IdRange GetShare(ulong requestNumber, in IdRange ids)
-    {
-        if (!IsMerged)
-        {
-            return ids;
-        }
-
-        var id = ids.First + ((long)(requestNumber - FirstNumber) * ids.Step);
-        return new IdRange(id, id, ids.Step);
-    }
 }

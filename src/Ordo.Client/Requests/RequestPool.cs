@@ -3,16 +3,16 @@ using System.Collections.Concurrent;
 namespace Ordo.Client.Requests;
 
 /// <summary>Reuses request objects, so that a request for an ID does not allocate one.</summary>
-internal sealed class RequestPool
+internal sealed class RequestPool<TResult>
 {
-    // The pool keeps enough objects for a busy client. When the pool is full, it discards returned objects.
+    // The pool keeps enough objects for a busy process. When the pool is full, it discards returned objects.
     private const int MaxIdleRequests = 4096;
 
-    private readonly ConcurrentQueue<PendingRequest> _idleRequests = new();
-    private PendingRequest? _fastPathIdleRequest;
+    private readonly ConcurrentQueue<PendingRequest<TResult>> _idleRequests = new();
+    private PendingRequest<TResult>? _fastPathIdleRequest;
     private int _idleRequestCount;
 
-    public PendingRequest Rent()
+    public PendingRequest<TResult> Rent()
     {
         if (Interlocked.Exchange(ref _fastPathIdleRequest, null) is { } fastItem)
         {
@@ -25,10 +25,10 @@ internal sealed class RequestPool
             return request;
         }
 
-        return new PendingRequest(this);
+        return new PendingRequest<TResult>();
     }
 
-    public void Return(PendingRequest request)
+    public void Return(PendingRequest<TResult> request)
     {
         if (Interlocked.CompareExchange(ref _fastPathIdleRequest, request, null) is null)
         {

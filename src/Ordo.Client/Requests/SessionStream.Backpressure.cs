@@ -61,14 +61,14 @@ internal sealed partial class SessionStream
     }
 
     /// <summary>Handles an attempt that was not executed because the cluster had no space for its response.</summary>
-    private void Throttle(PendingRequest request, NextItemReply item)
+    private void Throttle(PendingRequest request, ResponseItem item)
     {
         request.UnresolvedAttemptCount--;
-        request.LastUnavailableMessage = item.Detail;
+        request.LastUnavailableMessage = item.Problem.Detail;
         request.IsHeldBack = true;
 
         // The cluster waits for the rejected item's number, so that request must not disappear in a larger group.
-        request.IsMergeable &= request.RequestNumber != item.Number;
+        request.IsMergeable &= request.RequestNumber != item.RequestNumber;
         if (!IsThrottled)
         {
             var delay = _settings.RetryPolicy.GetDelay(_throttleCountSinceProgress++);

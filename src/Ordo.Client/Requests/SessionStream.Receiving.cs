@@ -7,7 +7,7 @@ namespace Ordo.Client.Requests;
 /// <summary>The receive loop, which also connects, opens the session and replaces a broken stream.</summary>
 internal sealed partial class SessionStream
 {
-    private readonly Queue<(PendingRequest Request, IdRange Ids, Exception? Failure)> _undeliveredOutcomes = new();
+    private readonly Queue<(PendingRequest Request, Exception? Failure)> _undeliveredOutcomes = new();
     private int _openSessionRetryCount;
     private int _lostSessionCountSinceProgress;
 
@@ -15,9 +15,9 @@ internal sealed partial class SessionStream
     /// Runs the receive loop. If the loop throws because of a bug in this library, all pending requests fail. The next
     /// request then restarts the loop.
     /// </summary>
-    private async Task RunReceiveLoopAndHandleFaultAsync()
+    private async Task SuperviseReceiveLoopAsync()
     {
-        var receiveTask = ConnectAndReceiveLoopAsync();
+        var receiveTask = ReceiveLoopAsync();
         await receiveTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!receiveTask.IsCompletedSuccessfully)
         {
@@ -25,7 +25,7 @@ internal sealed partial class SessionStream
         }
     }
 
-    private async Task ConnectAndReceiveLoopAsync()
+    private async Task ReceiveLoopAsync()
     {
         while (UpdateReceiveLoopRunningFlag())
         {
@@ -38,7 +38,7 @@ internal sealed partial class SessionStream
             var wasDrained = false;
             try
             {
-                await OpenStreamAndReceiveRepliesAsync(connection).ConfigureAwait(false);
+                await RunStreamAsync(connection).ConfigureAwait(false);
             }
             catch (Exception failure)
                 when (_clientClosingToken.IsCancellationRequested
@@ -49,8 +49,8 @@ internal sealed partial class SessionStream
             }
             catch (MemberCallException failure)
             {
-                wasDrained = failure.ReasonCode == ProtocolMapper.UnavailableReasonCode;
-                _connectionManager.ReportFailureAndDisconnect(connection, failure.Message);
+                wasDrained = failure.ErrorCode == OrdoErrorCode.Unavailable;
+                _connectionManager.Disconnect(connection, failure.Message);
             }
             finally
             {
@@ -62,7 +62,7 @@ internal sealed partial class SessionStream
     private void FailAllAfterFault(Exception? fault)
     {
         List<(PendingRequest Request, Exception Failure)>? pending;
-        (PendingRequest Request, IdRange Ids, Exception? Failure)[] completed;
+        (PendingRequest Request, Exception? Failure)[] completed;
         lock (_lock)
         {
             // The next request restarts the loop, so empty the queue of outcomes before releasing the lock.
@@ -88,9 +88,9 @@ internal sealed partial class SessionStream
             );
         }
 
-        foreach (var (request, ids, failure) in completed)
+        foreach (var (request, failure) in completed)
         {
-            CompleteRequest(request, ids, failure);
+            CompleteRequest(request, failure);
         }
 
         FailRequests(pending);
@@ -111,14 +111,14 @@ internal sealed partial class SessionStream
     }
 
     /// <summary>Runs one stream until it ends, usually with a <see cref="MemberCallException"/>.</summary>
-    private async Task OpenStreamAndReceiveRepliesAsync(MemberConnection connection)
+    private async Task RunStreamAsync(MemberConnection connection)
     {
         if (_sessionId == 0 && !await TryOpenSessionAsync(connection).ConfigureAwait(false))
         {
             return;
         }
 
-        using var call = connection.Channel.OpenNextIdStream(_clientClosingToken);
+        using var call = connection.Channel.OpenSessionStream(_clientClosingToken);
         OnStreamOpened(connection, call.RequestStream);
         try
         {
@@ -159,23 +159,23 @@ internal sealed partial class SessionStream
             _sessionId = (
                 await connection
                     .Channel.CallUnaryAsync(
-                        UnaryCallInvoker.OpenSessionRpc,
-                        new OpenSessionRequest(),
+                        UnaryCallInvoker.CreateSessionRpc,
+                        new CreateSessionRequest(),
                         _settings.StallTimeout,
                         _clientClosingToken
                     )
                     .ConfigureAwait(false)
-            ).SessionId;
+            ).Id;
             _openSessionRetryCount = 0;
             _connectionManager.ReportCallSuccess(connection);
             return true;
         }
-        catch (MemberCallException failure) when (ProtocolMapper.ToRejectedExceptionOrNull(failure) is { } rejection)
+        catch (MemberCallException failure) when (failure.ToRejectionOrNull() is { } rejection)
         {
             _connectionManager.ReportCallSuccess(connection);
             FailUnsentRequests(rejection);
         }
-        catch (MemberCallException failure) when (failure.ReasonCode.Length > 0)
+        catch (MemberCallException failure) when (failure.Problem is not null)
         {
             _connectionManager.ReportUnavailableResponse(connection);
             FailRequestsThatCannotWaitForSession(failure.Message);
@@ -214,7 +214,7 @@ internal sealed partial class SessionStream
         FailRequests(failed);
     }
 
-    private void OnStreamOpened(MemberConnection connection, IClientStreamWriter<NextFrame> stream)
+    private void OnStreamOpened(MemberConnection connection, IClientStreamWriter<ExecuteRequest> stream)
     {
         bool startSendLoop;
         lock (_lock)
@@ -262,7 +262,7 @@ internal sealed partial class SessionStream
         {
             _requestStream = null;
             _connection = null;
-            _isMovingToNewConnection = false;
+            _mustReplaceStream = false;
             for (
                 var number = _requestWindow.LowestPendingRequestNumber;
                 number < _requestWindow.NextRequestNumber;
@@ -294,9 +294,10 @@ internal sealed partial class SessionStream
 
     /// <summary>
     /// Handles a batch of replies, and passes the results to the waiting callers. Returns false if the stream must be
-    /// replaced and expects no more replies. That happens when the session has ended or the client has changed members.
+    /// replaced and expects no more replies. That happens when the session has ended or the client has changed members
+    /// or tokens.
     /// </summary>
-    private bool HandleReplyFrame(NextReplyFrame frame, MemberConnection connection)
+    private bool HandleReplyFrame(ExecuteResponse frame, MemberConnection connection)
     {
         var isUnavailable = false;
         var hasClientMoved = _connectionManager.CurrentConnection is { } current && current != connection;
@@ -307,7 +308,7 @@ internal sealed partial class SessionStream
             _lastReplyAt = _settings.Clock.GetTimestamp();
             foreach (var item in frame.Items)
             {
-                if (_requestWindow.FindGroup(item.Number) is not { } group)
+                if (_requestWindow.FindGroup(item.RequestNumber) is not { } group)
                 {
                     continue;
                 }
@@ -327,8 +328,8 @@ internal sealed partial class SessionStream
 
             // Before it follows the client to the leader, the stream stops sending and awaits its replies. New requests
             // could otherwise overtake those that the follower is still forwarding.
-            _isMovingToNewConnection |= hasClientMoved;
-            keepStreamOpen = !(_isSessionLost || _isMovingToNewConnection) || HasRequestsInFlight();
+            _mustReplaceStream |= hasClientMoved;
+            keepStreamOpen = !(_isSessionLost || _mustReplaceStream) || HasRequestsInFlight();
             startSendLoop = TryClaimSendLoop();
         }
 
@@ -356,15 +357,15 @@ internal sealed partial class SessionStream
         // Dequeue first, because the pool can hand a completed request to another caller at once.
         while (_undeliveredOutcomes.TryDequeue(out var completion))
         {
-            CompleteRequest(completion.Request, completion.Ids, completion.Failure);
+            CompleteRequest(completion.Request, completion.Failure);
         }
     }
 
-    private static void CompleteRequest(PendingRequest request, in IdRange ids, Exception? failure)
+    private static void CompleteRequest(PendingRequest request, Exception? failure)
     {
         if (failure is null)
         {
-            request.SetResult(ids);
+            request.DeliverResult();
         }
         else
         {
@@ -372,36 +373,44 @@ internal sealed partial class SessionStream
         }
     }
 
-    private void HandleReply(PendingRequest request, NextItemReply item)
+    private void HandleReply(PendingRequest request, ResponseItem item)
     {
         request.IsAwaitingReply = false;
-        switch ((StatusCode)item.Code)
+        if (item.Problem is not { } problem)
         {
-            case StatusCode.OK:
-                RemoveRequest(request);
-                var ids = request.Group.GetShare(request.RequestNumber, ProtocolMapper.ToIdRange(item));
-                _undeliveredOutcomes.Enqueue((request, ids, null));
-                break;
-            case StatusCode.Unavailable:
+            request.StoreResult(item);
+            RemoveRequest(request);
+            _undeliveredOutcomes.Enqueue((request, null));
+            return;
+        }
+
+        // A stream keeps the token with which it was opened, so only a new stream can use a new token.
+        var code = problem.GetErrorCode();
+        var mayNeedNewToken = _settings.MayNeedNewToken(code);
+        _mustReplaceStream |= mayNeedNewToken;
+        switch (code)
+        {
+            case OrdoErrorCode.Unauthenticated when mayNeedNewToken && request.RetryCount == 0:
+            case OrdoErrorCode.Unavailable:
                 request.UnresolvedAttemptCount--;
-                request.LastUnavailableMessage = item.Detail;
+                request.LastUnavailableMessage = problem.Detail;
                 ScheduleRetry(request);
                 break;
-            case StatusCode.ResourceExhausted when item.Reason == ProtocolMapper.ResponseQuotaReasonCode:
+            case OrdoErrorCode.ResponseQuotaExceeded:
                 Throttle(request, item);
                 break;
-            case StatusCode.FailedPrecondition when item.Reason == ProtocolMapper.SessionNotFoundReasonCode:
+            case OrdoErrorCode.SessionNotFound:
                 _isSessionLost = true;
-                request.LastUnavailableMessage = item.Detail;
+                request.LastUnavailableMessage = problem.Detail;
                 request.UnresolvedAttemptCount--;
                 if (request.UnresolvedAttemptCount > 0)
                 {
-                    RemoveRequestAndQueueFailure(request, CreateSessionEndedException(request));
+                    QueueFailure(request, CreateSessionEndedException(request));
                 }
 
                 break;
-            case StatusCode.FailedPrecondition when item.Reason == ProtocolMapper.ResponseDiscardedReasonCode:
-                RemoveRequestAndQueueFailure(
+            case OrdoErrorCode.ResponseDiscarded:
+                QueueFailure(
                     request,
                     new OrdoOutcomeUnknownException(
                         $"The cluster no longer stores the response to the request: {request.OutcomeUnknownPhrase}. "
@@ -418,16 +427,13 @@ internal sealed partial class SessionStream
     // A rejection is final if the cluster saves it in the session, because then all attempts get the same result. Any
     // other rejection means only that this attempt was not executed. If an earlier attempt may still have been
     // executed, the client retries with the same request number to learn the outcome.
-    private void FailOrRetryAfterErrorReply(PendingRequest request, NextItemReply item)
+    private void FailOrRetryAfterErrorReply(PendingRequest request, ResponseItem item)
     {
-        if (
-            ProtocolMapper.ToRejectedExceptionOrNull((StatusCode)item.Code, item.Reason, item.Detail)
-            is not { } rejection
-        )
+        if (item.Problem.ToRejectionOrNull() is not OrdoRejectedException rejection)
         {
             ScheduleRetry(request);
         }
-        else if (rejection.ErrorCode == OrdoErrorCode.SequenceExhausted && request.RequestNumber != item.Number)
+        else if (rejection.ErrorCode == OrdoErrorCode.Exhausted && request.RequestNumber != item.RequestNumber)
         {
             // Too few IDs are left for the whole group, so its last request is rejected. The others may still get an
             // ID, and are sent again separately. The rejection is saved in the session, so no attempt had an effect.
@@ -435,12 +441,9 @@ internal sealed partial class SessionStream
             request.IsMergeable = false;
             ScheduleRetry(request);
         }
-        else if (
-            ProtocolMapper.IsRejectionStoredInSession(rejection.ErrorCode)
-            || --request.UnresolvedAttemptCount <= 0
-        )
+        else if (ErrorTable.Get(rejection.ErrorCode).IsStoredInSession || --request.UnresolvedAttemptCount <= 0)
         {
-            RemoveRequestAndQueueFailure(request, rejection);
+            QueueFailure(request, rejection);
         }
         else
         {
@@ -448,11 +451,11 @@ internal sealed partial class SessionStream
         }
     }
 
-    private void RemoveRequestAndQueueFailure(PendingRequest request, Exception failure)
+    private void QueueFailure(PendingRequest request, Exception failure)
     {
         if (RemoveRequest(request))
         {
-            _undeliveredOutcomes.Enqueue((request, default, failure));
+            _undeliveredOutcomes.Enqueue((request, failure));
         }
     }
 

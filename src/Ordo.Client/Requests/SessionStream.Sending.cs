@@ -13,7 +13,7 @@ internal sealed partial class SessionStream
     void IThreadPoolWorkItem.Execute() => _ = SendLoopAsync();
 
     [MemberNotNullWhen(true, nameof(_requestStream))]
-    private bool CanSend => _requestStream is not null && !_isSessionLost && !_isMovingToNewConnection && !IsThrottled;
+    private bool CanSend => _requestStream is not null && !_isSessionLost && !_mustReplaceStream && !IsThrottled;
 
     /// <summary>Returns true if the caller must start the send loop after it has released the lock.</summary>
     private bool TryClaimSendLoop()
@@ -83,7 +83,7 @@ internal sealed partial class SessionStream
     /// Decides whether the send loop continues after a failed write. Returns true if a new stream has replaced the
     /// failed one. The receive loop reports the failure.
     /// </summary>
-    private bool ContinueSendingIfStreamReplaced(IClientStreamWriter<NextFrame> failedStream)
+    private bool ContinueSendingIfStreamReplaced(IClientStreamWriter<ExecuteRequest> failedStream)
     {
         lock (_lock)
         {
@@ -107,7 +107,7 @@ internal sealed partial class SessionStream
 
         if (connection is not null)
         {
-            _connectionManager.ReportFailureAndDisconnect(
+            _connectionManager.Disconnect(
                 connection,
                 "The client failed to send a request for IDs because of a bug in Ordo.Client."
             );
@@ -115,7 +115,7 @@ internal sealed partial class SessionStream
     }
 
     /// <summary>Returns the next frame to send, or null after marking the send loop as stopped.</summary>
-    private (NextFrame Frame, IClientStreamWriter<NextFrame> Stream)? BuildNextFrame()
+    private (ExecuteRequest Frame, IClientStreamWriter<ExecuteRequest> Stream)? BuildNextFrame()
     {
         lock (_lock)
         {

@@ -28,7 +28,7 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
     private readonly RequestFrameBuilder _frameBuilder = new();
     private readonly List<PendingRequest> _dueRetries = [];
     private readonly CancellationToken _clientClosingToken;
-    private IClientStreamWriter<NextFrame>? _requestStream;
+    private IClientStreamWriter<ExecuteRequest>? _requestStream;
     private ulong _sessionId;
     private ulong _nextRequestNumberToSend = 1;
     private int _scheduledRetryCount;
@@ -36,7 +36,7 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
     private int _resentRequestCountInFrame;
     private long _lastReplyAt;
     private bool _isSessionLost;
-    private bool _isMovingToNewConnection;
+    private bool _mustReplaceStream;
     private bool _isSendLoopRunning;
     private bool _isReceiveLoopRunning;
     private bool _isTimerRunning;
@@ -134,7 +134,7 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
             if (!_isReceiveLoopRunning)
             {
                 _isReceiveLoopRunning = true;
-                _receiveLoopTask = DetachedExecutionContext.RunAsync(RunReceiveLoopAndHandleFaultAsync);
+                _receiveLoopTask = DetachedExecutionContext.RunAsync(SuperviseReceiveLoopAsync);
             }
 
             startSendLoop = TryClaimSendLoop();
@@ -170,7 +170,7 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
             }
             else
             {
-                exception = request.DetachCallerAndCreateException();
+                exception = request.DetachCaller();
             }
         }
 
@@ -216,7 +216,7 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
         FailRequests(failed);
         if (stalledConnection is not null)
         {
-            _connectionManager.ReportFailureAndDisconnect(stalledConnection, "The member has stopped responding.");
+            _connectionManager.Disconnect(stalledConnection, "The member has stopped responding.");
         }
 
         if (startSendLoop)
@@ -302,7 +302,7 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
                     + $"{request.LastUnavailableMessage ?? _connectionManager.LastFailureMessage}"
             )
             : new OrdoOutcomeUnknownException(
-                request.IdempotencyKey is null
+                !request.HasIdempotencyKey
                     ? $"No result arrived {timeoutPhrase}: {request.OutcomeUnknownPhrase}. "
                         + "Use an idempotency key to make a retry safe."
                     : $"No result arrived {timeoutPhrase}: {request.OutcomeUnknownPhrase}. "

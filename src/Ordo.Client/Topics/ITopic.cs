@@ -1,6 +1,3 @@
-using System.Collections.ObjectModel;
-using System.Diagnostics;
-
 namespace Ordo.Client;
 
 /// <summary>
@@ -14,7 +11,7 @@ namespace Ordo.Client;
 /// <code>
 /// ITopic orders = client.GetTopic("orders");
 /// await orders.PublishAsync("Order 42 was placed.", idempotencyKey: "order-42");
-/// await foreach (TopicMessage message in orders.GetConsumer("billing").ReadAsync(cancellationToken))
+/// await foreach (TopicMessage message in orders.GetConsumer("billing").ConsumeAsync(cancellationToken))
 /// {
 ///     Console.WriteLine($"{message.Offset}: {message.Text}");
 /// }
@@ -81,11 +78,11 @@ public interface ITopic
     /// <exception cref="OrdoOutcomeUnknownException">
     /// The messages may have been published. Retry with the same idempotency key.
     /// </exception>
-    /// <exception cref="OrdoCanceledException">
+    /// <exception cref="OrdoCanceledException{TResult}">
     /// The call was canceled after its request was sent. The exception reports the eventual outcome.
     /// </exception>
     /// <exception cref="OperationCanceledException">The call was canceled, and nothing happened.</exception>
-    ValueTask<IdRange> PublishAsync(
+    ValueTask<OffsetRange> PublishAsync(
         IReadOnlyList<NewMessage> messages,
         string? idempotencyKey = null,
         long? expectedOffset = null,
@@ -98,14 +95,14 @@ public interface ITopic
     /// each message exactly once, store <see cref="TopicMessage.NextCursor"/> in the database transaction that
     /// processes the message. After a restart, resume from that cursor.
     /// </remarks>
-    /// <param name="from">
+    /// <param name="start">
     /// Where to start. The default is the oldest retained message. The read waits for a missing topic to be created,
     /// unless it starts at an offset above 1, has a topic ID, or this handle was created with <c>mustExist</c>.
     /// </param>
     /// <param name="cancellationToken">Cancels the read.</param>
     /// <returns>The messages in order. The enumeration ends only with an exception, such as a cancellation.</returns>
     /// <exception cref="OrdoRejectedException">
-    /// The topic was removed, or it does not exist and this handle was created with <c>mustExist</c>.
+    /// The topic was deleted, or it does not exist and this handle was created with <c>mustExist</c>.
     /// </exception>
     /// <exception cref="OrdoOffsetOutOfRangeException">
     /// The messages were trimmed, the topic was recreated or restored, or the offset is beyond the end of the topic.
@@ -113,11 +110,14 @@ public interface ITopic
     /// <exception cref="OrdoUnavailableException">
     /// The read could not begin before the timeout, or the embedded member has stopped.
     /// </exception>
-    IAsyncEnumerable<TopicMessage> ReadAsync(TopicStart from = default, CancellationToken cancellationToken = default);
+    IAsyncEnumerable<TopicMessage> WatchAsync(
+        TopicStart start = default,
+        CancellationToken cancellationToken = default
+    );
 
     /// <summary>Reads one page of at most 1,000 messages, and optionally waits for the first one.</summary>
-    /// <param name="from">Where to start. The default is the oldest retained message.</param>
-    /// <param name="maxCount">The maximum number of messages, at least 1. A page also ends at 256 KiB.</param>
+    /// <param name="start">Where to start. The default is the oldest retained message.</param>
+    /// <param name="limit">The maximum number of messages, from 1 to 1,000. A page also ends at 256 KiB.</param>
     /// <param name="wait">
     /// How long to wait if there is no message yet, up to 5 minutes. This time is added to the call's timeout.
     /// </param>
@@ -129,9 +129,9 @@ public interface ITopic
     /// The topic cannot be read from the requested position.
     /// </exception>
     /// <exception cref="OrdoUnavailableException">No member answered in time.</exception>
-    Task<TopicMessagePage> ReadPageAsync(
-        TopicStart from = default,
-        int maxCount = 1000,
+    Task<TopicMessagePage> ReadAsync(
+        TopicStart start = default,
+        int limit = 1000,
         TimeSpan wait = default,
         CancellationToken cancellationToken = default
     );
@@ -144,12 +144,12 @@ public interface ITopic
     /// <exception cref="OrdoRejectedException">The topic does not exist, or a limit is invalid.</exception>
     /// <exception cref="OrdoUnavailableException">The limits were not changed.</exception>
     /// <exception cref="OrdoOutcomeUnknownException">The limits may have been changed. A retry is safe.</exception>
-    Task<TopicInfo> UpdateRetentionAsync(TopicRetentionUpdate update, CancellationToken cancellationToken = default);
+    Task<TopicInfo> UpdateAsync(TopicUpdate update, CancellationToken cancellationToken = default);
 
     /// <summary>
     /// Creates the topic. The call also succeeds if the topic already exists with the same retention.
     /// </summary>
-    /// <param name="retention">When old messages are trimmed, or null to keep all of them.</param>
+    /// <param name="options">The settings, or null to keep all messages.</param>
     /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
     /// <returns>The topic.</returns>
     /// <exception cref="OrdoRejectedException">
@@ -157,18 +157,9 @@ public interface ITopic
     /// </exception>
     /// <exception cref="OrdoUnavailableException">The timeout expired, and nothing happened.</exception>
     /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect. A retry is safe.</exception>
-    Task<TopicInfo> CreateAsync(TopicRetention? retention = null, CancellationToken cancellationToken = default);
+    Task<TopicInfo> CreateAsync(TopicOptions? options = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Replaces the retention of the topic, which can trim messages immediately.</summary>
-    /// <param name="retention">The new retention.</param>
-    /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
-    /// <returns>The changed topic.</returns>
-    /// <exception cref="OrdoRejectedException">The topic does not exist.</exception>
-    /// <exception cref="OrdoUnavailableException">The timeout expired, and nothing happened.</exception>
-    /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect. A retry is safe.</exception>
-    Task<TopicInfo> SetRetentionAsync(TopicRetention retention, CancellationToken cancellationToken = default);
-
-    /// <summary>Permanently removes the messages before an offset, even if consumers have not read them.</summary>
+    /// <summary>Permanently deletes the messages before an offset, even if consumers have not read them.</summary>
     /// <remarks>
     /// Messages after the oldest stored checkpoint are kept, because replicas need them. If
     /// <see cref="TopicRetention.RequireCheckpoint"/> is set and no checkpoint exists yet, all messages are kept. The
@@ -193,12 +184,12 @@ public interface ITopic
         CancellationToken cancellationToken = default
     );
 
-    /// <summary>Removes the topic with its messages, consumers and checkpoints.</summary>
+    /// <summary>Deletes the topic with its messages, consumers and checkpoints.</summary>
     /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
     /// <returns>False if the topic did not exist.</returns>
     /// <exception cref="OrdoUnavailableException">The timeout expired, and nothing happened.</exception>
     /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect.</exception>
-    Task<bool> RemoveAsync(CancellationToken cancellationToken = default);
+    Task<bool> DeleteAsync(CancellationToken cancellationToken = default);
 
     /// <summary>Returns a handle for a consumer of this topic, without contacting the cluster.</summary>
     /// <param name="name">The name of the consumer, with the same rules as the name of a topic.</param>
@@ -215,17 +206,14 @@ public interface ITopic
 
     /// <summary>Makes replicas skip a message that they cannot apply.</summary>
     /// <remarks>If any replica has already applied the message, the replicas diverge.</remarks>
-    /// <param name="offset">The offset of the message.</param>
-    /// <param name="topicId">
-    /// The expected <see cref="TopicInfo.Id"/>, which changes when the topic is recreated. Use 0 to skip this check.
-    /// </param>
+    /// <param name="offset">The offset of the message. A cursor also detects that the topic was recreated.</param>
     /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
     /// <returns>A task that completes when the message is marked as skipped.</returns>
     /// <exception cref="ArgumentException">The offset is below 1.</exception>
     /// <exception cref="OrdoRejectedException">The message does not exist.</exception>
     /// <exception cref="OrdoUnavailableException">The timeout expired, and nothing happened.</exception>
     /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect. A retry is safe.</exception>
-    Task SkipAsync(long offset, ulong topicId, CancellationToken cancellationToken = default);
+    Task SkipAsync(TopicCursor offset, CancellationToken cancellationToken = default);
 
     /// <summary>
     /// Saves a checkpoint, which is an application's state after it has applied all messages up to an offset. A new
@@ -252,142 +240,4 @@ public interface ITopic
     /// <returns>The checkpoint, or null if there is none.</returns>
     /// <exception cref="OrdoUnavailableException">No member completed the read before the timeout.</exception>
     Task<TopicCheckpoint?> GetCheckpointAsync(CancellationToken cancellationToken = default);
-}
-
-/// <summary>A message to publish.</summary>
-/// <param name="Data">
-/// The content, of at most 1,000,000 bytes. <c>PublishAsync</c> copies it before returning, so you can then reuse the
-/// buffer.
-/// </param>
-/// <param name="ContentType">
-/// A type such as <c>application/json</c>, of at most 200 printable ASCII characters. It can be empty.
-/// </param>
-public readonly record struct NewMessage(ReadOnlyMemory<byte> Data, string ContentType = "")
-{
-    /// <summary>Gets the headers, or null for none.</summary>
-    /// <remarks>
-    /// <para>
-    /// Names are case-sensitive and follow the rules for the names of topics. The prefix <c>ordo-dead-letter-</c> is
-    /// reserved. The limit is 8,192 bytes in UTF-8, where each header counts 32 bytes besides its name and value.
-    /// </para>
-    /// <para>
-    /// The client adds <c>traceparent</c> and <c>tracestate</c> from <see cref="Activity.Current"/>, unless you set
-    /// them or they do not fit. A retry with an idempotency key must repeat all other headers.
-    /// </para>
-    /// </remarks>
-    public IReadOnlyDictionary<string, string>? Headers { get; init; }
-}
-
-/// <summary>The position of a reader. An offset converts to a cursor.</summary>
-/// <param name="Offset">The offset of the next message, or 0 for the oldest retained message.</param>
-/// <param name="TopicId">
-/// The ID of the topic that the offset belongs to. A topic that is removed and created again gets a new ID, so an old
-/// cursor is then rejected. Use 0 to skip this check.
-/// </param>
-public readonly record struct TopicCursor(long Offset, ulong TopicId = 0)
-{
-    /// <summary>
-    /// Creates a cursor from an offset alone. Such a cursor cannot detect that the topic was recreated.
-    /// </summary>
-    /// <param name="offset">The offset of the next message.</param>
-    /// <returns>The cursor.</returns>
-    public static implicit operator TopicCursor(long offset) => FromInt64(offset);
-
-    /// <summary>
-    /// Creates a cursor from an offset alone. Such a cursor cannot detect that the topic was recreated.
-    /// </summary>
-    /// <param name="offset">The offset of the next message.</param>
-    /// <returns>The cursor.</returns>
-    public static TopicCursor FromInt64(long offset) => new(offset);
-}
-
-/// <summary>A message that was read from a topic.</summary>
-/// <param name="Offset">The position of the message in its topic.</param>
-/// <param name="Data">The content.</param>
-/// <param name="ContentType">The type that the publisher specified. It can be empty.</param>
-/// <param name="Timestamp">
-/// The wall-clock time of the member that accepted the message. Do not use it for ordering.
-/// </param>
-/// <param name="TopicId">The ID of the topic.</param>
-public sealed record TopicMessage(
-    long Offset,
-    ReadOnlyMemory<byte> Data,
-    string ContentType,
-    DateTimeOffset Timestamp,
-    ulong TopicId
-)
-{
-    internal static readonly IReadOnlyDictionary<string, string> NoHeaders = ReadOnlyDictionary<string, string>.Empty;
-
-    /// <summary>Gets the headers. See <see cref="NewMessage.Headers"/>.</summary>
-    public IReadOnlyDictionary<string, string> Headers { get; init; } = NoHeaders;
-
-    /// <summary>Gets the publisher's W3C trace context from the headers, or the default if they lack one.</summary>
-    public ActivityContext TraceContext => TraceHeaders.Parse(Headers);
-
-    /// <summary>Gets the ID that acknowledges this message. It is empty unless a consumer has fetched it.</summary>
-    public string AckId { get; init; } = "";
-
-    /// <summary>Gets whether replicas skip this message.</summary>
-    public bool IsSkipped { get; init; }
-
-    /// <summary>Gets the cursor at which to resume after processing this message.</summary>
-    public TopicCursor NextCursor => new(Offset + 1, TopicId);
-
-    /// <summary>Gets the content decoded as UTF-8.</summary>
-    public string Text => System.Text.Encoding.UTF8.GetString(Data.Span);
-}
-
-/// <summary>
-/// Limits how much a topic stores. When the topic exceeds a limit, the cluster deletes its oldest messages. Null means
-/// no limit.
-/// </summary>
-/// <param name="MaxMessages">The maximum number of messages.</param>
-/// <param name="MaxBytes">The maximum total size of the messages in bytes. The newest message is always kept.</param>
-/// <param name="MaxAge">The maximum age of a message, as measured by the cluster's clock.</param>
-/// <param name="RequireCheckpoint">
-/// Whether a message is trimmed only after a checkpoint was saved at or after its offset. Replicas need this setting,
-/// so that they can always rebuild their state.
-/// </param>
-public sealed record TopicRetention(
-    long? MaxMessages = null,
-    long? MaxBytes = null,
-    TimeSpan? MaxAge = null,
-    bool RequireCheckpoint = false
-);
-
-/// <summary>A topic at the time it was read.</summary>
-/// <param name="Name">The name of the topic.</param>
-/// <param name="Id">The ID, which changes when the topic is recreated.</param>
-/// <param name="FirstOffset">
-/// The offset of the oldest retained message, or <paramref name="LastOffset"/> + 1 if there is none.
-/// </param>
-/// <param name="LastOffset">The offset of the last published message, or 0.</param>
-/// <param name="SizeInBytes">How much of the cluster's memory budget the topic uses.</param>
-/// <param name="Retention">When its messages are trimmed.</param>
-/// <param name="CheckpointOffset">The offset of the newest checkpoint, or 0.</param>
-/// <param name="ConsumerCount">The number of consumers.</param>
-public sealed record TopicInfo(
-    string Name,
-    ulong Id,
-    long FirstOffset,
-    long LastOffset,
-    long SizeInBytes,
-    TopicRetention Retention,
-    long CheckpointOffset,
-    int ConsumerCount
-)
-{
-    /// <summary>Whether <see cref="ITopic.CreateAsync"/> found that the topic already existed.</summary>
-    public bool AlreadyExisted { get; init; }
-}
-
-/// <summary>An application's saved state after it has applied all messages of a topic up to an offset.</summary>
-/// <param name="Offset">The offset of the last message that was applied to the state.</param>
-/// <param name="State">The serialized state.</param>
-/// <param name="TopicId">The ID of the topic.</param>
-public sealed record TopicCheckpoint(long Offset, ReadOnlyMemory<byte> State, ulong TopicId)
-{
-    /// <summary>Gets the cursor at which to continue reading after loading this checkpoint.</summary>
-    public TopicCursor NextCursor => new(Offset + 1, TopicId);
 }

@@ -11,38 +11,28 @@ public static class TopicExtensions
     /// </summary>
     /// <param name="topic">The topic that the message was read from.</param>
     /// <param name="lastMessage">The last message that was applied to the state.</param>
-    /// <param name="state">The state, of at most 64 MiB.</param>
+    /// <param name="data">The state, of at most 64 MiB.</param>
     /// <param name="cancellationToken">Ends the wait. The checkpoint may still be saved.</param>
     /// <returns>A task that completes when the checkpoint is saved.</returns>
     /// <inheritdoc cref="ITopic.SaveCheckpointAsync" path="/exception"/>
     public static Task SaveCheckpointAsync(
         this ITopic topic,
         TopicMessage lastMessage,
-        ReadOnlyMemory<byte> state,
+        ReadOnlyMemory<byte> data,
         CancellationToken cancellationToken = default
     )
     {
         ArgumentNullException.ThrowIfNull(topic);
         ArgumentNullException.ThrowIfNull(lastMessage);
         return topic.SaveCheckpointAsync(
-            new TopicCheckpoint(lastMessage.Offset, state, lastMessage.TopicId),
+            new TopicCheckpoint
+            {
+                Offset = lastMessage.Offset,
+                Data = data,
+                TopicId = lastMessage.TopicId,
+            },
             cancellationToken
         );
-    }
-
-    /// <summary>
-    /// Makes replicas skip the message at an offset. This overload does not check whether the topic was removed and
-    /// created again since you read the offset.
-    /// </summary>
-    /// <param name="topic">The topic.</param>
-    /// <param name="offset">The offset of the message.</param>
-    /// <param name="cancellationToken">Ends the wait. The message may still be skipped.</param>
-    /// <returns>A task that completes when the message is marked as skipped.</returns>
-    /// <inheritdoc cref="ITopic.SkipAsync" path="/exception"/>
-    public static Task SkipAsync(this ITopic topic, long offset, CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(topic);
-        return topic.SkipAsync(offset, topicId: 0, cancellationToken);
     }
 
     /// <summary>Publishes one message that consists of data and a content type.</summary>

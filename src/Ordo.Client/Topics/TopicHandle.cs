@@ -1,8 +1,7 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
 using Google.Protobuf;
-using Ordo.Client.Connections;
-using Ordo.Client.Requests;
+using Ordo.Client.Declarations;
 using Ordo.Protocol.V1;
 
 namespace Ordo.Client;
@@ -15,17 +14,19 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
     : ITopic,
         IReplicaHealthTrackerProvider
 {
+    private const int MaxCheckpointDownloads = 5;
+
+    private readonly DeclarationState? _declaration = client.Declarations?.Find(Declaration.TopicKind, name);
+
     public string Name => name;
 
     public ReplicaHealthTracker ReplicaHealth => client.Replicas;
 
     public TimeProvider Clock => client.Settings.Clock;
 
-    /// <summary>The condition on every write, as <c>NAME=TOKEN</c>, or null.</summary>
-    public string? Fence { get; private init; }
+    public Fence? Fence { get; private init; }
 
-    public ITopic WithFence(LockFence fence) =>
-        new TopicHandle(client, name, mustExist) { Fence = FenceHeader.Format(fence) };
+    public ITopic WithFence(LockFence fence) => new TopicHandle(client, name, mustExist) { Fence = fence.ToProto() };
 
     public ValueTask<long> PublishAsync(
         NewMessage message,
@@ -35,21 +36,17 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
     )
     {
         ClientLimits.CheckMessage(message.Data, message.ContentType, message.Headers);
-        ClientLimits.CheckIdempotencyKey(idempotencyKey);
-        ClientLimits.CheckExpectedOffset(expectedOffset);
-        var request = client.EnqueuePayloadRequest(
-            name,
-            mustExist,
-            ToProtoMessage(message, TraceHeaders.Capture()),
-            expectedOffset,
-            idempotencyKey,
-            Fence,
+        var request = CreatePublishRequest(idempotencyKey, expectedOffset);
+        request.Messages.Add(ToProtoMessage(message, TraceHeaders.Capture()));
+        return client.ExecuteAsync(
+            request,
+            static (response, _) => response.Publish.First,
+            _declaration,
             cancellationToken
         );
-        return new ValueTask<long>(request, request.ValueTaskVersion);
     }
 
-    public ValueTask<IdRange> PublishAsync(
+    public ValueTask<OffsetRange> PublishAsync(
         IReadOnlyList<NewMessage> messages,
         string? idempotencyKey = null,
         long? expectedOffset = null,
@@ -57,129 +54,103 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
     )
     {
         ClientLimits.CheckMessageBatch(messages);
-        ClientLimits.CheckIdempotencyKey(idempotencyKey);
-        ClientLimits.CheckExpectedOffset(expectedOffset);
-        var request = client.EnqueuePayloadRequest(
-            name,
-            mustExist,
-            ToPublication(messages),
-            expectedOffset,
-            idempotencyKey,
-            Fence,
+        var request = CreatePublishRequest(idempotencyKey, expectedOffset);
+        request.Messages.Add(ToProtoMessages(messages));
+        return client.ExecuteAsync(
+            request,
+            static (response, _) => response.Publish.ToOffsetRange(),
+            _declaration,
             cancellationToken
         );
-        return new ValueTask<IdRange>(request, request.ValueTaskVersion);
     }
 
-    public async IAsyncEnumerable<TopicMessage> ReadAsync(
-        TopicStart from = default,
+    public async IAsyncEnumerable<TopicMessage> WatchAsync(
+        TopicStart start = default,
         [EnumeratorCancellation] CancellationToken cancellationToken = default
     )
     {
-        var start = from.ToProto(nameof(from));
+        var next = start.ToProto(nameof(start));
 
-        // Fetch the topic's ID first, and put it in the cursor. Otherwise, a subscription that reconnects before its
-        // first message could not detect that the topic was removed and created again in the meantime.
-        var topicInfo = await GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
-        if (from.Cursor is { TopicId: 0 })
+        // Fetch the topic's ID first, and put it in the cursor. Otherwise, a watch that reconnects before its first
+        // message could not detect that the topic was recreated in the meantime.
+        var topic = await GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
+        if (start.Cursor is { TopicId: null } && topic is not null)
         {
-            start.TopicId = topicInfo?.Id ?? 0;
+            next.TopicId = (ulong)topic.Id;
         }
 
-        var frames = client.StreamInvoker.FollowAsync(
+        var pages = client.StreamInvoker.FollowAsync(
             member =>
-                member.TopicsClient.Subscribe(
-                    new SubscribeRequest
+                member.Topics.WatchTopic(
+                    new WatchTopicRequest
                     {
-                        Topic = name,
-                        Start = start,
-                        WaitForTopic = !mustExist,
+                        Name = name,
+                        Start = next,
+                        MustExist = mustExist,
                         // After a reconnection, the end of the topic would be another offset.
-                        ConfirmStart = start.HasLast || start.HasSinceMs,
+                        ConfirmStart = next.HasLast || next.Since is not null,
                     }
                 ),
             cancellationToken
         );
-        await foreach (var frame in frames.ConfigureAwait(false))
+        await foreach (var page in pages.ConfigureAwait(false))
         {
-            start = new Protocol.V1.TopicStart { Offset = frame.Next, TopicId = frame.TopicId };
-            foreach (var message in frame.Messages)
+            // The ID is 0 while the topic does not exist.
+            var cursor = new TopicCursor(page.NextOffset, page.TopicId == 0 ? null : (long)page.TopicId);
+            next = TopicStart.FromTopicCursor(cursor).ToProto(nameof(start));
+            foreach (var message in page.Messages)
             {
-                yield return ProtocolMapper.ToTopicMessage(message, frame.TopicId);
+                yield return message.ToModel();
             }
         }
     }
 
-    public async Task<TopicMessagePage> ReadPageAsync(
-        TopicStart from = default,
-        int maxCount = 1000,
+    public async Task<TopicMessagePage> ReadAsync(
+        TopicStart start = default,
+        int limit = 1000,
         TimeSpan wait = default,
         CancellationToken cancellationToken = default
     )
     {
-        var start = from.ToProto(nameof(from));
-        ClientLimits.CheckPage(maxCount, wait);
+        var position = start.ToProto(nameof(start));
+        ClientLimits.CheckPage(limit, wait);
         client.UnaryInvoker.ThrowIfClosed();
-        var frame = await client
+        var reply = await client
             .UnaryInvoker.InvokePollAsync(
-                static (member, request, options) => member.TopicsClient.ReadAsync(request, options),
-                waitMs => new ReadMessagesRequest
+                static (member, request, call) => member.Topics.ReadMessagesAsync(request, call),
+                remaining => new ReadMessagesRequest
                 {
-                    Topic = name,
-                    Start = start,
-                    Limit = (uint)maxCount,
-                    WaitMs = (uint)waitMs,
+                    Name = name,
+                    Start = position,
+                    Limit = (uint)limit,
+                    Wait = remaining,
                 },
                 wait,
                 cancellationToken
             )
             .ConfigureAwait(false);
-        return new TopicMessagePage(
-            [.. frame.Messages.Select(message => ProtocolMapper.ToTopicMessage(message, frame.TopicId))],
-            new TopicCursor(frame.Next, frame.TopicId)
-        );
+        return reply.ToModel();
     }
 
-    public async Task<TopicInfo> UpdateRetentionAsync(
-        TopicRetentionUpdate update,
+    public async Task<TopicInfo> CreateAsync(
+        TopicOptions? options = null,
         CancellationToken cancellationToken = default
     )
     {
-        ArgumentNullException.ThrowIfNull(update);
-        var reply = await WriteAsync(
-                static (member, request, options) => member.TopicsClient.UpdateRetentionAsync(request, options),
-                ProtocolMapper.ToUpdateRetentionRequest(name, update),
-                static (request, session) => request.Session = session,
-                cancellationToken
-            )
-            .ConfigureAwait(false);
-        return ProtocolMapper.ToTopicInfo(reply);
-    }
-
-    public Task<TopicInfo> CreateAsync(
-        TopicRetention? retention = null,
-        CancellationToken cancellationToken = default
-    ) => CreateOrSetRetentionAsync(retention ?? new TopicRetention(), isUpdate: false, cancellationToken);
-
-    public Task<TopicInfo> SetRetentionAsync(TopicRetention retention, CancellationToken cancellationToken = default) =>
-        CreateOrSetRetentionAsync(retention, isUpdate: true, cancellationToken);
-
-    public async Task<TopicInfo> TrimAsync(TopicCursor before, CancellationToken cancellationToken = default)
-    {
-        ClientLimits.CheckOffset(before.Offset, min: 1, nameof(before));
-        var reply = await WriteAsync(
-                static (member, request, options) => member.TopicsClient.TrimAsync(request, options),
-                new TrimRequest
+        var reply = await client
+            .WriteInvoker.InvokeAsync(
+                static (member, request, call) => member.Topics.CreateTopicAsync(request, call),
+                new CreateTopicRequest
                 {
-                    Topic = name,
-                    Before = before.Offset,
-                    TopicId = before.TopicId,
+                    Name = name,
+                    Fence = Fence,
+                    Retention = options?.Retention?.ToProto(),
                 },
                 static (request, session) => request.Session = session,
                 cancellationToken
             )
             .ConfigureAwait(false);
-        return ProtocolMapper.ToTopicInfo(reply);
+        return reply.ToModel();
     }
 
     public async Task<TopicInfo?> GetAsync(
@@ -189,31 +160,68 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
     {
         var reply = await client
             .UnaryInvoker.InvokeReadOrDefaultAsync(
-                static (member, request, options) => member.TopicsClient.GetAsync(request, options),
-                new GetTopicRequest { Name = name, Level = ProtocolMapper.ToProtoLevel(readLevel) },
+                static (member, request, call) => member.Topics.GetTopicAsync(request, call),
+                new GetTopicRequest { Name = name, ReadLevel = readLevel.ToProto() },
                 cancellationToken
             )
             .ConfigureAwait(false);
-        return reply is null ? null : ProtocolMapper.ToTopicInfo(reply);
+        return reply?.ToModel();
     }
 
-    public async Task<bool> RemoveAsync(CancellationToken cancellationToken = default)
+    public async Task<TopicInfo> UpdateAsync(TopicUpdate update, CancellationToken cancellationToken = default)
     {
-        try
+        ArgumentNullException.ThrowIfNull(update);
+        var reply = await client
+            .WriteInvoker.InvokeAsync(
+                static (member, request, call) => member.Topics.UpdateTopicAsync(request, call),
+                new UpdateTopicRequest
+                {
+                    Name = name,
+                    Fence = Fence,
+                    Retention = update.Retention?.ToProto(),
+                    Clear = { update.Clear.Select(limit => (Protocol.V1.RetentionLimit)limit) },
+                },
+                static (request, session) => request.Session = session,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return reply.ToModel();
+    }
+
+    public Task<bool> DeleteAsync(CancellationToken cancellationToken = default) =>
+        Rejections.TryAsync(
+            client.WriteInvoker.InvokeAsync(
+                static (member, request, call) => member.Topics.DeleteTopicAsync(request, call),
+                new DeleteTopicRequest { Name = name, Fence = Fence },
+                static (request, session) => request.Session = session,
+                cancellationToken
+            ),
+            OrdoErrorCode.TopicNotFound
+        );
+
+    public async Task<TopicInfo> TrimAsync(TopicCursor before, CancellationToken cancellationToken = default)
+    {
+        ClientLimits.CheckOffset(before.Offset, min: 1, nameof(before));
+        var request = new TrimTopicRequest
         {
-            await WriteAsync(
-                    static (member, request, options) => member.TopicsClient.RemoveAsync(request, options),
-                    new RemoveRequest { Name = name },
-                    static (request, session) => request.Session = session,
-                    cancellationToken
-                )
-                .ConfigureAwait(false);
-            return true;
-        }
-        catch (OrdoRejectedException rejection) when (rejection.ErrorCode == OrdoErrorCode.TopicNotFound)
+            Name = name,
+            Fence = Fence,
+            Before = before.Offset,
+        };
+        if (before.TopicId is { } topicId)
         {
-            return false;
+            request.TopicId = (ulong)topicId;
         }
+
+        var reply = await client
+            .WriteInvoker.InvokeAsync(
+                static (member, request, call) => member.Topics.TrimTopicAsync(request, call),
+                request,
+                static (request, session) => request.Session = session,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return reply.ToModel();
     }
 
     public ITopicConsumer GetConsumer(string name)
@@ -222,40 +230,31 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
         return new ConsumerHandle(client, this, name);
     }
 
-    public async IAsyncEnumerable<ConsumerInfo> ListConsumersAsync(
-        [EnumeratorCancellation] CancellationToken cancellationToken = default
-    )
-    {
-        var request = new ListConsumersRequest { Topic = name };
-        ListConsumersReply page;
-        do
-        {
-            page = await client
-                .UnaryInvoker.InvokeReadAsync(
-                    static (member, request, options) => member.ConsumersClient.ListAsync(request, options),
-                    request,
-                    cancellationToken
-                )
-                .ConfigureAwait(false);
-            foreach (var consumer in page.Consumers)
-            {
-                request.After = consumer.Name;
-                yield return ProtocolMapper.ToConsumerInfo(consumer);
-            }
-        } while (page.Consumers.Count == ClientLimits.ListPageSize);
-    }
+    public IAsyncEnumerable<ConsumerInfo> ListConsumersAsync(CancellationToken cancellationToken = default) =>
+        client.UnaryInvoker.ListAsync(
+            static (member, request, call) => member.Consumers.ListConsumersAsync(request, call),
+            after => new ListConsumersRequest { After = after, Topic = name },
+            static page => (page.Consumers.Select(ProtocolMapper.ToModel), page.NextAfter),
+            cancellationToken
+        );
 
-    public Task SkipAsync(long offset, ulong topicId, CancellationToken cancellationToken = default)
+    public Task SkipAsync(TopicCursor offset, CancellationToken cancellationToken = default)
     {
-        ClientLimits.CheckOffset(offset, min: 1, nameof(offset));
-        return WriteAsync(
-            static (member, request, options) => member.TopicsClient.SkipAsync(request, options),
-            new SkipRequest
-            {
-                Topic = name,
-                Offset = offset,
-                TopicId = topicId,
-            },
+        ClientLimits.CheckOffset(offset.Offset, min: 1, nameof(offset));
+        var request = new SkipMessageRequest
+        {
+            Name = name,
+            Fence = Fence,
+            Offset = offset.Offset,
+        };
+        if (offset.TopicId is { } topicId)
+        {
+            request.TopicId = (ulong)topicId;
+        }
+
+        return client.WriteInvoker.InvokeAsync(
+            static (member, request, call) => member.Topics.SkipMessageAsync(request, call),
+            request,
             static (request, session) => request.Session = session,
             cancellationToken
         );
@@ -264,65 +263,86 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
     public async Task SaveCheckpointAsync(TopicCheckpoint checkpoint, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(checkpoint);
-        var (offset, state, topicId) = checkpoint;
-        ClientLimits.CheckOffset(offset, min: 1, nameof(offset));
-        ClientLimits.CheckCheckpointSize(state);
-        var uploadId = (ulong)Random.Shared.NextInt64();
-        var partIndex = 0u;
-        for (var position = 0; position < state.Length || partIndex == 0; position += ClientLimits.CheckpointPartBytes)
+        ClientLimits.CheckOffset(checkpoint.Offset, min: 1, nameof(checkpoint));
+        ClientLimits.CheckCheckpointSize(checkpoint.Data);
+        var upload = new SaveCheckpointRequest
         {
-            var bytes = state.Span[position..Math.Min(state.Length, position + ClientLimits.CheckpointPartBytes)];
-            await SaveCheckpointPartAsync(
-                    new SaveCheckpointRequest
-                    {
-                        Topic = name,
-                        Upload = uploadId,
-                        Part = partIndex++,
-                        Data = ByteString.CopyFrom(bytes),
-                    },
-                    cancellationToken
-                )
+            Name = name,
+            Fence = Fence,
+            UploadId = (ulong)Random.Shared.NextInt64(),
+        };
+        var remaining = checkpoint.Data;
+        do
+        {
+            var part = remaining[..Math.Min(remaining.Length, ClientLimits.CheckpointPartBytes)];
+            await SendAsync(new SaveCheckpointRequest(upload) { Data = ByteString.CopyFrom(part.Span) })
                 .ConfigureAwait(false);
+            remaining = remaining[part.Length..];
+            upload.PartIndex++;
+        } while (!remaining.IsEmpty);
+
+        upload.Offset = checkpoint.Offset;
+        if (checkpoint.TopicId is { } topicId)
+        {
+            upload.TopicId = (ulong)topicId;
         }
 
-        await SaveCheckpointPartAsync(
-                new SaveCheckpointRequest
-                {
-                    Topic = name,
-                    Upload = uploadId,
-                    Part = partIndex,
-                    Offset = offset,
-                    TopicId = topicId,
-                },
+        await SendAsync(upload).ConfigureAwait(false);
+
+        Task SendAsync(SaveCheckpointRequest step) =>
+            client.WriteInvoker.InvokeAsync(
+                static (member, request, call) => member.Topics.SaveCheckpointAsync(request, call),
+                step,
+                static (request, session) => request.Session = session,
                 cancellationToken
-            )
-            .ConfigureAwait(false);
+            );
     }
 
     public async Task<TopicCheckpoint?> GetCheckpointAsync(CancellationToken cancellationToken = default)
     {
-        var state = new ArrayBufferWriter<byte>();
-        var request = new LoadCheckpointRequest { Topic = name };
-        ulong? topicId = null;
-        while (await LoadCheckpointPartAsync(request, cancellationToken).ConfigureAwait(false) is { } part)
+        var request = new GetCheckpointRequest { Name = name };
+        OrdoException? interruption = null;
+        for (var attempt = 0; attempt < MaxCheckpointDownloads; attempt++)
         {
-            topicId ??= part.TopicId;
-            if (part.TopicId != topicId)
+            var data = new ArrayBufferWriter<byte>();
+            var partCount = 0;
+            try
             {
-                // The topic was recreated or restored during the download, so this data is from a different checkpoint.
-                break;
+                var parts = client.StreamInvoker.ReadAsync(
+                    member => member.Topics.GetCheckpoint(request),
+                    cancellationToken
+                );
+                await foreach (var part in parts.ConfigureAwait(false))
+                {
+                    data.Write(part.Data.Span);
+                    partCount++;
+                    if (partCount == part.PartCount)
+                    {
+                        return new TopicCheckpoint
+                        {
+                            Offset = part.Offset,
+                            Data = data.WrittenMemory,
+                            TopicId = (long)part.TopicId,
+                        };
+                    }
+                }
             }
-
-            state.Write(part.Data.Span);
-            request.Offset = part.Offset;
-            if (++request.Part == part.Parts)
+            catch (OrdoException failure) when (partCount > 0)
             {
-                return new TopicCheckpoint(part.Offset, state.WrittenMemory, part.TopicId);
+                // The member has failed, or the checkpoint was replaced or deleted during the download.
+                interruption = failure;
+            }
+            catch (OrdoRejectedException rejection)
+                when (rejection.ErrorCode is OrdoErrorCode.NotFound or OrdoErrorCode.TopicNotFound)
+            {
+                return null;
             }
         }
 
-        // If a newer checkpoint has replaced this one during the download, start again.
-        return request.Part == 0 ? null : await GetCheckpointAsync(cancellationToken).ConfigureAwait(false);
+        throw new OrdoUnavailableException(
+            $"The download of the checkpoint of '{name}' was interrupted {MaxCheckpointDownloads} times. Try again.",
+            interruption
+        );
     }
 
     /// <summary>
@@ -335,21 +355,20 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
         var result = new Protocol.V1.NewMessage
         {
             Data = ByteString.CopyFrom(message.Data.Span),
-            Type = message.ContentType,
+            ContentType = message.ContentType,
         };
         if (TraceHeaders.Merge(message.Headers, trace) is { Count: > 0 } headers)
         {
-            result.Headers = new MessageHeaders();
             foreach (var (header, value) in headers)
             {
-                result.Headers.Values.Add(header, value);
+                result.Headers.Add(header, value);
             }
         }
 
         return result;
     }
 
-    private static Publication ToPublication(IReadOnlyList<NewMessage> messages)
+    private static IEnumerable<Protocol.V1.NewMessage> ToProtoMessages(IReadOnlyList<NewMessage> messages)
     {
         // Tracing must not make a valid batch too large.
         var trace = TraceHeaders.Capture();
@@ -359,59 +378,30 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
             trace = null;
         }
 
-        return new Publication { Messages = { messages.Select(message => ToProtoMessage(message, trace)) } };
+        return messages.Select(message => ToProtoMessage(message, trace));
     }
 
-    /// <summary>Sends a unary write with this handle's fence.</summary>
-    public Task<TReply> WriteAsync<TRequest, TReply>(
-        UnaryRpc<TRequest, TReply> method,
-        TRequest request,
-        Action<TRequest, SessionRequest> setSession,
-        CancellationToken cancellationToken
-    ) => client.WriteInvoker.InvokeWriteAsync(FenceHeader.AddTo(method, Fence), request, setSession, cancellationToken);
-
-    private Task<CheckpointPart?> LoadCheckpointPartAsync(
-        LoadCheckpointRequest request,
-        CancellationToken cancellationToken
-    ) =>
-        client.UnaryInvoker.InvokeReadOrDefaultAsync(
-            static (member, request, options) => member.TopicsClient.LoadCheckpointAsync(request, options),
-            request,
-            cancellationToken
-        );
-
-    private Task<SaveCheckpointReply> SaveCheckpointPartAsync(
-        SaveCheckpointRequest request,
-        CancellationToken cancellationToken
-    ) =>
-        WriteAsync(
-            static (member, request, options) => member.TopicsClient.SaveCheckpointAsync(request, options),
-            request,
-            static (request, session) => request.Session = session,
-            cancellationToken
-        );
-
-    private async Task<TopicInfo> CreateOrSetRetentionAsync(
-        TopicRetention retention,
-        bool isUpdate,
-        CancellationToken cancellationToken
-    )
+    private PublishRequest CreatePublishRequest(string? idempotencyKey, long? expectedOffset)
     {
-        ArgumentNullException.ThrowIfNull(retention);
-        var request = new SetTopicRequest
+        ClientLimits.CheckIdempotencyKey(idempotencyKey);
+        ClientLimits.CheckExpectedOffset(expectedOffset);
+        var request = new PublishRequest
         {
             Name = name,
-            Retention = ProtocolMapper.ToProtoRetention(retention),
-            Change = isUpdate,
+            Fence = Fence,
+            // Implicit creation would give a declared name the default definition.
+            MustExist = mustExist || _declaration is not null,
         };
-        return ProtocolMapper.ToTopicInfo(
-            await WriteAsync(
-                    static (member, request, options) => member.TopicsClient.SetAsync(request, options),
-                    request,
-                    static (request, session) => request.Session = session,
-                    cancellationToken
-                )
-                .ConfigureAwait(false)
-        );
+        if (idempotencyKey is not null)
+        {
+            request.IdempotencyKey = idempotencyKey;
+        }
+
+        if (expectedOffset is not null)
+        {
+            request.ExpectedOffset = expectedOffset.Value;
+        }
+
+        return request;
     }
 }

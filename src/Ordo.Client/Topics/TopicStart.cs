@@ -1,3 +1,5 @@
+using Google.Protobuf.WellKnownTypes;
+
 namespace Ordo.Client;
 
 /// <summary>
@@ -58,12 +60,18 @@ public readonly record struct TopicStart
     internal Protocol.V1.TopicStart ToProto(string paramName)
     {
         ClientLimits.CheckOffset(AtCursor.Offset, min: 0, paramName);
-        return this switch
+        Protocol.V1.TopicStart start = this switch
         {
             { LastCount: { } count } => new() { Last = count },
-            { SinceTime: { } time } => new() { SinceMs = time.ToUnixTimeMilliseconds() },
-            { AtCursor.Offset: 0 } => new() { Oldest = true, TopicId = AtCursor.TopicId },
-            _ => new() { Offset = AtCursor.Offset, TopicId = AtCursor.TopicId },
+            { SinceTime: { } time } => new() { Since = Timestamp.FromDateTimeOffset(time) },
+            { AtCursor.Offset: 0 } => new() { Oldest = true },
+            _ => new() { Offset = AtCursor.Offset },
         };
+        if (AtCursor.TopicId is { } topicId)
+        {
+            start.TopicId = (ulong)topicId;
+        }
+
+        return start;
     }
 }

@@ -10,4 +10,7 @@ public class CommandException(string message, int exitCode = CommandException.Fa
     public const int UsageExitCode = 2;
 
     public int ExitCode { get; } = exitCode;
+
+    /// <summary>Reports invalid arguments.</summary>
+    public static CommandException Usage(string message) => new(message, UsageExitCode);
 }

@@ -9,8 +9,10 @@ namespace Ordo.CommandLine;
 public static class CommandRunner
 {
     /// <summary>Runs a program. An expected failure becomes one line on standard error and an exit code.</summary>
-    public static int ReportFailures(Func<int> runProgram)
+    /// <param name="report">Prints a failure. By default, its message is printed as text.</param>
+    public static int ReportFailures(Func<int> runProgram, Action<CommandException>? report = null)
     {
+        report ??= failure => StandardError.WriteLine(failure.Message);
         InheritedState.Initialize();
         StandardOutput.InstallAsConsoleOut();
         try
@@ -19,7 +21,7 @@ public static class CommandRunner
         }
         catch (CommandException failure)
         {
-            StandardError.WriteLine(failure.Message);
+            report(failure);
             return failure.ExitCode;
         }
         catch (OutputClosedException)
@@ -28,7 +30,7 @@ public static class CommandRunner
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or SocketException)
         {
-            StandardError.WriteLine(failure.Message);
+            report(new CommandException(failure.Message));
             return CommandException.FailureExitCode;
         }
     }
@@ -51,7 +53,7 @@ public static class CommandRunner
             new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null }
         );
 
-    /// <summary>Returns the words that select a command, such as <c>ordo seq show</c>.</summary>
+    /// <summary>Returns the words that select a command, such as <c>ordo seq get</c>.</summary>
     public static string GetCommandPath(CommandResult command) =>
         command.Parent is CommandResult parent
             ? $"{GetCommandPath(parent)} {command.Command.Name}"

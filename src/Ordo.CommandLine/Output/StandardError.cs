@@ -23,11 +23,14 @@ public static class StandardError
         Console.SetError(new StreamWriter(stream) { AutoFlush = true });
     }
 
-    public static void WriteLine(string line)
+    public static void WriteLine(string line) => WriteRawLine($"ordo: {LineSanitizer.Sanitize(line)}");
+
+    /// <summary>Writes a line without the prefix, such as JSON.</summary>
+    public static void WriteRawLine(string line)
     {
         try
         {
-            Console.Error.WriteLine($"ordo: {LineSanitizer.Sanitize(line)}");
+            Console.Error.WriteLine(line);
         }
         catch (IOException)
         {

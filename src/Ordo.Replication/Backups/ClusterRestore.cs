@@ -71,7 +71,7 @@ public static class ClusterRestore
     /// The time to record for revocations. A revoked user's earlier certificates stay invalid.
     /// </param>
     /// <exception cref="MemberInvariantException">A change was rejected.</exception>
-    public static void ApplyUserChanges(OrdoState state, IEnumerable<SetAccessCommand> changes, DateTimeOffset now)
+    public static void ApplyUserChanges(OrdoState state, IEnumerable<UserCommand> changes, DateTimeOffset now)
     {
         foreach (var change in changes)
         {

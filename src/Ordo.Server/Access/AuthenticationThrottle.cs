@@ -28,7 +28,7 @@ internal sealed class AuthenticationThrottle : IDisposable
 
     public static OperationError TooManyFailuresError { get; } =
         new(
-            OrdoErrorCode.TooManyAuthenticationFailures,
+            OrdoErrorCode.TooManyFailures,
             "Too many failed authentication attempts from this address. Send a valid token or certificate."
         );
 

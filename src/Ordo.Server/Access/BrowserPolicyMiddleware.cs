@@ -35,8 +35,7 @@ internal static class BrowserPolicyMiddleware
                     return next(context);
                 }
 
-                var code = ErrorTable.TryParse(rejection.Code, out var known) ? known : OrdoErrorCode.Forbidden;
-                context.Response.WriteProblem(new OperationError(code, rejection.Message));
+                context.Response.WriteProblem(new OperationError(OrdoErrorCode.Forbidden, rejection.Message));
                 return Task.CompletedTask;
             }
         );

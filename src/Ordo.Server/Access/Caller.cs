@@ -114,8 +114,8 @@ internal sealed class Caller
         };
         return new OperationError(
             OrdoErrorCode.Forbidden,
-            $"{subject} lacks the '{permissionName}' permission on {target}. An admin can grant it with 'ordo access "
-                + "grant NAME --keep-token'. That command replaces the existing permissions, so list every "
+            $"{subject} lacks the '{permissionName}' permission on {target}. An admin can grant it with 'ordo user "
+                + "update NAME'. That command replaces the existing permissions, so list every "
                 + "permission that the user should have."
         );
     }
@@ -273,7 +273,7 @@ internal sealed class Caller
                 {
                     Message =
                         $"The client certificate for {ClientInputText.QuoteAndTruncate(_clientCertificate.Subject)} "
-                        + "does not name a user. An admin can create the user with 'ordo access grant'.",
+                        + "does not name a user. An admin can create the user with 'ordo user create'.",
                 };
         }
 

@@ -24,7 +24,13 @@ internal static class DenialResponse
         response.ContentType = GrpcContentType; // A gRPC response that consists of headers only.
         response.Headers.GrpcStatus = $"{(int)denial.Definition.GrpcStatus}";
         response.Headers.GrpcMessage = Uri.EscapeDataString(denial.Message);
-        response.Headers[ErrorTable.CodeTrailer] = denial.Definition.WireCode;
+        foreach (var trailer in denial.ToProblem().ToRpcException().Trailers)
+        {
+            response.Headers[trailer.Key] = trailer.IsBinary
+                ? Convert.ToBase64String(trailer.ValueBytes)
+                : trailer.Value;
+        }
+
         return Task.CompletedTask;
     }
 }

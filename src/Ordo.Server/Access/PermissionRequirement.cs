@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Ordo.Client;
+using Ordo.Server.Features;
 using Ordo.Server.Http;
 using Ordo.Server.Operations;
 using Ordo.Server.Runtime;
@@ -15,7 +16,7 @@ namespace Ordo.Server.Access;
 /// <remarks>
 /// Each operation also checks the permission, but only after the request body has been read. This earlier check keeps a
 /// client without permission from filling the member's buffers. The permission is needed on the name in
-/// the route parameter <c>{name}</c>. Other routes need the permission on all names.
+/// the <see cref="RestRoute.TargetParameter"/>. Other routes need the permission on all names.
 /// </remarks>
 /// <param name="isLocalRead">Returns whether a request can be answered without a quorum.</param>
 internal sealed class PermissionRequirement(Permission permission, Func<HttpContext, bool> isLocalRead)
@@ -35,21 +36,18 @@ internal sealed class PermissionRequirement(Permission permission, Func<HttpCont
     /// <summary>Records a user's REST request that was forbidden before it could reach its operation.</summary>
     public static async Task AuditIfAdministrativeAsync(HttpContext context, OperationError denial)
     {
-        if (
-            denial.Code != OrdoErrorCode.Forbidden
-            || RestRoute.Find(context) is not { Operations: [var operation, ..] }
-        )
+        if (denial.Code != OrdoErrorCode.Forbidden || RestRoute.Find(context) is not { Operation: var operation })
         {
             return;
         }
 
         // The body is never read, so classify an empty request of the same type.
         var emptyRequest = operation.Rpc.InputType.Parser.ParseFrom(ByteString.Empty);
-        if (AuditPolicy.Describe(operation, emptyRequest, user: null) is not null)
+        if (operation.Audit?.Invoke(emptyRequest, null) is not null)
         {
             var request = context.Request;
             var subject = new AuditSubject(
-                $"{request.RouteValues["name"] ?? request.RouteValues["user"]}",
+                $"{request.RouteValues["topic"] ?? request.RouteValues["name"]}",
                 $"{request.Method} {request.Path}"
             );
             var member = context.RequestServices.GetRequiredService<OperationHost>().Member;
@@ -57,5 +55,6 @@ internal sealed class PermissionRequirement(Permission permission, Func<HttpCont
         }
     }
 
-    private static string GetTargetName(HttpContext context) => context.Request.RouteValues["name"] as string ?? "";
+    private static string GetTargetName(HttpContext context) =>
+        RestRoute.Find(context)?.TargetParameter is { } parameter ? $"{context.Request.RouteValues[parameter]}" : "";
 }

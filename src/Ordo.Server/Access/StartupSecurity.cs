@@ -52,7 +52,7 @@ internal static partial class StartupSecurity
     public static async Task ProposeFirstAdminAsync(MemberHost host, string token)
     {
         var admin = Authenticator.CreateFirstAdmin(token);
-        var command = new SetAccessCommand(admin.Name, admin.TokenHash, admin.Rules, OnlyIfNoUsers: true);
+        var command = new CreateUserCommand(admin.Name, admin.TokenHash, admin.Rules, OnlyIfNoUsers: true);
         await Task.WhenAny(host.StartupFinishedTask, host.StopReasonTask);
         while (
             !host.FirstAdminCreatedTask.IsCompleted

@@ -9,6 +9,7 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Ordo.Client;
+using Ordo.Server.Features;
 using Ordo.Server.Grpc;
 using Ordo.Server.Operations;
 using Ordo.Server.Runtime;
@@ -185,7 +186,7 @@ internal sealed class AdmittingBodyReader(HttpContext context, bool isStream, Ti
     }
 
     private OperationError CreateTooLargeError() =>
-        new(OrdoErrorCode.BodyTooLarge, $"The message must be at most {MaxMessageBytes} bytes without compression.");
+        new(OrdoErrorCode.Invalid, $"The message must be at most {MaxMessageBytes} bytes without compression.");
 
     private OperationError? Reserve(long bytes) => _memory.TryHoldRequest(bytes) ? null : AdmissionControl.BusyError;
 }

@@ -10,19 +10,6 @@ namespace Ordo.Server.Admission;
 /// <summary>Admits an HTTP or gRPC call, and runs the rest of the pipeline in the call's flow.</summary>
 internal sealed class CallAdmissionMiddleware(RequestDelegate next, AdmissionControl admission)
 {
-    /// <summary>The operations that keep leases alive, end the waits of other calls, or manage the cluster.</summary>
-    private static readonly HashSet<Operation> PriorityOperations =
-    [
-        LeaseOperations.KeepAlive,
-        LeaseOperations.Close,
-        LeaseOperations.Revoke,
-        LockOperations.Release,
-        ClusterOperations.Describe,
-        ClusterOperations.TransferLeader,
-        ClusterOperations.ChangeMembers,
-        .. OperationCatalog.All.Where(operation => operation.Rpc.Service == Protocol.V1.AccessControl.Descriptor),
-    ];
-
     /// <summary>Adds the middleware. A second instance only moves calls out of the anonymous flow.</summary>
     public static void Use(IApplicationBuilder app, AdmissionControl admission) =>
         app.Use(next => new CallAdmissionMiddleware(next, admission).InvokeAsync);
@@ -60,7 +47,7 @@ internal sealed class CallAdmissionMiddleware(RequestDelegate next, AdmissionCon
             return caller.User is null ? admission.HealthChecks : admission.GetPriorityFlow(caller);
         }
 
-        return context.FindOperation() is { } operation && PriorityOperations.Contains(operation)
+        return context.FindOperation() is { HasPriority: true }
             ? admission.GetPriorityFlow(caller)
             : admission.GetFlow(caller);
     }

@@ -15,10 +15,10 @@ internal static class ParsedSize
     public const long MaxBytes = 16 * 1024 * 1024;
 
     /// <summary>The size of a nested message, or of the set and list that keep an unknown field.</summary>
-    private const int ObjectBytes = 160;
+    public const int ObjectBytes = 208;
 
     /// <summary>The size of an empty string or array, and of the reference to it.</summary>
-    private const int ValueBytes = 40;
+    public const int ValueBytes = 40;
 
     /// <summary>Returns the estimate, or null if the message is malformed or exceeds <see cref="MaxBytes"/>.</summary>
     /// <param name="type">The type of the message. Null suits any type that has only single, flat fields.</param>

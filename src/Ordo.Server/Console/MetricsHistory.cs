@@ -1,5 +1,5 @@
-using System.ComponentModel;
 using System.Diagnostics.Metrics;
+using System.Text.Json;
 using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -74,14 +74,16 @@ internal sealed class MetricsHistory : IDisposable
         int LeaderId
     );
 
-    /// <summary>Maps the endpoint that returns the samples.</summary>
+    /// <summary>Maps the endpoint that returns the samples. It belongs to the console, and not to the API.</summary>
     public void MapEndpoint(IEndpointRouteBuilder routes) =>
-        routes
-            .MapGet("/metrics/history", () => new JsonResult<MetricsHistoryResponse>(GetHistory()))
-            .RequireAnyUser()
-            .WithTags("metrics")
-            .WithName("getMetricsHistory")
-            .WithSummary("Get the throughput and latency of the last hour, as this member has seen them");
+        routes.MapGet("/metrics/history", WriteHistoryAsync).RequireAnyUser();
+
+    private Task WriteHistoryAsync(HttpContext context)
+    {
+        var type = MetricsHistoryJsonContext.Default.MetricsHistoryResponse;
+        context.Response.WriteJson(JsonSerializer.SerializeToUtf8Bytes(GetHistory(), type));
+        return Task.CompletedTask;
+    }
 
     public void Dispose()
     {
@@ -159,16 +161,21 @@ internal sealed class MetricsHistory : IDisposable
     }
 }
 
-[Description("Samples at a fixed interval, oldest first. The last one is at most one interval old.")]
+/// <summary>Samples at a fixed interval, oldest first. The last one is at most one interval old.</summary>
+/// <param name="Ids">The IDs that the whole cluster issued per second.</param>
+/// <param name="Messages">The messages that the whole cluster published per second.</param>
+/// <param name="P50Ms">The median latency of this member's requests, or null without requests.</param>
+/// <param name="P99Ms">The 99th percentile of the same latencies.</param>
+/// <param name="Leader">The ID of the leader, or 0 if no leader was known.</param>
 internal sealed record MetricsHistoryResponse(
     double IntervalMs,
-    [property: Description("The IDs that the whole cluster issued per second.")] IEnumerable<double?> Ids,
-    [property: Description("The messages that the whole cluster published per second.")] IEnumerable<double?> Messages,
-    [property: Description("The median latency of this member's requests, or null without requests.")]
-        IEnumerable<double?> P50Ms,
-    [property: Description("The 99th percentile of the same latencies.")] IEnumerable<double?> P99Ms,
-    [property: Description("The ID of the leader, or 0 if no leader was known.")] IEnumerable<double?> Leader
+    IEnumerable<double?> Ids,
+    IEnumerable<double?> Messages,
+    IEnumerable<double?> P50Ms,
+    IEnumerable<double?> P99Ms,
+    IEnumerable<double?> Leader
 );
 
+[JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
 [JsonSerializable(typeof(MetricsHistoryResponse))]
 internal sealed partial class MetricsHistoryJsonContext : JsonSerializerContext;

@@ -4,6 +4,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Ordo.Client;
 using Ordo.Server.Access;
+using Ordo.Server.Features;
 using Ordo.Server.Operations;
 using Ordo.Server.Runtime;
 
@@ -138,9 +139,6 @@ internal sealed class InProcessCallInvoker(
         where TReply : class
     {
         var trace = Activity.Current?.Context ?? default;
-        var fence = FenceParser.Parse(
-            options.Headers?.GetAll(FenceHeader.MetadataKey).Select(entry => entry.Value).ToArray()
-        );
         return InProcessCall<TReply>.Start(
             options,
             _host.Member.Clock,
@@ -151,7 +149,6 @@ internal sealed class InProcessCallInvoker(
                 {
                     Cancellation = cancellation,
                     Trace = trace,
-                    Fence = fence,
                 };
                 return await run(context, replies);
             },

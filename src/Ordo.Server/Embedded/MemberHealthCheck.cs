@@ -20,6 +20,6 @@ internal sealed class MemberHealthCheck(EmbeddedMember member, IOrdoClient? clie
         var memberResult = reason is null
             ? HealthCheckResult.Healthy($"Member {member.Id} is ready.")
             : new HealthCheckResult(context.Registration.FailureStatus, reason);
-        return await ReplicaHealthTracker.CombineClientAndReplicaHealthAsync(client, memberResult, context);
+        return await ReplicaHealthTracker.IncludeReplicasAsync(client, memberResult, context);
     }
 }

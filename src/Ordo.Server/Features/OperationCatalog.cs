@@ -1,8 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
-using Google.Protobuf.Reflection;
+using Ordo.Server.Operations;
 
-namespace Ordo.Server.Operations;
+namespace Ordo.Server.Features;
 
 /// <summary>Lists all operations. Each is a public static field of one of the feature classes.</summary>
 internal static class OperationCatalog
@@ -21,15 +21,12 @@ internal static class OperationCatalog
         .. DeclaredBy(typeof(TreeOperations)),
         .. DeclaredBy(typeof(ClusterOperations)),
         .. DeclaredBy(typeof(BackupOperations)),
-        .. DeclaredBy(typeof(AccessOperations)),
+        .. DeclaredBy(typeof(UserOperations)),
     ];
-
-    public static IReadOnlyList<ServiceDescriptor> Services { get; } =
-    [.. All.Select(operation => operation.Rpc.Service).Distinct()];
 
     private static Dictionary<string, Operation> ByPath { get; } = All.ToDictionary(operation => operation.Path);
 
-    /// <summary>Finds the operation with a gRPC path such as <c>/ordo.v1.Sequences/Next</c>.</summary>
+    /// <summary>Finds the operation with a gRPC path such as <c>/ordo.v1.SequenceService/Next</c>.</summary>
     public static Operation? Find(string path) => ByPath.GetValueOrDefault(path);
 
     private static IEnumerable<Operation> DeclaredBy(

@@ -7,6 +7,7 @@ using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Ordo.Server.Access;
+using Ordo.Server.Features;
 using Ordo.Server.Operations;
 using Ordo.StateMachine;
 using ServiceDescriptor = Google.Protobuf.Reflection.ServiceDescriptor;
@@ -31,7 +32,7 @@ internal static class GrpcServiceRegistration
         // generated base class, and Ordo's services do not.
         ServiceDescriptor[] descriptors =
         [
-            .. OperationCatalog.Services,
+            .. Operation.Services,
             Health.Descriptor,
             global::Grpc.Reflection.V1.ServerReflection.Descriptor,
             global::Grpc.Reflection.V1Alpha.ServerReflection.Descriptor,

@@ -14,7 +14,7 @@ internal sealed class HealthService(OperationHost host) : Health.HealthBase
     private static readonly string[] KnownServiceNames =
     [
         "",
-        .. OperationCatalog.Services.Select(service => service.FullName),
+        .. Operation.Services.Select(service => service.FullName),
     ];
 
     public override async Task<HealthCheckResponse> Check(HealthCheckRequest request, ServerCallContext context) =>

@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Ordo.Server.Http;
 using Ordo.Server.Operations;
 
 namespace Ordo.Server.Grpc;
@@ -54,8 +55,19 @@ internal sealed class OperationService(OperationHost host)
         }
     }
 
-    private OperationCall CreateCall(ServerCallContext context) =>
-        context.GetHttpContext().CreateOperationCall(host, context.Deadline, context.CancellationToken);
+    private OperationCall CreateCall(ServerCallContext context)
+    {
+        // Ignoring the header of the HTTP API would turn a conditional write into an unconditional one.
+        var http = context.GetHttpContext();
+        if (http.Request.Headers.ContainsKey(HeaderBinder.FenceHeader))
+        {
+            throw OperationError
+                .Invalid("A gRPC call cannot have its fence in the metadata. Set the field 'fence' of the request.")
+                .ToRpcException();
+        }
+
+        return http.CreateOperationCall(host, context.Deadline, context.CancellationToken);
+    }
 
     private sealed class DuplexStream<TRequest, TReply>(
         IAsyncStreamReader<TRequest> requests,

@@ -9,6 +9,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Ordo.Server.Access;
 using Ordo.Server.Admission;
+using Ordo.Server.Features;
 using Ordo.Server.Grpc;
 using Ordo.Server.Http;
 using Ordo.Server.Metrics;
@@ -74,7 +75,6 @@ internal sealed class MemberWebHost(
             host.Scheduler,
             options.EffectiveMemoryBytes
         ));
-        RestApi.AddServices(builder.Services, options.MaxBodyBytes);
         builder
             .WebHost.UseKestrelCore()
             .ConfigureKestrel(kestrel => KestrelSetup.Configure(kestrel, options, address, host, apiPort));
@@ -215,8 +215,9 @@ internal sealed class MemberWebHost(
         CallAdmissionMiddleware.Use(app, admission);
         AdmittingBodyReader.Use(app, options.Clock);
         UnmatchedRouteMiddleware.Use(app);
-        RestRoute.Use(app);
-        RestApi.MapEndpoints(app);
+        RouteCatalog.Map(app, options.MaxBodyBytes);
+        HealthEndpoints.Map(app);
+        OpenApiEndpoint.Map(app);
         MetricsEndpoint.Map(app, host.Metrics);
         ConsoleFiles.MapEndpoints(app);
         GrpcServiceRegistration.MapEndpoints(app);

@@ -3,10 +3,7 @@ using Ordo.Server.Operations;
 namespace Ordo.Server.Http;
 
 /// <summary>Reports that an HTTP request cannot be translated into the request of an operation.</summary>
-/// <remarks>
-/// A parameter binder has no other way to report a message. <see cref="RestRoute"/> turns the exception into a
-/// response.
-/// </remarks>
+/// <remarks><see cref="RestRoute"/> turns the exception into a response.</remarks>
 internal sealed class BindingException(OperationError error) : Exception(error.Message)
 {
     public OperationError Error => error;

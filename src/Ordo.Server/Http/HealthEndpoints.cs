@@ -1,10 +1,7 @@
-using System.ComponentModel;
-using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.Routing;
-using Ordo.Client;
+using Microsoft.Extensions.DependencyInjection;
 using Ordo.Server.Operations;
 
 namespace Ordo.Server.Http;
@@ -14,29 +11,26 @@ internal static class HealthEndpoints
 {
     public static void Map(IEndpointRouteBuilder routes)
     {
-        routes
-            .MapGet("/health/live", () => new JsonResult<HealthResponse>(new HealthResponse("live")))
-            .AllowAnonymous()
-            .WithTags("health")
-            .WithName("isLive")
-            .WithSummary("Check whether the process responds");
-        routes
-            .MapGet("/health/ready", CheckReadinessAsync)
-            .AllowAnonymous()
-            .Produces<Problem>(StatusCodes.Status503ServiceUnavailable, Problem.ContentType)
-            .WithTags("health")
-            .WithName("isReady")
-            .WithSummary("Check whether this member can serve requests");
+        var host = routes.ServiceProvider.GetRequiredService<OperationHost>();
+        routes.MapGet("/health/live", CheckLivenessAsync).AllowAnonymous();
+        routes.MapGet("/health/ready", context => CheckReadinessAsync(context, host)).AllowAnonymous();
     }
 
-    private static async Task<JsonResult<HealthResponse>> CheckReadinessAsync([FromServices] OperationHost host) =>
-        await host.Member.GetNotReadyReasonAsync() is { } reason
-            ? new(new OperationError(OrdoErrorCode.NotReady, reason))
-            : new JsonResult<HealthResponse>(new HealthResponse("ready"));
+    private static Task CheckLivenessAsync(HttpContext context)
+    {
+        context.Response.WriteJson("""{"status":"live"}"""u8);
+        return Task.CompletedTask;
+    }
+
+    private static async Task CheckReadinessAsync(HttpContext context, OperationHost host)
+    {
+        if (await host.Member.GetNotReadyReasonAsync() is { } reason)
+        {
+            context.Response.WriteProblem(OperationError.Unavailable(reason));
+        }
+        else
+        {
+            context.Response.WriteJson("""{"status":"ready"}"""u8);
+        }
+    }
 }
-
-[Description("The response to a successful health check.")]
-internal sealed record HealthResponse(string Status);
-
-[JsonSerializable(typeof(HealthResponse))]
-internal sealed partial class HealthJsonContext : JsonSerializerContext;

@@ -9,9 +9,11 @@ namespace Ordo.Server.Http;
 /// </remarks>
 internal static class IdempotencyKeyHeader
 {
-    /// <summary>Returns the key without quotes and escapes, or null if the header is missing.</summary>
+    public const string Name = "Idempotency-Key";
+
+    /// <summary>Returns the key without quotes and escapes.</summary>
     /// <exception cref="BindingException">The quoted string is malformed or empty.</exception>
-    public static string? Parse(string? value)
+    public static string Parse(string value)
     {
         if (value is not ['"', ..])
         {
@@ -20,7 +22,7 @@ internal static class IdempotencyKeyHeader
 
         return Unquote(value)
             ?? throw BindingException.InvalidValue(
-                RestHeaders.IdempotencyKey,
+                Name,
                 value,
                 """a key such as order-1 or "order-1". Within quotes, write \" for a quote and \\ for a backslash"""
             );

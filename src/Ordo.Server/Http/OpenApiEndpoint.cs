@@ -1,49 +1,28 @@
-using System.Buffers;
-using System.Text;
-using System.Text.Json;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.OpenApi;
 using Microsoft.AspNetCore.Routing;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.OpenApi;
+using Ordo.Server.Json;
 
 namespace Ordo.Server.Http;
 
-/// <summary>Serves the OpenAPI document to anyone.</summary>
-/// <remarks>
-/// The endpoint of ASP.NET Core generates the document for each request, which is too expensive to offer without
-/// credentials. Only the server's URL depends on the request, so everything else is generated once.
-/// </remarks>
+/// <summary>Serves <c>proto/openapi.json</c> to anyone.</summary>
 internal static class OpenApiEndpoint
 {
-    public const string DocumentName = "v1";
+    public static void Map(IEndpointRouteBuilder routes) =>
+        routes.MapGet("/openapi/v1.json", WriteAsync).AllowAnonymous();
 
-    public static void Map(IEndpointRouteBuilder routes)
+    /// <remarks>The response is not flushed here, so that admission control can count its memory.</remarks>
+    private static Task WriteAsync(HttpContext context)
     {
-#pragma warning disable VSTHRD011 // Task.Run keeps the generation independent of the first caller's context.
-        var document = new Lazy<Task<byte[]>>(() => Task.Run(() => GenerateAsync(routes.ServiceProvider)));
-#pragma warning restore VSTHRD011
-        routes
-            .MapGet($"/openapi/{DocumentName}.json", async context => Write(context, await document.Value))
-            .AllowAnonymous();
-    }
-
-    private static async Task<byte[]> GenerateAsync(IServiceProvider services)
-    {
-        var provider = services.GetRequiredKeyedService<IOpenApiDocumentProvider>(DocumentName);
-        var document = await provider.GetOpenApiDocumentAsync();
-        document.Servers = null;
-        return Encoding.UTF8.GetBytes(await document.SerializeAsJsonAsync(OpenApiSpecVersion.OpenApi3_1));
-    }
-
-    /// <summary>Writes the document, with the field <c>servers</c> inserted before its closing brace.</summary>
-    private static void Write(HttpContext context, byte[] document)
-    {
-        var url = JsonEncodedText.Encode($"{context.Request.Scheme}://{context.Request.Host}");
+        using var document = typeof(OpenApiEndpoint).Assembly.GetManifestResourceStream("openapi.json")!;
         var output = context.Response.BodyWriter;
-        context.Response.ContentType = RestJson.ContentType;
-        output.Write(document.AsSpan(..^1).TrimEnd((byte)'\n'));
-        Encoding.UTF8.GetBytes($",\n  \"servers\": [{{ \"url\": \"{url}\" }}]\n}}", output);
+        context.Response.ContentType = ApiJson.ContentType;
+        context.Response.ContentLength = document.Length;
+        while (document.Position < document.Length)
+        {
+            output.Advance(document.Read(output.GetSpan()));
+        }
+
+        return Task.CompletedTask;
     }
 }

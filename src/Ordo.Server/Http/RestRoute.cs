@@ -1,227 +1,99 @@
-using System.Reflection;
+using Google.Protobuf;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Metadata;
+using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
 using Ordo.Server.Access;
+using Ordo.Server.Json;
 using Ordo.Server.Operations;
 
 namespace Ordo.Server.Http;
 
-/// <summary>
-/// Endpoint metadata that lists the operations that a route calls. It also validates each request against the
-/// parameters of the route's handler.
-/// </summary>
-/// <remarks>
-/// Requests are validated before binding, because ASP.NET Core ignores undeclared parameters and converts values
-/// leniently. Without this validation, a request that misspells <c>create=false</c> would create a sequence. A route
-/// that does not support idempotency keys would silently ignore one.
-/// </remarks>
-internal sealed class RestRoute
+/// <summary>Offers an operation at a URL. The OpenAPI document is generated from the routes and the protos.</summary>
+/// <param name="Pattern">The path. Each parameter has the JSON name of a field of the operation's request.</param>
+/// <param name="Handler">Runs the operation, and writes the response.</param>
+internal sealed record RestRoute(string Method, string Pattern, Operation Operation, Func<RestCall, Task> Handler)
 {
-    public const string ReadLevelParameter = "read";
+    public const string BinaryContentType = "application/octet-stream";
 
-    private readonly Parameter[] _parameters;
-    private readonly string[] _queryNames;
-    private readonly bool _rejectsIdempotencyKey;
-    private readonly bool _rejectsBody;
+    /// <summary>The name in generated clients. A second route of the same operation needs its own.</summary>
+    public string Name { get; init; } = Operation.Rpc.Name;
 
-    public RestRoute(RouteEndpointBuilder endpoint, Operation[] operations)
-    {
-        var handlerParameters = endpoint.Metadata.OfType<MethodInfo>().First().GetParameters();
-        var parameters = handlerParameters
-            .Select(parameter => ToParameter(endpoint, parameter))
-            .OfType<Parameter>()
-            .ToList();
+    /// <summary>What a client must know besides the description of the rpc.</summary>
+    public string? Description { get; init; }
 
-        Operations = operations;
-        IsWrite = !endpoint.Metadata.OfType<IHttpMethodMetadata>().Last().HttpMethods.Contains(HttpMethods.Get);
-        AcceptsSession = Array.Exists(handlerParameters, parameter =>
-            parameter.ParameterType == typeof(SessionHeaders)
-        );
-        AcceptsReadLevel = operations[0].Rpc.InputType.FindFieldByName("level") is not null;
-        IgnoresQuery = endpoint.Metadata.OfType<IgnoresQueryMetadata>().Any();
-        if (AcceptsReadLevel)
-        {
-            var levels = new ValueRule("linearizable or local", text => text is "linearizable" or "local", _ => false);
-            parameters.Add(new Parameter(ReadLevelParameter, Location.Query, levels, IsRequired: false));
-        }
+    /// <summary>The JSON names of the request's fields that a client cannot send to this route.</summary>
+    public IReadOnlyList<string> OmittedFields { get; init; } = [];
 
-        _parameters = [.. parameters];
-        _queryNames =
-        [
-            .. parameters.Where(parameter => parameter.Location == Location.Query).Select(parameter => parameter.Name),
-        ];
-        _rejectsIdempotencyKey =
-            IsWrite && !parameters.Exists(parameter => parameter.Name == RestHeaders.IdempotencyKey);
-        _rejectsBody = IsWrite && !endpoint.Metadata.OfType<IAcceptsMetadata>().Any();
-    }
+    /// <summary>Further query parameters with the values true and false, which the handler reads.</summary>
+    public IReadOnlyList<string> Flags { get; init; } = [];
 
-    private enum Location
-    {
-        Path,
-        Query,
-        Header,
-    }
+    /// <summary>Whether the handler reads the body, which can have any content type. Otherwise, it is JSON.</summary>
+    public bool HasRawBody { get; init; }
 
-    public IReadOnlyList<Operation> Operations { get; }
+    /// <summary>The size limit of a JSON body, if the member's general limit is too low for this route.</summary>
+    public int? MaxJsonBytes { get; init; }
 
-    public bool IsWrite { get; }
+    public IReadOnlyList<string> ResponseContentTypes { get; init; } = [ApiJson.ContentType];
 
-    public bool AcceptsSession { get; }
+    /// <summary>Whether unknown query parameters are ignored. Monitoring tools often add some.</summary>
+    public bool IgnoresUnknownParameters { get; init; }
 
-    /// <summary>
-    /// Whether the route accepts the <c>?read=</c> parameter, which selects a linearizable or a local read.
-    /// </summary>
-    public bool AcceptsReadLevel { get; }
+    /// <summary>The path parameter with the name on which the caller needs permission, or null for all names.</summary>
+    public string? TargetParameter { get; init; } = "name";
 
-    public bool IgnoresQuery { get; }
+    public bool IsWrite => !HttpMethods.IsGet(Method);
 
-    /// <summary>
-    /// Adds the middleware that validates requests and turns a <see cref="BindingException"/> into an error response.
-    /// </summary>
-    public static void Use(IApplicationBuilder app) =>
-        app.Use((context, next) => Find(context) is { } route ? route.InvokeAsync(context, next) : next(context));
+    /// <summary>Whether a success has status 201, unless the response says that the resource already existed.</summary>
+    public bool IsCreation => Operation.Rpc.Name.StartsWith("Create", StringComparison.Ordinal);
+
+    /// <summary>Creates a route that responds with the reply as JSON, or with status 204 if that is empty.</summary>
+    public static RestRoute Route<TRequest, TReply>(
+        string method,
+        string pattern,
+        UnaryOperation<TRequest, TReply> operation
+    )
+        where TRequest : class
+        where TReply : class, IMessage => new(method, pattern, operation, call => call.RunAsync(operation));
 
     public static RestRoute? Find(HttpContext context) => context.GetEndpoint()?.Metadata.GetMetadata<RestRoute>();
 
-    public bool AsksForLocalRead(HttpRequest request) =>
-        AcceptsReadLevel && request.Query[ReadLevelParameter] == "local";
-
-    private static Parameter? ToParameter(RouteEndpointBuilder endpoint, ParameterInfo parameter)
+    /// <param name="defaultMaxJsonBytes">The member's general size limit for a JSON body.</param>
+    public void Map(IEndpointRouteBuilder routes, int defaultMaxJsonBytes)
     {
-        if (ValueRule.For(parameter.ParameterType, parameter) is not { } rule)
+        var host = routes.ServiceProvider.GetRequiredService<OperationHost>();
+        var binder = new RequestBinder(this, MaxJsonBytes ?? defaultMaxJsonBytes);
+        var endpoint = routes
+            .MapMethods(Pattern, [Method], context => InvokeAsync(context, binder, host))
+            .WithMetadata(this)
+            .RequirePermission(Operation.Permission, IsLocalRead);
+        if (HasRawBody || MaxJsonBytes is not null)
         {
-            return null;
+            // The route enforces its own limit, which is higher than Kestrel's.
+            endpoint.WithMetadata(new DisableRequestSizeLimitAttribute());
         }
-
-        var isRequired = new NullabilityInfoContext().Create(parameter).ReadState == NullabilityState.NotNull;
-        if (parameter.GetCustomAttributes().OfType<IFromHeaderMetadata>().FirstOrDefault() is { Name: { } header })
-        {
-            return new Parameter(header, Location.Header, rule, isRequired);
-        }
-
-        var location = endpoint.RoutePattern.GetParameter(parameter.Name!) is null ? Location.Query : Location.Path;
-        return new Parameter(parameter.Name!, location, rule, isRequired);
     }
 
-    private async Task InvokeAsync(HttpContext context, RequestDelegate next)
+    private bool IsLocalRead(HttpContext context) =>
+        Operation.IsAlwaysLocal || (Operation.SupportsLocalReads && context.Request.Query["readLevel"] == "local");
+
+    private async Task InvokeAsync(HttpContext context, RequestBinder binder, OperationHost host)
     {
         try
         {
-            Validate(context.Request);
-            if (_rejectsBody)
+            var request = await binder.BindAsync(context.Request);
+            var call = context.CreateOperationCall(host);
+            if (ResponseContentTypes is not [BinaryContentType])
             {
-                await RequestBody.RequireEmptyAsync(context.Request);
+                call.MeasureReply = RestCall.MeasureJson;
             }
 
-            await next(context);
+            await Handler(new RestCall(context, this, call, request));
         }
         catch (BindingException rejection)
         {
             context.Response.WriteProblem(rejection.Error);
         }
-    }
-
-    private void Validate(HttpRequest request)
-    {
-        if (request.QueryString.HasValue && !IgnoresQuery)
-        {
-            RejectUnknownQueryParameters(request.Query);
-        }
-
-        if (_rejectsIdempotencyKey && request.Headers.ContainsKey(RestHeaders.IdempotencyKey))
-        {
-            throw BindingException.Invalid(
-                $"This request does not support an {RestHeaders.IdempotencyKey}. Send it without one."
-            );
-        }
-
-        foreach (var parameter in _parameters)
-        {
-            parameter.Validate(request);
-        }
-    }
-
-    private void RejectUnknownQueryParameters(IQueryCollection query)
-    {
-        foreach (var (name, values) in query)
-        {
-            // Ignore case, as ASP.NET Core does when it binds query parameters.
-            if (!_queryNames.Contains(name, StringComparer.OrdinalIgnoreCase))
-            {
-                var allowed = _queryNames.Length == 0 ? "none" : string.Join(", ", _queryNames);
-                throw BindingException.Invalid(
-                    $"Unknown query parameter {ClientInputText.QuoteAndTruncate(name)}. Allowed parameters: {allowed}."
-                );
-            }
-
-            if (values.Count > 1)
-            {
-                throw BindingException.Invalid($"The query parameter '{name}' is repeated. Send it once.");
-            }
-        }
-    }
-
-    private sealed record Parameter(string Name, Location Location, ValueRule Rule, bool IsRequired)
-    {
-        public void Validate(HttpRequest request)
-        {
-            var values = Location switch
-            {
-                Location.Query => request.Query[Name],
-                Location.Header => request.Headers[Name],
-                _ => new(request.RouteValues[Name] as string),
-            };
-            if (values.Count > 1)
-            {
-                throw BindingException.Invalid($"The header '{Name}' is repeated. Send it once.");
-            }
-
-            if (values.Count == 0 && IsRequired)
-            {
-                throw BindingException.Invalid($"The parameter '{Name}' is missing.");
-            }
-
-            if (values is [{ } text] && !Rule.AllowsText(text))
-            {
-                throw BindingException.InvalidValue(Name, text, Rule.Allowed);
-            }
-        }
-    }
-}
-
-/// <summary>
-/// Marks a route that ignores unknown query parameters instead of rejecting them. It is meant for routes that
-/// monitoring tools call, because those tools often add parameters.
-/// </summary>
-internal sealed class IgnoresQueryMetadata;
-
-internal static class RestRouteExtensions
-{
-    /// <summary>
-    /// Declares the operations that a route calls. These operations determine the route's required permission,
-    /// documented errors and request validation.
-    /// </summary>
-    public static RouteHandlerBuilder Calls(this RouteHandlerBuilder builder, params Operation[] operations)
-    {
-        builder.Finally(endpoint =>
-        {
-            var routeEndpoint = (RouteEndpointBuilder)endpoint;
-            var route = new RestRoute(routeEndpoint, operations);
-            endpoint.Metadata.Add(route);
-            OpenApiSetup.AddMetadata(routeEndpoint, route);
-        });
-
-        // A route can call one of several operations, depending on the request. Each operation checks its own
-        // permission when it runs, so the route requires only the weakest of their permissions.
-        return builder.RequirePermission(operations.Min(operation => operation.Permission), IsLocalRead);
-    }
-
-    private static bool IsLocalRead(HttpContext context)
-    {
-        var route = RestRoute.Find(context)!;
-        return route.Operations[0].SupportsLocalReads
-            && (!route.AcceptsReadLevel || route.AsksForLocalRead(context.Request));
     }
 }

@@ -1,7 +1,6 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
-using Ordo.Client;
 using Ordo.Server.Operations;
 
 namespace Ordo.Server.Http;
@@ -44,10 +43,8 @@ internal static class UnmatchedRouteMiddleware
             response.Headers.Allow = $"{response.Headers.Allow}, {HttpMethods.Head}";
         }
 
-        var code = isMethodNotAllowed ? OrdoErrorCode.MethodNotAllowed : OrdoErrorCode.PathNotFound;
-        response.WriteProblem(
-            new OperationError(code, FormatProblemDetail(context.Request, response, isMethodNotAllowed))
-        );
+        var error = OperationError.Invalid(FormatProblemDetail(context.Request, response, isMethodNotAllowed));
+        response.WriteProblem(error with { HttpStatus = response.StatusCode });
     }
 
     private static string FormatProblemDetail(HttpRequest request, HttpResponse response, bool isMethodNotAllowed) =>

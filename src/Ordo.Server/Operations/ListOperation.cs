@@ -1,4 +1,4 @@
-using Google.Protobuf.Reflection;
+using Google.Protobuf;
 using Ordo.Protocol.V1;
 using Ordo.Server.Access;
 using Ordo.StateMachine;
@@ -7,40 +7,110 @@ namespace Ordo.Server.Operations;
 
 /// <summary>An operation that reads one page of the sequences, topics or locks that the caller may read.</summary>
 /// <remarks>
-/// The read seeks to each permitted prefix instead of filtering all names. It therefore examines only the page and one
-/// further name for each prefix, and a page that is not full is the last one.
+/// The read seeks to each permitted prefix instead of filtering all names. A search that skips many names is split
+/// into several reads, so that it never blocks the event loop for long.
 /// </remarks>
-internal sealed class ListOperation<TItem, TReply>(ServiceDescriptor service, string name)
-    : UnaryOperation<ListRequest, TReply>(service, name)
-    where TReply : class
+/// <typeparam name="TRequest">A request with the fields after, limit, prefix and contains.</typeparam>
+/// <typeparam name="TRow">An item in the state.</typeparam>
+/// <typeparam name="TItem">An item in the reply.</typeparam>
+/// <typeparam name="TReply">A reply with the items and next_after.</typeparam>
+internal sealed class ListOperation<TRequest, TRow, TItem, TReply> : UnaryOperation<TRequest, TReply>
+    where TRequest : class
+    where TItem : class
+    where TReply : class, IMessage
 {
-    /// <summary>Lazily enumerates the items whose names sort after a text, in ordinal order.</summary>
-    public required Func<IStateView, string, IEnumerable<TItem>> EnumerateAfter { get; init; }
+    /// <summary>Examining this many names takes a fraction of a millisecond.</summary>
+    private const int MaxRowsPerRead = 500;
 
-    public required Func<TItem, string> GetName { get; init; }
+    /// <summary>Lazily enumerates the rows whose names sort after a text, in ordinal order.</summary>
+    public required Func<IStateView, string, IEnumerable<TRow>> EnumerateAfter { get; init; }
 
-    /// <summary>Creates the reply from a page. It runs on the event loop, so it must be quick.</summary>
-    public required Func<IEnumerable<TItem>, IStateView, OperationCall, TReply> ToReply { get; init; }
+    public required Func<TRow, string> GetName { get; init; }
+
+    /// <summary>Describes a row. It runs on the event loop, so it must be quick.</summary>
+    public required Func<TRow, IStateView, OperationCall, TItem> ToItem { get; init; }
+
+    /// <summary>Applies the filters that do not concern the name.</summary>
+    public Func<TRequest, TItem, bool> Matches { get; init; } = static (_, _) => true;
+
+    public required Func<Page<TItem>, TReply> ToReply { get; init; }
 
     public override Permission Permission => Permission.None;
 
-    protected override async ValueTask<OperationResult<TReply>> ExecuteCoreAsync(
-        ListRequest request,
-        OperationCall call
-    )
+    protected override async ValueTask<OperationResult<TReply>> ExecuteCoreAsync(TRequest request, OperationCall call)
     {
-        if (await AdmitAsync(request, call, Permission, target: "") is { } rejection)
+        if ((await AdmitAsync(request, call, Permission, target: "") ?? ValidateNames(request)) is { } rejection)
         {
             return rejection;
         }
 
-        return await call.ReadAsync<TReply>(Permission, name: "", GetLevel(request), state =>
+        var size = Page.GetSize(GetField<uint>(request, "limit"));
+        var after = GetField<string>(request, "after")!;
+        var level = GetLevel(request);
+        var items = new List<TItem>();
+        do
         {
-            var page = GetReadablePrefixes(call.Caller, state)
-                .SelectMany(prefix => EnumerateWithin(prefix, request, state))
-                .Take(RequestFields.GetPageSize(request));
-            return ToReply(page, state, call);
-        });
+            var part = await call.ReadAsync<Page<TItem>>(Permission, name: "", level, state =>
+                ReadPart(request, after, size - items.Count, state, call)
+            );
+            if (part.IsError)
+            {
+                return part.Error;
+            }
+
+            items.AddRange(part.Value.Items);
+            after = part.Value.NextAfter;
+
+            // This member's state only moves forward, so no later part is older than the first.
+            level = ReadLevel.Local;
+        } while (after.Length > 0 && items.Count < size && !call.Cancellation.IsCancellationRequested);
+
+        return ToReply(new Page<TItem>(items, after)).WithoutEmptyFields();
+    }
+
+    private OperationError? ValidateNames(TRequest request)
+    {
+        foreach (var field in (string[])["after", "prefix"])
+        {
+            if (
+                GetField<string>(request, field) is { Length: > 0 } text
+                && ResourceNameRules.Validate(text, field) is not null
+            )
+            {
+                return OperationError.Invalid(
+                    $"Invalid {field} {ClientInputText.QuoteAndTruncate(text)}. Use up to "
+                        + $"{ResourceNameRules.MaxLength} letters, digits, '.', '_', ':' or '-'."
+                );
+            }
+        }
+
+        return null;
+    }
+
+    private Page<TItem> ReadPart(TRequest request, string after, int maxItems, IStateView state, OperationCall call)
+    {
+        var prefix = GetField<string>(request, "prefix")!;
+        var search = GetField<string>(request, "contains")!;
+        var rows = GetReadablePrefixes(call.Caller, state)
+            .SelectMany(permitted => EnumerateWithin(permitted, prefix, after, state));
+        var items = new List<TItem>();
+        var lastName = "";
+        foreach (var (index, row) in rows.Index())
+        {
+            if (items.Count == maxItems || index == MaxRowsPerRead)
+            {
+                return new(items, NextAfter: lastName);
+            }
+
+            lastName = GetName(row);
+            var item = lastName.Contains(search, StringComparison.OrdinalIgnoreCase) ? ToItem(row, state, call) : null;
+            if (item is not null && Matches(request, item))
+            {
+                items.Add(item);
+            }
+        }
+
+        return new(items, NextAfter: "");
     }
 
     /// <summary>Takes the permissions from the state that is listed, so that they are as new as the names.</summary>
@@ -56,17 +126,21 @@ internal sealed class ListOperation<TItem, TReply>(ServiceDescriptor service, st
         return users.FirstOrDefault(user => user.Name == userName)?.GetReadablePrefixes() ?? [];
     }
 
-    private IEnumerable<TItem> EnumerateWithin(string permittedPrefix, ListRequest request, IStateView state)
+    private IEnumerable<TRow> EnumerateWithin(
+        string permittedPrefix,
+        string requestedPrefix,
+        string after,
+        IStateView state
+    )
     {
-        var prefix = request.Prefix.StartsWith(permittedPrefix, StringComparison.Ordinal)
-            ? request.Prefix
+        var prefix = requestedPrefix.StartsWith(permittedPrefix, StringComparison.Ordinal)
+            ? requestedPrefix
             : permittedPrefix;
-        if (!prefix.StartsWith(request.Prefix, StringComparison.Ordinal))
+        if (!prefix.StartsWith(requestedPrefix, StringComparison.Ordinal))
         {
             return [];
         }
 
-        var after = request.After;
         if (string.CompareOrdinal(after, prefix) < 0)
         {
             // Start right before the prefix. For "b", this is "a~", because '~' sorts after all characters of names.

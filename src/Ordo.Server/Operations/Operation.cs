@@ -1,7 +1,8 @@
+using Google.Protobuf;
 using Google.Protobuf.Reflection;
-using Ordo.Client;
+using Ordo.Protocol.V1;
+using Ordo.Server.Runtime;
 using Ordo.StateMachine;
-using ReadLevel = Ordo.Protocol.V1.ReadLevel;
 
 namespace Ordo.Server.Operations;
 
@@ -10,53 +11,57 @@ namespace Ordo.Server.Operations;
 /// An operation authenticates and authorizes its caller, validates the request, and returns a reply or an
 /// <see cref="OperationError"/>. A front end only translates requests, replies and errors.
 /// </remarks>
-internal abstract class Operation(ServiceDescriptor service, string name)
+/// <param name="requestType">Identifies the rpc, because no two rpcs have the same request type.</param>
+internal abstract class Operation(Type requestType)
 {
-    private static readonly OrdoErrorCode[] CommonErrors =
+    public static IReadOnlyList<ServiceDescriptor> Services { get; } =
     [
-        OrdoErrorCode.InvalidRequest,
-        OrdoErrorCode.Unauthenticated,
-        OrdoErrorCode.TooManyAuthenticationFailures,
-        OrdoErrorCode.Forbidden,
-        OrdoErrorCode.Unavailable,
-    ];
-
-    private static readonly OrdoErrorCode[] SessionErrors =
-    [
-        OrdoErrorCode.OutcomeUnknown,
-        OrdoErrorCode.SessionNotFound,
-        OrdoErrorCode.SessionWindowExceeded,
-        OrdoErrorCode.RequestNumberReused,
-        OrdoErrorCode.ResponseDiscarded,
-        OrdoErrorCode.ResponseQuotaExceeded,
+        SequenceService.Descriptor,
+        RegisterService.Descriptor,
+        SessionService.Descriptor,
+        TopicService.Descriptor,
+        ConsumerService.Descriptor,
+        LeaseService.Descriptor,
+        LockService.Descriptor,
+        TreeService.Descriptor,
+        ClusterService.Descriptor,
+        UserService.Descriptor,
     ];
 
     public MethodDescriptor Rpc { get; } =
-        service.FindMethodByName(name)
-        ?? throw new ArgumentException($"{service.FullName} has no rpc '{name}'.", nameof(name));
+        Services.SelectMany(service => service.Methods).Single(rpc => rpc.InputType.ClrType == requestType);
 
-    /// <summary>The gRPC path, such as <c>/ordo.v1.Sequences/Next</c>.</summary>
+    /// <summary>The gRPC path, such as <c>/ordo.v1.SequenceService/Next</c>.</summary>
     public string Path => $"/{Rpc.Service.FullName}/{Rpc.Name}";
 
     /// <summary>The permission that a caller needs. <see cref="Permission.None"/> admits any user.</summary>
     public abstract Permission Permission { get; }
 
-    /// <summary>Whether some requests read only this member's state, so that they work without a quorum.</summary>
-    public abstract bool SupportsLocalReads { get; }
+    /// <summary>Whether the operation reads only this member's state, so that it works without a quorum.</summary>
+    public bool IsAlwaysLocal { get; init; }
 
-    /// <summary>The error codes that are specific to this operation.</summary>
-    public IReadOnlyList<OrdoErrorCode> Errors { get; init; } = [];
+    /// <summary>Whether at least some requests work without a quorum.</summary>
+    public bool SupportsLocalReads =>
+        IsAlwaysLocal || (Rpc.InputType.FindFieldByName("read_level") is not null && Permission <= Permission.Read);
 
-    /// <summary>All error codes that the operation can return.</summary>
-    public virtual IEnumerable<OrdoErrorCode> AllErrors =>
-        CommonErrors.Union(Errors).Union(Rpc.InputType.FindFieldByName("session") is null ? [] : SessionErrors);
+    /// <summary>
+    /// Whether calls are admitted even if the caller's other calls have used up its share. That is for operations that
+    /// keep leases alive, end the waits of other calls, or manage the cluster.
+    /// </summary>
+    public bool HasPriority { get; init; }
+
+    /// <summary>
+    /// Returns what the audit log records about a user's request, or null if the request is not administrative. The
+    /// request may be invalid.
+    /// </summary>
+    public Func<IMessage, AccessUser?, AuditSubject?>? Audit { get; init; }
 
     /// <summary>Calls the visitor with the request and reply types of this operation.</summary>
     public abstract void Accept(IOperationVisitor visitor);
 
     /// <summary>Writes an entry to the audit log if the request is administrative.</summary>
     protected Task AuditAsync(object request, OperationCall call, OperationError? error) =>
-        AuditPolicy.Describe(this, request, call.Caller.LastKnownUser) is { } subject
+        Audit?.Invoke((IMessage)request, call.Caller.LastKnownUser) is { } subject
             ? call.Member.AuditLog.WriteAsync(call.Caller, this, subject, error)
             : Task.CompletedTask;
 }
@@ -78,7 +83,7 @@ internal interface IOperationVisitor
 }
 
 /// <summary>An operation that starts with a single request.</summary>
-internal abstract class Operation<TRequest>(ServiceDescriptor service, string name) : Operation(service, name)
+internal abstract class Operation<TRequest>() : Operation(typeof(TRequest))
 {
     /// <summary>
     /// Returns an error message if the request is invalid, and null otherwise. This function need not repeat the checks
@@ -86,15 +91,12 @@ internal abstract class Operation<TRequest>(ServiceDescriptor service, string na
     /// </summary>
     public Func<TRequest, string?>? Validate { get; init; }
 
-    /// <summary>
-    /// Returns the read consistency that a request asks for. If this property is null, all reads of the operation are
-    /// linearizable.
-    /// </summary>
-    public Func<TRequest, ReadLevel>? Level { get; init; }
+    /// <summary>Returns a field that many requests have, or the default value if this request lacks it.</summary>
+    protected T? GetField<T>(TRequest request, string name) =>
+        Rpc.InputType.FindFieldByName(name)?.Accessor.GetValue((IMessage)request!) is T value ? value : default;
 
-    public override bool SupportsLocalReads => Level is not null && Permission <= Permission.Read;
-
-    protected ReadLevel GetLevel(TRequest request) => Level?.Invoke(request) ?? ReadLevel.Linearizable;
+    protected ReadLevel GetLevel(TRequest request) =>
+        IsAlwaysLocal ? ReadLevel.Local : GetField<ReadLevel>(request, "read_level");
 
     /// <summary>Authenticates the caller, checks the permission, and validates the request, in that order.</summary>
     /// <remarks>
@@ -109,17 +111,13 @@ internal abstract class Operation<TRequest>(ServiceDescriptor service, string na
     )
     {
         var level = GetLevel(request);
-        var isLocalRead = SupportsLocalReads && level == ReadLevel.Local;
+        var isLocalRead = level == ReadLevel.Local && SupportsLocalReads;
         if (await call.Caller.AdmitAsync(permission, target, isLocalRead) is { } denial)
         {
             return denial;
         }
 
-        if (!Enum.IsDefined(level))
-        {
-            return OperationError.Invalid($"Invalid read level {(int)level}. Use 0 (linearizable) or 1 (local).");
-        }
-
-        return Validate?.Invoke(request) is { } violation ? OperationError.Invalid(violation) : call.Fence.Error;
+        var violation = RequestFields.ValidateEnum(level) ?? Validate?.Invoke(request);
+        return violation is null ? null : OperationError.Invalid(violation);
     }
 }

@@ -5,6 +5,7 @@ using Ordo.Client;
 using Ordo.Protocol.V1;
 using Ordo.Server.Access;
 using Ordo.Server.Admission;
+using Ordo.Server.Features;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 using ReadLevel = Ordo.Protocol.V1.ReadLevel;
@@ -52,10 +53,6 @@ internal sealed class OperationCall(OperationHost host, Caller caller, DateTime 
 
     public ActivityContext Trace { get; init; }
 
-    /// <summary>The condition on every write of this call. Its value is null if the client sent none.</summary>
-    /// <remarks>If the condition is malformed, the operation returns this error before it does anything.</remarks>
-    public OperationResult<CommandFence?> Fence { get; init; }
-
     /// <summary>Returns how many bytes the front end needs to send a reply.</summary>
     public Func<IMessage, long> MeasureReply { get; set; } = static reply => reply.CalculateSize();
 
@@ -78,14 +75,7 @@ internal sealed class OperationCall(OperationHost host, Caller caller, DateTime 
         TimeSpan? timeout = null
     )
     {
-        if (Fence.Value is { } fence)
-        {
-            command = command with { Fence = fence };
-        }
-
-        SessionRequestId? requestId = session is null
-            ? null
-            : new SessionRequestId(session.SessionId, session.Number, session.LowestPending);
+        var requestId = session?.ToRequestId();
         var completion = new CommandCompletionSource();
         if (
             Member.TrySubmit(completion, caller.Principal, command, requestId, timeout ?? Timeout, Trace) is
@@ -102,28 +92,6 @@ internal sealed class OperationCall(OperationHost host, Caller caller, DateTime 
         }
 
         return result.Status == CommandStatus.Ok ? result : CommandErrors.FromResult(result, command);
-    }
-
-    /// <summary>Checks the fence before a write that is not a command. Returns null if the write may proceed.</summary>
-    /// <remarks>The check is a linearizable read, so the lock can still be lost before the write happens.</remarks>
-    public async ValueTask<OperationError?> CheckFenceAsync()
-    {
-        if (Fence.Value is not { } fence)
-        {
-            return null;
-        }
-
-        var isHeld = await Member.ReadAsync(
-            state => state.GetView<ILockFenceView>().IsHeld(fence),
-            local: false,
-            Timeout
-        );
-        if (isHeld.Failure is { } failure)
-        {
-            return OperationError.From(failure);
-        }
-
-        return isHeld.Value ? null : CommandErrors.StaleFencingToken(fence);
     }
 
     /// <summary>

@@ -1,17 +1,22 @@
 using System.Diagnostics.CodeAnalysis;
 using Ordo.Client;
+using Ordo.Protocol.V1;
 using Ordo.Replication;
+using FailureKind = Ordo.Replication.FailureKind;
 
 namespace Ordo.Server.Operations;
 
 /// <summary>An expected failure of an operation. Front ends translate it with the <see cref="ErrorTable"/>.</summary>
 /// <param name="Message">States the cause, and then what to do.</param>
-internal sealed record OperationError(OrdoErrorCode Code, string Message, ErrorVariant Variant = ErrorVariant.Default)
+internal sealed record OperationError(OrdoErrorCode Code, string Message)
 {
     public static OperationError MemberStopping { get; } =
         Unavailable("This member is stopping. Send the request to another member.");
 
-    public ErrorDefinition Definition => ErrorTable.Get(Code, Variant);
+    public ErrorDefinition Definition => ErrorTable.Get(Code);
+
+    /// <summary>A more specific status than that of the code, such as 413 for an invalid request.</summary>
+    public int? HttpStatus { get; init; }
 
     /// <summary>Where the reader can continue after <see cref="OrdoErrorCode.OffsetOutOfRange"/>.</summary>
     public ResumePoint? Resume { get; init; }
@@ -19,7 +24,7 @@ internal sealed record OperationError(OrdoErrorCode Code, string Message, ErrorV
     /// <summary>Whether this is the result that an earlier request with the same idempotency key received.</summary>
     public bool IsReplayed { get; init; }
 
-    public static OperationError Invalid(string message) => new(OrdoErrorCode.InvalidRequest, message);
+    public static OperationError Invalid(string message) => new(OrdoErrorCode.Invalid, message);
 
     public static OperationError Unavailable(string message) => new(OrdoErrorCode.Unavailable, message);
 
@@ -31,6 +36,23 @@ internal sealed record OperationError(OrdoErrorCode Code, string Message, ErrorV
             FailureKind.Rejected => new(OrdoErrorCode.Rejected, failure.Reason),
             _ => new(OrdoErrorCode.OutcomeUnknown, failure.Reason),
         };
+
+    public Problem ToProblem()
+    {
+        var problem = Problems.Create(Code, Message, HttpStatus);
+        if (IsReplayed)
+        {
+            problem.Replayed = true;
+        }
+
+        if (Resume is null)
+        {
+            return problem;
+        }
+
+        (problem.CheckpointOffset, problem.TopicId, problem.NextOffset) = Resume;
+        return problem.WithoutEmptyFields();
+    }
 }
 
 /// <summary>Tells a client where to continue reading a topic when the requested position is not available.</summary>

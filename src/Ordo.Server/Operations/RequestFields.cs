@@ -1,42 +1,32 @@
+using Google.Protobuf.WellKnownTypes;
 using Ordo.Protocol.V1;
+using Ordo.Server.Json;
 using Ordo.StateMachine;
+using Enum = System.Enum;
 
 namespace Ordo.Server.Operations;
 
-/// <summary>Interprets fields that several requests have. In protobuf, 0 and "" mean that a field is not set.</summary>
+/// <summary>Interprets fields that several requests have. A validation returns an error message, or null.</summary>
 internal static class RequestFields
 {
-    public const int MaxPageSize = 1000;
+    /// <summary>How long a watch waits for a change by default. Proxies commonly allow a minute of silence.</summary>
+    public const long DefaultWatchMs = 30_000;
 
-    public static string? NullIfEmpty(string text) => text.Length == 0 ? null : text;
+    /// <summary>Converts a number. An oversized value stays large instead of becoming negative.</summary>
+    public static int ToInt32(uint number) => int.CreateSaturating(number);
 
-    public static long? NullIfZero(long number) => number == 0 ? null : number;
+    public static Command WithFence(this Command command, Fence? fence) =>
+        fence is null ? command : command with { Fence = new CommandFence(fence.LockName, fence.Token) };
 
-    /// <summary>
-    /// Converts a number, and caps it at <see cref="int.MaxValue"/>. An oversized value thus stays large instead of
-    /// becoming negative.
-    /// </summary>
-    public static int ToInt32(uint number) => (int)Math.Min(number, int.MaxValue);
+    public static SessionRequestId ToRequestId(this SessionRequest session) =>
+        new(session.SessionId, session.RequestNumber, session.LowestPending);
 
-    public static int ToCount(uint count) => count == 0 ? 1 : ToInt32(count);
+    public static string? ValidateEnum<T>(T value)
+        where T : struct, Enum =>
+        Enum.IsDefined(value) ? null : $"Invalid {typeof(T).Name} {value}. Use a value that the proto file defines.";
 
-    public static int GetPageSize(ListRequest request) => request.Limit == 0 ? MaxPageSize : ToInt32(request.Limit);
-
-    /// <param name="subject">What is listed, such as "topic".</param>
-    public static string? ValidateList(ListRequest request, string subject)
-    {
-        if (request.Limit > MaxPageSize)
-        {
-            return $"Invalid limit {request.Limit}. Use 1 to {MaxPageSize}.";
-        }
-
-        if (request.Prefix.Length > 0 && ResourceNameRules.Validate(request.Prefix, "prefix") is { } invalidPrefix)
-        {
-            return invalidPrefix;
-        }
-
-        return request.After.Length > 0 && ResourceNameRules.Validate(request.After, subject) is { } violation
-            ? $"Invalid after {ClientInputText.QuoteAndTruncate(request.After)}. {violation}"
+    public static string? ValidateWait(Duration? wait, TimeSpan max) =>
+        wait is not null && (wait.ToMs() < 0 || wait.ToMs() > max.TotalMilliseconds)
+            ? $"Invalid wait {TimeText.Format(wait)}. Use 0s to {max.TotalSeconds}s."
             : null;
-    }
 }

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
-using Ordo.Client;
 using Ordo.Server.Access;
 using Ordo.Server.Admission;
 using Ordo.Server.Http;
@@ -27,11 +26,10 @@ internal static class HttpContextOperationExtensions
         {
             Cancellation = cancellation ?? context.RequestAborted,
             Trace = Activity.Current?.Context ?? default,
-            Fence = FenceParser.Parse(context.Request.Headers[FenceHeader.Name]),
             Memory = context.Features.GetRequiredFeature<CallMemory>(),
         };
 
     /// <summary>Returns the operation that a REST or gRPC request calls, or null if it calls none.</summary>
     public static Operation? FindOperation(this HttpContext context) =>
-        RestRoute.Find(context)?.Operations[0] ?? context.GetEndpoint()?.Metadata.GetMetadata<Operation>();
+        RestRoute.Find(context)?.Operation ?? context.GetEndpoint()?.Metadata.GetMetadata<Operation>();
 }

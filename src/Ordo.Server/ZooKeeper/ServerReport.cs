@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Ordo.Primitives;
+using Ordo.Protocol.V1;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 using static System.FormattableString;
@@ -28,8 +29,8 @@ internal sealed class ServerReport(ZooKeeperServices services, ServerReport.Stat
         status.Cluster.Members.FirstOrDefault(member => member.Id == services.Host.Id)?.Role switch
         {
             _ when status.Cluster.Members.Count == 1 => "standalone",
-            "leader" => "leader",
-            "learner" or "joining" => "observer",
+            MemberRole.Leader => "leader",
+            MemberRole.Learner or MemberRole.Joining => "observer",
             _ => "follower",
         };
 
@@ -97,8 +98,12 @@ internal sealed class ServerReport(ZooKeeperServices services, ServerReport.Stat
         ];
         if (Mode == "leader")
         {
-            metrics.Add(("synced_followers", status.Cluster.Members.Count(member => member.Role == "follower")));
-            metrics.Add(("synced_observers", status.Cluster.Members.Count(member => member.Role == "learner")));
+            metrics.Add(
+                ("synced_followers", status.Cluster.Members.Count(member => member.Role == MemberRole.Follower))
+            );
+            metrics.Add(
+                ("synced_observers", status.Cluster.Members.Count(member => member.Role == MemberRole.Learner))
+            );
         }
 
         return metrics.Select(metric => Invariant($"zk_{metric.Name}\t{metric.Value}"));

@@ -1,3 +1,4 @@
+using Ordo.Server.Features;
 using Ordo.Server.Operations;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
@@ -79,7 +80,7 @@ internal sealed class WriteExecutor(
 
     private async ValueTask StartAuditAsync(WriteRequest write, Task<CommandOutcome> outcome, long bytes)
     {
-        if (AuditPolicy.DescribeTreeWrite(write.Operations, Client.Caller.LastKnownUser) is { } subject)
+        if (TreeAudit.Describe(write.Operations, Client.Caller.LastKnownUser) is { } subject)
         {
             _pendingAudits.Enqueue((AuditAsync(write, outcome, subject), bytes));
             _pendingAuditBytes += bytes;
@@ -103,6 +104,6 @@ internal sealed class WriteExecutor(
             { Result.Status: CommandStatus.Ok } => null,
             { Result: var result } => CommandErrors.FromResult(result, command),
         };
-        await host.AuditLog.WriteAsync(Client.Caller, TreeOperations.Update, subject, error);
+        await host.AuditLog.WriteAsync(Client.Caller, TreeOperations.Commit, subject, error);
     }
 }

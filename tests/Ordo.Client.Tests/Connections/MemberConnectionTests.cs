@@ -96,13 +96,13 @@ public sealed class MemberConnectionTests
         var member = harness.FakeMembers[0];
         member.UnaryCallErrorSelector = method =>
             method == "OpenSession"
-                ? FakeCluster.CreateRpcException(StatusCode.ResourceExhausted, "session-quota-exceeded")
+                ? FakeCluster.CreateRpcException(StatusCode.ResourceExhausted, "quota-exceeded")
                 : null;
         var orders = harness.Client.GetSequence("orders");
         for (var i = 0; i < 3; i++)
         {
             var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(async () => await orders.NextAsync());
-            Assert.Equal(OrdoErrorCode.SessionQuotaExceeded, rejected.ErrorCode);
+            Assert.Equal(OrdoErrorCode.QuotaExceeded, rejected.ErrorCode);
         }
 
         member.UnaryCallErrorSelector = _ => null;

@@ -121,7 +121,7 @@ internal sealed class FakeCluster
             };
             if (sequence.Last > long.MaxValue - (Math.Max(item.Count, 1) * sequence.Step))
             {
-                var exhausted = ErrorTable.Get(OrdoErrorCode.SequenceExhausted);
+                var exhausted = ErrorTable.Get(OrdoErrorCode.Exhausted);
                 return responses[item.Number] = CreateErrorReply(item, exhausted.GrpcStatus, exhausted.WireCode);
             }
 

@@ -63,7 +63,7 @@ internal static class ReadmeSamples
         {
             return await orders.NextAsync(idempotencyKey: orderId);
         }
-        catch (OrdoRejectedException rejected) when (rejected.ErrorCode == OrdoErrorCode.SequenceExhausted)
+        catch (OrdoRejectedException rejected) when (rejected.ErrorCode == OrdoErrorCode.Exhausted)
         {
             throw; // The request had no effect, and a retry would fail too.
         }

@@ -5,7 +5,7 @@ namespace Ordo.Client.Tests.Replicas;
 public sealed class CheckpointSchedulerTests
 {
     [Theory]
-    [InlineData(OrdoErrorCode.TopicQuotaExceeded, true)]
+    [InlineData(OrdoErrorCode.QuotaExceeded, true)]
     [InlineData(OrdoErrorCode.Forbidden, true)]
     [InlineData(OrdoErrorCode.CheckpointOutdated, false)]
     public async Task Permanent_rejection_is_reported_until_a_checkpoint_is_saved(OrdoErrorCode reason, bool isFailure)

@@ -116,12 +116,12 @@ public sealed class IdAllocationTests
     {
         await using var harness = await ClientHarness.StartAsync();
         harness.FakeMembers[0].NextIdReplyOverride = item =>
-            FakeCluster.CreateErrorReply(item, StatusCode.FailedPrecondition, "sequence-removed");
+            FakeCluster.CreateErrorReply(item, StatusCode.FailedPrecondition, "sequence-deleted");
         var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
             await harness.Client.GetSequence("gone").NextAsync()
         );
         Assert.Equal(
-            (OrdoErrorCode.SequenceRemoved, "Said by the test: sequence-removed."),
+            (OrdoErrorCode.SequenceDeleted, "Said by the test: sequence-removed."),
             (rejected.ErrorCode, rejected.Message)
         );
     }

@@ -142,7 +142,7 @@ public sealed class MemberFailureTests
                 .Client.GetTopic("news")
                 .PublishAsync("hello", cancellationToken: TestContext.Current.CancellationToken)
         );
-        Assert.Equal(OrdoErrorCode.InvalidRequest, rejected.ErrorCode);
+        Assert.Equal(OrdoErrorCode.Invalid, rejected.ErrorCode);
         Assert.Single(member.RequestCountsPerReceivedFrame);
     }
 

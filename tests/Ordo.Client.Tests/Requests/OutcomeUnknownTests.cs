@@ -8,8 +8,8 @@ namespace Ordo.Client.Tests.Requests;
 public sealed class OutcomeUnknownTests
 {
     [Theory]
-    [InlineData("key-quota-exceeded")]
-    [InlineData("sequence-quota-exceeded")]
+    [InlineData("quota-exceeded")]
+    [InlineData("quota-exceeded")]
     [InlineData("response-quota-exceeded")]
     public async Task Quota_error_on_a_retry_does_not_reject_an_applied_request(string reason)
     {
@@ -37,11 +37,11 @@ public sealed class OutcomeUnknownTests
         await using var harness = await ClientHarness.StartAsync();
         harness.FakeMembers[0].NextIdHandlingSelector = _ => NextIdRequestHandling.Drop;
         harness.FakeMembers[0].NextIdReplyOverride = item =>
-            FakeCluster.CreateErrorReply(item, StatusCode.ResourceExhausted, "key-quota-exceeded");
+            FakeCluster.CreateErrorReply(item, StatusCode.ResourceExhausted, "quota-exceeded");
         var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
             await harness.Client.GetSequence("orders").NextAsync()
         );
-        Assert.Equal(OrdoErrorCode.KeyQuotaExceeded, rejected.ErrorCode);
+        Assert.Equal(OrdoErrorCode.QuotaExceeded, rejected.ErrorCode);
     }
 
     [Fact]
@@ -109,7 +109,7 @@ public sealed class OutcomeUnknownTests
     }
 
     [Theory]
-    [InlineData(StatusCode.ResourceExhausted, "sequence-quota-exceeded")]
+    [InlineData(StatusCode.ResourceExhausted, "quota-exceeded")]
     [InlineData(StatusCode.InvalidArgument, "invalid")]
     [InlineData(StatusCode.Unimplemented, "")]
     internal async Task In_doubt_write_has_unknown_outcome_if_only_its_retry_is_rejected(StatusCode code, string reason)

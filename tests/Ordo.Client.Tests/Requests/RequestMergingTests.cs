@@ -149,7 +149,7 @@ public sealed class RequestMergingTests : IAsyncLifetime
         var rejection = await Assert.ThrowsAsync<OrdoRejectedException>(() =>
             _harness.Client.SkipBackoffsAsync(Task.WhenAll(calls))
         );
-        Assert.Equal(OrdoErrorCode.SequenceExhausted, rejection.ErrorCode);
+        Assert.Equal(OrdoErrorCode.Exhausted, rejection.ErrorCode);
         var ids = await Task.WhenAll(calls.Where(call => call.IsCompletedSuccessfully));
         Assert.Equal([long.MaxValue - 1, long.MaxValue], ids.Order());
     }

@@ -69,13 +69,13 @@ public sealed class ProposalQueueTests
     {
         Flood(_heavy[0].TokenPrincipal, NextId, count: 10_000);
 
-        Assert.InRange(CountAppliedBefore(Submit(_light.TokenPrincipal, new RemoveTopicCommand("t"))), 0, 5000);
+        Assert.InRange(CountAppliedBefore(Submit(_light.TokenPrincipal, new DeleteTopicCommand("t"))), 0, 5000);
     }
 
     [Fact]
     public void Token_and_certificate_of_a_user_share_one_queue()
     {
-        Flood(_light.TokenPrincipal, new RemoveTopicCommand("t"), count: 10);
+        Flood(_light.TokenPrincipal, new DeleteTopicCommand("t"), count: 10);
 
         Assert.Equal(10, CountAppliedBefore(Submit(_light.CertificatePrincipal, NextId)));
     }
@@ -203,7 +203,7 @@ public sealed class ProposalQueueTests
                 (lease, i) => UpdateTree(new CreateNode($"/{i}", null, NodeLifetime.Ephemeral), count: 1, lease)
             ),
             "lease with locks" => CloseLeaseWith((lease, i) => new AcquireLockCommand($"lock{i}", lease)),
-            _ => new RemoveTopicCommand("t"),
+            _ => new DeleteTopicCommand("t"),
         };
 
     private string CreateLargeNode()

@@ -28,7 +28,7 @@ public sealed class AccessControlTests
         Assert.True(
             _driver
                 .Apply(new SetAccessCommand("admin", new byte[32], AdminRules, OnlyIfNoUsers: true))
-                .GetPayload<ChangedUser>()
+                .GetPayload<CreatedUser>()
                 .AlreadyExisted
         );
         Assert.Equal("boss", Assert.Single(_driver.State.AccessControl.Users).Name);

@@ -160,8 +160,8 @@ public sealed class AgingTests
 
         _shop = _driver.CreateOrUpdateUserWithPermission("shop", Permission.Admin, "shop.").TokenPrincipal;
         Run(_shop, new CreateRegisterCommand(Receipts, "{series}-{yyyy}{MM}{dd}-{id}", Daily));
-        Run(_shop, new SetTopicCommand(Events, new TopicRetention(MaxAgeMs: 30 * StateMachineDriver.DayMs)));
-        Run(_shop, new SetTopicCommand(Settings, new TopicRetention(MaxMessages: 100, RequireCheckpoint: true)));
+        Run(_shop, new CreateTopicCommand(Events, new TopicRetention(MaxAgeMs: 30 * StateMachineDriver.DayMs)));
+        Run(_shop, new CreateTopicCommand(Settings, new TopicRetention(MaxMessages: 100, RequireCheckpoint: true)));
         for (var tenant = 0; tenant < TenantCount; tenant++)
         {
             if (day == FirstDay)

@@ -130,7 +130,7 @@ public sealed class BoundedWorkTests
         AssertFitsInOneStep(new ArchiveNumbersCommand("r", "", _driver.State.Position), QuotaResource.Registers);
         PurgeInSteps();
         Assert.Equal(keyCount, _driver.State.IdempotencyKeyCount);
-        AssertFitsInOneStep(new RemoveSequenceCommand("r"), QuotaResource.Registers);
+        AssertFitsInOneStep(new DeleteSequenceCommand("r"), QuotaResource.Registers);
     }
 
     [Theory]
@@ -198,7 +198,7 @@ public sealed class BoundedWorkTests
             PurgeInSteps();
         }
 
-        Assert.InRange(MeasureWork(new RemoveSequenceCommand("r")), 1, CommandWork.Moderate);
+        Assert.InRange(MeasureWork(new DeleteSequenceCommand("r")), 1, CommandWork.Moderate);
         Assert.Equal((0, false), (_driver.State.Quotas.TotalUsedBytes, _driver.State.Registers.HasEntriesToPurge));
     }
 
@@ -264,7 +264,7 @@ public sealed class BoundedWorkTests
 
         Assert.Equal(new ExceededQuota(QuotaResource.Consumers, QuotaScope.User).ToResult(), rejection);
         AssertFitsInOneStep(new TrimTopicCommand("t", BatchSize), QuotaResource.Consumers);
-        AssertFitsInOneStep(new RemoveTopicCommand("t"), QuotaResource.Consumers);
+        AssertFitsInOneStep(new DeleteTopicCommand("t"), QuotaResource.Consumers);
     }
 
     [Fact]

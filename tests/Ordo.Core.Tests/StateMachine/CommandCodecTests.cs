@@ -64,7 +64,7 @@ public sealed class CommandCodecTests
         );
         AssertEncodesToHexAndDecodesBack(
             "01" + "02" + "03" + "E807" + "00" + "00" + "03" + "0161",
-            new RemoveSequenceCommand("a")
+            new DeleteSequenceCommand("a")
         );
         AssertEncodesToHexAndDecodesBack(
             "01" + "02" + "03" + "E807" + "00" + "00" + "04" + "0161" + "E807",
@@ -103,13 +103,13 @@ public sealed class CommandCodecTests
         );
         AssertEncodingAfterHeader(
             "31" + "0161" + "01" + "05" + "E807" + "00" + "01",
-            new SetTopicCommand("a", new TopicRetention(5, 1000, RequireCheckpoint: true), IsUpdate: true)
+            new CreateTopicCommand("a", new TopicRetention(5, 1000, RequireCheckpoint: true), IsUpdate: true)
         );
         AssertEncodingAfterHeader(
             "38" + "0161" + "0105" + "00" + "00" + "0100",
             new UpdateRetentionCommand("a", MaxMessages: 5, RequireCheckpoint: false)
         );
-        AssertEncodingAfterHeader("32" + "0161", new RemoveTopicCommand("a"));
+        AssertEncodingAfterHeader("32" + "0161", new DeleteTopicCommand("a"));
         AssertEncodingAfterHeader("34" + "0161" + "07" + "00", new SkipMessageCommand("a", 7));
         AssertEncodingAfterHeader("37" + "0161" + "07" + "00", new TrimTopicCommand("a", 7));
         AssertEncodingAfterHeader(
@@ -245,7 +245,7 @@ public sealed class CommandCodecTests
     public void Fence_encoding_matches_the_documented_format() =>
         AssertEncodesToHexAndDecodesBack(
             "01" + "02" + "03" + "E807" + "00" + "09" + "070605" + "0162" + "04" + "03" + "0161",
-            new RemoveSequenceCommand("a") { Fence = new CommandFence("b", 4) },
+            new DeleteSequenceCommand("a") { Fence = new CommandFence("b", 4) },
             new SessionRequestId(7, 6, 5)
         );
 
@@ -294,7 +294,7 @@ public sealed class CommandCodecTests
             null,
             new PublishCommand("a", [new MessageContent(new byte[600_000]), new MessageContent(new byte[600_000])])
         );
-        AssertEncodeThrows(origin, 0, null, new SetTopicCommand("a", new TopicRetention(-1)));
+        AssertEncodeThrows(origin, 0, null, new CreateTopicCommand("a", new TopicRetention(-1)));
         AssertEncodeThrows(origin, 0, null, new CreateConsumerCommand("a", "r", new TopicStart.Last(-1)));
         AssertEncodeThrows(origin, 0, null, new MoveConsumerCommand("a", "r", new TopicStart.At(new(0, -1))));
         AssertEncodeThrows(origin, 0, null, new AcknowledgeCommand("a", "r", AckId.ParseOrDefault("7")));

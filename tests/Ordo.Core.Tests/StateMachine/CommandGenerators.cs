@@ -95,7 +95,7 @@ internal static class CommandGenerators
                     : null
             ),
             2 when random.NextInRange(0, 3) == 0 => new SetAutoCreateCommand(IsEnabled: random.NextInRange(0, 2) > 0),
-            2 => new RemoveSequenceCommand(NextName(random)),
+            2 => new DeleteSequenceCommand(NextName(random)),
             3 => new SetKeyRetentionCommand(
                 NextName(random),
                 random.NextInRange(IdempotencyKeyRules.MinRetentionMs, IdempotencyKeyRules.MaxRetentionMs)
@@ -107,7 +107,7 @@ internal static class CommandGenerators
             ),
             5 => new CloseSessionCommand(NextPositiveUInt64(random)),
             6 => new RaiseFeatureLevelCommand(OrdoModules.MaxFeatureLevel),
-            7 => new SetTopicCommand(
+            7 => new CreateTopicCommand(
                 NextName(random),
                 new TopicRetention(
                     NextPositiveInt64(random),
@@ -117,7 +117,7 @@ internal static class CommandGenerators
                 ),
                 random.NextBool(0.5)
             ),
-            8 => new RemoveTopicCommand(NextName(random)),
+            8 => new DeleteTopicCommand(NextName(random)),
             9 or >= 26 => NextConsumerCommand(random),
             10 => new SkipMessageCommand(NextName(random), NextPositiveInt64(random)),
             11 => new CheckpointPartCommand(

@@ -71,7 +71,7 @@ public sealed class ConsumerTests
     public void Recreating_a_consumer_invalidates_ack_IDs(bool removesTopic)
     {
         var stale = NextAckId;
-        _driver.Require(removesTopic ? new RemoveTopicCommand("t") : new DeleteConsumerCommand("t", "c"));
+        _driver.Require(removesTopic ? new DeleteTopicCommand("t") : new DeleteConsumerCommand("t", "c"));
         AssertReportsRejected(stale, removesTopic ? CommandStatus.TopicNotFound : CommandStatus.ConsumerNotFound);
 
         _driver.Require(PublishThree);
@@ -273,7 +273,7 @@ public sealed class ConsumerTests
         FailNext();
         var replayed = NextAckId;
 
-        _driver.Require(new RemoveTopicCommand("dead"));
+        _driver.Require(new DeleteTopicCommand("dead"));
         _driver.Require(PublishThree with { TopicName = "dead" });
 
         Assert.True(Consumer is { IsReplaying: false, DeadLetterTopic: null, DeadLetterCount: 0 });
@@ -329,7 +329,7 @@ public sealed class ConsumerTests
         var topic = random.NextBool(0.5) ? "t" : "dead";
         return random.Next(30) switch
         {
-            0 => new RemoveTopicCommand(topic),
+            0 => new DeleteTopicCommand(topic),
             1 => new TrimTopicCommand(topic, 1 + random.Next(9)),
             2 => new DeleteConsumerCommand("t", "c"),
             3 => Rewind,

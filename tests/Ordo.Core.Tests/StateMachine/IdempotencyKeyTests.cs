@@ -175,7 +175,7 @@ public sealed class IdempotencyKeyTests
         _driver.NextIds(key: "k");
         _driver.NextIds(key: "l");
         _driver.NextIds("b", key: "k");
-        _driver.Apply(new RemoveSequenceCommand("a"));
+        _driver.Apply(new DeleteSequenceCommand("a"));
         _driver.Apply(new CreateSequenceCommand("a"));
 
         Assert.Equal(1, _driver.State.IdempotencyKeyCount);
@@ -245,7 +245,7 @@ public sealed class IdempotencyKeyTests
         Assert.Equal(1, restarted.State.IdempotencyKeyCount);
         Assert.False(restarted.NextIds(key: shortLived).IsReplayed);
 
-        restarted.Apply(new RemoveSequenceCommand(restarted.GetSequence().Name));
+        restarted.Apply(new DeleteSequenceCommand(restarted.GetSequence().Name));
         Assert.Equal(default, restarted.State.Quotas.GetUsage(QuotaResource.Keys));
         restarted.State.CreateSnapshot().VerifyContentHash();
     }

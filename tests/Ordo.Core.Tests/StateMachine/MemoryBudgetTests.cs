@@ -93,7 +93,7 @@ public sealed class MemoryBudgetTests
         {
             Fill(_shop, "messages");
             Add(_other, "numbers", count: 500);
-            _driver.Apply(new RemoveTopicCommand("events"));
+            _driver.Apply(new DeleteTopicCommand("events"));
         }
 
         Fill(_shop, "numbers");

@@ -97,8 +97,8 @@ public sealed class MemoryCorruptionTests
         {
             driver.NextIds("a");
             driver.NextIds("b");
-            driver.Apply(new RemoveSequenceCommand("a"));
-            driver.Apply(new RemoveSequenceCommand("b"));
+            driver.Apply(new DeleteSequenceCommand("a"));
+            driver.Apply(new DeleteSequenceCommand("b"));
         }
 
         Assert.NotEqual(intact.State.Hash.ResultChainHash, corrupt.State.Hash.ResultChainHash);
@@ -122,7 +122,7 @@ public sealed class MemoryCorruptionTests
         driver.NextIds("b", count: 3, key: "l");
         driver.Apply(new NextIdsCommand("a"), new SessionRequestId(driver.OpenSession(), 1, 1));
         driver.NextIds("c");
-        driver.Apply(new RemoveSequenceCommand("c"));
+        driver.Apply(new DeleteSequenceCommand("c"));
         driver.Apply(
             new PublishCommand(
                 "t",

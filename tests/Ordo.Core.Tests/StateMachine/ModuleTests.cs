@@ -75,7 +75,7 @@ public sealed class ModuleTests
     {
         AssertDuplicate("section 'topics'", "topics", _ => { });
         AssertDuplicate("command kind 50", "other", registry =>
-            registry.AddCommand(RemoveTopicCommand.Definition, (_, _) => default)
+            registry.AddCommand(DeleteTopicCommand.Definition, (_, _) => default)
         );
         AssertDuplicate("kind 16", "other", registry => registry.AddResults(IssuedIds.Definition));
         AssertDuplicate("ITopicsView", "other", registry => registry.AddView(_driver.State.Topics));
@@ -97,7 +97,7 @@ public sealed class ModuleTests
         _driver.NextIds("a", count: 3);
         _driver.NextIds("missing", create: false);
         _driver.Apply(new SkipMessageCommand("t", 2));
-        _driver.Apply(new RemoveTopicCommand("t"));
+        _driver.Apply(new DeleteTopicCommand("t"));
 
         Assert.Equal(
             [

@@ -124,7 +124,7 @@ public sealed class PrincipalAuthorizationTests
         _driver.CreateOrUpdateUserWithPermission("root", Permission.Admin);
         var writer = _driver.CreateOrUpdateUserWithPermission("shop", Permission.Write, "shop.").TokenPrincipal;
         var reader = _driver.CreateOrUpdateUserWithPermission("auditor", Permission.Read, "shop.").TokenPrincipal;
-        var topic = new SetTopicCommand("shop.events", new TopicRetention(MaxMessages: 5));
+        var topic = new CreateTopicCommand("shop.events", new TopicRetention(MaxMessages: 5));
         Command[] declarations =
         [
             new CreateSequenceCommand("shop.ids", StartId: 100),
@@ -154,8 +154,8 @@ public sealed class PrincipalAuthorizationTests
         var writer = _driver.CreateOrUpdateUserWithPermission("shop", Permission.Write, "shop.").TokenPrincipal;
         var retention = new TopicRetention(MaxMessages: 5, RequireCheckpoint: true);
 
-        Assert.Equal(CommandStatus.Ok, ApplyAndGetStatus(writer, new SetTopicCommand("shop.stock", retention)));
-        Assert.Equal(CommandStatus.Forbidden, ApplyAndGetStatus(writer, new SetTopicCommand("bank.stock", retention)));
+        Assert.Equal(CommandStatus.Ok, ApplyAndGetStatus(writer, new CreateTopicCommand("shop.stock", retention)));
+        Assert.Equal(CommandStatus.Forbidden, ApplyAndGetStatus(writer, new CreateTopicCommand("bank.stock", retention)));
     }
 
     private CommandStatus ApplyAndGetStatus(Principal principal, Command command) =>

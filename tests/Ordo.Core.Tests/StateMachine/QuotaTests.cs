@@ -269,7 +269,7 @@ public sealed class QuotaTests
         var writer = _driver
             .CreateOrUpdateUserWithPermission("writer", Permission.Write, quotaPercent: 16)
             .TokenPrincipal;
-        _driver.Apply(new SetTopicCommand("ring", new TopicRetention(MaxMessages: 9)));
+        _driver.Apply(new CreateTopicCommand("ring", new TopicRetention(MaxMessages: 9)));
 
         for (var round = 0; round < 100; round++)
         {
@@ -312,12 +312,12 @@ public sealed class QuotaTests
         driver.CreateOrUpdateUserWithPermission("root", Permission.Admin);
         var tenant = driver.CreateOrUpdateUserWithPermission("tenant", Permission.Admin, "t.").TokenPrincipal;
         driver.NextIds("invoices");
-        driver.Apply(new RemoveSequenceCommand("invoices"));
+        driver.Apply(new DeleteSequenceCommand("invoices"));
 
         for (var number = 0; number < 20; number++)
         {
             driver.ApplyAs(tenant, new NextIdsCommand($"t.{number}"));
-            Assert.Equal(CommandStatus.Ok, driver.ApplyAs(tenant, new RemoveSequenceCommand($"t.{number}")).Status);
+            Assert.Equal(CommandStatus.Ok, driver.ApplyAs(tenant, new DeleteSequenceCommand($"t.{number}")).Status);
         }
 
         Assert.Equal(CommandStatus.SequenceRemoved, driver.NextIds("invoices").Status);
@@ -332,7 +332,7 @@ public sealed class QuotaTests
         _driver.SetBudget(2 * SmallBudget);
         FloodUntilRejected(Principal.System, FloodScenarios["messages"].Command);
 
-        _driver.Apply(new SetTopicCommand("events", new TopicRetention(MaxMessages: 1), IsUpdate: true));
+        _driver.Apply(new CreateTopicCommand("events", new TopicRetention(MaxMessages: 1), IsUpdate: true));
         _driver.ClusterTimeMs += 8 * StateMachineDriver.DayMs;
         while (_driver.State.IdempotencyKeyCount > 0)
         {
@@ -481,7 +481,7 @@ public sealed class QuotaTests
         {
             // Retain only one dead letter, so that messages do not distort the measurement.
             _driver.SetBudget(2 * SmallBudget);
-            _driver.Apply(new SetTopicCommand("events.dead", new TopicRetention(MaxMessages: 1)));
+            _driver.Apply(new CreateTopicCommand("events.dead", new TopicRetention(MaxMessages: 1)));
             _driver.Apply(new DeadLetterCommand("events", name, FetchAckId(name), attempts, "events.dead"));
             _driver.Apply(new ReplayDeadLettersCommand("events", name));
             _driver.Apply(new RecordAttemptsCommand("events", name, FetchAckId(name), attempts));
@@ -499,7 +499,7 @@ public sealed class QuotaTests
         return random.Next(20) switch
         {
             0 => new CreateRegisterCommand(name, "{yyyy}-{id}", new PeriodRule(PeriodKind.Year)),
-            1 => new RemoveSequenceCommand(name),
+            1 => new DeleteSequenceCommand(name),
             2 => new NextIdsCommand(name, CreateIfMissing: random.NextBool(0.2), IdempotencyKey: key),
             3 or 4 => new IssueNumbersCommand(
                 name,
@@ -512,8 +512,8 @@ public sealed class QuotaTests
             7 => new ChangeFormatCommand(name, random.NextBool(0.5) ? "A{yyyy}/{id}" : "BB{yyyy}/{id}"),
             8 => new ClosePeriodCommand(name, "2030", random.NextBool(0.5)),
             9 => new OpenSessionCommand(),
-            10 => new SetTopicCommand(name, new TopicRetention(MaxMessages: random.Next(20)), IsUpdate: true),
-            11 when random.NextBool(0.2) => new RemoveTopicCommand(name),
+            10 => new CreateTopicCommand(name, new TopicRetention(MaxMessages: random.Next(20)), IsUpdate: true),
+            11 when random.NextBool(0.2) => new DeleteTopicCommand(name),
             12 when random.NextBool(0.3) => new DeleteConsumerCommand(name, $"c{random.Next(4)}"),
             12 => new CreateConsumerCommand(name, $"c{random.Next(4)}", TopicStart.Oldest),
             13 => new CheckpointPartCommand(name, UploadId: 1, random.Next(2), new byte[random.Next(500)]),

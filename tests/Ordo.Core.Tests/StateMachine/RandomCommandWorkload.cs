@@ -160,7 +160,7 @@ internal sealed class RandomCommandWorkload(ulong seed, bool topicsOnly = false)
                     PickRandomRequestNumber()
                 ),
                 2 => new CloseSessionCommand(PickRecentSessionId()),
-                3 => new RemoveSequenceCommand(NextSequenceName()),
+                3 => new DeleteSequenceCommand(NextSequenceName()),
                 6 => new SetKeyRetentionCommand(NextSequenceName(), _random.NextInRange(1000, 20_000)),
                 4 or 5 => new CreateSequenceCommand(
                     NextSequenceName(),

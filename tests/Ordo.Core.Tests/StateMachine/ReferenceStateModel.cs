@@ -212,7 +212,7 @@ internal sealed class ReferenceStateModel(StateLimits limits)
         {
             NextIdsCommand next => NextIds(next),
             CreateSequenceCommand create => CreateSequence(create),
-            RemoveSequenceCommand remove => RemoveSequence(remove),
+            DeleteSequenceCommand remove => RemoveSequence(remove),
             SetKeyRetentionCommand set => SetIdempotencyKeyRetention(set),
             OpenSessionCommand => OpenSession(),
             CloseSessionCommand close => CloseSession(close),
@@ -279,7 +279,7 @@ internal sealed class ReferenceStateModel(StateLimits limits)
         return sequence.AllocateIds(next, ClusterTimeMs, Keys);
     }
 
-    private CommandResult RemoveSequence(RemoveSequenceCommand remove)
+    private CommandResult RemoveSequence(DeleteSequenceCommand remove)
     {
         if (!Sequences.Remove(remove.Name, out var sequence))
         {

@@ -137,11 +137,11 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
             case SetMemoryBudgetCommand set:
                 _budgetBytes = set.OnlyIfLower && set.Bytes > _budgetBytes ? _budgetBytes : set.Bytes;
                 return CommandResult.FromStatus(CommandStatus.Ok);
-            case SetTopicCommand set:
+            case CreateTopicCommand set:
                 return SetTopic(set, wallClockMs, context);
             case UpdateRetentionCommand update:
                 return ExecuteOnTopic(update.TopicName, topic => topic.UpdateRetention(update, context.ClusterTimeMs));
-            case RemoveTopicCommand remove:
+            case DeleteTopicCommand remove:
                 keys.RemoveScope($"/{remove.TopicName}");
                 return CommandResult.FromStatus(
                     _topics.Remove(remove.TopicName) ? CommandStatus.Ok : CommandStatus.TopicNotFound
@@ -356,7 +356,7 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
         return bytes <= 0 || UsedBytes + bytes <= TopicLimit;
     }
 
-    private CommandResult SetTopic(SetTopicCommand set, long wallClockMs, CommandContext context)
+    private CommandResult SetTopic(CreateTopicCommand set, long wallClockMs, CommandContext context)
     {
         if (!_topics.TryGetValue(set.TopicName, out var topic))
         {
@@ -375,7 +375,7 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
                 Id = TopicIds.Create(context.LogPosition, wallClockMs),
                 Retention = set.Retention,
             };
-            return CommandResult.Ok(new ConfiguredTopic(AlreadyExisted: false));
+            return CommandResult.Ok(new CreatedTopic(AlreadyExisted: false));
         }
 
         if (set.IsUpdate)
@@ -393,7 +393,7 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
                 existing.RequireCheckpoint,
                 requested.RequireCheckpoint
             );
-        return mismatch?.ToResult() ?? CommandResult.Ok(new ConfiguredTopic(AlreadyExisted: true));
+        return mismatch?.ToResult() ?? CommandResult.Ok(new CreatedTopic(AlreadyExisted: true));
     }
 
     private CommandResult CreateConsumer(ModelTopic topic, CreateConsumerCommand create)

@@ -352,12 +352,12 @@ public sealed class RegisterModelTests
         {
             if (_numbers.Exists(number => !number.IsArchived))
             {
-                var status = _driver.Apply(new RemoveSequenceCommand(RegisterName)).Status;
+                var status = _driver.Apply(new DeleteSequenceCommand(RegisterName)).Status;
                 Assert.Equal(CommandStatus.RegisterNotEmpty, status);
             }
 
             AssertOk(new ArchiveNumbersCommand(RegisterName, "", State.Position));
-            AssertOk(new RemoveSequenceCommand(RegisterName));
+            AssertOk(new DeleteSequenceCommand(RegisterName));
             Assert.Equal((0, 0, false), (State.Quotas.TotalUsedBytes, State.IdempotencyKeyCount, IsPurging));
             State.CreateSnapshot().VerifyContentHash();
         }

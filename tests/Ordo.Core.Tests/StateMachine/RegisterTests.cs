@@ -229,9 +229,9 @@ public sealed class RegisterTests
     public void Register_can_be_removed_only_after_its_numbers_are_archived()
     {
         IssueNumbers(NewYearsEve);
-        Assert.Equal(CommandStatus.RegisterNotEmpty, _driver.Apply(new RemoveSequenceCommand("invoices")).Status);
+        Assert.Equal(CommandStatus.RegisterNotEmpty, _driver.Apply(new DeleteSequenceCommand("invoices")).Status);
         _driver.Apply(new ArchiveNumbersCommand("invoices", "", _driver.State.Position));
-        Assert.Equal(CommandStatus.Ok, _driver.Apply(new RemoveSequenceCommand("invoices")).Status);
+        Assert.Equal(CommandStatus.Ok, _driver.Apply(new DeleteSequenceCommand("invoices")).Status);
         _driver.State.CreateSnapshot().VerifyContentHash();
     }
 

@@ -63,7 +63,7 @@ public sealed class RestoreTests
     public void Restore_ends_sessions_advances_the_position_and_changes_topic_IDs()
     {
         var session = _driver.OpenSession();
-        _driver.Apply(new SetTopicCommand("news", default));
+        _driver.Apply(new CreateTopicCommand("news", default));
         var (position, id) = (_driver.State.Position, _driver.State.Topics.Find("news")!.Id);
         var restored = BackUpAndRestoreIntoNewDriver();
         Assert.True(restored.State.Position > position + (1UL << 50));

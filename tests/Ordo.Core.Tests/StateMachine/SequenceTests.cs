@@ -120,8 +120,8 @@ public sealed class SequenceTests
     public void Removed_sequence_must_be_recreated_explicitly_and_restarts()
     {
         _driver.NextIds(count: 10);
-        Assert.Equal(CommandStatus.Ok, _driver.Apply(new RemoveSequenceCommand("a")).Status);
-        Assert.Equal(CommandStatus.SequenceNotFound, _driver.Apply(new RemoveSequenceCommand("a")).Status);
+        Assert.Equal(CommandStatus.Ok, _driver.Apply(new DeleteSequenceCommand("a")).Status);
+        Assert.Equal(CommandStatus.SequenceNotFound, _driver.Apply(new DeleteSequenceCommand("a")).Status);
         Assert.False(_driver.State.Sequences.TryGet("a", out _));
         Assert.Equal(
             (CommandStatus.SequenceRemoved, 11),
@@ -148,7 +148,7 @@ public sealed class SequenceTests
             _driver.NextIds(name);
         }
 
-        _driver.Apply(new RemoveSequenceCommand("b"));
+        _driver.Apply(new DeleteSequenceCommand("b"));
 
         Assert.Equal(["0", "B", "Z"], ListSequenceNames("", 3));
         Assert.Equal(["_", "a", "a-1"], ListSequenceNames("Z", 3));

@@ -171,7 +171,7 @@ public sealed class SeriesAndFormatTests
         var description = _driver.State.Registers.DescribeRegister(Name)!;
         Assert.Equal((1, "2027"), (description.OmittedPeriodCount, description.Periods[^1].Name));
         Assert.InRange(_driver.State.Quotas.GetUsage(QuotaResource.Registers).MemoryBytes, 1_000_000, 1_400_000);
-        _driver.Apply(new RemoveSequenceCommand(Name));
+        _driver.Apply(new DeleteSequenceCommand(Name));
         Assert.Equal(default, _driver.State.Quotas.GetUsage(QuotaResource.Registers));
     }
 

@@ -224,7 +224,7 @@ public sealed class SessionTests
                 out _
             )
         );
-        Assert.False(restored.TryFindStoredResult(null, new RemoveSequenceCommand("a"), Principal.System, out _));
+        Assert.False(restored.TryFindStoredResult(null, new DeleteSequenceCommand("a"), Principal.System, out _));
     }
 
     [Fact]
@@ -238,7 +238,7 @@ public sealed class SessionTests
             new NextIdsCommand("a", 2),
             new NextIdsCommand("a", 1, CreateIfMissing: false),
             new NextIdsCommand("a", IdempotencyKey: "k"),
-            new RemoveSequenceCommand("a"),
+            new DeleteSequenceCommand("a"),
             new CreateSequenceCommand("b"),
             new OpenSessionCommand(),
             new CloseSessionCommand(id),

@@ -12,7 +12,7 @@ public sealed class StateLimitsTests
         Assert.Equal(QuotaResource.Sequences, driver.NextIds("c").ExhaustedResource);
         Assert.Equal(QuotaResource.Sequences, driver.Apply(new CreateSequenceCommand("c")).ExhaustedResource);
         Assert.Equal(CommandStatus.Ok, driver.NextIds("a").Status);
-        driver.Apply(new RemoveSequenceCommand("b"));
+        driver.Apply(new DeleteSequenceCommand("b"));
         Assert.Equal(CommandStatus.Ok, driver.NextIds("c").Status);
     }
 
@@ -23,7 +23,7 @@ public sealed class StateLimitsTests
         foreach (var name in new[] { "c", "a", "b" })
         {
             driver.NextIds(name);
-            driver.Apply(new RemoveSequenceCommand(name));
+            driver.Apply(new DeleteSequenceCommand(name));
         }
 
         Assert.All(["a", "b", "c"], name => Assert.Equal(CommandStatus.SequenceRemoved, driver.NextIds(name).Status));

@@ -243,7 +243,7 @@ public sealed class StateSnapshotTests
         var id = driver.OpenSession();
         driver.Apply(new NextIdsCommand("ab", 2, true, "k"), new SessionRequestId(id, 7, 6));
         driver.Apply(new CreateSequenceCommand("c", StartId: 6));
-        driver.Apply(new RemoveSequenceCommand("c"));
+        driver.Apply(new DeleteSequenceCommand("c"));
 
         var digest = FormatUInt64AsHex(Hash64.Compute(Convert.FromHexString("01 026162 02 01 016B".Replace(" ", ""))));
         AssertSnapshotRecordsHex(
@@ -277,7 +277,7 @@ public sealed class StateSnapshotTests
             IdempotencyKey: "k"
         );
         driver.Apply(publish);
-        driver.Apply(new SetTopicCommand("ab", new TopicRetention(5, 600, 7000), IsUpdate: true));
+        driver.Apply(new CreateTopicCommand("ab", new TopicRetention(5, 600, 7000), IsUpdate: true));
         driver.Apply(new CreateConsumerCommand("ab", "r", new TopicStart.Last(0)));
         driver.Apply(new SkipMessageCommand("ab", 2));
         driver.Apply(new CheckpointPartCommand("ab", 7, 0, "y"u8.ToArray()));

@@ -138,11 +138,11 @@ public sealed class SuspensionTests
     {
         if (isRemovedInBackup)
         {
-            _driver.Require(new RemoveSequenceCommand("ids"));
+            _driver.Require(new DeleteSequenceCommand("ids"));
         }
 
         _driver.BackUpAndRestore();
-        _driver.Apply(new RemoveSequenceCommand("ids"));
+        _driver.Apply(new DeleteSequenceCommand("ids"));
         _driver.Require(Resume.After("ids", "12"), CommandStatus.SequenceRemoved);
         _driver.Require(new CreateSequenceCommand("ids"));
         _driver.Require(Resume.Omitted("ids", skip: 2), CommandStatus.SequenceMustBeNamed);
@@ -158,7 +158,7 @@ public sealed class SuspensionTests
         _driver.BackUpAndRestore();
         _driver.Require(new CreateSequenceCommand("digits"));
         _driver.Require(Resume.After("digits", "2026003"));
-        _driver.Require(new RemoveSequenceCommand("digits"));
+        _driver.Require(new DeleteSequenceCommand("digits"));
         _driver.Require(new CreateRegisterCommand("digits", "{yyyy}{id:000}", new PeriodRule(PeriodKind.Year)));
         _driver.Require(Resume.Omitted("digits"), CommandStatus.SequenceMustBeNamed);
         Assert.Equal(Suspended, Next("digits", December));
@@ -227,7 +227,7 @@ public sealed class SuspensionTests
         _driver.Require(Resume.Omitted("inv"));
         _driver.Require(new ResumeNewNamesCommand(), CommandStatus.SequencesStillSuspended);
 
-        _driver.Require(new RemoveSequenceCommand("ids"));
+        _driver.Require(new DeleteSequenceCommand("ids"));
         Assert.Equal(Suspended, Next("new"));
         Assert.Equal(Changed, _driver.Require(new ResumeNewNamesCommand()));
         Assert.Equal(Unchanged, _driver.Require(new ResumeNewNamesCommand()));

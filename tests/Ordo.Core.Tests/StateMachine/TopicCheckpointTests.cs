@@ -188,7 +188,7 @@ public sealed class TopicCheckpointTests
     public void Quota_pressure_trims_only_as_many_checkpointed_messages_as_needed()
     {
         _topicDriver.PublishTo("s", key: null, "x");
-        _topicDriver.Apply(new SetTopicCommand("u", default));
+        _topicDriver.Apply(new CreateTopicCommand("u", default));
         _topicDriver.Publish("a", "b", "c", "d");
         _topicDriver.SaveCheckpoint(3);
         _topicDriver.LimitFreeBytes(MessageHeaderSlackBytes);

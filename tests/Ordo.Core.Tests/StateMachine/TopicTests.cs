@@ -282,7 +282,7 @@ public sealed class TopicTests
     {
         var topics = new TopicDriver(new StateLimits { MaxMessagesExpiredPerCommand = 2 });
         topics.SetRetention(new TopicRetention(MaxAgeMs: 1000));
-        topics.Apply(new SetTopicCommand("u", new TopicRetention(MaxAgeMs: 500)));
+        topics.Apply(new CreateTopicCommand("u", new TopicRetention(MaxAgeMs: 500)));
         topics.Publish("a", "b", "c");
         topics.PublishTo("u", key: null, "x");
         topics.StateMachineDriver.ClusterTimeMs += 5000;
@@ -296,26 +296,26 @@ public sealed class TopicTests
     [Fact]
     public void Retention_changes_only_by_update_and_trims_immediately()
     {
-        Assert.Equal((CommandStatus.Ok, false), GetOutcome(_topicDriver.Apply(new SetTopicCommand("t", default))));
+        Assert.Equal((CommandStatus.Ok, false), GetOutcome(_topicDriver.Apply(new CreateTopicCommand("t", default))));
         _topicDriver.Publish("a", "b", "c");
-        Assert.Equal((CommandStatus.Ok, true), GetOutcome(_topicDriver.Apply(new SetTopicCommand("t", default))));
+        Assert.Equal((CommandStatus.Ok, true), GetOutcome(_topicDriver.Apply(new CreateTopicCommand("t", default))));
         Assert.Equal(
             CommandStatus.ConfigurationMismatch,
-            _topicDriver.Apply(new SetTopicCommand("t", new TopicRetention(2))).Status
+            _topicDriver.Apply(new CreateTopicCommand("t", new TopicRetention(2))).Status
         );
         Assert.Equal("1a 2b 3c", _topicDriver.FormatRetainedMessages());
         Assert.Equal(
             (CommandStatus.Ok, true),
-            GetOutcome(_topicDriver.Apply(new SetTopicCommand("t", new TopicRetention(2), IsUpdate: true)))
+            GetOutcome(_topicDriver.Apply(new CreateTopicCommand("t", new TopicRetention(2), IsUpdate: true)))
         );
         Assert.Equal("2b 3c", _topicDriver.FormatRetainedMessages());
         Assert.Equal(
             CommandStatus.TopicNotFound,
-            _topicDriver.ApplyExpectingNoChange(new SetTopicCommand("u", default, IsUpdate: true))
+            _topicDriver.ApplyExpectingNoChange(new CreateTopicCommand("u", default, IsUpdate: true))
         );
 
         static (CommandStatus, bool) GetOutcome(CommandResult result) =>
-            (result.Status, result.GetPayload<ConfiguredTopic>().AlreadyExisted);
+            (result.Status, result.GetPayload<CreatedTopic>().AlreadyExisted);
     }
 
     [Fact]
@@ -330,7 +330,7 @@ public sealed class TopicTests
         );
         Assert.Equal(
             QuotaResource.Topics,
-            topics.GetResultExpectingNoChange(new SetTopicCommand("u", default)).ExhaustedResource
+            topics.GetResultExpectingNoChange(new CreateTopicCommand("u", default)).ExhaustedResource
         );
         Assert.Equal(
             QuotaResource.Consumers,
@@ -408,7 +408,7 @@ public sealed class TopicTests
         }
         else
         {
-            _topicDriver.Apply(new RemoveTopicCommand("t"));
+            _topicDriver.Apply(new DeleteTopicCommand("t"));
         }
 
         var driver = new StateMachineDriver(_topicDriver.State);
@@ -472,7 +472,7 @@ public sealed class TopicTests
 
             if (isDeclared)
             {
-                driver.Apply(new SetTopicCommand("t", default));
+                driver.Apply(new CreateTopicCommand("t", default));
             }
 
             driver.Apply(new PublishCommand("t", [new MessageContent("a"u8.ToArray())]));
@@ -489,7 +489,7 @@ public sealed class TopicTests
         _topicDriver.SaveCheckpoint(1);
         _topicDriver.Apply(new CheckpointPartCommand("t", 9, 0, new byte[5]));
         var cursor = new TopicCursor(_topicDriver.TopicDescription.Id, 2);
-        Assert.Equal(CommandStatus.Ok, _topicDriver.Apply(new RemoveTopicCommand("t")).Status);
+        Assert.Equal(CommandStatus.Ok, _topicDriver.Apply(new DeleteTopicCommand("t")).Status);
         Assert.Equal(
             (0, 0, 0),
             (
@@ -498,7 +498,7 @@ public sealed class TopicTests
                 _topicDriver.State.IdempotencyKeyCount
             )
         );
-        Assert.Equal(CommandStatus.TopicNotFound, _topicDriver.ApplyExpectingNoChange(new RemoveTopicCommand("t")));
+        Assert.Equal(CommandStatus.TopicNotFound, _topicDriver.ApplyExpectingNoChange(new DeleteTopicCommand("t")));
 
         Assert.Equal((1, 3), AssertOkAndGetOffsetRange(_topicDriver.PublishTo("t", "k", "x", "y", "z")));
         var page = _topicDriver.State.Topics.ReadPage("t", cursor)!;
@@ -518,9 +518,9 @@ public sealed class TopicTests
         var hashBefore = _topicDriver.State.ComputeHashExcludingApplyProgress();
         for (var round = 0; round < 2; round++)
         {
-            _topicDriver.Apply(new SetTopicCommand("u", new TopicRetention(MaxAgeMs: 10)));
+            _topicDriver.Apply(new CreateTopicCommand("u", new TopicRetention(MaxAgeMs: 10)));
             _topicDriver.PublishTo("u", "k", "a", "b");
-            _topicDriver.Apply(new RemoveTopicCommand("u"));
+            _topicDriver.Apply(new DeleteTopicCommand("u"));
             Assert.Equal(hashBefore, _topicDriver.State.ComputeHashExcludingApplyProgress());
             _topicDriver.StateMachineDriver.ClusterTimeMs += 5000;
         }
@@ -609,10 +609,10 @@ internal sealed class TopicDriver
     {
         if (State.Topics.Find("t") is null)
         {
-            Apply(new SetTopicCommand("t", default));
+            Apply(new CreateTopicCommand("t", default));
         }
 
-        Apply(new SetTopicCommand("t", retention, IsUpdate: true));
+        Apply(new CreateTopicCommand("t", retention, IsUpdate: true));
     }
 
     /// <summary>

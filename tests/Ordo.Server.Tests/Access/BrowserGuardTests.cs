@@ -36,7 +36,7 @@ public sealed class BrowserGuardTests(BrowserGuardTests.AllowlistedMemberFixture
 
         var response = await SendWithHeadersAsync("POST", $"{sequence}/next", headers);
 
-        Assert.Equal((HttpStatusCode.Forbidden, "cross-origin"), (response.Status, response.ErrorCode));
+        Assert.Equal((HttpStatusCode.Forbidden, "forbidden"), (response.Status, response.ErrorCode));
         Assert.Contains("http:allowedOrigins", response.BodyText, StringComparison.Ordinal);
         Assert.Null(response.GetHeader("Access-Control-Allow-Origin"));
         Assert.Equal(HttpStatusCode.NotFound, (await _api.GetAsync(sequence)).Status);
@@ -54,7 +54,7 @@ public sealed class BrowserGuardTests(BrowserGuardTests.AllowlistedMemberFixture
         foreach (var path in new[] { "/", "/metrics", "/v1/cluster/backup" })
         {
             var response = await SendWithHeadersAsync("GET", path, $"Host: {host}|Sec-Fetch-Site: same-origin");
-            Assert.Equal((HttpStatusCode.Forbidden, "host-not-allowed"), (response.Status, response.ErrorCode));
+            Assert.Equal((HttpStatusCode.Forbidden, "forbidden"), (response.Status, response.ErrorCode));
             Assert.Contains("http:allowedHosts", response.BodyText, StringComparison.Ordinal);
         }
     }

@@ -101,8 +101,8 @@ public sealed class LockAccessTests : IAsyncLifetime
             await _api.PostAsync($"/v1/locks/job-{i}?lease={lease}", _alice);
         }
 
-        AssertError(429, "lease-quota-exceeded", await _api.RequestLeaseAsync(3600, _alice));
-        AssertError(429, "lock-quota-exceeded", await _api.PostAsync($"/v1/locks/extra?lease={lease}", _alice));
+        AssertError(429, "quota-exceeded", await _api.RequestLeaseAsync(3600, _alice));
+        AssertError(429, "quota-exceeded", await _api.PostAsync($"/v1/locks/extra?lease={lease}", _alice));
         AssertOk(await _api.PostAsync($"/v1/leases/{lease}/keepalive", _alice));
         await _api.HoldLockAsync("extra", _bob);
 

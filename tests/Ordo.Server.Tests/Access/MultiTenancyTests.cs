@@ -27,7 +27,7 @@ public sealed class MultiTenancyTests
 
         var rejected = await PublishAsync(heavyUser);
 
-        Assert.Equal((HttpStatusCode.TooManyRequests, "topic-quota-exceeded"), (rejected.Status, rejected.ErrorCode));
+        Assert.Equal((HttpStatusCode.TooManyRequests, "quota-exceeded"), (rejected.Status, rejected.ErrorCode));
         Assert.Equal(HttpStatusCode.OK, (await PublishAsync(lightUser)).Status);
         var quotas = (await api.SendAsync("GET", "/v1/cluster/quotas", headers: admin)).BodyJson["quotas"]!.AsArray();
         var rows = quotas

@@ -200,7 +200,7 @@ public sealed class TopicAccessTests : IAsyncLifetime
 
         await topic.SaveCheckpointAsync(new TopicCheckpoint(3, new byte[1], TopicId: 0), TestToken);
         Assert.True(await parts.MoveNextAsync());
-        Assert.Equal(OrdoErrorCode.CheckpointNotFound, parts.Current.Error?.Code);
+        Assert.Equal(OrdoErrorCode.NotFound, parts.Current.Error?.Code);
     }
 
     private async Task GrantWriteAsync(string name)

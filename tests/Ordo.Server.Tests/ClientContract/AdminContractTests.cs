@@ -45,10 +45,10 @@ public sealed class AdminContractTests(ClientContractFixture clients) : IClassFi
     {
         var admin = clients.GetClient(transport).Admin;
         await AssertRejectedAsync(OrdoErrorCode.Rejected, admin.RemoveMemberAsync(1, Token));
-        await AssertRejectedAsync(OrdoErrorCode.InvalidRequest, admin.TransferLeaderAsync(7, Token));
-        await AssertRejectedAsync(OrdoErrorCode.UserNotFound, admin.RevokeAsync("nobody", Token));
+        await AssertRejectedAsync(OrdoErrorCode.Invalid, admin.TransferLeaderAsync(7, Token));
+        await AssertRejectedAsync(OrdoErrorCode.NotFound, admin.RevokeAsync("nobody", Token));
         await AssertRejectedAsync(
-            OrdoErrorCode.LastAdmin,
+            OrdoErrorCode.Rejected,
             admin.GrantAsync("reader", new UserPermissions { Read = [""] }, cancellationToken: Token)
         );
         Assert.Empty(await admin.ListUsersAsync(Token));

@@ -24,7 +24,7 @@ public sealed class HeaderContractTests(ClientContractFixture clients) : IClassF
         var rejection = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
             await topic.PublishAsync(WithHeader("other"), "key", cancellationToken: TestToken)
         );
-        Assert.Equal(OrdoErrorCode.IdempotencyKeyReused, rejection.ErrorCode);
+        Assert.Equal(OrdoErrorCode.KeyReused, rejection.ErrorCode);
         var message = await topic.ReadAsync(1, TestToken).FirstAsync(TestToken);
         Assert.Equal(
             ("é", original.TraceId, "a=b"),

@@ -64,11 +64,11 @@ public sealed class RegisterContractTests(ClientContractFixture clients) : IClas
             )
         );
         Assert.Equal(
-            OrdoErrorCode.NumberNotFound,
+            OrdoErrorCode.NotFound,
             await GetRejectionCodeAsync(() => invoices.VoidNumberAsync("INV-2026-09999", "x", TestCancellationToken))
         );
         Assert.Equal(
-            OrdoErrorCode.InvalidRequest,
+            OrdoErrorCode.Invalid,
             await GetRejectionCodeAsync(() => invoices.VoidNumberAsync(number, "", TestCancellationToken))
         );
     }
@@ -79,7 +79,7 @@ public sealed class RegisterContractTests(ClientContractFixture clients) : IClas
     {
         var invoices = await CreateFormattedSequenceAsync(transport, "refusals");
         Assert.Equal(
-            OrdoErrorCode.InvalidRequest,
+            OrdoErrorCode.Invalid,
             await GetRejectionCodeAsync(() => invoices.CreateAsync(new NumberFormat("INV"), TestCancellationToken))
         );
         Assert.Equal(
@@ -87,7 +87,7 @@ public sealed class RegisterContractTests(ClientContractFixture clients) : IClas
             await GetRejectionCodeAsync(() => invoices.CreateAsync(new NumberFormat("INV-{id}"), TestCancellationToken))
         );
         Assert.Equal(
-            OrdoErrorCode.DateMissing,
+            OrdoErrorCode.FormatMismatch,
             await GetRejectionCodeAsync(() => invoices.NextAsync(cancellationToken: TestCancellationToken).AsTask())
         );
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() =>
@@ -167,7 +167,7 @@ public sealed class RegisterContractTests(ClientContractFixture clients) : IClas
         var (north, south) = (receipts.WithSeries("N"), receipts.WithSeries("S"));
         var first = await north.NextAsync(LastDayOfYear, "order", cancellationToken: token);
         Assert.Equal(
-            OrdoErrorCode.IdempotencyKeyReused,
+            OrdoErrorCode.KeyReused,
             await GetRejectionCodeAsync(() =>
                 south.NextAsync(LastDayOfYear, "order", cancellationToken: token).AsTask()
             )
@@ -213,16 +213,16 @@ public sealed class RegisterContractTests(ClientContractFixture clients) : IClas
             await GetRejectionCodeAsync(() => receipts.CreateAsync(format with { MaxLength = null }, token))
         );
         Assert.Equal(
-            OrdoErrorCode.SeriesMismatch,
+            OrdoErrorCode.FormatMismatch,
             await GetRejectionCodeAsync(() => receipts.SetFormatAsync("{id}", token))
         );
         await receipts.WithSeries("BER").NextAsync(LastDayOfYear, cancellationToken: token);
 
-        await AssertRejectedAsync(OrdoErrorCode.SeriesMismatch, receipts);
-        await AssertRejectedAsync(OrdoErrorCode.SeriesConflict, receipts.WithSeries("ber"));
-        await AssertRejectedAsync(OrdoErrorCode.NumberTooLong, receipts.WithSeries("BERN"));
+        await AssertRejectedAsync(OrdoErrorCode.FormatMismatch, receipts);
+        await AssertRejectedAsync(OrdoErrorCode.FormatMismatch, receipts.WithSeries("ber"));
+        await AssertRejectedAsync(OrdoErrorCode.Exhausted, receipts.WithSeries("BERN"));
         var withoutSeries = await CreateFormattedSequenceAsync(transport, "no-series");
-        await AssertRejectedAsync(OrdoErrorCode.SeriesMismatch, withoutSeries.WithSeries("BER"));
+        await AssertRejectedAsync(OrdoErrorCode.FormatMismatch, withoutSeries.WithSeries("BER"));
         Assert.Throws<ArgumentException>(() => receipts.WithSeries("BER "));
         await Assert.ThrowsAsync<InvalidOperationException>(async () =>
             await receipts.WithSeries("BER").NextAsync(token)

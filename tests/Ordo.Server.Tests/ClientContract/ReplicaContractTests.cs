@@ -134,7 +134,7 @@ public sealed class ReplicaContractTests(ClientContractFixture clients) : IClass
         await using var replica = await topic.JoinAsync<CounterState>(cancellationToken: TestCancellationToken);
         await topic.PublishAsync("""{"name":"a","by":1,"reason":"new"}""", cancellationToken: TestCancellationToken);
         var rejection = await Assert.ThrowsAsync<OrdoRejectedException>(() => replica.SyncAsync(TestCancellationToken));
-        Assert.Equal(OrdoErrorCode.InvalidRequest, rejection.ErrorCode);
+        Assert.Equal(OrdoErrorCode.Invalid, rejection.ErrorCode);
         Assert.Contains("reason", rejection.Message, StringComparison.Ordinal);
 
         // A new replica must not start with the state before that command, as if nothing were wrong.
@@ -199,7 +199,7 @@ public sealed class ReplicaContractTests(ClientContractFixture clients) : IClass
         var reused = await Assert.ThrowsAsync<OrdoRejectedException>(() =>
             lateReplica.SubmitAsync(8, "a", TestCancellationToken)
         );
-        Assert.Equal(OrdoErrorCode.IdempotencyKeyReused, reused.ErrorCode);
+        Assert.Equal(OrdoErrorCode.KeyReused, reused.ErrorCode);
 
         await lateReplica.SubmitAsync(1, "b", TestCancellationToken);
         await lateReplica.SubmitAsync(1, "c", TestCancellationToken);

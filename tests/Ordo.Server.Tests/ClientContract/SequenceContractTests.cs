@@ -52,7 +52,7 @@ public sealed class SequenceContractTests : IAsyncLifetime
         var ids = await tickets.NextAsync(3, "k", TestCancellationToken);
         Assert.Equal([100L, 110, 120], ids);
         Assert.Equal(
-            OrdoErrorCode.IdempotencyKeyReused,
+            OrdoErrorCode.KeyReused,
             (
                 await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
                     await tickets.NextAsync(2, "k", TestCancellationToken)
@@ -85,7 +85,7 @@ public sealed class SequenceContractTests : IAsyncLifetime
         Assert.True(await tickets.RemoveAsync(TestCancellationToken));
         Assert.False(await tickets.RemoveAsync(TestCancellationToken));
         Assert.Equal(
-            OrdoErrorCode.SequenceRemoved,
+            OrdoErrorCode.SequenceDeleted,
             (
                 await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
                     await client.GetSequence("tickets").NextAsync(TestCancellationToken)
@@ -130,7 +130,7 @@ public sealed class SequenceContractTests : IAsyncLifetime
         var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
             await orders.NextAsync(3, TestCancellationToken)
         );
-        Assert.Equal(OrdoErrorCode.SequenceExhausted, rejected.ErrorCode);
+        Assert.Equal(OrdoErrorCode.Exhausted, rejected.ErrorCode);
     }
 
     [Theory]

@@ -49,7 +49,7 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
         var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
             await topic.PublishAsync([new("b"u8.ToArray())], "k", cancellationToken: TestCancellationToken)
         );
-        Assert.Equal(OrdoErrorCode.IdempotencyKeyReused, rejected.ErrorCode);
+        Assert.Equal(OrdoErrorCode.KeyReused, rejected.ErrorCode);
     }
 
     [Theory]
@@ -196,7 +196,7 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
             ).ErrorCode
         );
         Assert.Equal(
-            OrdoErrorCode.MessageNotFound,
+            OrdoErrorCode.NotFound,
             (
                 await Assert.ThrowsAsync<OrdoRejectedException>(() =>
                     topic.SaveCheckpointAsync(checkpoint with { Offset = 3 }, TestCancellationToken)
@@ -268,7 +268,7 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
         var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(() =>
             topic.GetConsumer("billing").CreateAsync(3, TestCancellationToken)
         );
-        Assert.Equal(OrdoErrorCode.MessageNotFound, rejected.ErrorCode);
+        Assert.Equal(OrdoErrorCode.NotFound, rejected.ErrorCode);
     }
 
     [Theory]

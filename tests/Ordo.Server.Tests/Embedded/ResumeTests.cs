@@ -27,7 +27,7 @@ public sealed class ResumeTests : IAsyncDisposable
         var rejection = await Assert.ThrowsAsync<OrdoRejectedException>(() =>
             client.Admin.ResumeSequenceAsync("invoices", [.. numbers, "typo"], Token)
         );
-        Assert.Equal(OrdoErrorCode.NumberInvalid, rejection.ErrorCode);
+        Assert.Equal(OrdoErrorCode.FormatMismatch, rejection.ErrorCode);
         await AssertSuspendedAsync(NextAsync("S0"));
 
         Assert.True(await client.Admin.ResumeSequenceAsync("invoices", numbers, Token));

@@ -93,7 +93,7 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
         );
         await clients.CallRpcFromLanguageAsync(language, $"{SequencesServicePath}Remove", [new { name }]);
         Assert.Equal(
-            (StatusCode.FailedPrecondition, "sequence-removed"),
+            (StatusCode.FailedPrecondition, "sequence-deleted"),
             GetStatusAndReason(await CallNextRpcAsync(language, new { name }))
         );
     }
@@ -128,11 +128,11 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
     {
         var tooLong = new { name = new string('n', RequestStream.MaxRequestFrameBytes) };
         Assert.Equal(
-            (StatusCode.ResourceExhausted, "body-too-large"),
+            (StatusCode.ResourceExhausted, "invalid"),
             GetStatusAndReason(await CallNextRpcAsync(language, tooLong))
         );
         Assert.Equal(
-            (StatusCode.ResourceExhausted, "body-too-large"),
+            (StatusCode.ResourceExhausted, "invalid"),
             GetStatusAndReason(
                 await clients.CallRpcFromLanguageAsync(
                     language,

@@ -254,7 +254,7 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
                 "GetKey",
                 new GetKeyRequest { Name = "g:nobody", Key = "k" },
                 StatusCode.NotFound,
-                "key-not-found"
+                "not-found"
             },
             {
                 "CloseSession",

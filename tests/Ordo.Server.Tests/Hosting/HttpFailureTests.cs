@@ -28,7 +28,7 @@ public sealed class HttpFailureTests
         );
         Assert.Equal("""{"sequences":[]}""", (await api.GetAsync("/v1/sequences?read=local")).BodyText);
         var readiness = await cluster.Clock.RunUntilAsync(api.GetAsync("/health/ready"));
-        Assert.Equal((HttpStatusCode.ServiceUnavailable, "not-ready"), (readiness.Status, readiness.ErrorCode));
+        Assert.Equal((HttpStatusCode.ServiceUnavailable, "unavailable"), (readiness.Status, readiness.ErrorCode));
         Assert.Equal(HttpStatusCode.OK, (await api.GetAsync("/health/live")).Status);
         var status = await api.GetAsync("/v1/cluster");
         Assert.Equal((HttpStatusCode.OK, null), (status.Status, status.BodyJson["leader"]));
@@ -52,7 +52,7 @@ public sealed class HttpFailureTests
             Task.WhenAll(Enumerable.Range(0, 30).Select(_ => api.GetAsync("/health/ready")))
         );
 
-        Assert.All(responses, response => Assert.Equal("not-ready", response.ErrorCode));
+        Assert.All(responses, response => Assert.Equal("unavailable", response.ErrorCode));
 
         // A full queue has the same code, so only the message shows the cause.
         Assert.All(responses, response =>

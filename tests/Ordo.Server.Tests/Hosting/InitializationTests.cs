@@ -22,7 +22,7 @@ public sealed class InitializationTests
         await cluster.OpenPortsAsync(1);
         var api = cluster.CreateApiClient(1);
         Assert.Equal(HttpStatusCode.OK, (await api.GetAsync("/health/live")).Status);
-        Assert.Equal("not-ready", (await api.GetAsync("/health/ready")).ErrorCode);
+        Assert.Equal("unavailable", (await api.GetAsync("/health/ready")).ErrorCode);
         Assert.Null((await api.GetAsync("/v1/cluster")).BodyJson["clusterId"]);
         var early = await api.PostAsync("/v1/sequences/orders/next");
         Assert.Equal("unavailable", early.ErrorCode);

@@ -151,7 +151,7 @@ public sealed class MemberStartAndStopTests
         );
         var readiness = await api.GetAsync("/health/ready");
         Assert.Equal(HttpStatusCode.ServiceUnavailable, readiness.Status);
-        Assert.Equal("not-ready", readiness.ErrorCode);
+        Assert.Equal("unavailable", readiness.ErrorCode);
         Assert.Contains("does not vote", (string?)readiness.BodyJson["detail"], StringComparison.Ordinal);
 
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await api.PostAsync("/v1/sequences/a/next")).Status);

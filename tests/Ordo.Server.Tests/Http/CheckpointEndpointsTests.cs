@@ -25,7 +25,7 @@ public sealed class CheckpointEndpointsTests
         var api = new TestApiClient(client);
         await api.PutAsync("/v1/topics/state", """{"maxMessages":2}""");
         await api.SendAsync("POST", "/v1/topics/state/messages?lines=true", "1\n2\n3");
-        Assert.Equal("checkpoint-not-found", (await api.GetAsync("/v1/topics/state/checkpoint")).ErrorCode);
+        Assert.Equal("not-found", (await api.GetAsync("/v1/topics/state/checkpoint")).ErrorCode);
 
         var saved = RandomNumberGenerator.GetBytes(CheckpointSizeInBytes);
         Assert.Equal(HttpStatusCode.NoContent, await SaveCheckpointAsync(client, "state", 2, saved));

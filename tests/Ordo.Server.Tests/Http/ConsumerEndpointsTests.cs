@@ -90,7 +90,7 @@ public sealed class ConsumerEndpointsTests(SingleMemberFixture member)
     {
         await _api.PostAsync($"{Topic}/trim?before=3");
         AssertError(410, "offset-out-of-range", await _api.GetAsync($"{Mailer}/messages"));
-        AssertError(404, "message-not-found", await _api.SendAsync("PATCH", Mailer, """{"from":"2"}"""));
+        AssertError(404, "not-found", await _api.SendAsync("PATCH", Mailer, """{"from":"2"}"""));
         AssertOk(await _api.SendAsync("PATCH", Mailer, """{"from":"oldest"}"""));
         Assert.Equal([3], GetOffsets(await FetchAsync()));
     }
@@ -114,7 +114,7 @@ public sealed class ConsumerEndpointsTests(SingleMemberFixture member)
         Assert.Equal([1], GetOffsets(replayed));
         await ReportAsync("ack", replayed);
         Assert.Equal([2, 3], GetOffsets(await FetchAsync()));
-        AssertError(404, "message-not-found", await _api.PostAsync($"{Mailer}/replay"));
+        AssertError(404, "not-found", await _api.PostAsync($"{Mailer}/replay"));
     }
 
     [Theory]

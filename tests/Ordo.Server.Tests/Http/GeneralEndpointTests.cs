@@ -56,7 +56,7 @@ public sealed class GeneralEndpointTests(SingleMemberFixture member) : IClassFix
     {
         var response = await _api.SendAsync(method, path);
         Assert.Equal(
-            (HttpStatusCode.NotFound, "application/problem+json", "path-not-found"),
+            (HttpStatusCode.NotFound, "application/problem+json", "invalid"),
             (response.Status, response.MediaType, response.ErrorCode)
         );
     }
@@ -74,7 +74,7 @@ public sealed class GeneralEndpointTests(SingleMemberFixture member) : IClassFix
     {
         var response = await _api.SendAsync(method, path);
         Assert.Equal(
-            (HttpStatusCode.MethodNotAllowed, "application/problem+json", "method-not-allowed"),
+            (HttpStatusCode.MethodNotAllowed, "application/problem+json", "invalid"),
             (response.Status, response.MediaType, response.ErrorCode)
         );
         Assert.Equal(

@@ -94,7 +94,7 @@ public sealed class HttpFuzzTests
             var body = MutateRandomBytes(random, bodies[random.Next(bodies.Length)]);
             var failure = Record.Exception(() => parse(new ReadOnlySequence<byte>(body)));
             Assert.True(
-                failure is null or BindingException { Error.Code: Client.OrdoErrorCode.InvalidRequest },
+                failure is null or BindingException { Error.Code: Client.OrdoErrorCode.Invalid },
                 $"Seed {seed}: {Encoding.Latin1.GetString(body)}\n{failure}"
             );
         }

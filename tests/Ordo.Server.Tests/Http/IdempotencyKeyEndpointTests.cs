@@ -34,7 +34,7 @@ public sealed class IdempotencyKeyEndpointTests(ListeningMemberFixture member) :
     {
         await _api.PostAsync("/v1/sequences/keys/next");
         var response = await _api.GetAsync("/v1/sequences/keys/keys/nobody?read=local");
-        Assert.Equal((HttpStatusCode.NotFound, "key-not-found"), (response.Status, response.ErrorCode));
+        Assert.Equal((HttpStatusCode.NotFound, "not-found"), (response.Status, response.ErrorCode));
         var missingSequence = await _api.GetAsync("/v1/sequences/nos/keys/k");
         Assert.Equal(
             (HttpStatusCode.NotFound, "sequence-not-found", "There is no sequence 'nos'."),

@@ -115,7 +115,7 @@ public sealed class LeadershipTransferTests(SingleMemberFixture member) : IClass
     }
 
     [Theory]
-    [InlineData("{}", HttpStatusCode.Conflict, "transfer-failed")]
+    [InlineData("{}", HttpStatusCode.Conflict, "rejected")]
     [InlineData("""{"to":1}""", HttpStatusCode.OK, null, """{"leader":1}""")]
     [InlineData("""{"to":2}""", HttpStatusCode.BadRequest, "invalid", "no member 2. Use one of these member IDs: 1.")]
     [InlineData("""{"to":"one"}""", HttpStatusCode.BadRequest, "invalid", "from 1 to 255")]

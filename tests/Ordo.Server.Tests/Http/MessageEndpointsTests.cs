@@ -142,7 +142,7 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
             (await api.SendAsync("POST", "/v1/topics/long/messages", new string('x', 1_000_000))).Status
         );
         var rejected = await api.SendAsync("POST", "/v1/topics/long/messages", new string('x', 1_000_001));
-        Assert.Equal((HttpStatusCode.RequestEntityTooLarge, "body-too-large"), (rejected.Status, rejected.ErrorCode));
+        Assert.Equal((HttpStatusCode.RequestEntityTooLarge, "invalid"), (rejected.Status, rejected.ErrorCode));
         Assert.Contains("1000000 bytes", rejected.BodyText, StringComparison.Ordinal);
         Assert.Equal(
             HttpStatusCode.RequestEntityTooLarge,
@@ -281,7 +281,7 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
         await PublishNumberedMessagesAsync("trim-by-hand", 3);
         Assert.Equal("invalid", (await _api.PostAsync(Path)).ErrorCode);
         Assert.Equal("invalid", (await _api.PostAsync($"{Path}?before=0")).ErrorCode);
-        Assert.Equal("message-not-found", (await _api.PostAsync($"{Path}?before=5")).ErrorCode);
+        Assert.Equal("not-found", (await _api.PostAsync($"{Path}?before=5")).ErrorCode);
         Assert.Equal(HttpStatusCode.OK, (await _api.PostAsync($"{Path}?before=4")).Status);
         Assert.Equal("offset-out-of-range", (await _api.GetAsync("/v1/topics/trim-by-hand/messages?from=3")).ErrorCode);
     }
@@ -291,7 +291,7 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
     {
         await PublishNumberedMessagesAsync("skipped", 1);
         Assert.Equal(HttpStatusCode.NoContent, (await _api.PostAsync("/v1/topics/skipped/messages/1/skip")).Status);
-        Assert.Equal("message-not-found", (await _api.PostAsync("/v1/topics/skipped/messages/2/skip")).ErrorCode);
+        Assert.Equal("not-found", (await _api.PostAsync("/v1/topics/skipped/messages/2/skip")).ErrorCode);
     }
 
     [Theory]

@@ -288,7 +288,7 @@ public sealed class NextIdEndpointTests(SingleMemberFixture member) : IClassFixt
         AssertProblemDetails(
             response,
             HttpStatusCode.UnsupportedMediaType,
-            "unsupported-media-type",
+            "invalid",
             "This request takes JSON. Send it with Content-Type application/json."
         );
     }
@@ -413,7 +413,7 @@ public sealed class NextIdEndpointTests(SingleMemberFixture member) : IClassFixt
         AssertProblemDetails(
             response,
             HttpStatusCode.RequestEntityTooLarge,
-            "body-too-large",
+            "invalid",
             "The request body must be at most 65536 bytes."
         );
     }

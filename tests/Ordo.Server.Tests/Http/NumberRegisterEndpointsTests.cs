@@ -39,7 +39,7 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
     }
 
     [Theory]
-    [InlineData("", HttpStatusCode.BadRequest, "date-missing")]
+    [InlineData("", HttpStatusCode.BadRequest, "format-mismatch")]
     [InlineData("""{"date":"2026-02-30"}""", HttpStatusCode.BadRequest, "invalid")]
     [InlineData("""{"date":"31.12.2026"}""", HttpStatusCode.BadRequest, "invalid")]
     [InlineData("""{"date":"1999-12-31"}""", HttpStatusCode.BadRequest, "invalid")]
@@ -69,7 +69,7 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
             GetStatusAndErrorCode(await VoidNumberAsync("\"V-2026-1\""))
         );
         Assert.Equal(
-            (HttpStatusCode.NotFound, "number-not-found"),
+            (HttpStatusCode.NotFound, "not-found"),
             GetStatusAndErrorCode(await VoidNumberAsync("\"V-2026-2\""))
         );
         Assert.Equal(
@@ -176,7 +176,7 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
         );
         await PostNextNumberAsync("""{"date":"2026-12-31"}""", "archived");
         Assert.Equal(
-            (HttpStatusCode.Conflict, "register-not-empty"),
+            (HttpStatusCode.Conflict, "not-empty"),
             GetStatusAndErrorCode(await _api.DeleteAsync("/v1/sequences/archived"))
         );
         Assert.Equal(
@@ -212,16 +212,16 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
             StringComparison.Ordinal
         );
         Assert.Equal(
-            (HttpStatusCode.NotFound, "period-not-found"),
+            (HttpStatusCode.NotFound, "not-found"),
             GetStatusAndErrorCode(await _api.PutAsync("/v1/sequences/closed/periods/never", """{"closed":true}"""))
         );
     }
 
     [Theory]
-    [InlineData("/v1/sequences/plain/register", "not-a-register")]
+    [InlineData("/v1/sequences/plain/register", "format-mismatch")]
     [InlineData("/v1/sequences/nothing/register", "sequence-not-found")]
     [InlineData("/v1/sequences/plain/register?fromId=x", "invalid")]
-    [InlineData("/v1/sequences/plain/register?number=1", "not-a-register")]
+    [InlineData("/v1/sequences/plain/register?number=1", "format-mismatch")]
     public async Task Register_read_reports_a_missing_register_or_invalid_query(string path, string code)
     {
         await _api.PutAsync("/v1/sequences/plain", "{}");

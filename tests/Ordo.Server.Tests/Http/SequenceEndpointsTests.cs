@@ -167,7 +167,7 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
             )
         );
         var rejected = await _api.PostAsync("/v1/sequences/gone/next");
-        Assert.Equal((HttpStatusCode.Conflict, "sequence-removed"), (rejected.Status, rejected.ErrorCode));
+        Assert.Equal((HttpStatusCode.Conflict, "sequence-deleted"), (rejected.Status, rejected.ErrorCode));
         Assert.Equal(
             "The sequence 'gone' was removed. Create it again. To continue the old numbering, create the sequence with "
                 + "--start 6 and its original --step.",

@@ -45,7 +45,7 @@ public sealed class SessionEndpointsTests(SingleMemberFixture member) : IClassFi
         await PostNextIdInSessionAsync("mine", session, requestNumber: 1, lowestPending: 1);
         var removed = await _api.DeleteAsync("/v1/sequences/mine", CreateSessionHeaders(session, 1, 1));
         Assert.Equal(
-            (HttpStatusCode.UnprocessableEntity, "request-number-reused"),
+            (HttpStatusCode.UnprocessableEntity, "rejected"),
             (removed.Status, removed.ErrorCode)
         );
         Assert.Equal(1, (long)(await _api.GetAsync("/v1/sequences/mine")).BodyJson["last"]!);
@@ -96,7 +96,7 @@ public sealed class SessionEndpointsTests(SingleMemberFixture member) : IClassFi
             (await PostNextIdInSessionAsync("window", session, requestNumber: 1024, lowestPending: 1)).Status
         );
         var response = await PostNextIdInSessionAsync("window", session, requestNumber: 1025, lowestPending: 1);
-        Assert.Equal((HttpStatusCode.Conflict, "session-window-exceeded"), (response.Status, response.ErrorCode));
+        Assert.Equal((HttpStatusCode.Conflict, "rejected"), (response.Status, response.ErrorCode));
     }
 
     [Fact]

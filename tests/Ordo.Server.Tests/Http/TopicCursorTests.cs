@@ -38,7 +38,7 @@ public sealed class TopicCursorTests(SingleMemberFixture member) : IClassFixture
         var rejected = await _api.GetAsync($"{topic}/messages?from=99{query}");
         Assert.Equal((HttpStatusCode.Gone, 1), (rejected.Status, (int)rejected.BodyJson["next"]!));
         Assert.Equal(
-            "message-not-found",
+            "not-found",
             (await _api.PutAsync($"{topic}/consumers/mailer", """{"from":"99"}""")).ErrorCode
         );
     }

@@ -22,12 +22,12 @@ public sealed class TreeEndpointsTests(ListeningMemberFixture member) : IClassFi
         const string Url = $"{Nodes}/color";
         AssertError(404, "node-not-found", await _api.PutAsync(Url, "red"));
         await CreateAsync("/color", "blue");
-        AssertError(409, "node-exists", await _api.PostAsync(Url));
+        AssertError(409, "already-exists", await _api.PostAsync(Url));
 
         var updated = await _api.PutAsync($"{Url}?expectVersion=0", "green");
         Assert.Equal(5, (int)updated.BodyJson["stat"]!["dataLength"]!);
-        AssertError(412, "node-version-mismatch", await _api.PutAsync($"{Url}?expectVersion=0", "red"));
-        AssertError(412, "node-version-mismatch", await _api.DeleteAsync($"{Url}?expectVersion=0"));
+        AssertError(412, "version-mismatch", await _api.PutAsync($"{Url}?expectVersion=0", "red"));
+        AssertError(412, "version-mismatch", await _api.DeleteAsync($"{Url}?expectVersion=0"));
         var read = await _api.GetAsync(Url);
         Assert.Equal(("green", "1"), (read.BodyText, read.GetHeader("Ordo-Version")));
         Assert.Equal(updated.BodyText, (await _api.GetAsync("/v1/tree/stat/color")).BodyText);
@@ -125,7 +125,7 @@ public sealed class TreeEndpointsTests(ListeningMemberFixture member) : IClassFi
         await CreateAsync("/queue?mode=container");
         await CreateAsync("/queue/?sequential=true");
         await CreateAsync("/queue/job-?sequential=true&mode=ttl&ttlMs=3600000");
-        AssertError(409, "node-not-empty", await _api.DeleteAsync($"{Nodes}/queue"));
+        AssertError(409, "not-empty", await _api.DeleteAsync($"{Nodes}/queue"));
 
         var first = await _api.GetAsync("/v1/tree/children/queue?limit=1");
         var second = await _api.GetAsync("/v1/tree/children/queue?after=0000000000");
@@ -162,7 +162,7 @@ public sealed class TreeEndpointsTests(ListeningMemberFixture member) : IClassFi
     {
         const string Create = """{"op":"create","path":"/atomic","data":"é"}""";
         var failed = await CommitAsync(_api, Create, """{"op":"check","path":"/atomic","expectVersion":1}""");
-        AssertError(412, "node-version-mismatch", failed);
+        AssertError(412, "version-mismatch", failed);
 
         var committed = await CommitAsync(_api, Create, """{"op":"check","path":"/atomic","expectVersion":0}""");
         Assert.Equal("""{"path":"/atomic"}""", committed.BodyJson["results"]![1]!.ToJsonString());

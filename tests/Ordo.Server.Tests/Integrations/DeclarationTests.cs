@@ -76,7 +76,7 @@ public sealed class DeclarationTests : IAsyncDisposable
         using var second = BuildHost(services => Declare(services).AddOrdoClient());
         var failure = await Assert.ThrowsAsync<OrdoRejectedException>(() => second.StartAsync(Cancellation));
         Assert.Equal(
-            OrdoErrorCode.SequenceRemoved,
+            OrdoErrorCode.SequenceDeleted,
             Assert.IsType<OrdoRejectedException>(failure.InnerException).ErrorCode
         );
         Assert.Null(await sequence.GetAsync(cancellationToken: Cancellation));

@@ -11,13 +11,13 @@ public sealed class ExceptionHandlerTests
     private const string Secret = "ordo-1.internal:7410";
 
     [Theory]
-    [InlineData(OrdoErrorCode.InvalidRequest, 400, "invalid")]
-    [InlineData(OrdoErrorCode.NumberNotFound, 404, "number-not-found")]
+    [InlineData(OrdoErrorCode.Invalid, 400, "invalid")]
+    [InlineData(OrdoErrorCode.NotFound, 404, "not-found")]
     [InlineData(OrdoErrorCode.PeriodClosed, 409, "period-closed")]
-    [InlineData(OrdoErrorCode.SeriesConflict, 409, "series-conflict")]
+    [InlineData(OrdoErrorCode.FormatMismatch, 409, "format-mismatch")]
     [InlineData(OrdoErrorCode.OffsetMismatch, 412, "offset-mismatch")]
-    [InlineData(OrdoErrorCode.IdempotencyKeyReused, 422, "key-reused")]
-    [InlineData(OrdoErrorCode.KeyQuotaExceeded, 503, "unavailable")]
+    [InlineData(OrdoErrorCode.KeyReused, 422, "key-reused")]
+    [InlineData(OrdoErrorCode.QuotaExceeded, 503, "unavailable")]
     [InlineData(OrdoErrorCode.SequenceSuspended, 503, "unavailable")]
     [InlineData(OrdoErrorCode.Unauthenticated, 500, "internal-error")]
     [InlineData(OrdoErrorCode.Forbidden, 500, "internal-error")]

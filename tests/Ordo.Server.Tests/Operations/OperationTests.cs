@@ -415,7 +415,7 @@ public abstract class OperationTests(SingleMemberFixture member) : IClassFixture
         await PublishAsync(topics, "state", count: 1);
         await AssertFailsAsync(
             StatusCode.NotFound,
-            "checkpoint-not-found",
+            "not-found",
             topics.LoadCheckpointAsync(new LoadCheckpointRequest { Topic = "state" }, Options).ResponseAsync
         );
         for (var part = 0u; part < 2; part++)
@@ -511,12 +511,12 @@ public abstract class OperationTests(SingleMemberFixture member) : IClassFixture
         await access.RevokeAsync(new RevokeRequest { Name = "app" }, asAdmin);
         await AssertFailsAsync(
             StatusCode.NotFound,
-            "user-not-found",
+            "not-found",
             access.RevokeAsync(new RevokeRequest { Name = "app" }, asAdmin).ResponseAsync
         );
         await AssertFailsAsync(
             StatusCode.FailedPrecondition,
-            "last-admin",
+            "rejected",
             access.RevokeAsync(new RevokeRequest { Name = "root" }, asAdmin).ResponseAsync
         );
     }

@@ -24,7 +24,7 @@ public sealed class ClientHistoryCheckerTests
         checker.OnCommandApplied(
             CreateCommandExecution(
                 3,
-                new RemoveSequenceCommand("a"),
+                new DeleteSequenceCommand("a"),
                 result: CommandResult.FromStatus(CommandStatus.Ok)
             )
         );

@@ -20,7 +20,7 @@ public sealed class TopicCheckerTests
         AssertViolation(nameof(TopicOffsetChecker), () =>
             offsets.OnCommandApplied(CreateCommandExecution(2, CreatePublishCommand("a"), 3, 3))
         );
-        offsets.OnCommandApplied(CreateCommandExecution(3, new RemoveTopicCommand("t"), result: OkResult));
+        offsets.OnCommandApplied(CreateCommandExecution(3, new DeleteTopicCommand("t"), result: OkResult));
         offsets.OnCommandApplied(CreateCommandExecution(4, CreatePublishCommand("d"), 1, 1));
         Assert.Equal(
             ("b", "d", null),

@@ -133,10 +133,10 @@ internal sealed record FullClusterBench(FillWorkload Workload, long ContainerByt
             }
             catch (OrdoRejectedException full)
                 when (full.ErrorCode
-                        is OrdoErrorCode.RegisterQuotaExceeded
-                            or OrdoErrorCode.KeyQuotaExceeded
-                            or OrdoErrorCode.TopicQuotaExceeded
-                            or OrdoErrorCode.TreeQuotaExceeded
+                        is OrdoErrorCode.QuotaExceeded
+                            or OrdoErrorCode.QuotaExceeded
+                            or OrdoErrorCode.QuotaExceeded
+                            or OrdoErrorCode.QuotaExceeded
                 )
             {
                 // The cluster is full.

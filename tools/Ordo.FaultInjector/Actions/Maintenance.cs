@@ -71,7 +71,7 @@ internal static class Maintenance
 
             throw new InvalidOperationException($"The cluster stored as much as the whole heap of {member.Host}.");
         }
-        catch (OrdoRejectedException error) when (error.ErrorCode == OrdoErrorCode.TopicQuotaExceeded)
+        catch (OrdoRejectedException error) when (error.ErrorCode == OrdoErrorCode.QuotaExceeded)
         {
             // The member must also be able to start while the quota is exhausted.
             await RestartAsync(context, member.Host);

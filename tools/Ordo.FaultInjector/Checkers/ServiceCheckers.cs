@@ -13,9 +13,9 @@ internal static class ServiceCheckers
         nameof(OrdoErrorCode.SequenceSuspended),
         nameof(OrdoErrorCode.StaleFencingToken),
         // A member with a memory limit lowers the memory budget.
-        nameof(OrdoErrorCode.KeyQuotaExceeded),
-        nameof(OrdoErrorCode.RegisterQuotaExceeded),
-        nameof(OrdoErrorCode.TopicQuotaExceeded),
+        nameof(OrdoErrorCode.QuotaExceeded),
+        nameof(OrdoErrorCode.QuotaExceeded),
+        nameof(OrdoErrorCode.QuotaExceeded),
     ];
 
     public static bool IsExpected(string? errorCode) => errorCode is null || ExpectedErrorCodes.Contains(errorCode);

@@ -35,7 +35,7 @@ internal sealed class HealthProbe(Cluster cluster, HttpApi api)
         if (!listed.ToHashSet().SetEquals(expected.Select(member => (member.Id, true))))
         {
             throw new ErrorResponseException(
-                "not-ready",
+                "unavailable",
                 $"{host} has other voters than expected: {status.ToJsonString()}"
             );
         }

@@ -144,7 +144,7 @@ internal sealed class SampleLog
         var date = new DateOnly(2026, 5, 1);
         log.Append(new CreateRegisterCommand("a", "{id}", new PeriodRule(PeriodKind.None)));
         log.Append(new IssueNumbersCommand("a", date, IdempotencyKey: "key"));
-        log.Append(new SetTopicCommand("t", default));
+        log.Append(new CreateTopicCommand("t", default));
         log.Append(new SetMemoryBudgetCommand(log.State.Quotas.TotalUsedBytes));
         log.Append(new IssueNumbersCommand("a", date));
         log.Append(new VoidNumberCommand("a", "1", "typo"));
@@ -155,7 +155,7 @@ internal sealed class SampleLog
     {
         var log = new SampleLog();
         var message = new MessageContent(new byte[1]);
-        log.Append(new SetTopicCommand("t", new TopicRetention(MaxAgeMs: TtlMs)));
+        log.Append(new CreateTopicCommand("t", new TopicRetention(MaxAgeMs: TtlMs)));
         log.Append(new PublishCommand("t", [message, message, message], IdempotencyKey: "key"));
         log.Append(new CreateConsumerCommand("t", "reader", TopicStart.Oldest));
         log.Append(new SkipMessageCommand("t", Offset: 3));

@@ -51,7 +51,7 @@ internal sealed class DocumentKeyChecker(SimulationCounters counters)
             case SetKeyRetentionCommand change:
                 register.RetentionMs = change.IdempotencyKeyRetentionMs;
                 break;
-            case RemoveSequenceCommand:
+            case DeleteSequenceCommand:
                 _registers.Remove(command.TargetName);
                 break;
             case VoidNumberCommand:

@@ -25,7 +25,7 @@ internal sealed class IdOrderChecker
                     }:
                 _lastIdAndStepBySequence[create.Name] = (create.StartId - create.Step, create.Step);
                 break;
-            case RemoveSequenceCommand remove
+            case DeleteSequenceCommand remove
                 when execution.Result.Status == CommandStatus.Ok && !execution.Result.IsReplayed:
                 _lastIdAndStepBySequence.Remove(remove.Name);
                 break;

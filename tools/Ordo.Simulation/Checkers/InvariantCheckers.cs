@@ -211,7 +211,7 @@ internal sealed class InvariantCheckers
         command switch
         {
             PublishCommand publish => publish.TopicName,
-            SetTopicCommand set => set.TopicName,
+            CreateTopicCommand set => set.TopicName,
             UpdateRetentionCommand update => update.TopicName,
             SealCheckpointCommand seal => seal.TopicName,
             _ => null,
@@ -223,7 +223,7 @@ internal sealed class InvariantCheckers
         {
             NextIdsCommand next => next.Name,
             CreateSequenceCommand create => create.Name,
-            RemoveSequenceCommand remove => remove.Name,
+            DeleteSequenceCommand remove => remove.Name,
             _ => null,
         };
         if (name is not null)

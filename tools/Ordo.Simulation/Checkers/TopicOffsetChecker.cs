@@ -43,10 +43,10 @@ internal sealed class TopicOffsetChecker
 
         switch (execution.Envelope.Command)
         {
-            case SetTopicCommand set when !execution.Result.GetPayload<ConfiguredTopic>().AlreadyExisted:
+            case CreateTopicCommand set when !execution.Result.GetPayload<CreatedTopic>().AlreadyExisted:
                 OnTopicCreated(set.TopicName, execution);
                 break;
-            case RemoveTopicCommand remove:
+            case DeleteTopicCommand remove:
                 _messagesByTopicName.Remove(remove.TopicName);
                 break;
             case PublishCommand publish:

@@ -21,7 +21,7 @@ internal sealed class ResumingReaderClient(SimulationWorld world, int number, st
         {
             SendCommand(
                 PickHost(),
-                new SetTopicCommand(TopicName, PickRetention()),
+                new CreateTopicCommand(TopicName, PickRetention()),
                 sessionRequestId: null,
                 (_, outcome, result) =>
                 {

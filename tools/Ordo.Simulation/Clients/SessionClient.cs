@@ -204,9 +204,9 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
     private Command PickTopicCommand() =>
         Random.Next(12) switch
         {
-            0 => new SetTopicCommand(ShortLivedTopicName, PickRetention(), IsUpdate: Random.NextBool(0.5)),
-            1 => new RemoveTopicCommand(ShortLivedTopicName),
-            2 => new SetTopicCommand(RetentionTopicName, PickRetention(), IsUpdate: true),
+            0 => new CreateTopicCommand(ShortLivedTopicName, PickRetention(), IsUpdate: Random.NextBool(0.5)),
+            1 => new DeleteTopicCommand(ShortLivedTopicName),
+            2 => new CreateTopicCommand(RetentionTopicName, PickRetention(), IsUpdate: true),
             < 7 => ExpectOffsetEveryThirdTime(GeneratePublishCommand(ShortLivedTopicName)),
             _ => ExpectOffsetEveryThirdTime(GeneratePublishCommand()),
         };
@@ -239,7 +239,7 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
                 return new NextIdsCommand(scratch, PickIdCount(), CreateIfMissing: false);
             case 2:
                 _scratchSequenceIndex += Random.Next(2);
-                return new RemoveSequenceCommand(scratch);
+                return new DeleteSequenceCommand(scratch);
             default:
                 return new NextIdsCommand(PickSequenceName(), PickIdCount());
         }

@@ -86,7 +86,7 @@ internal sealed class TopicReplicaClient(SimulationWorld world, int number)
             {
                 World.Counters.CheckpointsSaved++;
                 SendCommandWithoutRetry(
-                    new SetTopicCommand(TopicName, PickRetention(), IsUpdate: true),
+                    new CreateTopicCommand(TopicName, PickRetention(), IsUpdate: true),
                     ScheduleNextRequest
                 );
             }

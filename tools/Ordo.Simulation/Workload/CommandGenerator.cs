@@ -62,7 +62,7 @@ internal sealed partial class CommandGenerator
                 PickOptionalIdempotencyKey()
             )),
             (2, _ => GenerateCreateSequence()),
-            (2, _ => new RemoveSequenceCommand(PickTemporarySequenceName())),
+            (2, _ => new DeleteSequenceCommand(PickTemporarySequenceName())),
             (4, _ => new SetKeyRetentionCommand(PickSequenceName(), _random.NextInRange(1000, 5000))),
             (1, _ => new SetAutoCreateCommand(IsEnabled: !IsOnlyWorkload || _random.NextBool(0.7))),
             (1, _ => new OpenSessionCommand()),
@@ -87,9 +87,9 @@ internal sealed partial class CommandGenerator
                     )
                 )
             ),
-            (2, _ => new SetTopicCommand(PickTopicName(), PickRetention(), IsUpdate: _random.NextBool(0.7))),
+            (2, _ => new CreateTopicCommand(PickTopicName(), PickRetention(), IsUpdate: _random.NextBool(0.7))),
             (1, _ => new UpdateRetentionCommand(PickTopicName(), MaxMessages: PickOneOf(0, 2, 10))),
-            (1, _ => new RemoveTopicCommand(PickTopicName())),
+            (1, _ => new DeleteTopicCommand(PickTopicName())),
             (7, GenerateConsumerCommand),
             (1, state => GenerateCommandNearTopicEnd(state, (name, last) => new SkipMessageCommand(name, last))),
             (1, state => GenerateCommandNearTopicEnd(state, (name, last) => new TrimTopicCommand(name, last))),

@@ -81,7 +81,7 @@ internal sealed partial class FieldSerializer : IValueSerializer
     {
         _rootType = rootType;
         _allowedAssemblies.Add(applicationAssembly);
-        RegisterAndValidateType(rootType, owner: null);
+        RegisterType(rootType, owner: null);
     }
 
     /// <summary>
@@ -95,7 +95,7 @@ internal sealed partial class FieldSerializer : IValueSerializer
     /// <exception cref="System.Text.Json.JsonException">The data does not fit this version of the types.</exception>
     public object? Deserialize(ReadOnlyMemory<byte> data) => new ObjectGraphReader(this).Read(data);
 
-    private void RegisterAndValidateType(Type type, StateField? owner)
+    private void RegisterType(Type type, StateField? owner)
     {
         var shape = TypeShape.ForType(type);
         if (!_visitedTypes.Add(shape.Type))
@@ -112,7 +112,7 @@ internal sealed partial class FieldSerializer : IValueSerializer
         _allowedAssemblies.Add(shape.Type.Assembly);
         foreach (var field in shape.SerializedFields)
         {
-            RegisterAndValidateType(field.FieldInfo.FieldType, field.GetFieldForErrorMessage(owner));
+            RegisterType(field.FieldInfo.FieldType, field.GetFieldForErrorMessage(owner));
 
             // A new state may not contain an instance of this type yet, so saving it would not reveal the comparer.
             if (shape.InitiallySortsByCulture(field))
@@ -123,7 +123,7 @@ internal sealed partial class FieldSerializer : IValueSerializer
 
         foreach (var related in GetItemOrImplementationTypes(shape))
         {
-            RegisterAndValidateType(related, owner);
+            RegisterType(related, owner);
         }
 
         for (

@@ -131,7 +131,7 @@ internal sealed class ObjectGraphComparer
         }
         else
         {
-            CompareFieldsAndItems(original, copy, shape, owner);
+            CompareContents(original, copy, shape, owner);
         }
     }
 
@@ -184,7 +184,7 @@ internal sealed class ObjectGraphComparer
             );
     }
 
-    private void CompareFieldsAndItems(object original, object copy, TypeShape shape, StateField? owner)
+    private void CompareContents(object original, object copy, TypeShape shape, StateField? owner)
     {
         foreach (var field in shape.SerializedFields)
         {

@@ -70,7 +70,7 @@ internal sealed class TypeShape
         )
         {
             CollectionShape = CollectionShape.ForType(declaringType);
-            var reason = CollectionShape is null ? AddAndValidateDeclaredFields(declaringType) : null;
+            var reason = CollectionShape is null ? AddDeclaredFields(declaringType) : null;
             UnsupportedReason ??=
                 CollectionShape is not null && declaringType != type ? "it derives from a collection" : reason;
         }
@@ -226,7 +226,7 @@ internal sealed class TypeShape
 
     /// <summary>Adds the fields that one class of the hierarchy declares.</summary>
     /// <returns>The reason why the fields cannot be saved, or null if they can.</returns>
-    private string? AddAndValidateDeclaredFields(Type declaringType)
+    private string? AddDeclaredFields(Type declaringType)
     {
         var allFields = declaringType.GetFields(DeclaredMemberFlags | BindingFlags.Instance);
         var savedFields = allFields.Where(field => !field.IsDefined(typeof(NonSerializedAttribute))).ToList();

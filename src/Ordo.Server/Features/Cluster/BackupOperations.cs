@@ -3,12 +3,13 @@ using System.Threading.Channels;
 using Google.Protobuf;
 using Ordo.Protocol.V1;
 using Ordo.Replication;
+using Ordo.Server.Operations;
 using Ordo.StateMachine;
 using static Ordo.Client.OrdoErrorCode;
 
-namespace Ordo.Server.Operations;
+namespace Ordo.Server.Features;
 
-/// <summary>Takes backups, and resumes sequences after a restore.</summary>
+/// <summary>Takes backups.</summary>
 internal static class BackupOperations
 {
     /// <summary>Backups are limited to 25 MB/s. An unthrottled backup reduces ID throughput by about a third.</summary>
@@ -16,56 +17,19 @@ internal static class BackupOperations
 
     private const int MaxChunkBytes = 64 * 1024;
 
-    public static readonly ServerStreamOperation<BackupRequest, BackupChunk> Backup = new(
-        Cluster.Descriptor,
-        nameof(Backup),
-        Permission.Admin
-    )
+    public static readonly ServerStreamOperation<BackupRequest, BackupResponse> Backup = new(Permission.Admin)
     {
-        Target = _ => "",
-        Level = request => request.Level,
         Run = StreamBackupAsync,
+        Audit = AuditPolicy.Always,
     };
 
-    public static readonly CommandOperation<ResumeRequest, ResumeReply> Resume = new(
-        Sequences.Descriptor,
-        nameof(Resume)
-    )
-    {
-        Validate = request =>
-            request is { UsedNumbers: null, NoNumbers: false, Omitted: null }
-                ? "The request does not say which numbers are in use. Send the used numbers, state that there are "
-                    + "none, or state that your complete records omit the sequence."
-                : null,
-        ToCommand = request => new ResumeSequenceCommand(request.Name, ToEvidence(request)),
-        Session = request => request.Session,
-        ToReply = (_, result) => ToResumeReply(result),
-        Errors = [.. SequenceOperations.Advance.Errors, SequenceSuspended],
-    };
-
-    public static readonly CommandOperation<ResumeNewNamesRequest, ResumeReply> ResumeNewNames = new(
-        Cluster.Descriptor,
-        nameof(ResumeNewNames)
-    )
-    {
-        Validate = request =>
-            request.AllSequencesCreated
-                ? null
-                : "The request does not state that all sequences are created. Create every sequence that has numbers "
-                    + "in use, and then set allSequencesCreated to true.",
-        ToCommand = _ => new ResumeNewNamesCommand(),
-        Session = request => request.Session,
-        ToReply = (_, result) => ToResumeReply(result),
-        Errors = [SequenceSuspended],
-    };
-
-    private static async IAsyncEnumerable<OperationResult<BackupChunk>> StreamBackupAsync(
+    private static async IAsyncEnumerable<OperationResult<BackupResponse>> StreamBackupAsync(
         BackupRequest request,
         OperationCall call,
         [EnumeratorCancellation] CancellationToken cancellation
     )
     {
-        var snapshot = await call.ReadAsync<StateSnapshot>(Permission.Admin, "", request.Level, state =>
+        var snapshot = await call.ReadAsync<StateSnapshot>(Permission.Admin, "", request.ReadLevel, state =>
             state.CreateSnapshot()
         );
         if (snapshot.IsError)
@@ -76,7 +40,7 @@ internal static class BackupOperations
 
         // BackupFile.Write blocks until the whole backup is written. Run it on a dedicated thread, and receive its
         // chunks through a channel.
-        var chunks = Channel.CreateBounded<BackupChunk>(capacity: 1);
+        var chunks = Channel.CreateBounded<BackupResponse>(capacity: 1);
         var clusterId = call.Member.ClusterId;
         _ = Task.Factory.StartNew(
             () => WriteBackup(clusterId, snapshot.Value, chunks.Writer, call.Clock),
@@ -101,7 +65,7 @@ internal static class BackupOperations
     private static void WriteBackup(
         Guid clusterId,
         StateSnapshot snapshot,
-        ChannelWriter<BackupChunk> chunks,
+        ChannelWriter<BackupResponse> chunks,
         TimeProvider clock
     )
     {
@@ -130,22 +94,8 @@ internal static class BackupOperations
                     Task.Delay(TimeSpan.FromMilliseconds(aheadMs), clock).GetAwaiter().GetResult();
                 }
 
-                chunks.WriteAsync(new BackupChunk { Data = data }).AsTask().GetAwaiter().GetResult();
+                chunks.WriteAsync(new BackupResponse { Data = data }).AsTask().GetAwaiter().GetResult();
             }
         }
     }
-
-    private static ResumeEvidence ToEvidence(ResumeRequest request) =>
-        request switch
-        {
-            { NoNumbers: true } => new ResumeEvidence.NoNumbers(),
-            { Omitted: { } omitted } => new ResumeEvidence.Omitted(omitted.HasSkip ? omitted.Skip : null),
-            _ => new ResumeEvidence.UsedNumbers(
-                [.. request.UsedNumbers?.Numbers ?? []],
-                request.UsedNumbers is { HasMore: true }
-            ),
-        };
-
-    private static ResumeReply ToResumeReply(CommandResult result) =>
-        new() { Changed = result.GetPayload<ResumeOutcome>().HasChanged };
 }

@@ -1,13 +1,14 @@
+using Google.Protobuf.WellKnownTypes;
 using Ordo.Primitives;
 using Ordo.Protocol.V1;
 using Ordo.Replication;
+using Ordo.Server.Operations;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 using static Ordo.Client.OrdoErrorCode;
 using Member = Ordo.Protocol.V1.Member;
-using MemberChange = Ordo.Protocol.V1.ChangeMembersRequest.ChangeOneofCase;
 
-namespace Ordo.Server.Operations;
+namespace Ordo.Server.Features;
 
 /// <summary>Reports the status and quotas of the cluster, and changes its leader and members.</summary>
 internal static class ClusterOperations
@@ -18,122 +19,112 @@ internal static class ClusterOperations
     /// Returns the cluster status to any user. The member answers from its local state, because operators need the
     /// status most when there is no quorum.
     /// </summary>
-    public static readonly ActionOperation<DescribeRequest, DescribeReply> Describe = new(
-        Cluster.Descriptor,
-        nameof(Describe),
-        Permission.None
-    )
+    public static readonly ActionOperation<GetClusterRequest, Cluster> Get = new(Permission.None)
     {
-        Target = _ => "",
-        Level = _ => ReadLevel.Local,
+        IsAlwaysLocal = true,
         Run = (_, call) => DescribeAsync(call),
+        HasPriority = true,
     };
 
-    public static readonly InitializeOperation Initialize = new()
-    {
-        Errors = [AlreadyInitialized, Rejected, OutcomeUnknown],
-    };
+    public static readonly InitializeOperation Initialize = new() { Audit = AuditPolicy.Always };
 
-    public static readonly ActionOperation<TransferLeaderRequest, TransferLeaderReply> TransferLeader = new(
-        Cluster.Descriptor,
-        nameof(TransferLeader),
+    public static readonly ActionOperation<TransferLeaderRequest, TransferLeaderResponse> TransferLeader = new(
         Permission.Admin
     )
     {
-        Target = _ => "",
         Run = TransferLeaderAsync,
-        Errors = [Rejected, NotLeader, LeaderTransferFailed, StaleFencingToken],
+        Audit = AuditPolicy.Always,
+        HasPriority = true,
     };
 
-    public static readonly ActionOperation<ChangeMembersRequest, ChangeMembersReply> ChangeMembers = new(
-        Cluster.Descriptor,
-        nameof(ChangeMembers),
-        Permission.Admin
-    )
+    public static readonly ActionOperation<AddMemberRequest, AddMemberResponse> AddMember = new(Permission.Admin)
     {
-        Target = _ => "",
-        Validate = ValidateChange,
-        Run = ChangeMembersAsync,
-        Errors = [Rejected, OutcomeUnknown, StaleFencingToken],
+        Validate = request =>
+            MemberAddress.TryParse(request.PeerAddress) is null
+                ? $"Invalid address {ClientInputText.QuoteAndTruncate(request.PeerAddress)}. Use HOST:PORT, where "
+                    + "PORT is the member's peer port."
+                : null,
+        Run = AddMemberAsync,
+        Audit = AuditPolicy.Always,
+        HasPriority = true,
     };
 
-    public static readonly ReadOperation<ListQuotasRequest, ListQuotasReply> ListQuotas = new(
-        Cluster.Descriptor,
-        nameof(ListQuotas),
-        Permission.Admin
-    )
+    public static readonly ActionOperation<PromoteMemberRequest, Empty> PromoteMember =
+        ChangeMember<PromoteMemberRequest>(MembershipRequestKind.Promote, request => request.Id);
+
+    public static readonly ActionOperation<ReplaceMemberRequest, Empty> ReplaceMember =
+        ChangeMember<ReplaceMemberRequest>(MembershipRequestKind.Replace, request => request.Id);
+
+    public static readonly ActionOperation<RemoveMemberRequest, Empty> RemoveMember = ChangeMember<RemoveMemberRequest>(
+        MembershipRequestKind.Remove,
+        request => request.Id
+    );
+
+    public static readonly ReadOperation<GetQuotasRequest, GetQuotasResponse> GetQuotas = new(Permission.Admin)
     {
-        Target = _ => "",
-        Level = request => request.Level,
-        Read = (_, state) => new ListQuotasReply { Quotas = { QuotaList.Create(state).Select(ToQuota) } },
+        Read = (_, state, _) => new GetQuotasResponse { Quotas = { QuotaList.Create(state).Select(ToQuota) } },
     };
 
-    public static readonly ReadOperation<GetSettingsRequest, SettingsReply> GetSettings = new(
-        Cluster.Descriptor,
-        nameof(GetSettings),
-        Permission.None
-    )
+    public static readonly ReadOperation<GetSettingsRequest, ClusterSettings> GetSettings = new(Permission.None)
     {
-        Target = _ => "",
-        Read = (_, state) => new SettingsReply { AutoCreateSequences = state.Sequences.IsAutoCreateEnabled },
+        Read = (_, state, _) => new ClusterSettings { AutoCreateSequences = state.Sequences.IsAutoCreateEnabled },
     };
 
-    public static readonly CommandOperation<SetSettingsRequest, SettingsReply> SetSettings = new(
-        Cluster.Descriptor,
-        nameof(SetSettings)
-    )
+    public static readonly CommandOperation<UpdateSettingsRequest, ClusterSettings> UpdateSettings = new()
     {
+        Validate = request =>
+            request.HasAutoCreateSequences ? null : "The request changes nothing. Send autoCreateSequences.",
         ToCommand = request => new SetAutoCreateCommand(request.AutoCreateSequences),
-        Session = request => request.Session,
-        ToReply = (request, _) => new SettingsReply { AutoCreateSequences = request.AutoCreateSequences },
+        ToReply = (request, _) => new ClusterSettings { AutoCreateSequences = request.AutoCreateSequences },
+        Audit = AuditPolicy.Always,
     };
 
-    private static async Task<OperationResult<DescribeReply>> DescribeAsync(OperationCall call)
+    private static async Task<OperationResult<Cluster>> DescribeAsync(OperationCall call)
     {
         var cluster = await call.Member.GetClusterStatusAsync();
-        return new DescribeReply
+        return new Cluster
         {
+            Id = cluster.Id?.ToString() ?? "",
             Leader = (uint)(cluster.LeaderId ?? 0),
             Term = cluster.Term,
-            ResponderId = (uint)call.Member.Id,
-            ClusterId = cluster.Id?.ToString() ?? "",
-            SuspendedSequences = call.Member.Metrics.Features.SuspendedSequenceCount,
-            NewNamesSuspended = call.Member.Metrics.Features.AreNewNamesSuspended,
-            QuotaWarnings = { ListQuotaWarnings(call) },
+            Members = { cluster.Members.Select(ToMember) },
+            Responder = (uint)call.Member.Id,
             Backend = new Backend
             {
                 Name = cluster.Backend.Name,
                 Endpoints = { cluster.Backend.Endpoints },
                 Healthy = cluster.Backend.IsHealthy,
                 Detail = cluster.Backend.Detail,
-            },
-            Members =
+            }.WithoutEmptyFields(),
+            SuspendedSequenceCount = call.Member.Metrics.Features.SuspendedSequenceCount,
+            NewNamesSuspended = call.Member.Metrics.Features.AreNewNamesSuspended,
+            QuotaWarnings = { ListQuotaWarnings(call) },
+        }.WithoutEmptyFields();
+
+        Member ToMember(ClusterMemberInfo member) =>
+            new Member
             {
-                cluster.Members.Select(member => new Member
-                {
-                    Id = (uint)member.Id,
-                    Role = member.Role,
-                    Voter = member.IsVoter,
-                    Applied = member.AppliedIndex,
-                    Address = member.ApiAddress,
-                    Version = member.SoftwareVersion,
-                    Lag = cluster.GetLag(member),
-                    FlushMs = Math.Round(member.FlushTime.TotalMilliseconds, 3),
-                }),
-            },
-        };
+                Id = (uint)member.Id,
+                Role = member.Role,
+                Voter = member.IsVoter,
+                AppliedIndex = member.AppliedIndex,
+                Address = member.ApiAddress,
+                Version = member.SoftwareVersion,
+                FlushTime = member.FlushTime == TimeSpan.Zero ? null : member.FlushTime.ToDuration(),
+                Lag = cluster.GetLag(member),
+            }.WithoutEmptyFields();
     }
 
-    private static async Task<OperationResult<TransferLeaderReply>> TransferLeaderAsync(
+    private static async Task<OperationResult<TransferLeaderResponse>> TransferLeaderAsync(
         TransferLeaderRequest request,
         OperationCall call
     )
     {
         var members = (await call.Member.GetClusterStatusAsync()).Members.Select(member => (uint)member.Id).ToList();
-        if (request.To != 0 && !members.Contains(request.To))
+        if (request.HasMemberId && !members.Contains(request.MemberId))
         {
             return OperationError.Invalid(
-                $"There is no member {request.To}. Use one of these member IDs: {string.Join(", ", members)}."
+                $"There is no member {request.MemberId}. Use one of these member IDs: {string.Join(", ", members)}."
             );
         }
 
@@ -147,71 +138,59 @@ internal static class ClusterOperations
             return new OperationError(Rejected, rejection);
         }
 
-        if (await call.CheckFenceAsync() is { } fenceError)
-        {
-            return fenceError;
-        }
-
-        int? target = request.To == 0 ? null : (int)request.To;
+        int? target = request.HasMemberId ? (int)request.MemberId : null;
         if (
             await call.Member.Membership.TransferLeaderAsync(call.Caller.Principal, target)
             is not var (previous, leader)
         )
         {
-            return new OperationError(NotLeader, "This member does not know the leader. Retry after the election.");
+            return new OperationError(Unavailable, "This member does not know the leader. Retry after the election.");
         }
 
         if (leader == target || (target is null && leader != previous))
         {
-            return new TransferLeaderReply { Leader = (uint)leader };
+            return new TransferLeaderResponse { Leader = (uint)leader };
         }
 
         var cause = target is null
             ? "No other member has taken over as leader, because no other voter is reachable and up to date."
             : $"Member {target} has not become the leader, because it is unreachable, is not a voter, or "
                 + "is missing too many log entries.";
-        return new OperationError(LeaderTransferFailed, $"{cause} Member {leader} leads.");
+        return new OperationError(Rejected, $"{cause} Member {leader} leads.");
     }
 
-    private static string? ValidateChange(ChangeMembersRequest request)
-    {
-        if (request.ChangeCase == MemberChange.None)
+    private static ActionOperation<TRequest, Empty> ChangeMember<TRequest>(
+        MembershipRequestKind kind,
+        Func<TRequest, uint> getId
+    )
+        where TRequest : class =>
+        new(Permission.Admin)
         {
-            return "The request contains no change. Add, promote, remove or replace one member.";
-        }
-
-        if (GetAddressToAdd(request) is { } address)
-        {
-            return MemberAddress.TryParse(address) is null
-                ? $"Invalid address {ClientInputText.QuoteAndTruncate(address)}. Use HOST:PORT, where PORT is "
-                    + "the member's peer port."
-                : null;
-        }
-
-        var id = GetMemberToChange(request);
-        return id is > 0 and <= MemberId.MaxValue ? null : $"Invalid member ID {id}. Use 1 to {MemberId.MaxValue}.";
-    }
-
-    private static string? GetAddressToAdd(ChangeMembersRequest request) =>
-        request.ChangeCase switch
-        {
-            MemberChange.Add => request.Add,
-            MemberChange.AddLearner => request.AddLearner,
-            _ => null,
+            Validate = request =>
+                getId(request) is > 0 and <= MemberId.MaxValue
+                    ? null
+                    : $"Invalid member ID {getId(request)}. Use 1 to {MemberId.MaxValue}.",
+            Run = async (request, call) =>
+            {
+                var changed = await ChangeMembersAsync(new MembershipRequest(kind, (int)getId(request), ""), call);
+                return changed.IsError ? changed.Error : new Empty();
+            },
+            Audit = AuditPolicy.Always,
+            HasPriority = true,
         };
 
-    private static uint GetMemberToChange(ChangeMembersRequest request) =>
-        request.ChangeCase switch
-        {
-            MemberChange.Promote => request.Promote,
-            MemberChange.Remove => request.Remove,
-            _ => request.Replace,
-        };
-
-    private static async Task<OperationResult<ChangeMembersReply>> ChangeMembersAsync(
-        ChangeMembersRequest request,
+    private static async Task<OperationResult<AddMemberResponse>> AddMemberAsync(
+        AddMemberRequest request,
         OperationCall call
     )
+    {
+        var kind = request.Learner ? MembershipRequestKind.AddLearner : MembershipRequestKind.AddVoter;
+        var added = await ChangeMembersAsync(new MembershipRequest(kind, 0, request.PeerAddress), call);
+        return added.IsError ? added.Error : new AddMemberResponse { Id = (uint)added.Value };
+    }
+
+    /// <summary>Returns the ID of the member that the change has affected.</summary>
+    private static async Task<OperationResult<int>> ChangeMembersAsync(MembershipRequest change, OperationCall call)
     {
         // Adding a member opens a connection to an address that the client chose. A revoked admin must not be able to
         // trigger that connection. So catch up with the leader first, and then check the permission. Without user
@@ -226,22 +205,8 @@ internal static class ClusterOperations
             return denial;
         }
 
-        if (await call.CheckFenceAsync() is { } fenceError)
-        {
-            return fenceError;
-        }
-
-        var kind = request.ChangeCase switch
-        {
-            MemberChange.Add => MembershipRequestKind.AddVoter,
-            MemberChange.AddLearner => MembershipRequestKind.AddLearner,
-            MemberChange.Promote => MembershipRequestKind.Promote,
-            MemberChange.Remove => MembershipRequestKind.Remove,
-            _ => MembershipRequestKind.Replace,
-        };
-        var change = new MembershipRequest(kind, (int)GetMemberToChange(request), GetAddressToAdd(request) ?? "");
         var (id, failure) = await call.Member.Membership.ChangeAsync(caller.Principal, change, call.Timeout);
-        return failure is null ? new ChangeMembersReply { Member = (uint)id } : OperationError.From(failure.Value);
+        return failure is null ? id : OperationError.From(failure.Value);
     }
 
     /// <summary>Returns the warnings that the caller may see. Those about the whole cluster come first.</summary>
@@ -270,14 +235,14 @@ internal static class ClusterOperations
     }
 
     private static Quota ToQuota(QuotaStatus quota) =>
-        new()
+        new Quota
         {
             User = quota.User ?? "",
-            Resource = quota.Name,
+            Resource = quota.Kind,
             Count = quota.Count,
             MaxCount = quota.MaxCount,
             Bytes = quota.Bytes,
             MaxBytes = quota.MaxBytes,
             UsedPercent = quota.UsedPercent,
-        };
+        }.WithoutEmptyFields();
 }

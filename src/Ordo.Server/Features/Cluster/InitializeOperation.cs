@@ -1,44 +1,36 @@
 using Ordo.Client;
 using Ordo.Protocol.V1;
 using Ordo.Replication;
+using Ordo.Server.Operations;
 using Ordo.StateMachine;
 
-namespace Ordo.Server.Operations;
+namespace Ordo.Server.Features;
 
 /// <summary>Creates the cluster. It is the only write that is authorized without the replicated state.</summary>
-internal sealed class InitializeOperation()
-    : UnaryOperation<InitializeRequest, InitializeReply>(Cluster.Descriptor, nameof(ClusterOperations.Initialize))
+internal sealed class InitializeOperation : UnaryOperation<InitializeClusterRequest, InitializeClusterResponse>
 {
     public override Permission Permission => Permission.Admin;
 
-    protected override async ValueTask<OperationResult<InitializeReply>> ExecuteCoreAsync(
-        InitializeRequest request,
+    protected override async ValueTask<OperationResult<InitializeClusterResponse>> ExecuteCoreAsync(
+        InitializeClusterRequest request,
         OperationCall call
     )
     {
-        if ((await call.Caller.AdmitInitializationAsync() ?? call.Fence.Error) is { } denial)
+        if (await call.Caller.AdmitInitializationAsync() is { } denial)
         {
             return denial;
         }
 
-        if (call.Fence.Value is not null)
-        {
-            return OperationError.Invalid("A new cluster has no locks. Send the request without a fencing token.");
-        }
-
         var attemptId = Guid.NewGuid();
-        if (
-            request.AttemptId.Length > 0
-            && (!Guid.TryParse(request.AttemptId, out attemptId) || attemptId == Guid.Empty)
-        )
+        if (request.HasAttemptId && (!Guid.TryParse(request.AttemptId, out attemptId) || attemptId == Guid.Empty))
         {
             return OperationError.Invalid(
                 $"Invalid attempt ID {ClientInputText.QuoteAndTruncate(request.AttemptId)}. Use a random UUID."
             );
         }
 
-        var wait = TimeSpan.FromMilliseconds(request.WaitMs);
-        var timeout = request.HasWaitMs && wait < call.Timeout ? wait : call.Timeout;
+        var wait = TimeSpan.FromMilliseconds(Math.Max(0, request.Wait?.ToMs() ?? 0));
+        var timeout = request.Wait is not null && wait < call.Timeout ? wait : call.Timeout;
         try
         {
             return ToReply(await call.Member.InitializeClusterAsync(attemptId, timeout, call.Cancellation));
@@ -50,10 +42,10 @@ internal sealed class InitializeOperation()
         }
     }
 
-    private static OperationResult<InitializeReply> ToReply(InitializationResult result) =>
+    private static OperationResult<InitializeClusterResponse> ToReply(InitializationResult result) =>
         result.Outcome switch
         {
-            InitializationOutcome.Initialized => new InitializeReply { ClusterId = result.ClusterId.ToString() },
+            InitializationOutcome.Initialized => new InitializeClusterResponse { Id = result.ClusterId.ToString() },
             InitializationOutcome.AlreadyInitialized => new OperationError(
                 OrdoErrorCode.AlreadyInitialized,
                 result.Message

@@ -1,194 +1,151 @@
 using Ordo.Protocol.V1;
+using Ordo.Server.Operations;
 using Ordo.StateMachine;
 using static Ordo.Client.OrdoErrorCode;
+using Empty = Google.Protobuf.WellKnownTypes.Empty;
 
-namespace Ordo.Server.Operations;
+namespace Ordo.Server.Features;
 
 /// <summary>Manages consumers, and delivers their messages.</summary>
 internal static class ConsumerOperations
 {
-    public static readonly CommandOperation<CreateConsumerRequest, Consumer> Create = new(
-        Consumers.Descriptor,
-        nameof(Create)
-    )
+    public static readonly CommandOperation<CreateConsumerRequest, Consumer> Create = new()
     {
+        Validate = request => MessageRead.ValidateStart(request.Start),
         ToCommand = request => new CreateConsumerCommand(
             request.Topic,
-            request.Consumer,
+            request.Name,
             MessageRead.ToStart(request.Start)
         ),
-        Session = request => request.Session,
         ToReply = (request, result) =>
             new Consumer
             {
                 Topic = request.Topic,
-                Name = request.Consumer,
-                Existed = result.GetPayload<CreatedConsumer>().AlreadyExisted,
+                Name = request.Name,
+                AlreadyExisted = result.GetPayload<CreatedConsumer>().AlreadyExisted,
             },
         CompleteReply = (request, reply, state, call) =>
-            Find(request.Topic, request.Consumer, state, call, reply.Existed),
-        Errors = [TopicNotFound, MessageNotFound, TopicQuotaExceeded],
+            state.Consumers.Find(request.Topic, request.Name) is { } consumer
+                ? new Consumer(ToConsumer(consumer, call)) { AlreadyExisted = reply.AlreadyExisted }
+                : reply,
     };
 
-    public static readonly ActionOperation<GetConsumerRequest, Consumer> Get = new(
-        Consumers.Descriptor,
-        nameof(Get),
-        Permission.Read
-    )
+    public static readonly ReadOperation<GetConsumerRequest, Consumer> Get = new(Permission.Read)
     {
         Target = request => request.Topic,
-        Validate = request => ValidateNames(request.Topic, request.Consumer),
-        Run = (request, call) =>
-            ReadAsync(request.Topic, call, state => Find(request.Topic, request.Consumer, state, call)),
-        Errors = [TopicNotFound, ConsumerNotFound],
+        Validate = request => ValidateNames(request.Topic, request.Name),
+        Read = (request, state, call) => Find(request.Topic, request.Name, state, call),
     };
 
-    public static readonly ActionOperation<ListConsumersRequest, ListConsumersReply> List = new(
-        Consumers.Descriptor,
-        nameof(List),
-        Permission.Read
-    )
+    public static readonly ReadOperation<ListConsumersRequest, ListConsumersResponse> List = new(Permission.Read)
     {
         Target = request => request.Topic,
-        Validate = request => TopicRules.ValidateName(request.Topic),
-        Run = (request, call) => ReadAsync(request.Topic, call, state => ListPage(request, state, call)),
-        Errors = [TopicNotFound],
+        Validate = request =>
+            TopicRules.ValidateName(request.Topic) ?? Page.ValidateLimit(request.HasLimit, request.Limit),
+        Read = ListPage,
     };
 
-    public static readonly CommandOperation<UpdateConsumerRequest, Consumer> Update = new(
-        Consumers.Descriptor,
-        nameof(Update)
-    )
+    public static readonly CommandOperation<UpdateConsumerRequest, Consumer> Update = new()
     {
         Validate = request =>
-            request.Start is not ({ Oldest: true } or { Offset: not 0 } or { HasLast: true } or { HasSinceMs: true })
+            request.Start is not ({ Oldest: true } or { HasOffset: true } or { HasLast: true } or { Since: not null })
                 ? "The new position is missing. Send an offset, a number of last messages, or a time."
-                : null,
-        ToCommand = request => new MoveConsumerCommand(
-            request.Topic,
-            request.Consumer,
-            MessageRead.ToStart(request.Start)
-        ),
-        Session = request => request.Session,
-        ToReply = (request, _) => new Consumer { Topic = request.Topic, Name = request.Consumer },
-        CompleteReply = (request, _, state, call) => Find(request.Topic, request.Consumer, state, call),
-        Errors = [TopicNotFound, ConsumerNotFound, MessageNotFound],
+                : MessageRead.ValidateStart(request.Start),
+        ToCommand = request => new MoveConsumerCommand(request.Topic, request.Name, MessageRead.ToStart(request.Start)),
+        ToReply = (request, _) => new Consumer { Topic = request.Topic, Name = request.Name },
+        CompleteReply = (request, _, state, call) => Find(request.Topic, request.Name, state, call),
+        Audit = AuditPolicy.Always,
     };
 
-    public static readonly CommandOperation<DeleteConsumerRequest, DeleteConsumerReply> Delete = new(
-        Consumers.Descriptor,
-        nameof(Delete)
-    )
+    public static readonly CommandOperation<DeleteConsumerRequest, Empty> Delete = new()
     {
-        ToCommand = request => new DeleteConsumerCommand(request.Topic, request.Consumer),
-        Session = request => request.Session,
-        Errors = [TopicNotFound, ConsumerNotFound],
+        ToCommand = request => new DeleteConsumerCommand(request.Topic, request.Name),
+        Audit = AuditPolicy.Always,
     };
 
-    public static readonly ActionOperation<FetchRequest, FetchReply> Fetch = new(
-        Consumers.Descriptor,
-        nameof(Fetch),
-        Permission.Read
-    )
+    public static readonly ActionOperation<FetchMessagesRequest, FetchMessagesResponse> Fetch = new(Permission.Read)
     {
         Target = request => request.Topic,
         Validate = request =>
-            ValidateNames(request.Topic, request.Consumer)
-            ?? MessageOperations.ValidateWait(request.WaitMs)
+            ValidateNames(request.Topic, request.Name)
+            ?? Page.ValidateLimit(request.HasLimit, request.Limit)
+            ?? RequestFields.ValidateWait(request.Wait, MessageOperations.MaxWait)
             ?? ParseAfter(request)?.Validate(),
         Run = FetchAsync,
-        Errors = [TopicNotFound, ConsumerNotFound, OffsetOutOfRange],
     };
 
-    public static readonly CommandOperation<AcknowledgeRequest, AcknowledgeReply> Acknowledge = new(
-        Consumers.Descriptor,
-        nameof(Acknowledge)
-    )
+    public static readonly CommandOperation<AcknowledgeRequest, Empty> Acknowledge = new()
     {
-        ToCommand = request => new AcknowledgeCommand(
-            request.Topic,
-            request.Consumer,
-            AckId.ParseOrDefault(request.AckId)
-        ),
-        Session = _ => null,
-        Errors = [TopicNotFound, ConsumerNotFound, ConsumerMoved, MessageNotFound],
+        ToCommand = request => new AcknowledgeCommand(request.Topic, request.Name, AckId.ParseOrDefault(request.AckId)),
     };
 
-    public static readonly CommandOperation<RecordAttemptsRequest, RecordAttemptsReply> RecordAttempts = new(
-        Consumers.Descriptor,
-        nameof(RecordAttempts)
-    )
+    public static readonly CommandOperation<RecordAttemptsRequest, Empty> RecordAttempts = new()
     {
         ToCommand = request => new RecordAttemptsCommand(
             request.Topic,
-            request.Consumer,
+            request.Name,
             AckId.ParseOrDefault(request.AckId),
-            DeliveryAttempts.WithTruncatedError(request.Attempts, request.Error)
+            DeliveryAttempts.WithTruncatedError(request.Attempts, request.ErrorMessage)
         ),
-        Session = request => request.Session,
-        Errors = [TopicNotFound, ConsumerNotFound, ConsumerMoved, MessageNotFound],
     };
 
-    public static readonly CommandOperation<DeadLetterRequest, DeadLetterReply> DeadLetter = new(
-        Consumers.Descriptor,
-        nameof(DeadLetter)
-    )
+    public static readonly CommandOperation<DeadLetterRequest, Empty> DeadLetter = new()
     {
         ToCommand = request => new DeadLetterCommand(
             request.Topic,
-            request.Consumer,
+            request.Name,
             AckId.ParseOrDefault(request.AckId),
-            DeliveryAttempts.WithTruncatedError(request.Attempts, request.Error),
+            DeliveryAttempts.WithTruncatedError(request.Attempts, request.ErrorMessage),
             request.DeadLetterTopic
         ),
-        Session = _ => null,
-        Errors = [TopicNotFound, ConsumerNotFound, ConsumerMoved, MessageNotFound, TopicQuotaExceeded],
     };
 
-    public static readonly CommandOperation<ReplayRequest, Consumer> Replay = new(Consumers.Descriptor, nameof(Replay))
+    public static readonly CommandOperation<ReplayRequest, Consumer> Replay = new()
     {
         ToCommand = request => new ReplayDeadLettersCommand(
             request.Topic,
-            request.Consumer,
+            request.Name,
             request.HasFromOffset ? request.FromOffset : null
         ),
-        Session = request => request.Session,
-        ToReply = (request, _) => new Consumer { Topic = request.Topic, Name = request.Consumer },
-        CompleteReply = (request, _, state, call) => Find(request.Topic, request.Consumer, state, call),
-        Errors = [TopicNotFound, ConsumerNotFound, MessageNotFound, Rejected],
+        ToReply = (request, _) => new Consumer { Topic = request.Topic, Name = request.Name },
+        CompleteReply = (request, _, state, call) => Find(request.Topic, request.Name, state, call),
+        Audit = AuditPolicy.Always,
     };
 
     private static string? ValidateNames(string topic, string consumer) =>
         TopicRules.ValidateName(topic) ?? TopicRules.ValidateConsumerName(consumer);
 
-    private static AckId? ParseAfter(FetchRequest request) =>
+    private static AckId? ParseAfter(FetchMessagesRequest request) =>
         request.After.Length == 0 ? null : AckId.ParseOrDefault(request.After);
 
-    private static async Task<OperationResult<FetchReply>> FetchAsync(FetchRequest request, OperationCall call)
+    private static async Task<OperationResult<FetchMessagesResponse>> FetchAsync(
+        FetchMessagesRequest request,
+        OperationCall call
+    )
     {
         // Without this permission, a client would process messages that it cannot acknowledge.
-        var (permission, name) = ConsumerAccess.GetRequiredPermission(request.Topic, request.Consumer);
+        var (permission, name) = ConsumerAccess.GetRequiredPermission(request.Topic, request.Name);
         if (await call.Caller.CheckPermissionCatchingUpIfDeniedAsync(permission, name) is { } denial)
         {
             return denial;
         }
 
-        var limit = MessageRead.ToLimit(request.Limit);
+        var limit = Page.GetSize(request.Limit);
         var after = ParseAfter(request);
         var fetched = await call.ReadUntilAsync<ConsumerPage>(
             request.Topic,
             waitKey: request.Topic,
-            request.WaitMs,
+            request.Wait?.ToMs() ?? 0,
             state =>
-                state.Consumers.Fetch(request.Topic, request.Consumer, after, limit) is { } page
+                state.Consumers.Fetch(request.Topic, request.Name, after, limit) is { } page
                     ? page
-                    : NotFound(request.Topic, request.Consumer, state),
+                    : NotFound(request.Topic, request.Name, state),
             isFinal: page => page.Page is not null
         );
         return fetched.IsError ? fetched.Error : ToReply(fetched.Value, limit, call);
     }
 
-    private static OperationResult<FetchReply> ToReply(ConsumerPage fetched, int limit, OperationCall call)
+    private static OperationResult<FetchMessagesResponse> ToReply(ConsumerPage fetched, int limit, OperationCall call)
     {
         if (fetched.Page is { Kind: TopicPageKind.OffsetOutOfRange } page)
         {
@@ -196,17 +153,17 @@ internal static class ConsumerOperations
         }
 
         var (deliveries, ackId) = fetched.SelectDeliveries(limit);
-        return new FetchReply
+        return new FetchMessagesResponse
         {
-            Deliveries = { deliveries.Select(ToDelivery) },
+            Messages = { deliveries.Select(ToMessage) },
             AckId = ackId?.ToString() ?? "",
             Consumer = ToConsumer(fetched.Consumer, call),
-        };
+        }.WithoutEmptyFields();
     }
 
     private static OperationError Blocked(ConsumerDescription consumer, TopicPage page)
     {
-        var error = CommandErrors.OffsetOutOfRange(page, consumer.TopicName);
+        var error = TopicErrors.OffsetOutOfRange(page, consumer.TopicName);
         if (page.CursorError != CursorError.Trimmed)
         {
             return error;
@@ -218,17 +175,11 @@ internal static class ConsumerOperations
             Message =
                 $"The messages at offsets {consumer.NextOffset} to {lastTrimmed} were trimmed before the consumer "
                 + "acknowledged them. To continue without them, run "
-                + $"'ordo consumer update {consumer.TopicName} {consumer.Name} --from oldest'.",
+                + $"'ordo consumer update {consumer.TopicName} {consumer.Name} --oldest'.",
         };
     }
 
-    private static Task<OperationResult<T>> ReadAsync<T>(
-        string topic,
-        OperationCall call,
-        Func<IStateView, OperationResult<T>> read
-    ) => call.ReadAsync(Permission.Read, topic, ReadLevel.Linearizable, read).AsTask();
-
-    private static OperationResult<ListConsumersReply> ListPage(
+    private static OperationResult<ListConsumersResponse> ListPage(
         ListConsumersRequest request,
         IStateView state,
         OperationCall call
@@ -236,49 +187,45 @@ internal static class ConsumerOperations
     {
         if (!state.Topics.Contains(request.Topic))
         {
-            return CommandErrors.TopicNotFound(request.Topic);
+            return TopicErrors.TopicNotFound(request.Topic);
         }
 
-        var page = state.Consumers.EnumerateAfter(request.Topic, request.After).Take(RequestFields.MaxPageSize);
-        return new ListConsumersReply { Consumers = { page.Select(consumer => ToConsumer(consumer, call)) } };
+        var page = Page.Take(state.Consumers.EnumerateAfter(request.Topic, request.After), request.Limit, row =>
+            row.Name
+        );
+        return new ListConsumersResponse
+        {
+            Consumers = { page.Items.Select(consumer => ToConsumer(consumer, call)) },
+            NextAfter = page.NextAfter,
+        }.WithoutEmptyFields();
     }
 
-    private static OperationResult<Consumer> Find(
-        string topic,
-        string name,
-        IStateView state,
-        OperationCall call,
-        bool existed = false
-    ) =>
-        state.Consumers.Find(topic, name) is { } consumer
-            ? ToConsumer(consumer, call, existed)
-            : NotFound(topic, name, state);
+    private static OperationResult<Consumer> Find(string topic, string name, IStateView state, OperationCall call) =>
+        state.Consumers.Find(topic, name) is { } consumer ? ToConsumer(consumer, call) : NotFound(topic, name, state);
 
     private static OperationError NotFound(string topic, string name, IStateView state) =>
-        state.Topics.Contains(topic) ? CommandErrors.ConsumerNotFound(topic, name) : CommandErrors.TopicNotFound(topic);
+        state.Topics.Contains(topic) ? ConsumerErrors.ConsumerNotFound(topic, name) : TopicErrors.TopicNotFound(topic);
 
-    private static Protocol.V1.Delivery ToDelivery(StateMachine.Delivery delivery) =>
-        new()
-        {
-            Message = MessageOperations.ToMessage(delivery.Message),
-            TopicId = delivery.TopicId,
-            AckId = delivery.AckId.ToString(),
-        };
+    private static Message ToMessage(Delivery delivery)
+    {
+        var message = MessageOperations.ToMessage(delivery.Message, delivery.TopicId);
+        message.AckId = delivery.AckId.ToString();
+        return message;
+    }
 
-    private static Consumer ToConsumer(ConsumerDescription consumer, OperationCall call, bool existed = false) =>
-        new()
+    private static Consumer ToConsumer(ConsumerDescription consumer, OperationCall call) =>
+        new Consumer
         {
             Topic = consumer.TopicName,
             Name = consumer.Name,
             NextOffset = consumer.NextOffset,
             Lag = consumer.Lag,
-            LagAgeMs = consumer.GetLagAgeMs(call.Clock.GetUtcNow().ToUnixTimeMilliseconds()),
+            LagAge = ProtobufTime.ToDuration(consumer.GetLagAgeMs(call.Clock.GetUtcNow().ToUnixTimeMilliseconds())),
             TrimmedCount = consumer.TrimmedCount,
             Attempts = consumer.Attempts.Count,
-            Error = consumer.Attempts.Error,
+            ErrorMessage = consumer.Attempts.Error,
             DeadLetterTopic = consumer.DeadLetterTopic ?? "",
             DeadLetterCount = consumer.DeadLetterCount,
             Replaying = consumer.IsReplaying,
-            Existed = existed,
-        };
+        }.WithoutEmptyFields();
 }

@@ -1,111 +1,96 @@
 using Ordo.Protocol.V1;
+using Ordo.Server.Operations;
 using Ordo.StateMachine;
 using static Ordo.Client.OrdoErrorCode;
 using static Ordo.Server.Operations.RequestFields;
+using Empty = Google.Protobuf.WellKnownTypes.Empty;
 
-namespace Ordo.Server.Operations;
+namespace Ordo.Server.Features;
 
-/// <summary>Acquires, releases and observes locks.</summary>
+/// <summary>Acquires, releases and watches locks.</summary>
 internal static class LockOperations
 {
-    public const long MaxWaitMs = 60 * 60 * 1000;
     private const int MaxListedWaiters = 100;
+    private static readonly TimeSpan MaxWait = TimeSpan.FromHours(1);
 
-    public static readonly ActionOperation<AcquireLockRequest, LockGrant> Acquire = new(
-        Locks.Descriptor,
-        nameof(Acquire),
-        Permission.Write
-    )
+    public static readonly ActionOperation<AcquireLockRequest, LockGrant> Acquire = new(Permission.Write)
+    {
+        Target = request => request.Name,
+        Validate = request => ValidateLeaseId(request.LeaseId) ?? ValidateWait(request.Wait, MaxWait),
+        Run = AcquireAsync,
+    };
+
+    public static readonly ActionOperation<GetLockGrantRequest, LockGrant> GetGrant = new(Permission.Read)
     {
         Target = request => request.Name,
         Validate = request =>
-            request is { Acquisition.Enqueue: true, WaitMs: not 0 }
-                ? "Set either enqueue or wait_ms, but not both."
-                : ValidateWait(request.WaitMs),
-        Run = AcquireAsync,
-        Errors = [LeaseNotFound, LockHeld, ConfigurationMismatch, LockQuotaExceeded, OutcomeUnknown, StaleFencingToken],
+            LockRules.ValidateName(request.Name)
+            ?? ValidateLeaseId(request.LeaseId)
+            ?? ValidateWait(request.Wait, MaxWait),
+        Run = GetGrantAsync,
     };
 
-    public static readonly ActionOperation<WaitForLockRequest, LockGrant> Wait = new(
-        Locks.Descriptor,
-        nameof(Wait),
-        Permission.Read
-    )
+    public static readonly CommandOperation<ReleaseLockRequest, Empty> Release = new()
     {
-        Target = request => request.Name,
-        Validate = request => LockRules.ValidateName(request.Name) ?? ValidateWait(request.WaitMs),
-        Run = WaitAsync,
-        Errors = [LeaseNotFound, LockNotHeld],
+        Validate = request => ValidateLeaseId(request.LeaseId),
+        ToCommand = request => new ReleaseLockCommand(request.Name, request.LeaseId),
+        HasPriority = true,
     };
 
-    public static readonly CommandOperation<ReleaseLockRequest, ReleaseLockReply> Release = new(
-        Locks.Descriptor,
-        nameof(Release)
-    )
-    {
-        ToCommand = request => new ReleaseLockCommand(request.Name, request.Lease),
-        Session = request => request.Session,
-        Errors = [LeaseNotFound, LockNotHeld],
-    };
-
-    public static readonly CommandOperation<
-        DeleteLockReservationsRequest,
-        DeleteLockReservationsReply
-    > DeleteReservations = new(Locks.Descriptor, nameof(DeleteReservations))
+    public static readonly CommandOperation<DeleteLockReservationsRequest, Empty> DeleteReservations = new()
     {
         ToCommand = request => new DeleteLockReservationsCommand(request.Name),
-        Session = request => request.Session,
+        Audit = AuditPolicy.Always,
     };
 
-    public static readonly ActionOperation<GetLockRequest, LockStatus> Get = new(
-        Locks.Descriptor,
-        nameof(Get),
-        Permission.Read
-    )
+    public static readonly ReadOperation<GetLockRequest, LockStatus> Get = new(Permission.Read)
     {
         Target = request => request.Name,
-        Validate = request => LockRules.ValidateName(request.Name) ?? ValidateWait(request.WaitMs),
-        Run = GetAsync,
+        Validate = request => LockRules.ValidateName(request.Name),
+        Read = (request, state, call) => Describe(request.Name, state, call),
     };
 
-    public static readonly UnaryOperation<ListRequest, ListLocksReply> List = new ListOperation<
-        LockDescription,
-        ListLocksReply
-    >(Locks.Descriptor, nameof(List))
+    public static readonly ActionOperation<WatchLockRequest, LockStatus> Watch = new(Permission.Read)
     {
-        Level = request => request.Level,
-        Validate = request => ValidateList(request, "lock"),
-        EnumerateAfter = (state, after) => state.Locks.EnumerateAfter(after),
-        GetName = item => item.Name,
-        ToReply = (page, state, call) =>
-            new ListLocksReply
-            {
-                Locks = { page.Select(item => ToStatus(item, maxHolders: 1, maxWaiters: 0, state, call)) },
-            },
+        Target = request => request.Name,
+        Validate = request => LockRules.ValidateName(request.Name) ?? ValidateWait(request.Wait, MaxWait),
+        Run = WatchAsync,
     };
 
-    public static AcquireLockCommand ToAcquireCommand(string name, LockAcquisition acquisition) =>
+    public static readonly ListOperation<ListLocksRequest, LockDescription, LockStatus, ListLocksResponse> List = new()
+    {
+        Validate = request => Page.ValidateLimit(request.HasLimit, request.Limit),
+        EnumerateAfter = (state, after) => state.Locks.EnumerateAfter(after),
+        GetName = row => row.Name,
+        ToItem = (row, state, call) => ToStatus(row, maxHolders: 1, maxWaiters: 0, state, call),
+        ToReply = page => new() { Locks = { page.Items }, NextAfter = page.NextAfter },
+    };
+
+    public static AcquireLockCommand ToAcquireCommand(AcquireLockRequest request) =>
         new(
-            name,
-            acquisition.Lease,
-            acquisition.Enqueue,
-            ToCount(acquisition.Limit),
-            acquisition.Value,
-            acquisition.HoldAtLeastMs
+            request.Name,
+            request.LeaseId,
+            request.Enqueue,
+            request.HasMaxHolders ? ToInt32(request.MaxHolders) : 1,
+            request.Value,
+            request.HoldAtLeast?.ToMs() ?? 0
         );
 
-    private static string? ValidateWait(long waitMs) =>
-        waitMs is >= 0 and <= MaxWaitMs ? null : "The time to wait for a lock must be from 0 to 1 hour.";
+    /// <param name="token">The fencing token, or 0 for a waiter.</param>
+    public static LockGrant ToGrant(string name, ulong token) =>
+        token == 0 ? new() { Name = name } : new() { Name = name, Token = token };
+
+    private static string? ValidateLeaseId(ulong id) =>
+        id == 0 ? "The field 'leaseId' is missing or 0. Create a lease first, and send its ID." : null;
 
     private static async Task<OperationResult<LockGrant>> AcquireAsync(AcquireLockRequest request, OperationCall call)
     {
-        var command = ToAcquireCommand(request.Name, request.Acquisition ?? new LockAcquisition());
+        var command = ToAcquireCommand(request);
+        var waitMs = request.Wait?.ToMs() ?? 0;
+        var submitted = waitMs > 0 ? command with { Enqueue = true } : command;
 
         // Wait for the result even after the client's deadline, because the result is needed to undo the command.
-        var result = await call.SubmitAsync(
-            request.WaitMs > 0 ? command with { Enqueue = true } : command,
-            timeout: call.Host.RequestTimeout
-        );
+        var result = await call.SubmitAsync(submitted.WithFence(request.Fence), timeout: call.Host.RequestTimeout);
         if (result.IsError)
         {
             return result.Error;
@@ -115,12 +100,12 @@ internal static class LockOperations
         var isUnwantedGrant = !command.Enqueue && token == requestPosition && call.Cancellation.IsCancellationRequested;
         if (isUnwantedGrant)
         {
-            return await UndoAcquireAsync(command, requestPosition, call, CommandErrors.LockHeld(request.Name));
+            return await UndoAcquireAsync(command, requestPosition, call, LockErrors.LockHeld(request.Name));
         }
 
         return token != 0 || command.Enqueue
-            ? new LockGrant { Token = token }
-            : await WaitInQueueAsync(command, requestPosition, request.WaitMs, call);
+            ? ToGrant(request.Name, token)
+            : await WaitInQueueAsync(command, requestPosition, waitMs, call);
     }
 
     /// <summary>Waits until a queued request gets the lock, and undoes the request if the wait ends earlier.</summary>
@@ -157,10 +142,10 @@ internal static class LockOperations
 
         if (!found.IsError && found.Value.IsGranted && !call.Cancellation.IsCancellationRequested)
         {
-            return new LockGrant { Token = found.Value.Token };
+            return ToGrant(name, found.Value.Token);
         }
 
-        return await UndoAcquireAsync(command, requestPosition, call, found.Error ?? CommandErrors.LockHeld(name));
+        return await UndoAcquireAsync(command, requestPosition, call, found.Error ?? LockErrors.LockHeld(name));
     }
 
     /// <summary>Removes the claim that a request has made, even if the lock has just been granted.</summary>
@@ -187,35 +172,37 @@ internal static class LockOperations
             );
     }
 
-    private static async Task<OperationResult<LockGrant>> WaitAsync(WaitForLockRequest request, OperationCall call)
+    private static async Task<OperationResult<LockGrant>> GetGrantAsync(GetLockGrantRequest request, OperationCall call)
     {
         var found = await call.ReadUntilAsync(
             request.Name,
-            LockWaiterChanged.GetWaitKey(request.Name, request.Lease),
-            request.WaitMs,
-            state => FindClaim(state, request.Name, request.Lease, call.Caller.User),
+            LockWaiterChanged.GetWaitKey(request.Name, request.LeaseId),
+            request.Wait?.ToMs() ?? 0,
+            state => FindClaim(state, request.Name, request.LeaseId, call.Caller.User),
             isFinal: claim => claim.IsGranted
         );
-        return found.IsError ? found.Error : new LockGrant { Token = found.Value.Token };
+        return found.IsError ? found.Error : ToGrant(request.Name, found.Value.Token);
     }
 
-    private static Task<OperationResult<LockStatus>> GetAsync(GetLockRequest request, OperationCall call) =>
+    private static Task<OperationResult<LockStatus>> WatchAsync(WatchLockRequest request, OperationCall call) =>
         call.ReadUntilAsync<LockStatus>(
             request.Name,
             LockHoldersChanged.GetWaitKey(request.Name),
-            request.WaitMs,
-            state =>
-                state.Locks.Find(request.Name) is { } description
-                    ? ToStatus(description, LockRules.MaxHolders, MaxListedWaiters, state, call)
-                    : new LockStatus { Name = request.Name },
+            request.Wait?.ToMs() ?? DefaultWatchMs,
+            state => Describe(request.Name, state, call),
             isFinal: status => !status.Holders.Select(holder => holder.Token).SequenceEqual(request.KnownTokens)
         );
+
+    private static LockStatus Describe(string name, IStateView state, OperationCall call) =>
+        state.Locks.Find(name) is { } description
+            ? ToStatus(description, LockRules.MaxHolders, MaxListedWaiters, state, call)
+            : new LockStatus { Name = name };
 
     private static OperationResult<LockClaim> FindClaim(IStateView state, string name, ulong leaseId, AccessUser? user)
     {
         if (state.Leases.Find(leaseId) is not { IsRevoked: false } lease)
         {
-            return CommandErrors.LeaseNotFound;
+            return LeaseErrors.LeaseNotFound;
         }
 
         if (state.Locks.FindClaim(name, leaseId) is { } claim)
@@ -225,7 +212,7 @@ internal static class LockOperations
 
         // Readers of a lock may see its holders and waiters, but must not learn which other leases exist.
         var isForeignLease = user is not null && lease.OwnerUserId != user.Id;
-        return isForeignLease ? CommandErrors.LeaseNotFound : CommandErrors.LockNotHeld(name);
+        return isForeignLease ? LeaseErrors.LeaseNotFound : LockErrors.LockNotHeld(name);
     }
 
     private static LockStatus ToStatus(
@@ -239,23 +226,27 @@ internal static class LockOperations
         return new LockStatus
         {
             Name = description.Name,
-            Limit = (uint)description.Limit,
+            MaxHolders = (uint)description.Limit,
             Holders = { description.Holders.Take(maxHolders).Select(ToParticipant) },
             Waiters = { description.Waiters.Take(maxWaiters).Select(ToParticipant) },
             HolderCount = (uint)description.Holders.Count,
             WaiterCount = (uint)description.WaiterCount,
             RevokedHolderCount = (uint)description.RevokedHolderCount,
             ReservationCount = (uint)description.Reservations.Count,
-            ReservedUntilMs = description.Reservations.Select(claim => claim.HoldUntilMs).DefaultIfEmpty().Min(),
+            ReservedUntil = ProtobufTime.ToTimestampUnlessZero(
+                description.Reservations.Select(claim => claim.HoldUntilMs).DefaultIfEmpty().Min()
+            ),
         };
 
         LockParticipant ToParticipant(LockClaim claim) =>
-            new()
+            new LockParticipant
             {
-                Lease = claim.LeaseId,
+                LeaseId = claim.LeaseId,
                 Token = claim.Token,
                 Value = claim.Value,
-                RemainingMs = call.Member.LeaseCountdown.GetRemainingMs(state.Leases.Find(claim.LeaseId)!.Value),
-            };
+                RemainingTtl = ProtobufTime.ToDuration(
+                    call.Member.LeaseCountdown.GetRemainingMs(state.Leases.Find(claim.LeaseId)!.Value)
+                ),
+            }.WithoutEmptyFields();
     }
 }

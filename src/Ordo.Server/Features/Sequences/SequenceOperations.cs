@@ -1,219 +1,220 @@
 using Ordo.Protocol.V1;
+using Ordo.Server.Operations;
 using Ordo.StateMachine;
 using static Ordo.Client.OrdoErrorCode;
 using static Ordo.Server.Operations.RequestFields;
+using Empty = Google.Protobuf.WellKnownTypes.Empty;
 
-namespace Ordo.Server.Operations;
+namespace Ordo.Server.Features;
 
-/// <summary>Issues IDs, and manages sequences and their idempotency keys.</summary>
+/// <summary>Issues IDs and document numbers, and manages sequences.</summary>
 internal static class SequenceOperations
 {
-    public static readonly CommandOperation<NextRequest, NextReply> Next = new(Sequences.Descriptor, nameof(Next))
+    public static readonly CommandOperation<NextRequest, NextResponse> Next = new()
     {
-        ToCommand = request => ToNextCommand(request.Name, request.Count, request.MustExist, request.Key),
-        Session = request => request.Session,
-        ToReply = (_, result) => IssuedRange.From(result).ToNextReply(),
-        ExplainError = (SequenceExhausted, ExplainExhaustion),
-        Errors =
-        [
-            SequenceNotFound,
-            SequenceRemoved,
-            SequenceExhausted,
-            SequenceSuspended,
-            DateMissing,
-            IdempotencyKeyReused,
-            KeyQuotaExceeded,
-            SequenceQuotaExceeded,
-        ],
+        Validate = ValidateNext,
+        ToCommand = ToNextCommand,
+        ToReply = (request, result) => SequenceMapper.ToNextResponse(request.Name, result),
+        ExplainError = (Exhausted, ExplainExhaustion),
     };
 
-    /// <summary>
-    /// A stream of batched requests. Any user may open it. Each request needs the same permission as it would in a
-    /// separate call.
-    /// </summary>
-    public static readonly DuplexOperation<NextFrame, NextReplyFrame> NextStream = new(
-        Sequences.Descriptor,
-        nameof(NextStream),
-        Permission.None
+    public static readonly CommandOperation<CreateSequenceRequest, Sequence> Create = new()
+    {
+        Validate = ValidateCreation,
+        ToCommand = ToCreateCommand,
+        ToReply = (request, result) => SequenceMapper.ToCreated(request.Name, result.GetPayload<SequenceSettings>()),
+        CompleteReply = (_, reply, state, _) => SequenceMapper.AddDetails(reply, state),
+        Audit = AuditPolicy.Always,
+    };
+
+    public static readonly ReadOperation<GetSequenceRequest, Sequence> Get = new(Permission.Read)
+    {
+        Target = request => request.Name,
+        Validate = request => SequenceRules.ValidateName(request.Name),
+        Read = (request, state, _) => Find(request.Name, state),
+    };
+
+    public static readonly ListOperation<ListSequencesRequest, SequenceState, Sequence, ListSequencesResponse> List =
+        new()
+        {
+            Validate = request => Page.ValidateLimit(request.HasLimit, request.Limit),
+            EnumerateAfter = (state, after) => state.Sequences.EnumerateAfter(after),
+            GetName = row => row.Name,
+            ToItem = (row, state, _) => SequenceMapper.AddSummary(SequenceMapper.ToSequence(row), state),
+            Matches = (request, sequence) => !request.HasFormatted || request.Formatted == sequence.HasFormat,
+            ToReply = page => new() { Sequences = { page.Items }, NextAfter = page.NextAfter },
+        };
+
+    public static readonly CommandOperation<UpdateSequenceRequest, Sequence> Update = new()
+    {
+        Validate = request =>
+            request switch
+            {
+                { HasFormat: false, HasFromPeriod: true } =>
+                    "The field fromPeriod needs a format. Send both fields, or omit fromPeriod.",
+                { HasFormat: false, KeyRetention: null } => "The request changes nothing. Send keyRetention or format.",
+                _ => null,
+            },
+        ToCommand = request =>
+            request.KeyRetention is { } retention
+                ? new SetKeyRetentionCommand(request.Name, retention.ToMs())
+                : new ChangeFormatCommand(request.Name, request.Format, request.FromPeriod),
+        ToReply = (request, result) => SequenceMapper.ToUpdated(request, result),
+        CompleteReply = (_, reply, state, _) => CompleteUpdate(reply, state),
+        Audit = AuditPolicy.Always,
+    };
+
+    public static readonly CommandOperation<DeleteSequenceRequest, Empty> Delete = new()
+    {
+        ToCommand = request => new DeleteSequenceCommand(request.Name),
+        Audit = AuditPolicy.Always,
+    };
+
+    public static readonly ReadOperation<GetIdempotencyKeyRequest, NextResponse> GetIdempotencyKey = new(
+        Permission.Read
     )
     {
-        Run = RequestStream.RunAsync,
+        Target = request => request.Name,
+        Validate = request =>
+            SequenceRules.ValidateName(request.Name) ?? IdempotencyKeyRules.Validate(request.IdempotencyKey),
+        Read = (request, state, _) => FindKey(request.Name, request.IdempotencyKey, state),
     };
 
-    public static readonly CommandOperation<CreateRequest, Sequence> Create = new(Sequences.Descriptor, nameof(Create))
-    {
-        ToCommand = request => new CreateSequenceCommand(
-            request.Name,
-            request.Start,
-            NullIfZero(request.Step) ?? 1,
-            NullIfZero(request.KeyRetentionMs)
-        ),
-        Session = request => request.Session,
-        ToReply = (request, result) => ToSequence(request.Name, result.GetPayload<SequenceSettings>()),
-        CompleteReply = (_, reply, state, _) => RegisterOperations.AddSummary(reply, state),
-        Errors = [ConfigurationMismatch, SequenceQuotaExceeded],
-    };
-
-    public static readonly CommandOperation<SetKeyRetentionRequest, Sequence> SetKeyRetention = new(
-        Sequences.Descriptor,
-        nameof(SetKeyRetention)
-    )
-    {
-        ToCommand = request => new SetKeyRetentionCommand(request.Name, request.KeyRetentionMs),
-        Session = request => request.Session,
-        // Clear AlreadyExisted, because that flag is meaningful only in the reply to a Create request.
-        ToReply = (request, result) =>
-            ToSequence(request.Name, result.GetPayload<SequenceSettings>() with { AlreadyExisted = false }),
-        CompleteReply = (_, reply, state, _) => RegisterOperations.AddDetails(reply, state),
-        Errors = [SequenceNotFound],
-    };
-
-    public static readonly CommandOperation<AdvanceRequest, AdvanceReply> Advance = new(
-        Sequences.Descriptor,
-        nameof(Advance)
-    )
+    public static readonly CommandOperation<AdvanceSequenceRequest, AdvanceSequenceResponse> Advance = new()
     {
         ToCommand = request => new AdvanceSequenceCommand(request.Name, request.After),
-        Session = request => request.Session,
-        ToReply = (_, result) => ToAdvanceReply(result.GetPayload<AdvancedSequence>()),
-        Errors =
-        [
-            SequenceNotFound,
-            SequenceRemoved,
-            SequenceExhausted,
-            NumberInvalid,
-            NumberTooLong,
-            SeriesConflict,
-            SeriesLimitExceeded,
-            RegisterQuotaExceeded,
-        ],
+        ToReply = (request, result) => SequenceMapper.ToAdvanced(request.Name, result.GetPayload<AdvancedSequence>()),
+        Audit = AuditPolicy.Always,
     };
 
-    public static readonly CommandOperation<RemoveRequest, RemoveReply> Remove = new(
-        Sequences.Descriptor,
-        nameof(Remove)
-    )
+    public static readonly CommandOperation<ResumeSequenceRequest, ResumeResponse> Resume = new()
     {
-        ToCommand = request => new RemoveSequenceCommand(request.Name),
-        Session = request => request.Session,
-        Errors = [SequenceNotFound, RegisterNotEmpty],
+        Validate = request =>
+            request is { Used: null, Unused: false, Omitted: null }
+                ? "The request does not say which numbers are in use. Send the used numbers, state that there are "
+                    + "none, or state that your complete records omit the sequence."
+                : null,
+        ToCommand = request => new ResumeSequenceCommand(request.Name, ToEvidence(request)),
+        ToReply = (_, result) => ToResumeResponse(result),
+        Audit = AuditPolicy.Always,
     };
 
-    public static readonly ReadOperation<GetRequest, Sequence> Get = new(
-        Sequences.Descriptor,
-        nameof(Get),
-        Permission.Read
-    )
+    public static readonly CommandOperation<ResumeNewNamesRequest, ResumeResponse> ResumeNewNames = new()
     {
-        Target = request => request.Name,
-        Level = request => request.Level,
-        Validate = request => SequenceRules.ValidateName(request.Name),
-        Read = (request, state) => Find(request.Name, state),
-        Errors = [SequenceNotFound],
+        Validate = request =>
+            request.AllSequencesCreated
+                ? null
+                : "The request does not state that all sequences are created. Create every sequence that has numbers "
+                    + "in use, and then set allSequencesCreated to true.",
+        ToCommand = _ => new ResumeNewNamesCommand(),
+        ToReply = (_, result) => ToResumeResponse(result),
+        Audit = AuditPolicy.Always,
     };
 
-    public static readonly UnaryOperation<ListRequest, ListReply> List = new ListOperation<SequenceState, ListReply>(
-        Sequences.Descriptor,
-        nameof(List)
-    )
-    {
-        Level = request => request.Level,
-        Validate = request => ValidateList(request, "sequence"),
-        EnumerateAfter = (state, after) => state.Sequences.EnumerateAfter(after),
-        GetName = item => item.Name,
-        ToReply = (page, state, _) =>
-            new ListReply
-            {
-                Sequences = { page.Select(sequence => RegisterOperations.AddSummary(ToSequence(sequence), state)) },
-            },
-    };
-
-    public static readonly ReadOperation<GetKeyRequest, NextReply> GetKey = new(
-        Sequences.Descriptor,
-        nameof(GetKey),
-        Permission.Read
-    )
-    {
-        Target = request => request.Name,
-        Level = request => request.Level,
-        Validate = ValidateKeyRequest,
-        Read = (request, state) =>
-            FindKey(request, state) switch
-            {
-                null => CommandErrors.KeyNotFound(request.Name, request.Key),
-                { IsVoided: true } key => CommandErrors.NumbersVoided(IssuedRange.From(key)),
-                { } key => IssuedRange.From(key).ToNextReply(),
-            },
-        Errors = [IdempotencyKeyNotFound, NumberVoided],
-    };
-
-    public static readonly ReadOperation<GetKeyRequest, DescribeKeyReply> DescribeKey = new(
-        Sequences.Descriptor,
-        nameof(DescribeKey),
-        Permission.Read
-    )
-    {
-        Target = request => request.Name,
-        Level = request => request.Level,
-        Validate = ValidateKeyRequest,
-        Read = (request, state) =>
-            FindKey(request, state) switch
-            {
-                { } key => new DescribeKeyReply { Ids = IssuedRange.From(key).ToNextReply(), Voided = key.IsVoided },
-                null when state.Sequences.TryGet(request.Name, out _) => CommandErrors.KeyNotFound(
-                    request.Name,
-                    request.Key
-                ),
-                null => CommandErrors.SequenceNotFound(request.Name),
-            },
-        Errors = [SequenceNotFound, IdempotencyKeyNotFound],
-    };
-
-    public static NextIdsCommand ToNextCommand(string name, uint count, bool mustExist, string key) =>
-        new(name, ToCount(count), CreateIfMissing: !mustExist, NullIfEmpty(key));
-
-    public static OperationResult<Sequence> Find(string name, IStateView state) =>
-        state.Sequences.TryGet(name, out var sequence)
-            ? RegisterOperations.AddDetails(ToSequence(sequence), state)
-            : CommandErrors.SequenceNotFound(name);
-
-    public static Sequence ToSequence(string name, SequenceSettings settings) =>
-        new()
-        {
-            Name = name,
-            Start = settings.StartId,
-            Step = settings.Step,
-            Last = settings.LastId,
-            KeyRetentionMs = settings.KeyRetentionMs,
-            Existed = settings.AlreadyExisted,
-            RemovedNext = settings.NextIdBeforeRemoval,
-        };
-
-    private static Sequence ToSequence(SequenceState sequence) =>
-        new()
-        {
-            Name = sequence.Name,
-            Start = sequence.StartId,
-            Step = sequence.Step,
-            Last = sequence.LastId,
-            KeyRetentionMs = sequence.IdempotencyKeyRetentionMs,
-        };
-
-    private static AdvanceReply ToAdvanceReply(AdvancedSequence advanced) =>
-        new() { PreviousNext = advanced.PreviousNextNumber, Next = advanced.NextNumber };
-
-    private static string? ValidateKeyRequest(GetKeyRequest request) =>
-        SequenceRules.ValidateName(request.Name) ?? IdempotencyKeyRules.Validate(request.Key);
-
-    private static IdempotencyKeyInfo? FindKey(GetKeyRequest request, IStateView state) =>
-        state.Sequences.TryGetIdempotencyKeyInfo(request.Name, request.Key, state.ClusterTimeMs, out var key)
-            ? key
+    public static string? ValidateNext(NextRequest request) =>
+        request is { HasSeries: true, HasDate: false }
+            ? "A number of a series needs the date of its document. Send a date such as 2026-12-31."
             : null;
 
-    private static string ExplainExhaustion(NextRequest request, IStateView state) =>
-        CommandErrors.DescribeExhaustion(
+    /// <remarks>A malformed date becomes the default date, which the command's validation rejects.</remarks>
+    public static Command ToNextCommand(NextRequest request)
+    {
+        var count = request.HasCount ? ToInt32(request.Count) : 1;
+        var key = request.HasIdempotencyKey ? request.IdempotencyKey : null;
+        return request.HasDate
+            ? new IssueNumbersCommand(
+                request.Name,
+                RegisterMapper.ParseDate(request.Date) ?? default,
+                count,
+                key,
+                request.Series
+            )
+            : new NextIdsCommand(request.Name, count, CreateIfMissing: !request.MustExist, key);
+    }
+
+    private static string? ValidateCreation(CreateSequenceRequest request)
+    {
+        var hasRegisterSettings =
+            request.Period is not (NumberPeriod.Unspecified or NumberPeriod.Never)
+            || request.HasYearStart
+            || request.Chronological
+            || request.HasMaxLength
+            || request.PeriodStartIds.Count > 0;
+        return request switch
+        {
+            { HasFormat: false } when hasRegisterSettings =>
+                "The fields period, yearStart, chronological, maxLength and periodStartIds need a format. Omit them, "
+                    + "or set the field format to a template, such as INV-{yyyy}-{id:00000}.",
+            { HasFormat: true, HasStep: true, Step: not 1 } =>
+                "A sequence with a format always counts up by 1, so leave out step from the request.",
+            { HasMaxLength: true, MaxLength: 0 } =>
+                $"Invalid maxLength 0. Use 1 to {NumberFormat.MaxNumberLength}, or omit it.",
+            _ => ValidateEnum(request.Period),
+        };
+    }
+
+    private static Command ToCreateCommand(CreateSequenceRequest request)
+    {
+        var start = request.HasStart ? request.Start : 1;
+        var keyRetentionMs = request.KeyRetention?.ToMs();
+        if (!request.HasFormat)
+        {
+            return new CreateSequenceCommand(request.Name, start, request.HasStep ? request.Step : 1, keyRetentionMs);
+        }
+
+        return new CreateRegisterCommand(
             request.Name,
-            ToCount(request.Count),
-            state.Sequences.TryGet(request.Name, out var sequence) ? sequence : null
+            request.Format,
+            RegisterMapper.ToPeriodRule(request),
+            request.Chronological,
+            start,
+            keyRetentionMs,
+            request.PeriodStartIds.Count == 0 ? null : request.PeriodStartIds.ToDictionary(),
+            ToInt32(request.MaxLength)
         );
+    }
+
+    private static OperationResult<Sequence> Find(string name, IStateView state) =>
+        state.Sequences.TryGet(name, out var sequence)
+            ? SequenceMapper.AddDetails(SequenceMapper.ToSequence(sequence), state)
+            : SequenceErrors.SequenceNotFound(name);
+
+    private static OperationResult<Sequence> CompleteUpdate(Sequence reply, IStateView state)
+    {
+        var found = Find(reply.Name, state);
+        if (!found.IsError && reply.HasFormatFromPeriod)
+        {
+            found.Value.FormatFromPeriod = reply.FormatFromPeriod;
+        }
+
+        return found;
+    }
+
+    private static OperationResult<NextResponse> FindKey(string name, string key, IStateView state)
+    {
+        if (state.Sequences.TryGetIdempotencyKeyInfo(name, key, state.ClusterTimeMs, out var info))
+        {
+            return SequenceMapper.ToNextResponse(name, info);
+        }
+
+        return state.Sequences.TryGet(name, out _)
+            ? SequenceErrors.KeyNotFound(name, key)
+            : SequenceErrors.SequenceNotFound(name);
+    }
+
+    private static string? ExplainExhaustion(NextRequest request, IStateView state) =>
+        ToNextCommand(request) is NextIdsCommand next && state.Sequences.TryGet(request.Name, out var sequence)
+            ? SequenceErrors.DescribeExhaustion(request.Name, next.Count, sequence)
+            : null;
+
+    private static ResumeEvidence ToEvidence(ResumeSequenceRequest request) =>
+        request switch
+        {
+            { Unused: true } => new ResumeEvidence.NoNumbers(),
+            { Omitted: { } omitted } => new ResumeEvidence.Omitted(omitted.HasSkip ? omitted.Skip : null),
+            _ => new ResumeEvidence.UsedNumbers([.. request.Used?.Numbers ?? []], request.Used is { HasMore: true }),
+        };
+
+    private static ResumeResponse ToResumeResponse(CommandResult result) =>
+        new() { Changed = result.GetPayload<ResumeOutcome>().HasChanged };
 }

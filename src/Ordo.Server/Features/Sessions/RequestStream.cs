@@ -3,9 +3,10 @@ using Ordo.Client;
 using Ordo.Protocol.V1;
 using Ordo.Replication;
 using Ordo.Server.Admission;
+using Ordo.Server.Operations;
 using Ordo.StateMachine;
 
-namespace Ordo.Server.Operations;
+namespace Ordo.Server.Features;
 
 /// <summary>
 /// Serves one stream of batched requests. A frame is one gRPC message, and an item is one request or reply in a frame.
@@ -17,7 +18,7 @@ namespace Ordo.Server.Operations;
 /// batched into the next one.
 /// </remarks>
 #pragma warning disable CA1001 // The semaphores own no handles, and results can arrive after the stream has ended.
-internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> stream, OperationCall call)
+internal sealed class RequestStream(IDuplexStream<ExecuteRequest, ExecuteResponse> stream, OperationCall call)
 #pragma warning restore CA1001
 {
     /// <summary>
@@ -61,7 +62,7 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
     /// that an item without a reply was not executed.
     /// </remarks>
     public static async Task<OperationError?> RunAsync(
-        IDuplexStream<NextFrame, NextReplyFrame> stream,
+        IDuplexStream<ExecuteRequest, ExecuteResponse> stream,
         OperationCall call
     )
     {
@@ -81,13 +82,6 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
 
     private async Task<OperationError?> RunAsync()
     {
-        if (call.Fence.IsError || call.Fence.Value is not null)
-        {
-            return OperationError.Invalid(
-                "A stream does not accept ordo-fence metadata. Set the field 'fence' of each NextItem instead."
-            );
-        }
-
         var stopping = call.Host.Stopping;
         using var stopRegistration = stopping.UnsafeRegister(
             static self => ((RequestStream)self!).StopAcceptingRequests(),
@@ -124,7 +118,14 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
             {
                 return OperationError.Invalid(
                     $"A frame has {frame.Items.Count} items. Send at most {MaxItemsPerRequestFrame} in each "
-                        + "NextFrame message."
+                        + "ExecuteRequest message."
+                );
+            }
+
+            if (frame.Items.Any(static item => item.RequestCase == RequestItem.RequestOneofCase.None))
+            {
+                return OperationError.Invalid(
+                    "An item has no request that this member knows. Set next, publish, acquire_lock or release_lock."
                 );
             }
 
@@ -135,7 +136,7 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
         return null;
     }
 
-    private async ValueTask SubmitFrameAsync(NextFrame frame)
+    private async ValueTask SubmitFrameAsync(ExecuteRequest frame)
     {
         var (caller, cancellation) = (call.Caller, call.Cancellation);
         var hasTriedToCatchUp = false;
@@ -143,8 +144,7 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
         foreach (var item in frame.Items)
         {
             await _outstandingItemSemaphore.WaitAsync(cancellation);
-            var fence = FenceParser.Parse(RequestFields.NullIfEmpty(item.Fence));
-            var command = fence.Value is null ? ToCommand(item) : ToCommand(item) with { Fence = fence.Value };
+            var command = ToCommand(item);
             var (permission, name) = (command.RequiredPermission, command.TargetName);
             var denial = caller.CheckPermission(permission, name);
             if (denial is not null && !hasTriedToCatchUp)
@@ -158,7 +158,7 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
                 denial = catchUpError ?? denial;
             }
 
-            SubmitItem(frame, item, command, denial ?? Validate(item) ?? fence.Error);
+            SubmitItem(frame, item, command, denial ?? Validate(item));
         }
     }
 
@@ -183,52 +183,60 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
     }
 
     /// <summary>Returns how much memory an item holds until its reply has been sent.</summary>
-    private static long EstimateBytes(NextItem item, Command command) =>
+    private static long EstimateBytes(RequestItem item, Command command) =>
         item switch
         {
-            { Publication: { } publication } => BytesPerItem + MessageOperations.EstimateBytes(publication),
-            { Issue: { } issue } => BytesPerItem
-                + (BytesPerNumber * Math.Min(issue.Count, RegisterCommand.MaxNumbersPerCommand)),
-            _ => BytesPerItem
-                + (CallMemory.CopiesPerMessage * command.PayloadSizeBytes)
-                + MessageOperations.EstimateHeaderObjectBytes(item.Message),
+            { Publish: { } publish } => BytesPerItem + MessageOperations.EstimateBytes(publish),
+            { Next: { HasDate: true } next } => BytesPerItem
+                + (BytesPerNumber * Math.Min(next.Count, RegisterCommand.MaxNumbersPerCommand)),
+            _ => BytesPerItem + (CallMemory.CopiesPerMessage * command.PayloadSizeBytes),
         };
 
-    private static Command ToCommand(NextItem item) =>
-        item.PayloadCase switch
+    private static Command ToCommand(RequestItem item) =>
+        item switch
         {
-            NextItem.PayloadOneofCase.None => SequenceOperations.ToNextCommand(
-                item.Name,
-                item.Count,
-                item.MustExist,
-                item.Key
-            ),
-            NextItem.PayloadOneofCase.Issue => RegisterOperations.ToIssueCommand(item.Name, item.Issue, item.Key),
-            NextItem.PayloadOneofCase.Acquire => LockOperations.ToAcquireCommand(item.Name, item.Acquire),
-            NextItem.PayloadOneofCase.Release => new ReleaseLockCommand(item.Name, item.Release.Lease),
-            _ => MessageOperations.ToPublishCommand(item),
+            { Next: { } next } => SequenceOperations.ToNextCommand(next).WithFence(next.Fence),
+            { Publish: { } publish } => MessageOperations.Publish.ToCommand(publish).WithFence(publish.Fence),
+            { AcquireLock: { } acquire } => LockOperations.ToAcquireCommand(acquire).WithFence(acquire.Fence),
+            _ => LockOperations.Release.ToCommand(item.ReleaseLock).WithFence(item.ReleaseLock.Fence),
         };
 
-    private static NextItemReply ToReply(ulong number, in CommandResult result) =>
+    private static ResponseItem ToReply(ulong number, string name, in CommandResult result) =>
         result.Payload switch
         {
-            null => new NextItemReply { Number = number },
-            ClaimedLock claim => new NextItemReply { Number = number, First = (long)claim.Token },
-            _ => IssuedRange.From(result).ToItemReply(number),
+            IssuedIds => new() { RequestNumber = number, Next = SequenceMapper.ToNextResponse(name, result) },
+            PublishedOffsets => new() { RequestNumber = number, Publish = MessageOperations.ToPublished(name, result) },
+            ClaimedLock claim => new()
+            {
+                RequestNumber = number,
+                AcquireLock = LockOperations.ToGrant(name, claim.Token),
+            },
+            _ => new() { RequestNumber = number, ReleaseLock = new() },
         };
 
-    private static OperationError? Validate(NextItem item) =>
-        item is { HasExpectOffset: true, Message: null, Publication: null }
-            ? OperationError.Invalid(
-                "An item can have expect_offset only if it publishes messages to a topic. "
-                    + "Remove expect_offset from this NextItem."
-            )
-            : null;
+    /// <summary>Returns an upper bound. The last number of a range is the longest.</summary>
+    private static int CountFormattedChars(ResponseItem reply) =>
+        reply.Next?.Numbers is [.., var last] numbers ? numbers.Count * last.Length : 0;
 
-    private void SubmitItem(NextFrame frame, NextItem item, Command command, OperationError? rejection)
+    private static OperationError? Validate(RequestItem item)
     {
-        SessionRequestId? session =
-            frame.SessionId == 0 ? null : new SessionRequestId(frame.SessionId, item.Number, frame.LowestPending);
+        var violation = item switch
+        {
+            { Next.Session: not null } or { Publish.Session: not null } or { ReleaseLock.Session: not null } =>
+                "An item cannot have a session of its own. Set the session_id of the batch instead.",
+            { AcquireLock.Wait: not null } =>
+                "An item cannot wait for a lock. Set enqueue, and then call GetLockGrant.",
+            { Next: { } next } => SequenceOperations.ValidateNext(next),
+            _ => null,
+        };
+        return violation is null ? null : OperationError.Invalid(violation);
+    }
+
+    private void SubmitItem(ExecuteRequest frame, RequestItem item, Command command, OperationError? rejection)
+    {
+        SessionRequestId? session = !frame.HasSessionId
+            ? null
+            : new SessionRequestId(frame.SessionId, item.RequestNumber, frame.LowestPending);
         lock (_lock)
         {
             if (_hasStoppedAcceptingRequests)
@@ -249,11 +257,13 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
         if (rejection is not null || (bytes > 0 && call.Memory?.Reservation.TryAdd(bytes) == false))
         {
             call.Memory?.Reservation.Add(BytesPerItem);
-            new PendingItem(this, item.Number, command, BytesPerItem).Fail(rejection ?? AdmissionControl.BusyError);
+            new PendingItem(this, item.RequestNumber, command, BytesPerItem).Fail(
+                rejection ?? AdmissionControl.BusyError
+            );
             return;
         }
 
-        var pending = new PendingItem(this, item.Number, command, bytes);
+        var pending = new PendingItem(this, item.RequestNumber, command, bytes);
         var violation = call.Member.TrySubmit(
             pending,
             call.Caller.Principal,
@@ -272,7 +282,7 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
     /// Returns the trace context that the client sent with an item. The stream's own trace is never used, because one
     /// stream carries many unrelated requests.
     /// </summary>
-    private static ActivityContext GetTrace(NextItem item) =>
+    private static ActivityContext GetTrace(RequestItem item) =>
         item.TraceParent.Length > 0
         && ActivityContext.TryParse(item.TraceParent, traceState: null, isRemote: true, out var trace)
             ? trace
@@ -282,7 +292,7 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
     /// Adds a reply to the current frame, and wakes the send loop if it is the frame's first reply. This method usually
     /// runs on the event loop.
     /// </summary>
-    private void EnqueueReply(NextItemReply reply, long reservedBytes)
+    private void EnqueueReply(ResponseItem reply, long reservedBytes)
     {
         bool shouldSignal;
         lock (_lock)
@@ -298,7 +308,7 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
 
             shouldSignal = _currentBatch.Frame.Items.Count == 0;
             _currentBatch.Frame.Items.Add(reply);
-            _currentBatch.FormattedChars += reply.Text.Length;
+            _currentBatch.FormattedChars += CountFormattedChars(reply);
             _currentBatch.ReservedBytes += reservedBytes;
             _itemsAwaitingResultCount--;
             SignalIfDrained();
@@ -350,7 +360,7 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
 
     private sealed class ReplyBatch
     {
-        public NextReplyFrame Frame { get; } = new();
+        public ExecuteResponse Frame { get; } = new();
 
         public int FormattedChars { get; set; }
 
@@ -364,7 +374,7 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
         {
             if (result.Status == CommandStatus.Ok)
             {
-                owner.EnqueueReply(ToReply(number, result), reservedBytes);
+                owner.EnqueueReply(ToReply(number, command.TargetName, result), reservedBytes);
             }
             else
             {
@@ -375,15 +385,6 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
         public void OnFailed(in Failure failure) => Fail(OperationError.From(failure));
 
         public void Fail(OperationError error) =>
-            owner.EnqueueReply(
-                new NextItemReply
-                {
-                    Number = number,
-                    Code = (int)error.Definition.GrpcStatus,
-                    Detail = error.Message,
-                    Reason = error.Definition.WireCode,
-                },
-                reservedBytes
-            );
+            owner.EnqueueReply(new ResponseItem { RequestNumber = number, Problem = error.ToProblem() }, reservedBytes);
     }
 }

@@ -1,40 +1,34 @@
 using Ordo.Protocol.V1;
+using Ordo.Server.Operations;
 using Ordo.StateMachine;
 using static Ordo.Client.OrdoErrorCode;
+using static Ordo.Server.Operations.RequestFields;
+using Empty = Google.Protobuf.WellKnownTypes.Empty;
 
-namespace Ordo.Server.Operations;
+namespace Ordo.Server.Features;
 
 /// <summary>Manages client sessions, which deduplicate a client's requests.</summary>
 internal static class SessionOperations
 {
-    public static readonly CommandOperation<OpenSessionRequest, OpenSessionReply> OpenSession = new(
-        Sequences.Descriptor,
-        nameof(OpenSession)
-    )
+    public static readonly CommandOperation<CreateSessionRequest, CreateSessionResponse> Create = new()
     {
         ToCommand = _ => new OpenSessionCommand(),
-        Session = _ => null,
-        ToReply = (_, result) => new OpenSessionReply { SessionId = result.GetPayload<OpenedSession>().SessionId },
-        Errors = [SessionQuotaExceeded, OutcomeUnknown],
+        ToReply = (_, result) => new CreateSessionResponse { Id = result.GetPayload<OpenedSession>().SessionId },
     };
 
-    public static readonly CommandOperation<CloseSessionRequest, CloseSessionReply> CloseSession = new(
-        Sequences.Descriptor,
-        nameof(CloseSession)
-    )
+    public static readonly CommandOperation<DeleteSessionRequest, Empty> Delete = new()
     {
-        ToCommand = request => new CloseSessionCommand(request.SessionId),
-        Session = _ => null,
-        Errors = [SessionNotFound, OutcomeUnknown],
+        ToCommand = request => new CloseSessionCommand(request.Id),
     };
 
-    public static readonly CommandOperation<
-        AcknowledgeResponsesRequest,
-        AcknowledgeResponsesReply
-    > AcknowledgeResponses = new(Sequences.Descriptor, nameof(AcknowledgeResponses))
+    public static readonly CommandOperation<AcknowledgeResponsesRequest, Empty> AcknowledgeResponses = new()
     {
-        ToCommand = request => new AcknowledgeResponsesCommand(request.SessionId, request.LowestPending),
-        Session = _ => null,
-        Errors = [SessionNotFound, OutcomeUnknown],
+        ToCommand = request => new AcknowledgeResponsesCommand(request.Id, request.LowestPending),
+    };
+
+    /// <summary>Any user may open the stream. Each request needs the same permission as in a separate call.</summary>
+    public static readonly DuplexOperation<ExecuteRequest, ExecuteResponse> Execute = new(Permission.None)
+    {
+        Run = RequestStream.RunAsync,
     };
 }

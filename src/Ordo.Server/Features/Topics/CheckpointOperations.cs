@@ -1,11 +1,13 @@
 using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using Ordo.Protocol.V1;
+using Ordo.Server.Operations;
 using Ordo.StateMachine;
 using static Ordo.Client.OrdoErrorCode;
 using static Ordo.Server.Operations.RequestFields;
+using Empty = Google.Protobuf.WellKnownTypes.Empty;
 
-namespace Ordo.Server.Operations;
+namespace Ordo.Server.Features;
 
 /// <summary>
 /// Saves and loads checkpoints. A checkpoint is an application's state after it has applied a topic's messages up to an
@@ -13,68 +15,39 @@ namespace Ordo.Server.Operations;
 /// </summary>
 internal static class CheckpointOperations
 {
-    public static readonly CommandOperation<SaveCheckpointRequest, SaveCheckpointReply> SaveCheckpoint = new(
-        Topics.Descriptor,
-        nameof(SaveCheckpoint)
-    )
+    public static readonly CommandOperation<SaveCheckpointRequest, Empty> Save = new()
     {
         Validate = request =>
-            request.Part > int.MaxValue ? $"Invalid part {request.Part}. Use 0 to {int.MaxValue}." : null,
+            request switch
+            {
+                { HasData: false, HasOffset: false } =>
+                    "The request has no step. Send the data of a part, or the offset.",
+                { PartIndex: > int.MaxValue } => $"Invalid part {request.PartIndex}. Use 0 to {int.MaxValue}.",
+                _ => null,
+            },
         ToCommand = request =>
             request.HasOffset
                 ? new SealCheckpointCommand(
-                    request.Topic,
-                    request.Upload,
-                    ToInt32(request.Part),
+                    request.Name,
+                    request.UploadId,
+                    ToInt32(request.PartIndex),
                     request.Offset,
                     request.TopicId
                 )
-                : new CheckpointPartCommand(request.Topic, request.Upload, ToInt32(request.Part), request.Data.Memory),
-        Session = request => request.Session,
-        Errors = [TopicNotFound, MessageNotFound, CheckpointOutdated, CheckpointIncomplete, TopicQuotaExceeded],
+                : new CheckpointPartCommand(
+                    request.Name,
+                    request.UploadId,
+                    ToInt32(request.PartIndex),
+                    request.Data.Memory
+                ),
     };
 
-    public static readonly ReadOperation<LoadCheckpointRequest, CheckpointPart> LoadCheckpoint = new(
-        Topics.Descriptor,
-        nameof(LoadCheckpoint),
-        Permission.Read
-    )
-    {
-        Target = request => request.Topic,
-        Validate = request => TopicRules.ValidateName(request.Topic),
-        Read = ReadPart,
-        Errors = [TopicNotFound, CheckpointNotFound],
-    };
-
-    public static readonly ServerStreamOperation<GetTopicRequest, CheckpointPart> DownloadCheckpoint = new(
-        Topics.Descriptor,
-        nameof(DownloadCheckpoint),
-        Permission.Read
-    )
+    public static readonly ServerStreamOperation<GetCheckpointRequest, CheckpointPart> Get = new(Permission.Read)
     {
         Target = request => request.Name,
-        Level = request => request.Level,
         Validate = request => TopicRules.ValidateName(request.Name),
         Run = DownloadAsync,
-        Errors = [TopicNotFound, CheckpointNotFound],
     };
-
-    private static OperationResult<CheckpointPart> ReadPart(LoadCheckpointRequest request, IStateView state)
-    {
-        var checkpoint = Find(request.Topic, request.Offset, state);
-        if (checkpoint.IsError)
-        {
-            return checkpoint.Error;
-        }
-
-        return request.Part < checkpoint.Value.Parts.Count
-            ? ToPart(checkpoint.Value, (int)request.Part)
-            : new OperationError(
-                CheckpointNotFound,
-                $"The checkpoint of topic '{request.Topic}' has no part {request.Part}. Checkpoints are "
-                    + "downloaded in parts that are numbered from 0. Request a lower part number."
-            );
-    }
 
     /// <summary>Sends the parts of the newest checkpoint.</summary>
     /// <remarks>
@@ -82,13 +55,13 @@ internal static class CheckpointOperations
     /// keep any number of replaced checkpoints in memory.
     /// </remarks>
     private static async IAsyncEnumerable<OperationResult<CheckpointPart>> DownloadAsync(
-        GetTopicRequest request,
+        GetCheckpointRequest request,
         OperationCall call,
         [EnumeratorCancellation] CancellationToken cancellation
     )
     {
-        var part = await call.ReadAsync(Permission.Read, request.Name, request.Level, state =>
-            ReadPart(new LoadCheckpointRequest { Topic = request.Name }, state)
+        var part = await call.ReadAsync(Permission.Read, request.Name, request.ReadLevel, state =>
+            ReadFirstPart(request.Name, state)
         );
         var sentCount = 0;
         while (!part.IsError)
@@ -96,7 +69,7 @@ internal static class CheckpointOperations
             var current = part.Value;
             yield return current;
             sentCount++;
-            if (sentCount == current.Parts)
+            if (sentCount == current.PartCount)
             {
                 yield break;
             }
@@ -117,22 +90,20 @@ internal static class CheckpointOperations
         state.Topics.FindCheckpoint(topic, previous.Offset) is { } checkpoint && checkpoint.TopicId == previous.TopicId
             ? ToPart(checkpoint, index)
             : new OperationError(
-                CheckpointNotFound,
-                $"The checkpoint of topic '{topic}' was replaced or removed during the download. Download it again."
+                NotFound,
+                $"The checkpoint of topic '{topic}' was replaced or deleted during the download. Download it again."
             );
 
-    /// <param name="offset">The offset of the checkpoint, or 0 for the newest one.</param>
-    private static OperationResult<TopicCheckpoint> Find(string topic, long offset, IStateView state)
+    private static OperationResult<CheckpointPart> ReadFirstPart(string topic, IStateView state)
     {
-        if (state.Topics.FindCheckpoint(topic, offset) is { } checkpoint)
+        if (state.Topics.FindCheckpoint(topic, 0) is { } newest)
         {
-            return checkpoint;
+            return ToPart(newest, index: 0);
         }
 
-        var location = offset == 0 ? "" : $" at offset {offset}";
-        return !state.Topics.Contains(topic)
-            ? CommandErrors.TopicNotFound(topic)
-            : new OperationError(CheckpointNotFound, $"The topic '{topic}' has no checkpoint{location}.");
+        return state.Topics.Contains(topic)
+            ? new OperationError(NotFound, $"The topic '{topic}' has no checkpoint.")
+            : TopicErrors.TopicNotFound(topic);
     }
 
     private static CheckpointPart ToPart(TopicCheckpoint checkpoint, int index) =>
@@ -140,7 +111,7 @@ internal static class CheckpointOperations
         {
             TopicId = checkpoint.TopicId,
             Offset = checkpoint.LastCoveredOffset,
-            Parts = (uint)checkpoint.Parts.Count,
+            PartCount = (uint)checkpoint.Parts.Count,
             Data = UnsafeByteOperations.UnsafeWrap(checkpoint.Parts[index]),
             TotalBytes = checkpoint.Parts.TotalBytes,
         };

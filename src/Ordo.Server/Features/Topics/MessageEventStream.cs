@@ -1,35 +1,23 @@
 using System.Buffers;
 using System.Text;
+using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using Ordo.Protocol.V1;
+using Ordo.Server.Http;
+using Ordo.Server.Json;
 using Ordo.Server.Operations;
 
-namespace Ordo.Server.Http;
+namespace Ordo.Server.Features;
 
 /// <summary>Sends a subscription as server-sent events (HTML standard, section 9.2).</summary>
 /// <remarks>
 /// The ID of each event is a cursor, so a browser that reconnects continues after the last message that it received.
 /// ASP.NET Core's built-in support is not used, because it cannot send comments or events that have only an ID.
 /// </remarks>
-/// <param name="start">The position that the client asked for.</param>
-/// <param name="onStarted">
-/// A callback that runs before the headers are sent. It receives the error if the subscription failed to start, and
-/// null otherwise.
-/// </param>
-internal sealed class MessageEventStream(
-    IAsyncEnumerable<OperationResult<MessageFrame>> frames,
-    TopicStart start,
-    Action<OperationError?> onStarted,
-    TimeProvider clock
-) : IResult
+internal sealed class MessageEventStream(RestCall call)
 {
-    public const string ContentType = "text/event-stream";
-
-    /// <summary>
-    /// How long a browser should wait before reconnecting after a temporary error. A leader election usually finishes
-    /// within this time.
-    /// </summary>
-    private const int ReconnectDelayMs = 1000;
+    /// <summary>A browser sends this header when it reconnects.</summary>
+    private const string LastEventIdHeader = "Last-Event-ID";
 
     /// <summary>
     /// The interval at which an idle stream sends a comment, so that proxies keep the connection open. The HTML
@@ -37,45 +25,24 @@ internal sealed class MessageEventStream(
     /// </summary>
     private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(15);
 
-    /// <summary>Returns whether the client requested an event stream and the route supports one.</summary>
-    public static bool IsRequested(HttpContext context) =>
-        RestRoute.Find(context)?.Operations.Contains(MessageOperations.Subscribe) == true
-        && context.Request.Headers.Accept.ToString().Contains(ContentType, StringComparison.OrdinalIgnoreCase);
+    private readonly WatchTopicRequest _request = call.GetRequest<WatchTopicRequest>();
 
-    /// <summary>
-    /// Responds with status 200 and an empty event stream if a request for an event stream has failed with a temporary
-    /// error.
-    /// </summary>
-    /// <remarks>
-    /// A browser reconnects after a stream ends, but gives up for good after any status other than 200. The stream has
-    /// no blank line, because that would end an event, and some clients would then forget their last event ID.
-    /// </remarks>
-    /// <returns>False if the error is permanent or the request is not for an event stream.</returns>
-    public static bool TryWriteReconnectResponse(HttpResponse response, OperationError error)
+    public async Task RunAsync()
     {
-        var isTemporary = error.Definition.HttpStatus is StatusCodes.Status429TooManyRequests or >= 500;
-        if (!isTemporary || !IsRequested(response.HttpContext))
+        var context = call.Context;
+        _request.ConfirmStart = true;
+        if (context.Request.Headers.TryGetValue(LastEventIdHeader, out var lastEventId))
         {
-            return false;
+            _request.Start = ParseEventId(lastEventId.ToString());
         }
 
-        WriteHeaders(response);
-        Encoding.UTF8.GetBytes(
-            $"retry: {ReconnectDelayMs}\n: {error.Message.ReplaceLineEndings(" ")}\n",
-            response.BodyWriter
-        );
-        return true;
-    }
-
-    public async Task ExecuteAsync(HttpContext httpContext)
-    {
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(httpContext.RequestAborted);
-        await using var enumerator = frames.GetAsyncEnumerator(ending.Token);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
+        await using var enumerator = call.Stream(MessageOperations.Watch).GetAsyncEnumerator(ending.Token);
         try
         {
-            if (await enumerator.MoveNextAsync() && TryStart(httpContext, enumerator.Current))
+            if (await enumerator.MoveNextAsync() && TryStart(context, enumerator.Current))
             {
-                await SendFramesAsync(httpContext, enumerator, ending);
+                await SendFramesAsync(context, enumerator, ending);
             }
         }
         catch (OperationCanceledException) when (ending.IsCancellationRequested)
@@ -84,18 +51,21 @@ internal sealed class MessageEventStream(
         }
     }
 
-    private static void WriteHeaders(HttpResponse response)
-    {
-        response.ContentType = ContentType;
-        response.Headers.CacheControl = "no-store";
-        response.Headers["X-Accel-Buffering"] = "no"; // Without this header, nginx buffers the events.
-    }
+    /// <summary>Formats the field with an event's ID, which names the topic and the last offset that was read.</summary>
+    private static string FormatEventId(ulong topicId, long lastOffset) => $"id: {topicId}-{lastOffset}\n";
+
+    private static TopicStart ParseEventId(string text) =>
+        text.Split('-') is [var id, var last]
+        && FieldBinder.ParseNumber(id) is > 0 and { } topicId
+        && FieldBinder.ParseNumber(last, max: long.MaxValue - 1) is { } lastOffset
+            ? new TopicStart { TopicId = (ulong)topicId, Offset = lastOffset + 1 }
+            : throw BindingException.InvalidValue(LastEventIdHeader, text, "the ID of an earlier event");
 
     /// <summary>
     /// Writes one event for each message in <paramref name="frame"/>. Returns false if the frame holds an error. The
     /// caller must then end the stream.
     /// </summary>
-    private static bool TryWriteEvents(IBufferWriter<byte> output, OperationResult<MessageFrame> frame)
+    private bool TryWriteEvents(IBufferWriter<byte> output, OperationResult<MessagePage> frame)
     {
         if (frame.IsError)
         {
@@ -103,8 +73,8 @@ internal sealed class MessageEventStream(
             {
                 // The requested position is not available, so send a valid cursor as the event ID. A browser continues
                 // from that cursor when it reconnects.
-                var resume = ResumeResponse.From(resumePoint);
-                WriteEvent(output, $"event: {frame.Error.Definition.WireCode}\nid: {resume.Cursor}\n", resume);
+                var id = FormatEventId(resumePoint.TopicId, resumePoint.NextOffset - 1);
+                WriteEvent(output, $"event: {frame.Error.Definition.WireCode}\n{id}", frame.Error.ToProblem());
             }
 
             return false;
@@ -112,31 +82,29 @@ internal sealed class MessageEventStream(
 
         foreach (var message in frame.Value.Messages)
         {
-            var data = MessageResponse.From(frame.Value.TopicId, message);
-            WriteEvent(output, $"id: {data.Cursor}\n", data);
+            WriteEvent(output, FormatEventId(message.TopicId, message.Offset), message);
         }
 
         return true;
     }
 
-    private static void WriteEvent<T>(IBufferWriter<byte> output, string fields, T data)
+    private void WriteEvent(IBufferWriter<byte> output, string fields, IMessage data)
     {
         Encoding.ASCII.GetBytes($"{fields}data: ", output);
-        RestJson.Write(output, data);
+        ApiJsonWriter.Write(output, data, RequestBinder.WantsInt64AsString(call.Context.Request));
         output.Write("\n\n"u8);
     }
 
     /// <summary>Starts the response. Returns false if no events follow.</summary>
-    private bool TryStart(HttpContext context, OperationResult<MessageFrame> first)
+    private bool TryStart(HttpContext context, OperationResult<MessagePage> first)
     {
-        onStarted(first.Error);
         if (first.Error is { Resume: null } error)
         {
             context.Response.WriteProblem(error);
             return false;
         }
 
-        WriteHeaders(context.Response);
+        EventStream.WriteHeaders(context.Response);
         if (HttpMethods.IsHead(context.Request.Method))
         {
             return false;
@@ -144,9 +112,12 @@ internal sealed class MessageEventStream(
 
         // Send the starting cursor as the ID of an event without data. A browser sends that ID back when it reconnects.
         // The server can then detect a recreated topic, even if the browser has received no message.
-        if (first.Value is { Messages.Count: 0, TopicId: not 0 } frame && start.TopicId == 0)
+        if (first.Value is { Messages.Count: 0, TopicId: not 0 } frame && _request.Start is not { HasTopicId: true })
         {
-            Encoding.ASCII.GetBytes($"id: {new Cursor(frame.TopicId, frame.Next)}\n\n", context.Response.BodyWriter);
+            Encoding.ASCII.GetBytes(
+                $"{FormatEventId(frame.TopicId, frame.NextOffset - 1)}\n",
+                context.Response.BodyWriter
+            );
         }
 
         return true;
@@ -157,21 +128,21 @@ internal sealed class MessageEventStream(
     /// </summary>
     private async Task SendFramesAsync(
         HttpContext context,
-        IAsyncEnumerator<OperationResult<MessageFrame>> enumerator,
+        IAsyncEnumerator<OperationResult<MessagePage>> enumerator,
         CancellationTokenSource ending
     )
     {
         var output = context.Response.BodyWriter;
         while (
             TryWriteEvents(output, enumerator.Current)
-            && await SlowClientGuard.FlushOrAbortOnTimeoutAsync(context, clock)
+            && await SlowClientGuard.FlushOrAbortOnTimeoutAsync(context, call.Clock)
         )
         {
             var next = enumerator.MoveNextAsync().AsTask();
             while (!await CompletesBeforeKeepAliveAsync(next))
             {
                 output.Write(":\n\n"u8);
-                if (!await SlowClientGuard.FlushOrAbortOnTimeoutAsync(context, clock))
+                if (!await SlowClientGuard.FlushOrAbortOnTimeoutAsync(context, call.Clock))
                 {
                     // An enumerator cannot be disposed while MoveNextAsync is pending, so cancel that call and await
                     // it.
@@ -190,7 +161,7 @@ internal sealed class MessageEventStream(
 
     private async Task<bool> CompletesBeforeKeepAliveAsync(Task next)
     {
-        await next.WaitAsync(KeepAliveInterval, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await next.WaitAsync(KeepAliveInterval, call.Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return next.IsCompleted;
     }
 }

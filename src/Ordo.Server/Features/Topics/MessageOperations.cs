@@ -1,12 +1,14 @@
 using Google.Protobuf;
 using Ordo.Protocol.V1;
 using Ordo.Server.Admission;
+using Ordo.Server.Operations;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 using static Ordo.Client.OrdoErrorCode;
 using static Ordo.Server.Operations.RequestFields;
+using Empty = Google.Protobuf.WellKnownTypes.Empty;
 
-namespace Ordo.Server.Operations;
+namespace Ordo.Server.Features;
 
 /// <summary>Publishes and reads the messages of topics.</summary>
 internal static class MessageOperations
@@ -15,114 +17,81 @@ internal static class MessageOperations
     /// The longest time that a read may wait for a message. Proxies tend to drop a connection that is silent for
     /// longer.
     /// </summary>
-    public const int MaxWaitMs = 5 * 60 * 1000;
+    public static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(5);
 
-    private const int MessageObjectBytes = 160;
+    private const int MessageObjectBytes = 320;
     private const int HeaderObjectBytes = 200;
 
-    public static readonly CommandOperation<PublishRequest, PublishReply> Publish = new(
-        Topics.Descriptor,
-        nameof(Publish)
-    )
+    public static readonly CommandOperation<PublishRequest, PublishResponse> Publish = new()
     {
-        ToCommand = request =>
-            ToPublishCommand(
-                request.Topic,
-                ToContents(request.Publication),
-                request.MustExist,
-                request.Key,
-                request.HasExpectOffset ? request.ExpectOffset : null
-            ),
-        Session = request => request.Session,
-        ToReply = (_, result) => IssuedRange.From(result).ToPublishReply(),
-        Errors = [TopicNotFound, OffsetMismatch, IdempotencyKeyReused, KeyQuotaExceeded, TopicQuotaExceeded],
+        ToCommand = request => new PublishCommand(
+            request.Name,
+            request.Messages.Select(ToContent).ToArray(),
+            CreateIfMissing: !request.MustExist,
+            request.HasIdempotencyKey ? request.IdempotencyKey : null,
+            request.HasExpectedOffset ? request.ExpectedOffset : null
+        ),
+        ToReply = (request, result) => ToPublished(request.Name, result),
     };
 
-    /// <inheritdoc cref="SequenceOperations.NextStream"/>
-    public static readonly DuplexOperation<NextFrame, NextReplyFrame> PublishStream = new(
-        Topics.Descriptor,
-        nameof(PublishStream),
-        Permission.None
-    )
+    public static readonly ActionOperation<ReadMessagesRequest, MessagePage> Read = new(Permission.Read)
     {
-        Run = RequestStream.RunAsync,
-    };
-
-    public static readonly ActionOperation<ReadMessagesRequest, MessageFrame> Read = new(
-        Topics.Descriptor,
-        nameof(Read),
-        Permission.Read
-    )
-    {
-        Target = request => request.Topic,
-        Level = request => request.Level,
-        Validate = request => ValidateWait(request.WaitMs) ?? MessageRead.From(request).Validate(),
+        Target = request => request.Name,
+        Validate = request =>
+            TopicRules.ValidateName(request.Name)
+            ?? MessageRead.ValidateStart(request.Start)
+            ?? Page.ValidateLimit(request.HasLimit, request.Limit)
+            ?? ValidateWait(request.Wait, MaxWait),
         Run = ReadAsync,
-        Errors = [TopicNotFound, OffsetOutOfRange],
     };
 
-    public static readonly ServerStreamOperation<SubscribeRequest, MessageFrame> Subscribe = new(
-        Topics.Descriptor,
-        nameof(Subscribe),
-        Permission.Read
-    )
+    public static readonly ServerStreamOperation<WatchTopicRequest, MessagePage> Watch = new(Permission.Read)
     {
-        Target = request => request.Topic,
-        Level = request => request.Level,
-        Validate = request => MessageRead.From(request).Validate(),
+        Target = request => request.Name,
+        Validate = request => TopicRules.ValidateName(request.Name) ?? MessageRead.ValidateStart(request.Start),
         Run = (request, call, cancellation) => new Subscription(request, call).RunAsync(cancellation),
-        Errors = [TopicNotFound, OffsetOutOfRange],
     };
 
-    public static readonly CommandOperation<SkipRequest, SkipReply> Skip = new(Topics.Descriptor, nameof(Skip))
+    public static readonly CommandOperation<SkipMessageRequest, Empty> Skip = new()
     {
-        ToCommand = request => new SkipMessageCommand(request.Topic, request.Offset, request.TopicId),
-        Session = request => request.Session,
-        Errors = [TopicNotFound, MessageNotFound, CheckpointOutdated, TopicQuotaExceeded],
+        ToCommand = request => new SkipMessageCommand(request.Name, request.Offset, request.TopicId),
+        Audit = AuditPolicy.Always,
     };
-
-    public static string? ValidateWait(uint waitMs) =>
-        waitMs > MaxWaitMs ? $"Invalid wait of {waitMs} ms. Use at most {MaxWaitMs} ms." : null;
-
-    /// <summary>Rejects a small request that would become a huge batch, before any work is done for each copy.</summary>
-    public static string? ValidateSharedHeaders(Protocol.V1.MessageHeaders? headers, int messageCount) =>
-        StateMachine.MessageHeaders.GetSize(headers?.Values) * messageCount > TopicRules.MaxBatchBytes
-            ? "The headers of all messages together are too large. Send fewer messages."
-            : null;
-
-    public static PublishCommand ToPublishCommand(NextItem item) =>
-        ToPublishCommand(
-            item.Name,
-            item.Message is { } message ? [ToContent(message)] : ToContents(item.Publication),
-            item.MustExist,
-            item.Key,
-            item.HasExpectOffset ? item.ExpectOffset : null
-        );
 
     /// <summary>Returns how much memory messages hold until they have been published.</summary>
-    public static long EstimateBytes(Publication publication) =>
-        (CallMemory.CopiesPerMessage * (long)publication.CalculateSize())
-        + publication.Messages.Sum(static message => MessageObjectBytes + EstimateHeaderObjectBytes(message));
+    public static long EstimateBytes(PublishRequest request)
+    {
+        var bytes = CallMemory.CopiesPerMessage * (long)request.CalculateSize();
+        for (var i = 0; i < request.Messages.Count; i++)
+        {
+            bytes += MessageObjectBytes + ((long)HeaderObjectBytes * request.Messages[i].Headers.Count);
+        }
 
-    /// <summary>Returns how much memory the headers of a message hold besides their text.</summary>
-    public static long EstimateHeaderObjectBytes(NewMessage? message) =>
-        message?.Headers is { } headers ? (1L + headers.Values.Count) * HeaderObjectBytes : 0;
+        return bytes;
+    }
 
-    private static PublishCommand ToPublishCommand(
-        string topic,
-        MessageContent[] messages,
-        bool mustExist,
-        string key,
-        long? expectedOffset
-    ) => new(topic, messages, CreateIfMissing: !mustExist, NullIfEmpty(key), expectedOffset);
+    public static PublishResponse ToPublished(string name, in CommandResult result)
+    {
+        var offsets = result.GetPayload<PublishedOffsets>();
+        var response = new PublishResponse
+        {
+            Name = name,
+            First = offsets.FirstOffset,
+            Last = offsets.LastOffset,
+        };
+        if (offsets.KeyExpiresAtMs != 0)
+        {
+            response.KeyExpiresAt = ProtobufTime.ToTimestamp(offsets.KeyExpiresAtMs);
+            response.Replayed = result.IsReplayedByIdempotencyKey;
+        }
 
-    private static MessageContent[] ToContents(Publication? publication) =>
-        publication is null ? [] : [.. publication.Messages.Select(ToContent)];
+        return response;
+    }
 
     private static MessageContent ToContent(NewMessage message) =>
-        new(message.Data.Memory, message.Type, message.Headers?.Values);
+        new(message.Data.Memory, message.ContentType, message.Headers.Count == 0 ? null : message.Headers);
 
-    private static async Task<OperationResult<MessageFrame>> ReadAsync(ReadMessagesRequest request, OperationCall call)
+    private static async Task<OperationResult<MessagePage>> ReadAsync(ReadMessagesRequest request, OperationCall call)
     {
         var read = MessageRead.From(request);
         var start = await read.StartAsync(call);
@@ -133,7 +102,7 @@ internal static class MessageOperations
 
         var (cursor, page) = start.Value;
         var frame = page is null
-            ? await WaitForMessagesAsync(read, cursor, request.WaitMs, call)
+            ? await WaitForMessagesAsync(read, cursor, request.Wait?.ToMs() ?? 0, call)
             : ToFrame(page, read.Topic);
 
         // Check the permission again, because it may have been revoked while the read waited for messages.
@@ -146,10 +115,10 @@ internal static class MessageOperations
     }
 
     /// <summary>Waits for a new message in a topic. Returns a reply without messages if none arrives in time.</summary>
-    private static async Task<OperationResult<MessageFrame>> WaitForMessagesAsync(
+    private static async Task<OperationResult<MessagePage>> WaitForMessagesAsync(
         MessageRead read,
         TopicCursor cursor,
-        uint waitMs,
+        long waitMs,
         OperationCall call
     )
     {
@@ -169,31 +138,39 @@ internal static class MessageOperations
         }
     }
 
-    public static MessageFrame ToEmptyFrame(TopicCursor cursor) =>
-        new() { TopicId = cursor.TopicId, Next = cursor.NextOffset };
+    public static MessagePage ToEmptyFrame(TopicCursor cursor) =>
+        new() { TopicId = cursor.TopicId, NextOffset = cursor.NextOffset };
 
-    public static OperationResult<MessageFrame> ToFrame(TopicPage page, string topic) =>
+    public static OperationResult<MessagePage> ToFrame(TopicPage page, string topic) =>
         page.Kind switch
         {
-            TopicPageKind.TopicNotFound => CommandErrors.TopicNotFound(topic),
-            TopicPageKind.OffsetOutOfRange => CommandErrors.OffsetOutOfRange(page, topic),
-            _ => new MessageFrame
+            TopicPageKind.TopicNotFound => TopicErrors.TopicNotFound(topic),
+            TopicPageKind.OffsetOutOfRange => TopicErrors.OffsetOutOfRange(page, topic),
+            _ => new MessagePage
             {
                 TopicId = page.TopicId,
-                Messages = { page.Messages.Select(ToMessage) },
-                Next = page.NextCursor.NextOffset,
+                Messages = { page.Messages.Select(message => ToMessage(message, page.TopicId)) },
+                NextOffset = page.NextCursor.NextOffset,
             },
         };
 
-    public static Message ToMessage(StoredMessage message) =>
-        new()
+    public static Message ToMessage(StoredMessage stored, ulong topicId)
+    {
+        var message = new Message
         {
-            Offset = message.Offset,
-            TimeMs = message.PublishedAtMs,
-            Type = message.ContentType,
+            Offset = stored.Offset,
+            TopicId = topicId,
+            PublishedAt = ProtobufTime.ToTimestamp(stored.PublishedAtMs),
+            ContentType = stored.ContentType,
             // No copy is needed, because the state machine never overwrites a stored message.
-            Data = UnsafeByteOperations.UnsafeWrap(message.Data),
-            Skipped = message.IsSkippedByReplicas,
-            Headers = message.EncodedHeaders.IsEmpty ? null : new() { Values = { message.DecodeHeaders() } },
+            Data = UnsafeByteOperations.UnsafeWrap(stored.Data),
+            Skipped = stored.IsSkippedByReplicas,
         };
+        if (!stored.EncodedHeaders.IsEmpty)
+        {
+            message.Headers.Add(stored.DecodeHeaders());
+        }
+
+        return message;
+    }
 }

@@ -1,30 +1,36 @@
 using Ordo.Protocol.V1;
+using Ordo.Server.Operations;
 using Ordo.StateMachine;
 using TopicStart = Ordo.StateMachine.TopicStart;
 
-namespace Ordo.Server.Operations;
+namespace Ordo.Server.Features;
 
 /// <summary>Reads the pages of a topic for a single read or for a subscription.</summary>
 internal sealed record MessageRead(string Topic, TopicStart Start, int Limit, ReadLevel Level)
 {
     public static MessageRead From(ReadMessagesRequest request) =>
-        new(request.Topic, ToStart(request.Start), ToLimit(request.Limit), request.Level);
+        new(request.Name, ToStart(request.Start), Page.GetSize(request.Limit), request.ReadLevel);
 
-    public static MessageRead From(SubscribeRequest request) =>
-        new(request.Topic, ToStart(request.Start), Limit: int.MaxValue, request.Level);
+    public static MessageRead From(WatchTopicRequest request) =>
+        new(request.Name, ToStart(request.Start), Limit: int.MaxValue, request.ReadLevel);
 
     public static TopicStart ToStart(Protocol.V1.TopicStart? start) =>
         start switch
         {
             null => TopicStart.Oldest,
             { HasLast: true } => new TopicStart.Last(start.Last),
-            { HasSinceMs: true } => new TopicStart.Since(start.SinceMs),
+            { Since: { } since } => new TopicStart.Since(since.ToUnixMs()),
             _ => new TopicStart.At(new TopicCursor(start.TopicId, start.Offset)),
         };
 
-    public static int ToLimit(uint limit) => limit == 0 ? int.MaxValue : RequestFields.ToInt32(limit);
-
-    public string? Validate() => TopicRules.ValidateName(Topic) ?? Start.Validate();
+    public static string? ValidateStart(Protocol.V1.TopicStart? start) =>
+        start switch
+        {
+            { HasOffset: true } => TopicRules.ValidateOffset(start.Offset),
+            { HasTopicId: true } and ({ HasLast: true } or { Since: not null }) =>
+                "A topic ID belongs to an offset. Omit it with 'last' and 'since'.",
+            _ => ToStart(start).Validate(),
+        };
 
     /// <summary>Authorizes the caller, finds where the read starts, and reads the first page.</summary>
     public async Task<OperationResult<FirstPage>> StartAsync(OperationCall call)
@@ -43,7 +49,7 @@ internal sealed record MessageRead(string Topic, TopicStart Start, int Limit, Re
     /// <summary>Waits for messages at the cursor. Returns them, or the reason why reading cannot continue.</summary>
     /// <remarks>This reads local state, which is never older than what <see cref="StartAsync"/> has read.</remarks>
     /// <param name="waitsForTopic">Whether a read from the start waits for a missing topic to be created.</param>
-    public async Task<OperationResult<MessageFrame>> WaitForFrameAsync(
+    public async Task<OperationResult<MessagePage>> WaitForFrameAsync(
         TopicCursor cursor,
         OperationCall call,
         bool waitsForTopic,

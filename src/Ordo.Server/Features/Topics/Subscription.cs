@@ -1,23 +1,24 @@
 using System.Runtime.CompilerServices;
 using Ordo.Protocol.V1;
+using Ordo.Server.Operations;
 using Ordo.StateMachine;
 
-namespace Ordo.Server.Operations;
+namespace Ordo.Server.Features;
 
 /// <summary>Follows a topic page by page, and waits for new messages at its end.</summary>
 /// <remarks>It does not read ahead, so a slow client holds one page. An idle client holds none.</remarks>
-internal sealed class Subscription(SubscribeRequest request, OperationCall call)
+internal sealed class Subscription(WatchTopicRequest request, OperationCall call)
 {
     private readonly MessageRead _read = MessageRead.From(request);
 
-    public async IAsyncEnumerable<OperationResult<MessageFrame>> RunAsync(
+    public async IAsyncEnumerable<OperationResult<MessagePage>> RunAsync(
         [EnumeratorCancellation] CancellationToken cancellation
     )
     {
         var frame = await StartAsync();
         if (frame.Value is { Messages.Count: 0 } start)
         {
-            var cursor = new TopicCursor(start.TopicId, start.Next);
+            var cursor = new TopicCursor(start.TopicId, start.NextOffset);
             if (request.ConfirmStart)
             {
                 yield return start;
@@ -41,7 +42,7 @@ internal sealed class Subscription(SubscribeRequest request, OperationCall call)
                 continue;
             }
 
-            var next = new TopicCursor(frame.Value.TopicId, frame.Value.Next);
+            var next = new TopicCursor(frame.Value.TopicId, frame.Value.NextOffset);
             yield return frame;
             ReleaseSentFrame(frame.Value);
             frame = await WaitForFrameAsync(next, _read.Limit, cancellation);
@@ -50,10 +51,10 @@ internal sealed class Subscription(SubscribeRequest request, OperationCall call)
         yield return frame;
     }
 
-    private static TopicCursor GetStart(MessageFrame frame) => new(frame.TopicId, frame.Messages[0].Offset);
+    private static TopicCursor GetStart(MessagePage frame) => new(frame.TopicId, frame.Messages[0].Offset);
 
     /// <summary>Returns the first page, or a frame with only the starting position if there is none yet.</summary>
-    private async Task<OperationResult<MessageFrame>> StartAsync()
+    private async Task<OperationResult<MessagePage>> StartAsync()
     {
         var start = await _read.StartAsync(call);
         if (start.IsError)
@@ -62,7 +63,7 @@ internal sealed class Subscription(SubscribeRequest request, OperationCall call)
         }
 
         var (cursor, page) = start.Value;
-        if (page is { Kind: TopicPageKind.TopicNotFound } && request.WaitForTopic && cursor.IsAtStartWithoutTopicId)
+        if (page is { Kind: TopicPageKind.TopicNotFound } && !request.MustExist && cursor.IsAtStartWithoutTopicId)
         {
             page = null;
         }
@@ -70,8 +71,8 @@ internal sealed class Subscription(SubscribeRequest request, OperationCall call)
         return page is null ? MessageOperations.ToEmptyFrame(cursor) : MessageOperations.ToFrame(page, _read.Topic);
     }
 
-    private async Task<OperationResult<MessageFrame>> ReadAgainWhenMemoryIsFreeAsync(
-        MessageFrame frame,
+    private async Task<OperationResult<MessagePage>> ReadAgainWhenMemoryIsFreeAsync(
+        MessagePage frame,
         CancellationToken cancellation
     )
     {
@@ -84,7 +85,7 @@ internal sealed class Subscription(SubscribeRequest request, OperationCall call)
     }
 
     /// <summary>Empties a frame, because the front end's enumerators refer to it until the next one.</summary>
-    private void ReleaseSentFrame(MessageFrame frame)
+    private void ReleaseSentFrame(MessagePage frame)
     {
         // An in-process client has received this very object, and may still be using it.
         if (call.Memory is { } memory)
@@ -94,9 +95,9 @@ internal sealed class Subscription(SubscribeRequest request, OperationCall call)
         }
     }
 
-    private Task<OperationResult<MessageFrame>> WaitForFrameAsync(
+    private Task<OperationResult<MessagePage>> WaitForFrameAsync(
         TopicCursor cursor,
         int limit,
         CancellationToken cancellation
-    ) => (_read with { Limit = limit }).WaitForFrameAsync(cursor, call, request.WaitForTopic, cancellation);
+    ) => (_read with { Limit = limit }).WaitForFrameAsync(cursor, call, !request.MustExist, cancellation);
 }

@@ -1,126 +1,131 @@
 using Ordo.Protocol.V1;
+using Ordo.Server.Operations;
 using Ordo.StateMachine;
 using static Ordo.Client.OrdoErrorCode;
 using static Ordo.Server.Operations.RequestFields;
-using TopicRetention = Ordo.StateMachine.TopicRetention;
+using Empty = Google.Protobuf.WellKnownTypes.Empty;
+using TopicRetention = Ordo.Protocol.V1.TopicRetention;
 
-namespace Ordo.Server.Operations;
+namespace Ordo.Server.Features;
 
 /// <summary>Manages topics.</summary>
 internal static class TopicOperations
 {
-    public static readonly CommandOperation<SetTopicRequest, Topic> Set = new(Topics.Descriptor, nameof(Set))
+    public static readonly CommandOperation<CreateTopicRequest, Topic> Create = new()
     {
-        ToCommand = request => new SetTopicCommand(request.Name, ToRetention(request.Retention), request.Change),
-        Session = request => request.Session,
+        Validate = request => ValidateLimits(request.Retention),
+        ToCommand = request => new CreateTopicCommand(request.Name, ToRetention(request.Retention ?? new())),
         ToReply = (request, result) =>
-            ToRemovedTopic(request.Name, result.GetPayload<ConfiguredTopic>().AlreadyExisted),
-        CompleteReply = (request, reply, state, _) => Find(request.Name, state, reply.Existed),
-        Errors = [TopicNotFound, ConfigurationMismatch, TopicQuotaExceeded],
+            new Topic(ToDeletedTopic(request.Name))
+            {
+                AlreadyExisted = result.GetPayload<CreatedTopic>().AlreadyExisted,
+            },
+        CompleteReply = (request, reply, state, _) =>
+            state.Topics.Find(request.Name) is { } topic
+                ? new Topic(ToTopic(topic)) { AlreadyExisted = reply.AlreadyExisted }
+                : reply,
+        Audit = AuditPolicy.Always,
     };
 
-    public static readonly CommandOperation<UpdateRetentionRequest, Topic> UpdateRetention = new(
-        Topics.Descriptor,
-        nameof(UpdateRetention)
-    )
-    {
-        ToCommand = request => new UpdateRetentionCommand(
-            request.Name,
-            request.HasMaxMessages ? request.MaxMessages : null,
-            request.HasMaxBytes ? request.MaxBytes : null,
-            request.HasMaxAgeMs ? request.MaxAgeMs : null,
-            request.HasRequireCheckpoint ? request.RequireCheckpoint : null
-        ),
-        Session = request => request.Session,
-        ToReply = (request, _) => ToRemovedTopic(request.Name),
-        CompleteReply = (request, _, state, _) => Find(request.Name, state),
-        Errors = [TopicNotFound],
-    };
-
-    public static readonly CommandOperation<TrimRequest, Topic> Trim = new(Topics.Descriptor, nameof(Trim))
-    {
-        ToCommand = request => new TrimTopicCommand(request.Topic, request.Before, request.TopicId),
-        Session = request => request.Session,
-        ToReply = (request, _) => ToRemovedTopic(request.Topic),
-        CompleteReply = (request, _, state, _) => Find(request.Topic, state),
-        Errors = [TopicNotFound, MessageNotFound],
-    };
-
-    public static readonly CommandOperation<RemoveRequest, RemoveReply> Remove = new(Topics.Descriptor, nameof(Remove))
-    {
-        ToCommand = request => new RemoveTopicCommand(request.Name),
-        Session = request => request.Session,
-        Errors = [TopicNotFound],
-    };
-
-    public static readonly ReadOperation<GetTopicRequest, Topic> Get = new(
-        Topics.Descriptor,
-        nameof(Get),
-        Permission.Read
-    )
+    public static readonly ReadOperation<GetTopicRequest, Topic> Get = new(Permission.Read)
     {
         Target = request => request.Name,
-        Level = request => request.Level,
         Validate = request => TopicRules.ValidateName(request.Name),
-        Read = (request, state) => Find(request.Name, state),
-        Errors = [TopicNotFound],
+        Read = (request, state, _) => Find(request.Name, state),
     };
 
-    public static readonly UnaryOperation<ListRequest, ListTopicsReply> List = new ListOperation<
-        TopicDescription,
-        ListTopicsReply
-    >(Topics.Descriptor, nameof(List))
+    public static readonly ListOperation<ListTopicsRequest, TopicDescription, Topic, ListTopicsResponse> List = new()
     {
-        Level = request => request.Level,
-        Validate = request => ValidateList(request, "topic"),
+        Validate = request => Page.ValidateLimit(request.HasLimit, request.Limit),
         EnumerateAfter = (state, after) => state.Topics.EnumerateAfter(after),
-        GetName = item => item.Name,
-        ToReply = (page, _, _) => new ListTopicsReply { Topics = { page.Select(topic => ToTopic(topic)) } },
+        GetName = row => row.Name,
+        ToItem = (row, _, _) => ToTopic(row),
+        ToReply = page => new() { Topics = { page.Items }, NextAfter = page.NextAfter },
     };
 
-    /// <summary>
-    /// Creates a fallback reply that describes an empty topic. It is sent if a command succeeded, but the topic was
-    /// removed before its details could be read.
-    /// </summary>
-    private static Topic ToRemovedTopic(string name, bool existed = false) =>
+    public static readonly CommandOperation<UpdateTopicRequest, Topic> Update = new()
+    {
+        Validate = request => ValidateLimits(request.Retention) ?? ValidateClear(request),
+        ToCommand = request => new UpdateRetentionCommand(
+            request.Name,
+            GetNewLimit(request, RetentionLimit.MaxMessages),
+            GetNewLimit(request, RetentionLimit.MaxBytes),
+            GetNewLimit(request, RetentionLimit.MaxAge),
+            request.Retention is { HasRequireCheckpoint: true } ? request.Retention.RequireCheckpoint : null
+        ),
+        ToReply = (request, _) => ToDeletedTopic(request.Name),
+        CompleteReply = (request, _, state, _) => Find(request.Name, state),
+        Audit = AuditPolicy.Always,
+    };
+
+    public static readonly CommandOperation<DeleteTopicRequest, Empty> Delete = new()
+    {
+        ToCommand = request => new DeleteTopicCommand(request.Name),
+        Audit = AuditPolicy.Always,
+    };
+
+    public static readonly CommandOperation<TrimTopicRequest, Topic> Trim = new()
+    {
+        ToCommand = request => new TrimTopicCommand(request.Name, request.Before, request.TopicId),
+        ToReply = (request, _) => ToDeletedTopic(request.Name),
+        CompleteReply = (request, _, state, _) => Find(request.Name, state),
+        Audit = AuditPolicy.Always,
+    };
+
+    private static string? ValidateLimits(TopicRetention? retention) =>
+        Enum.GetValues<RetentionLimit>().Any(limit => GetLimit(retention, limit) <= 0)
+            ? "A retention limit must be positive. For no limit, omit it from a new topic, or clear it in an update."
+            : null;
+
+    private static string? ValidateClear(UpdateTopicRequest request) =>
+        request.Clear.Any(limit => !Enum.IsDefined(limit) || GetLimit(request.Retention, limit) is not null)
+            ? "The request clears a retention limit that it also sets, or that does not exist. Do only one of the two."
+            : null;
+
+    private static long? GetLimit(TopicRetention? retention, RetentionLimit limit) =>
+        (limit, retention) switch
+        {
+            (RetentionLimit.MaxMessages, { HasMaxMessages: true }) => retention.MaxMessages,
+            (RetentionLimit.MaxBytes, { HasMaxBytes: true }) => retention.MaxBytes,
+            (RetentionLimit.MaxAge, { MaxAge: { } age }) => age.ToMs(),
+            _ => null,
+        };
+
+    /// <summary>Returns null to keep the limit. The state stores the absence of a limit as 0.</summary>
+    private static long? GetNewLimit(UpdateTopicRequest request, RetentionLimit limit) =>
+        request.Clear.Contains(limit) ? 0 : GetLimit(request.Retention, limit);
+
+    /// <summary>Creates the reply to a successful command whose topic was deleted before it could be read.</summary>
+    private static Topic ToDeletedTopic(string name) =>
         new()
         {
             Name = name,
-            First = 1,
-            Retention = new Protocol.V1.TopicRetention(),
-            Existed = existed,
+            FirstOffset = 1,
+            Retention = new(),
         };
 
-    private static OperationResult<Topic> Find(string name, IStateView state, bool existed = false) =>
-        state.Topics.Find(name) is { } topic ? ToTopic(topic, existed) : CommandErrors.TopicNotFound(name);
+    private static OperationResult<Topic> Find(string name, IStateView state) =>
+        state.Topics.Find(name) is { } topic ? ToTopic(topic) : TopicErrors.TopicNotFound(name);
 
-    private static TopicRetention ToRetention(Protocol.V1.TopicRetention? retention) =>
-        retention is null
-            ? default
-            : new TopicRetention(
-                retention.MaxMessages,
-                retention.MaxBytes,
-                retention.MaxAgeMs,
-                retention.RequireCheckpoint
-            );
+    private static StateMachine.TopicRetention ToRetention(TopicRetention retention) =>
+        new(retention.MaxMessages, retention.MaxBytes, retention.MaxAge?.ToMs() ?? 0, retention.RequireCheckpoint);
 
-    private static Topic ToTopic(TopicDescription topic, bool existed = false) =>
-        new()
+    private static Topic ToTopic(TopicDescription topic) =>
+        new Topic
         {
             Name = topic.Name,
             Id = topic.Id,
-            First = topic.FirstRetainedOffset,
-            Last = topic.LastOffset,
+            FirstOffset = topic.FirstRetainedOffset,
+            LastOffset = topic.LastOffset,
             Bytes = topic.SizeBytes,
-            Retention = new Protocol.V1.TopicRetention
+            Retention = new TopicRetention
             {
                 MaxMessages = topic.Retention.MaxMessages,
                 MaxBytes = topic.Retention.MaxBytes,
-                MaxAgeMs = topic.Retention.MaxAgeMs,
+                MaxAge = topic.Retention.MaxAgeMs == 0 ? null : ProtobufTime.ToDuration(topic.Retention.MaxAgeMs),
                 RequireCheckpoint = topic.Retention.RequireCheckpoint,
-            },
-            Checkpoint = topic.CheckpointOffset,
+            }.WithoutEmptyFields(),
+            CheckpointOffset = topic.CheckpointOffset,
             ConsumerCount = (uint)topic.ConsumerCount,
-            Existed = existed,
-        };
+        }.WithoutEmptyFields();
 }

@@ -1,9 +1,10 @@
 using Ordo.Client;
 using Ordo.Protocol.V1;
 using Ordo.Server.Access;
+using Ordo.Server.Operations;
 using Ordo.StateMachine;
 
-namespace Ordo.Server.Operations;
+namespace Ordo.Server.Features;
 
 /// <summary>Asks <see cref="TreeAccess"/> before a request costs anything.</summary>
 /// <remarks>
@@ -22,24 +23,21 @@ internal static class TreeAuthorization
     public static ValueTask<OperationError?> AuthorizeReadAsync(Caller caller, string path) =>
         AuthorizeAsync(caller, access => access.MayRead(path) ? null : CreateDenial(path));
 
-    public static ValueTask<OperationError?> AuthorizeWriteAsync(Caller caller, string path) =>
-        AuthorizeAsync(caller, access => access.MayWrite(path) ? null : CreateDenial(path));
-
     public static async ValueTask<OperationError?> AuthorizeUpdateAsync(
-        UpdateTreeRequest request,
         Command command,
+        SessionRequest? session,
         OperationCall call
     )
     {
         var denial = await AuthorizeAsync(call.Caller, access => FindDenial(access, call.Member.TreeFeed.Current.Tree));
-        if (denial?.Code != OrdoErrorCode.NodeAccessDenied || request.Session is not { } session)
+        if (denial?.Code != OrdoErrorCode.NodeAccessDenied || session is null)
         {
             return denial;
         }
 
         // A repeated request must get its stored result, even if it has changed the ACL itself. A local read is enough,
         // because it sees every command that has led to the denial.
-        var id = new SessionRequestId(session.SessionId, session.Number, session.LowestPending);
+        var id = session.ToRequestId();
         var principal = call.Caller.Principal;
         var stored = await call.Member.ReadAsync<CommandResult?>(
             state => state.TryFindStoredResult(id, command, principal, out var result) ? result : null,
@@ -56,7 +54,7 @@ internal static class TreeAuthorization
 
         OperationError? FindDenial(TreeAccess access, TreeVersion? tree) =>
             access.FindDenial(((UpdateTreeCommand)command).Operations, tree) is { } result
-                ? TreeErrors.FromResult(result, command)
+                ? CommandErrors.FromResult(result, command)
                 : null;
     }
 

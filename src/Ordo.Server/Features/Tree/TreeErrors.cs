@@ -1,16 +1,22 @@
 using System.Diagnostics;
 using Ordo.Client;
+using Ordo.Server.Operations;
 using Ordo.StateMachine;
 
-namespace Ordo.Server.Operations;
+namespace Ordo.Server.Features;
 
 /// <summary>The part of <see cref="CommandErrors"/> for the tree. Each message names the path.</summary>
 internal static class TreeErrors
 {
-    public static OperationError FromResult(in CommandResult result, Command? command)
+    /// <summary>Returns null if the status belongs to another feature.</summary>
+    public static OperationError? Find(in CommandResult result, Command command)
     {
-        var index = result.GetPayload<FailedTreeOperation>().Index;
-        var operations = ((UpdateTreeCommand)command!).Operations;
+        if (result.Payload is not FailedTreeOperation { Index: var index })
+        {
+            return null;
+        }
+
+        var operations = ((UpdateTreeCommand)command).Operations;
         var error = Create(result.Status, operations[index].Path, isCreation: operations[index] is CreateNode);
         return operations.Count == 1
             ? error
@@ -42,15 +48,15 @@ internal static class TreeErrors
             ),
             CommandStatus.NodeNotFound => NodeNotFound(path),
             CommandStatus.NodeExists => new(
-                OrdoErrorCode.NodeExists,
-                $"The node {Quote(path)} already exists. Set its data, or choose another path."
+                OrdoErrorCode.AlreadyExists,
+                $"The node {Quote(path)} already exists. Update it, or choose another path."
             ),
             CommandStatus.NodeVersionMismatch => new(
-                OrdoErrorCode.NodeVersionMismatch,
+                OrdoErrorCode.VersionMismatch,
                 $"The node {Quote(path)} does not have the expected version. Read the node again, and then retry."
             ),
             CommandStatus.NodeNotEmpty => new(
-                OrdoErrorCode.NodeNotEmpty,
+                OrdoErrorCode.NotEmpty,
                 $"The node {Quote(path)} has children. Delete them first, or delete the node recursively."
             ),
             CommandStatus.NodeAccessDenied => new(
@@ -58,7 +64,11 @@ internal static class TreeErrors
                 $"Access to {Quote(path)} is denied. Check that the user has a permission on the path, and that the "
                     + "ACL allows the request for world:anyone. The parent's ACL applies to a creation or deletion."
             ),
-            _ => new(OrdoErrorCode.InvalidNodeOperation, DescribeBrokenRule(status, path)),
+            CommandStatus.ParentIsEphemeral or CommandStatus.NodeIsBuiltIn or CommandStatus.TooManyEphemerals => new(
+                OrdoErrorCode.Rejected,
+                DescribeBrokenRule(status, path)
+            ),
+            _ => new(OrdoErrorCode.Invalid, DescribeBrokenRule(status, path)),
         };
 
     private static string DescribeBrokenRule(CommandStatus status, string path) =>

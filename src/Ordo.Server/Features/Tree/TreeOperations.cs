@@ -1,109 +1,135 @@
 using Google.Protobuf;
 using Ordo.Protocol.V1;
 using Ordo.Server.Access;
+using Ordo.Server.Operations;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
-using static Ordo.Client.OrdoErrorCode;
+using static Ordo.Server.Operations.RequestFields;
+using Empty = Google.Protobuf.WellKnownTypes.Empty;
 
-namespace Ordo.Server.Operations;
+namespace Ordo.Server.Features;
 
 /// <summary>Updates, reads and watches the tree.</summary>
 /// <remarks>The operations admit any user, because <see cref="TreeAccess"/> authorizes each path.</remarks>
 internal static class TreeOperations
 {
-    public const long MaxWaitMs = 60_000;
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(1);
 
-    public static readonly CommandOperation<UpdateTreeRequest, UpdateTreeReply> Update = new(
-        Tree.Descriptor,
-        nameof(Update)
-    )
+    public static readonly CommandOperation<CreateNodeRequest, NodeResult> Create = Write<
+        CreateNodeRequest,
+        NodeResult
+    >(request => [new() { Create = request }], results => results.Single());
+
+    public static readonly CommandOperation<UpdateNodeRequest, NodeResult> Update = Write<
+        UpdateNodeRequest,
+        NodeResult
+    >(request => [new() { Update = request }], results => results.Single());
+
+    public static readonly CommandOperation<DeleteNodeRequest, Empty> Delete = Write<DeleteNodeRequest, Empty>(
+        request => [new() { Delete = request }],
+        _ => new()
+    );
+
+    public static readonly CommandOperation<CommitRequest, CommitResponse> Commit = Write<
+        CommitRequest,
+        CommitResponse
+    >(request => request.Operations, results => new() { Results = { results } }, ValidateTransaction);
+
+    public static readonly CommandOperation<UpdateNodeAclRequest, NodeResult> UpdateAcl = new()
     {
-        Validate = request =>
-            request.Operations.Count == 0
-                ? "The transaction is empty. Send at least one operation."
-                : request.Operations.Select(ValidateUpdate).FirstOrDefault(violation => violation is not null),
-        ToCommand = request => new UpdateTreeCommand(
-            [.. request.Operations.Select(TreeMessages.ToOperation)],
-            AclIdentity.Anyone,
-            request.Lease
-        ),
+        Validate = request => ValidatePath(request.Path),
+        ToCommand = TreeMapper.ToCommand,
         Authorize = TreeAuthorization.AuthorizeUpdateAsync,
-        Session = request => request.Session,
         ToReply = (request, result) =>
-            new UpdateTreeReply
+            new NodeResult
             {
-                Results = { request.Operations.Zip(result.GetPayload<UpdatedTree>().Results, TreeMessages.ToResult) },
+                Path = request.Path,
+                Metadata = TreeMapper.ToMetadata(result.GetPayload<UpdatedTree>().Results[0].Stat),
             },
-        Errors =
-        [
-            NodeNotFound,
-            NodeExists,
-            NodeVersionMismatch,
-            NodeNotEmpty,
-            NodeAccessDenied,
-            InvalidNodeOperation,
-            TreeQuotaExceeded,
-            LeaseNotFound,
-        ],
+        Audit = (request, user) =>
+            TreeAudit.Describe(TreeMapper.ToCommand((UpdateNodeAclRequest)request).Operations, user),
     };
 
-    public static readonly ActionOperation<GetNodeRequest, GetNodeReply> Get = new(
-        Tree.Descriptor,
-        nameof(Get),
+    public static readonly ActionOperation<GetNodeRequest, Node> Get = new(Permission.None)
+    {
+        Validate = request => ValidateEnum(request.View) ?? ValidatePath(request.Path),
+        Run = (request, call) =>
+            ReadAsync(call, read =>
+                request.View == NodeView.Metadata ? read.GetMetadata(request.Path) : read.Get(request.Path)
+            ),
+    };
+
+    public static readonly ActionOperation<GetSubtreeRequest, GetSubtreeResponse> GetSubtree = new(Permission.None)
+    {
+        Validate = request => ValidatePath(request.Path),
+        Run = (request, call) => ReadAsync(call, read => read.GetSubtree(request.Path)),
+    };
+
+    public static readonly ActionOperation<ListChildrenRequest, ListChildrenResponse> ListChildren = new(
         Permission.None
     )
     {
-        Target = _ => "",
-        Validate = request =>
-            Enum.IsDefined(request.Scope)
-                ? ValidatePath(request.Path)
-                : $"Invalid scope {(int)request.Scope}. Use 0 (node), 1 (stat) or 2 (subtree).",
-        Run = (request, call) => ReadAsync(call, read => read.Get(request)),
-        Errors = [NodeAccessDenied, InvalidNodeOperation],
-    };
-
-    public static readonly ActionOperation<ListChildrenRequest, ListChildrenReply> ListChildren = new(
-        Tree.Descriptor,
-        nameof(ListChildren),
-        Permission.None
-    )
-    {
-        Target = _ => "",
-        Validate = request =>
-            request.Limit <= RequestFields.MaxPageSize
-                ? ValidatePath(request.Path)
-                : $"Invalid limit {request.Limit}. Use at most {RequestFields.MaxPageSize}.",
+        Validate = request => Page.ValidateLimit(request.HasLimit, request.Limit) ?? ValidatePath(request.Path),
         Run = (request, call) => ReadAsync(call, read => read.ListChildren(request)),
-        Errors = [NodeNotFound, NodeAccessDenied],
     };
 
-    public static readonly ActionOperation<ReadChangesRequest, ReadChangesReply> ReadChanges = new(
-        Tree.Descriptor,
-        nameof(ReadChanges),
-        Permission.None
-    )
+    public static readonly ActionOperation<WatchNodeRequest, WatchNodeResponse> Watch = new(Permission.None)
     {
-        Target = _ => "",
-        Validate = request =>
-            request.WaitMs is >= 0 and <= MaxWaitMs
-                ? ValidatePath(request.Path)
-                : "The time to wait for a change must be from 0 to 60 seconds.",
-        Run = ReadChangesAsync,
-        Errors = [NodeAccessDenied],
+        Validate = request => ValidateWait(request.Wait, MaxWait) ?? ValidatePath(request.Path),
+        Run = WatchAsync,
     };
+
+    /// <summary>Defines a write as a transaction, so that an operation behaves the same alone and among others.</summary>
+    private static CommandOperation<TRequest, TReply> Write<TRequest, TReply>(
+        Func<TRequest, IReadOnlyList<NodeOperation>> getOperations,
+        Func<IEnumerable<NodeResult>, TReply> toReply,
+        Func<TRequest, string?>? validate = null
+    )
+        where TRequest : class, new()
+        where TReply : class, new() =>
+        new()
+        {
+            Validate = request =>
+                validate?.Invoke(request)
+                ?? getOperations(request).Select(ValidateOperation).FirstOrDefault(violation => violation is not null),
+            ToCommand = request => TreeMapper.ToCommand(getOperations(request)),
+            Authorize = TreeAuthorization.AuthorizeUpdateAsync,
+            ToReply = (request, result) =>
+                toReply(getOperations(request).Zip(result.GetPayload<UpdatedTree>().Results, TreeMapper.ToResult)),
+            Audit = (request, user) => TreeAudit.Describe(getOperations((TRequest)request), user),
+        };
 
     private static string? ValidatePath(string path) =>
         TreePath.IsValid(path) ? null : TreeErrors.DescribeInvalidPath(path);
 
-    /// <remarks>The state machine also rejects invalid paths, but like ZooKeeper, it reports some as missing.</remarks>
-    private static string? ValidateUpdate(TreeUpdate update) =>
-        update switch
+    private static string? ValidateTransaction(CommitRequest request) =>
+        request.Operations switch
         {
-            { KindCase: TreeUpdate.KindOneofCase.None } =>
-                "An operation has no kind. Set create, set_data, delete, check or set_acl.",
-            { Create.Mode: var mode } when !Enum.IsDefined(mode) =>
-                $"Invalid mode {(int)mode}. Use 0 (persistent), 1 (ephemeral), 2 (container) or 3 (TTL).",
-            _ => ValidatePath(TreeMessages.GetFinalPath(update, sequenceNumber: 0)),
+            [] => "The transaction is empty. Send at least one operation.",
+            var operations when operations.Any(HasOwnFenceOrSession) =>
+                "An operation cannot have a fence or a session of its own. Set them on the transaction.",
+            var operations when TreeMapper.GetLeaseIds(operations).Skip(1).Any() =>
+                "The ephemeral nodes of a transaction have different leases. Use one lease for all of them.",
+            _ => null,
+        };
+
+    private static bool HasOwnFenceOrSession(NodeOperation operation) =>
+        (operation.Create?.Fence ?? operation.Update?.Fence ?? operation.Delete?.Fence) is not null
+        || (operation.Create?.Session ?? operation.Update?.Session ?? operation.Delete?.Session) is not null;
+
+    /// <remarks>The state machine also rejects invalid paths, but like ZooKeeper, it reports some as missing.</remarks>
+    private static string? ValidateOperation(NodeOperation operation) =>
+        operation switch
+        {
+            { KindCase: NodeOperation.KindOneofCase.None } =>
+                "An operation has no kind. Set create, update, delete or check.",
+            { Update.HasData: false } => "The update has no data. To erase the data of the node, send an empty string.",
+            { Create: { HasLeaseId: true, Mode: not NodeMode.Ephemeral } } =>
+                "Only ephemeral nodes have a lease. Set mode to ephemeral, or omit leaseId.",
+            { Create: { HasLeaseId: false, Mode: NodeMode.Ephemeral } } =>
+                "An ephemeral node needs a lease. Create one, and send its ID as leaseId.",
+            { Create.Mode: var mode } when ValidateEnum(mode) is { } violation => violation,
+            _ => ValidatePath(TreeMapper.GetFinalPath(operation, sequenceNumber: 0)),
         };
 
     /// <summary>Catches up with the cluster, and builds the reply outside of the event loop.</summary>
@@ -131,8 +157,8 @@ internal static class TreeOperations
         return createReply(new TreeRead(tree, Math.Max(confirmed.Value, changedPosition), access));
     }
 
-    private static async Task<OperationResult<ReadChangesReply>> ReadChangesAsync(
-        ReadChangesRequest request,
+    private static async Task<OperationResult<WatchNodeResponse>> WatchAsync(
+        WatchNodeRequest request,
         OperationCall call
     )
     {
@@ -141,10 +167,11 @@ internal static class TreeOperations
             return denial;
         }
 
+        var waitMs = request.Wait?.ToMs() ?? DefaultWatchMs;
         var history = call.Member.TreeHistory;
         var epoch = history.Epoch;
         using var ending = new TimeoutSource(
-            TimeSpan.FromMilliseconds(request.WaitMs),
+            TimeSpan.FromMilliseconds(waitMs),
             call.Clock,
             call.Cancellation,
             call.Host.Stopping
@@ -153,12 +180,12 @@ internal static class TreeOperations
         try
         {
             // A change that the caller may not see must not end the call, because the timing would reveal it.
-            ulong? after = request.HasAfter ? request.After : null;
+            ulong? after = request.HasAfterPosition ? request.AfterPosition : null;
             while (true)
             {
                 // The wait begins before the read, so that no change can fall between them.
                 var wait = history.WaitAsync(request.Path, request.Recursive, ending.Token);
-                var isLastRead = request.WaitMs == 0 || ending.IsCancellationRequested || history.Epoch != epoch;
+                var isLastRead = waitMs == 0 || ending.IsCancellationRequested || history.Epoch != epoch;
                 var reply = await ReadAfterAsync(after);
                 if (isLastRead || reply.Value is not { Missed: false, Changes.Count: 0 })
                 {
@@ -177,7 +204,7 @@ internal static class TreeOperations
             await ending.CancelAsync();
         }
 
-        Task<OperationResult<ReadChangesReply>> ReadAfterAsync(ulong? after) =>
+        Task<OperationResult<WatchNodeResponse>> ReadAfterAsync(ulong? after) =>
             ReadAsync(call, read => read.ReadChanges(history, request.Path, request.Recursive, after));
     }
 }

@@ -1,10 +1,11 @@
 using Google.Protobuf;
-using Ordo.Client;
 using Ordo.Protocol.V1;
+using Ordo.Server.Operations;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
+using OrdoErrorCode = Ordo.Client.OrdoErrorCode;
 
-namespace Ordo.Server.Operations;
+namespace Ordo.Server.Features;
 
 /// <summary>Builds replies from the tree as one caller may see it at one log position.</summary>
 internal sealed class TreeRead(TreeVersion tree, ulong position, TreeAccess access)
@@ -15,42 +16,45 @@ internal sealed class TreeRead(TreeVersion tree, ulong position, TreeAccess acce
     /// <summary>Once a list of changes has this size, it ends with the current transaction.</summary>
     private const int ChangePageBytes = 256 * 1024;
 
-    public OperationResult<GetNodeReply> Get(GetNodeRequest request)
+    public OperationResult<Node> Get(string path)
     {
-        if (request.Scope == NodeScope.Stat)
-        {
-            return GetStat(request.Path);
-        }
-
-        var reply = new GetNodeReply { Position = position };
-        var status = access.Read(tree, request.Path, NodePermissions.Read, out var node);
-        if (node is null)
-        {
-            return status == CommandStatus.NodeNotFound ? reply : TreeErrors.FromRead(status, request.Path);
-        }
-
-        reply.Nodes.Add(DescribeWithContent(node));
-        return request.Scope == NodeScope.Subtree ? AddDescendants(reply) : reply;
+        var status = access.Read(tree, path, NodePermissions.Read, out var node);
+        return node is null ? TreeErrors.FromRead(status, path) : DescribeWithContent(node);
     }
 
-    public OperationResult<ListChildrenReply> ListChildren(ListChildrenRequest request)
+    public OperationResult<Node> GetMetadata(string path)
+    {
+        if (!access.MayReadStat(path))
+        {
+            return TreeErrors.FromRead(CommandStatus.NodeAccessDenied, path);
+        }
+
+        return tree.Find(path) is { } node ? TreeMapper.ToNode(node, position) : TreeErrors.NodeNotFound(path);
+    }
+
+    public OperationResult<GetSubtreeResponse> GetSubtree(string path)
+    {
+        var root = Get(path);
+        return root.IsError ? root.Error : AddDescendants(new() { Nodes = { root.Value } });
+    }
+
+    public OperationResult<ListChildrenResponse> ListChildren(ListChildrenRequest request)
     {
         if (access.Read(tree, request.Path, NodePermissions.Read, out _) is not CommandStatus.Ok and var status)
         {
             return TreeErrors.FromRead(status, request.Path);
         }
 
-        var limit = request.Limit == 0 ? RequestFields.MaxPageSize : (int)request.Limit;
-        var names = tree.EnumerateChildren(request.Path, request.After).Take(limit + 1).ToList();
-        return new ListChildrenReply
+        var page = Page.Take(tree.EnumerateChildren(request.Path, request.After), request.Limit, name => name);
+        return new ListChildrenResponse
         {
-            Names = { names.Take(limit) },
+            Children = { page.Items },
             Position = position,
-            HasMore = names.Count > limit,
-        };
+            NextAfter = page.NextAfter,
+        }.WithoutEmptyFields();
     }
 
-    public OperationResult<ReadChangesReply> ReadChanges(
+    public OperationResult<WatchNodeResponse> ReadChanges(
         TreeHistory history,
         string path,
         bool isRecursive,
@@ -74,13 +78,13 @@ internal sealed class TreeRead(TreeVersion tree, ulong position, TreeAccess acce
     private bool IsVisible(RecordedChange entry) =>
         access.MayRead(entry.Change.Path) && (entry.RestrictedPath is null || access.BypassesAcl(entry.RestrictedPath));
 
-    private ReadChangesReply CreatePage(IEnumerable<RecordedChange> entries)
+    private WatchNodeResponse CreatePage(IEnumerable<RecordedChange> entries)
     {
-        var reply = new ReadChangesReply { Position = position };
+        var reply = new WatchNodeResponse { Position = position };
         var bytes = 0;
         foreach (var entry in entries)
         {
-            var change = TreeMessages.ToEvent(entry.Change, entry.Position);
+            var change = TreeMapper.ToChange(entry.Change, entry.Position);
             if (bytes >= ChangePageBytes && change.Position != reply.Changes[^1].Position)
             {
                 reply.Position = change.Position - 1;
@@ -95,26 +99,10 @@ internal sealed class TreeRead(TreeVersion tree, ulong position, TreeAccess acce
         return bytes <= MaxReplyBytes ? reply : CreateMissedReply();
     }
 
-    private ReadChangesReply CreateMissedReply() => new() { Position = position, Missed = true };
-
-    private OperationResult<GetNodeReply> GetStat(string path)
-    {
-        if (!access.MayReadStat(path))
-        {
-            return TreeErrors.FromRead(CommandStatus.NodeAccessDenied, path);
-        }
-
-        var reply = new GetNodeReply { Position = position };
-        if (tree.Find(path) is { } node)
-        {
-            reply.Nodes.Add(TreeMessages.ToDescription(node));
-        }
-
-        return reply;
-    }
+    private WatchNodeResponse CreateMissedReply() => new() { Position = position, Missed = true };
 
     /// <summary>Makes a breadth-first search, with the reply's list of nodes as the queue.</summary>
-    private OperationResult<GetNodeReply> AddDescendants(GetNodeReply reply)
+    private OperationResult<GetSubtreeResponse> AddDescendants(GetSubtreeResponse reply)
     {
         var bytes = reply.CalculateSize();
         for (var i = 0; i < reply.Nodes.Count; i++)
@@ -137,7 +125,7 @@ internal sealed class TreeRead(TreeVersion tree, ulong position, TreeAccess acce
                 if (bytes > MaxReplyBytes || reply.Nodes.Count > TreeRules.MaxOperations)
                 {
                     return new OperationError(
-                        OrdoErrorCode.InvalidNodeOperation,
+                        OrdoErrorCode.Rejected,
                         $"The subtree {TreeErrors.Quote(reply.Nodes[0].Path)} exceeds 3 MiB or 12,000 nodes, "
                             + "the limit for one read. List its children, and read them separately."
                     );
@@ -148,11 +136,11 @@ internal sealed class TreeRead(TreeVersion tree, ulong position, TreeAccess acce
         return reply;
     }
 
-    private NodeDescription DescribeWithContent(TreeNode node)
+    private Node DescribeWithContent(TreeNode node)
     {
-        var description = TreeMessages.ToDescription(node);
+        var description = TreeMapper.ToNode(node, position);
         description.Data = UnsafeByteOperations.UnsafeWrap(node.Data); // The bytes of a node never change.
-        description.Acl.AddRange(access.GetVisibleAcl(node).Select(TreeMessages.ToRule));
+        description.Acl.AddRange(access.GetVisibleAcl(node).Select(TreeMapper.ToAclEntry));
         return description;
     }
 }

@@ -10,7 +10,7 @@ namespace Ordo.Server.Runtime;
 internal sealed record AuditSubject(string Target, string Details = "");
 
 /// <summary>An administrative request that has ended.</summary>
-/// <param name="Action">The name of the rpc, such as <c>Sequences.Remove</c>.</param>
+/// <param name="Action">The name of the rpc, such as <c>DeleteSequence</c>.</param>
 /// <param name="Outcome">Either <c>ok</c> or an error code.</param>
 /// <param name="MayHaveTakenEffect">If true, the entry is never truncated or omitted.</param>
 /// <param name="Api">The front end that received the request.</param>

@@ -241,7 +241,13 @@ internal sealed class MemberMetrics : IDisposable
         AddGauge("ordo.term", "The current term.", stats => stats.Term);
         AddLabeledGauge("ordo.role", "1 for this member's current role, and 0 for the other roles.", stats =>
             Enum.GetValues<ConsensusRole>()
-                .Select(role => CreateMeasurement(role == stats.Role ? 1 : 0, "role", ClusterStatus.FormatRole(role)))
+                .Select(role =>
+                    CreateMeasurement(
+                        role == stats.Role ? 1 : 0,
+                        "role",
+                        $"{ClusterStatus.ToRole(role)}".ToLowerInvariant()
+                    )
+                )
         );
         AddGauge("ordo.leader", "The ID of the leader, or 0 if no leader is known.", stats => stats.LeaderId);
         AddGauge("ordo.backend.healthy", "1 while this member's log backend can commit commands.", stats =>

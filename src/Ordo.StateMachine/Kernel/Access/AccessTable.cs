@@ -59,8 +59,10 @@ internal sealed class AccessTable(Ledger ledger, SessionTable sessions) : StateM
 
     public override void Register(ModuleRegistry registry)
     {
-        registry.AddCommand(SetAccessCommand.Definition, SetAccess);
-        registry.AddResults(ChangedUser.Definition);
+        registry.AddCommand(CreateUserCommand.Definition, Create);
+        registry.AddCommand(UpdateUserCommand.Definition, Update);
+        registry.AddCommand(DeleteUserCommand.Definition, Delete);
+        registry.AddResults(CreatedUser.Definition);
     }
 
     public override void CaptureSnapshot(ICollection<ISnapshotPart> parts)
@@ -82,75 +84,95 @@ internal sealed class AccessTable(Ledger ledger, SessionTable sessions) : StateM
             _ => false,
         };
 
-    private CommandResult SetAccess(SetAccessCommand request, CommandContext context)
+    private static bool HasSameSettings(AccessUser first, AccessUser second) =>
+        first.TokenHash.Span.SequenceEqual(second.TokenHash.Span)
+        && first.Rules.SequenceEqual(second.Rules)
+        && first.EffectiveQuotaPercent == second.EffectiveQuotaPercent;
+
+    private CommandResult Create(CreateUserCommand request, CommandContext context)
     {
         if (request.OnlyIfNoUsers && Users.Count > 0)
         {
-            return CommandResult.Ok(new ChangedUser(AlreadyExisted: true));
+            return CommandResult.Ok(new CreatedUser(AlreadyExisted: true));
         }
 
-        var existing = Users.FirstOrDefault(user => user.Name == request.UserName);
-        var isRevocation = request.Rules.Count == 0;
-        if (isRevocation && existing is null)
+        if (Find(request.UserName) is { } existing)
         {
-            return CommandResult.FromStatus(CommandStatus.UserNotFound);
+            return HasSameSettings(existing, request.User)
+                ? CommandResult.Ok(new CreatedUser(AlreadyExisted: true))
+                : CommandResult.FromStatus(CommandStatus.UserExists);
         }
 
-        var users = Users.Where(user => user != existing).ToList();
-        if (!isRevocation)
-        {
-            users.Add(BuildUserFromGrant(request, existing, context.LogPosition));
-        }
-
-        if (users.Count > AccessUser.MaxUsers)
+        if (Users.Count >= AccessUser.MaxUsers)
         {
             return CommandResult.Transient(CommandStatus.UserLimitExceeded);
         }
 
-        if (!users.Exists(user => user.IsClusterAdmin))
+        var user = request.User with
+        {
+            Id = context.LogPosition,
+            TokenId = context.LogPosition,
+            CertificatesValidAfterMs = _userRevocations.GetLastRevokedAtMs(request.UserName),
+        };
+        return Store(user, CommandResult.Ok(new CreatedUser(AlreadyExisted: false)));
+    }
+
+    private CommandResult Update(UpdateUserCommand request, CommandContext context)
+    {
+        if (Find(request.UserName) is not { } user)
+        {
+            return CommandResult.FromStatus(CommandStatus.UserNotFound);
+        }
+
+        // A new token gets a new ID, so that commands that were sent with the old token are rejected.
+        if (!request.TokenHash.IsEmpty && !request.TokenHash.Span.SequenceEqual(user.TokenHash.Span))
+        {
+            user = user with { TokenHash = request.TokenHash, TokenId = context.LogPosition };
+        }
+
+        user = user with
+        {
+            Rules = request.Rules ?? user.Rules,
+            QuotaPercent = request.QuotaPercent ?? user.QuotaPercent,
+        };
+        return Store(user, CommandResult.Ok());
+    }
+
+    private CommandResult Delete(DeleteUserCommand request, CommandContext context)
+    {
+        if (Find(request.UserName) is not { } user)
+        {
+            return CommandResult.FromStatus(CommandStatus.UserNotFound);
+        }
+
+        if (!HasAdminBesides(user))
         {
             return CommandResult.FromStatus(CommandStatus.NoAdminRemaining);
         }
 
-        if (isRevocation)
-        {
-            sessions.CloseAllOwnedBy(existing!.Id);
-            _userRevocations.Add(existing.Name, context.WallClockMs);
-            _rows.Remove(existing.Name);
-        }
-        else
-        {
-            _rows.Set(request.UserName, new UserRow(users[^1]));
-        }
-
+        sessions.CloseAllOwnedBy(user.Id);
+        _userRevocations.Add(user.Name, context.WallClockMs);
+        _rows.Remove(user.Name);
         IndexUsers();
-        return CommandResult.Ok(new ChangedUser(AlreadyExisted: existing is not null));
+        return CommandResult.Ok();
     }
 
-    /// <summary>
-    /// Builds the new or updated user that the command describes. If the command changes the token, the user gets a new
-    /// token ID.
-    /// </summary>
-    private AccessUser BuildUserFromGrant(SetAccessCommand request, AccessUser? existing, ulong position)
+    private CommandResult Store(AccessUser user, CommandResult success)
     {
-        var user = existing
-            ?? request.RequestedUser with
-            {
-                Id = position,
-                TokenId = position,
-                CertificatesValidAfterMs = _userRevocations.GetLastRevokedAtMs(request.UserName),
-            };
-        if (!request.TokenHash.IsEmpty && !request.TokenHash.Span.SequenceEqual(user.TokenHash.Span))
+        if (!user.IsClusterAdmin && !HasAdminBesides(user))
         {
-            user = user with { TokenHash = request.TokenHash, TokenId = position };
+            return CommandResult.FromStatus(CommandStatus.NoAdminRemaining);
         }
 
-        return user with
-        {
-            Rules = request.Rules,
-            QuotaPercent = request.QuotaPercent > 0 ? request.QuotaPercent : user.QuotaPercent,
-        };
+        _rows.Set(user.Name, new UserRow(user));
+        IndexUsers();
+        return success;
     }
+
+    private AccessUser? Find(string name) => Users.FirstOrDefault(user => user.Name == name);
+
+    private bool HasAdminBesides(AccessUser user) =>
+        Users.Any(other => other.Name != user.Name && other.IsClusterAdmin);
 
     private bool TryLoadUser(ref ByteReader fields)
     {

@@ -100,7 +100,7 @@ public static class CommandCodec
     {
         var reader = new ByteReader(command);
         CommandHeader.Read(ref reader);
-        return reader.ReadByte() == SetAccessCommand.Definition.Kind;
+        return UserCommand.HasKind(reader.ReadByte());
     }
 
     /// <summary>Returns who sent a valid encoded command, and what sort it is, without decoding its fields.</summary>

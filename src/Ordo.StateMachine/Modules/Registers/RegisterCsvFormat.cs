@@ -15,7 +15,7 @@ public readonly record struct RegisterCsvFormat(bool UsesSemicolons, bool HasByt
     /// <summary>The start of the file, up to and including the first line break.</summary>
     public string Header =>
         (HasByteOrderMark ? "\uFEFF" : "")
-        + FormatLine(["number", "period", "id", "date", "time", "key", "voided", "reason"]);
+        + FormatLine(["number", "period", "id", "date", "issuedAt", "idempotencyKey", "voidedAt", "voidReason"]);
 
     /// <summary>Formats one line. Text that a spreadsheet could evaluate as a formula is escaped.</summary>
     public string FormatLine(IEnumerable<string?> fields) =>

@@ -145,11 +145,11 @@ public sealed record SetKeyRetentionCommand(string Name, long IdempotencyKeyRete
 /// Removes a sequence and its idempotency keys. A later request for IDs does not recreate the sequence. A user must
 /// create the sequence explicitly.
 /// </summary>
-public sealed record RemoveSequenceCommand(string Name) : Command
+public sealed record DeleteSequenceCommand(string Name) : Command
 {
     public override string TargetName => Name;
 
-    internal static CommandDefinition<RemoveSequenceCommand> Definition { get; } =
+    internal static CommandDefinition<DeleteSequenceCommand> Definition { get; } =
         new(kind: 3, Permission.Admin, static (name, ref _) => new(name));
 
     public override string? Validate() => SequenceRules.ValidateName(Name);

@@ -28,7 +28,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
     {
         registry.AddInPlaceCommand(NextIdsCommand.Definition, AllocateIds);
         registry.AddCommand(CreateSequenceCommand.Definition, Declare);
-        registry.AddCommand(RemoveSequenceCommand.Definition, Remove);
+        registry.AddCommand(DeleteSequenceCommand.Definition, Remove);
         registry.AddCommand(SetKeyRetentionCommand.Definition, SetIdempotencyKeyRetention);
         registry.AddCommand(AdvanceSequenceCommand.Definition, Advance);
         registry.AddCommand(ResumeSequenceCommand.Definition, Resume);
@@ -218,7 +218,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
     /// Removes a sequence and its idempotency keys. Remembers the name, so that a request for IDs does not recreate the
     /// sequence.
     /// </summary>
-    private CommandResult Remove(RemoveSequenceCommand request, CommandContext context)
+    private CommandResult Remove(DeleteSequenceCommand request, CommandContext context)
     {
         if (Find(request.Name) is not { } sequence)
         {

@@ -131,22 +131,18 @@ public sealed record PublishCommand(
     }
 }
 
-/// <summary>
-/// Creates a topic or confirms that it exists. With <paramref name="IsUpdate"/>, changes its retention.
-/// </summary>
+/// <summary>Creates a topic, or confirms that it exists with this retention.</summary>
 /// <remarks>
 /// The write permission is enough to confirm an existing topic, or to create a topic with
-/// <see cref="TopicRetention.RequireCheckpoint"/>. Creating any other topic or changing the retention requires the
-/// admin permission. The payload of a success is <see cref="ConfiguredTopic"/>.
+/// <see cref="TopicRetention.RequireCheckpoint"/>. Creating any other topic requires the
+/// admin permission. The payload of a success is <see cref="CreatedTopic"/>.
 /// </remarks>
-public sealed record SetTopicCommand(string TopicName, TopicRetention Retention, bool IsUpdate = false)
-    : TopicCommand(TopicName)
+public sealed record CreateTopicCommand(string TopicName, TopicRetention Retention) : TopicCommand(TopicName)
 {
-    internal static CommandDefinition<SetTopicCommand> Definition { get; } =
+    internal static CommandDefinition<CreateTopicCommand> Definition { get; } =
         new(kind: 49, Permission.Write, static (name, ref reader) =>
             new(
                 name,
-                IsUpdate: reader.ReadBool(),
                 Retention: new TopicRetention(
                     (long)reader.ReadVarUInt64(),
                     (long)reader.ReadVarUInt64(),
@@ -159,19 +155,18 @@ public sealed record SetTopicCommand(string TopicName, TopicRetention Retention,
     // Retention needs an admin, because it can delete messages. The topic of a replica is an exception, because it
     // deletes only messages that a checkpoint covers. A writer can already save checkpoints and create topics.
     public override IReadOnlyList<(Permission Permission, string Name)> ExtraPermissions =>
-        IsUpdate || !Retention.RequireCheckpoint ? [(Permission.Admin, TopicName)] : [];
+        !Retention.RequireCheckpoint ? [(Permission.Admin, TopicName)] : [];
 
-    public override bool OnlyConfirms(IStateView state) => !IsUpdate && state.Topics.Contains(TopicName);
+    public override bool OnlyConfirms(IStateView state) => state.Topics.Contains(TopicName);
 
     public override string? Validate() => TopicRules.ValidateName(TopicName) ?? Retention.Validate();
 
-    public override long EstimateWork(IStateView state) => IsUpdate ? CommandWork.Moderate : CommandWork.IndexChange;
+    public override long EstimateWork(IStateView state) => CommandWork.IndexChange;
 
     internal override CommandDefinition GetDefinition() => Definition;
 
     internal override void WriteFields(ByteWriter writer)
     {
-        writer.WriteBool(IsUpdate);
         writer.WriteVarUInt64((ulong)Retention.MaxMessages);
         writer.WriteVarUInt64((ulong)Retention.MaxBytes);
         writer.WriteVarUInt64((ulong)Retention.MaxAgeMs);
@@ -238,9 +233,9 @@ public sealed record UpdateRetentionCommand(
 }
 
 /// <summary>Removes a topic with its messages, consumers, checkpoints and idempotency keys.</summary>
-public sealed record RemoveTopicCommand(string TopicName) : TopicCommand(TopicName)
+public sealed record DeleteTopicCommand(string TopicName) : TopicCommand(TopicName)
 {
-    internal static CommandDefinition<RemoveTopicCommand> Definition { get; } =
+    internal static CommandDefinition<DeleteTopicCommand> Definition { get; } =
         new(kind: 50, Permission.Admin, static (name, ref _) => new(name));
 
     public override string? Validate() => TopicRules.ValidateName(TopicName);

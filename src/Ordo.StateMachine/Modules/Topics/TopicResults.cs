@@ -36,8 +36,8 @@ public sealed record NearestOffset(long Offset) : ResultPayload
     private static NearestOffset Read(ref ByteReader reader) => new(reader.ReadVarInt64());
 }
 
-/// <summary>The result of a successful <see cref="SetTopicCommand"/>.</summary>
-public sealed record ConfiguredTopic(bool AlreadyExisted) : ResultPayload
+/// <summary>The result of a successful <see cref="CreateTopicCommand"/>.</summary>
+public sealed record CreatedTopic(bool AlreadyExisted) : ResultPayload
 {
     internal static ResultDefinition Definition { get; } = new(kind: 50, Read);
 
@@ -45,5 +45,5 @@ public sealed record ConfiguredTopic(bool AlreadyExisted) : ResultPayload
 
     internal override void WriteFields(ByteWriter writer) => writer.WriteBool(AlreadyExisted);
 
-    private static ConfiguredTopic Read(ref ByteReader reader) => new(reader.ReadBool());
+    private static CreatedTopic Read(ref ByteReader reader) => new(reader.ReadBool());
 }

@@ -65,14 +65,14 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
     public override void Register(ModuleRegistry registry)
     {
         registry.AddInPlaceCommand(PublishCommand.Definition, Publish);
-        registry.AddCommand(SetTopicCommand.Definition, CreateOrUpdate);
+        registry.AddCommand(CreateTopicCommand.Definition, CreateOrConfirm);
         registry.AddCommand(UpdateRetentionCommand.Definition, UpdateRetention);
-        registry.AddCommand(RemoveTopicCommand.Definition, Remove);
+        registry.AddCommand(DeleteTopicCommand.Definition, Remove);
         registry.AddCommand(TrimTopicCommand.Definition, Trim);
         registry.AddCommand(SkipMessageCommand.Definition, SkipMessage);
         registry.AddCommand(CheckpointPartCommand.Definition, AddCheckpointPart);
         registry.AddCommand(SealCheckpointCommand.Definition, SealCheckpoint);
-        registry.AddResults(PublishedOffsets.Definition, NearestOffset.Definition, ConfiguredTopic.Definition);
+        registry.AddResults(PublishedOffsets.Definition, NearestOffset.Definition, CreatedTopic.Definition);
         registry.AddView<ITopicsView>(this);
         Consumers.Register(registry);
     }
@@ -199,36 +199,24 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
     /// Creates a topic, checks that the existing one has the requested retention, or changes the retention. A change
     /// can trim messages at once.
     /// </summary>
-    private CommandResult CreateOrUpdate(SetTopicCommand request, CommandContext context)
+    private CommandResult CreateOrConfirm(CreateTopicCommand request, CommandContext context)
     {
         var name = request.TopicName;
         if (!_topics.TryGet(name, out var topic))
         {
-            return request.IsUpdate
-                ? CommandResult.FromStatus(CommandStatus.TopicNotFound)
-                : Create(name, request.Retention, context);
+            return Create(name, request.Retention, context);
         }
 
-        if (!request.IsUpdate)
-        {
-            var (existing, requested) = (topic.Row.Retention, request.Retention);
-            var mismatch = SettingMismatch.Find(
-                ResourceSetting.MaxMessages,
-                existing.MaxMessages,
-                requested.MaxMessages
-            )
-                ?? SettingMismatch.Find(ResourceSetting.MaxBytes, existing.MaxBytes, requested.MaxBytes)
-                ?? SettingMismatch.Find(ResourceSetting.MaxAgeMs, existing.MaxAgeMs, requested.MaxAgeMs)
-                ?? SettingMismatch.Find(
-                    ResourceSetting.RequireCheckpoint,
-                    existing.RequireCheckpoint,
-                    requested.RequireCheckpoint
-                );
-            return mismatch?.ToResult() ?? CommandResult.Ok(new ConfiguredTopic(AlreadyExisted: true));
-        }
-
-        SetRetention(topic, request.Retention, context);
-        return CommandResult.Ok(new ConfiguredTopic(AlreadyExisted: true));
+        var (existing, requested) = (topic.Row.Retention, request.Retention);
+        var mismatch = SettingMismatch.Find(ResourceSetting.MaxMessages, existing.MaxMessages, requested.MaxMessages)
+            ?? SettingMismatch.Find(ResourceSetting.MaxBytes, existing.MaxBytes, requested.MaxBytes)
+            ?? SettingMismatch.Find(ResourceSetting.MaxAgeMs, existing.MaxAgeMs, requested.MaxAgeMs)
+            ?? SettingMismatch.Find(
+                ResourceSetting.RequireCheckpoint,
+                existing.RequireCheckpoint,
+                requested.RequireCheckpoint
+            );
+        return mismatch?.ToResult() ?? CommandResult.Ok(new CreatedTopic(AlreadyExisted: true));
     }
 
     private CommandResult UpdateRetention(UpdateRetentionCommand request, CommandContext context)
@@ -238,14 +226,9 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
             return notFound;
         }
 
-        SetRetention(topic, request.ApplyTo(topic.Row.Retention), context);
-        return CommandResult.Ok();
-    }
-
-    private void SetRetention(Topic topic, TopicRetention retention, CommandContext context)
-    {
-        topic.Update(topic.Row with { Retention = retention });
+        topic.Update(topic.Row with { Retention = request.ApplyTo(topic.Row.Retention) });
         TrimMessages(topic, CountMessagesExceedingRetention(topic, 0, 0, context.ClusterTimeMs));
+        return CommandResult.Ok();
     }
 
     private CommandResult Create(string name, TopicRetention retention, CommandContext context)
@@ -256,10 +239,10 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         }
 
         AddNewTopic(name, retention, context);
-        return CommandResult.Ok(new ConfiguredTopic(AlreadyExisted: false));
+        return CommandResult.Ok(new CreatedTopic(AlreadyExisted: false));
     }
 
-    private CommandResult Remove(RemoveTopicCommand request, CommandContext context)
+    private CommandResult Remove(DeleteTopicCommand request, CommandContext context)
     {
         if (!TryFindTopic(request.TopicName, topicId: 0, out var topic, out var notFound))
         {

@@ -114,7 +114,7 @@ function compareDescending(a, b) {
 }
 
 function ignoreMissingNumber(error) {
-  if (['number-not-found', 'number-archived'].includes(error.code)) {
+  if (['not-found', 'number-archived'].includes(error.code)) {
     return [];
   }
   throw error;

@@ -1,0 +1,159 @@
+using Ordo.Cli.Clients;
+using Ordo.Client;
+using Ordo.CommandLine;
+
+namespace Ordo.Cli.Cluster;
+
+/// <summary>Asks the members of a cluster individually about its state, because their views can differ.</summary>
+internal static class ClusterProbe
+{
+    /// <summary>
+    /// How long to wait before reporting that there is no leader. Several elections fit in this time.
+    /// </summary>
+    private static readonly TimeSpan LeaderWaitTimeout = TimeSpan.FromSeconds(2);
+
+    private static readonly TimeSpan LeaderPollInterval = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>How long a silent member delays the request to the next one.</summary>
+    private static readonly TimeSpan NextMemberDelay = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>How long to wait for one member, unless the user has set a timeout.</summary>
+    private static readonly TimeSpan MemberTimeout = TimeSpan.FromSeconds(5);
+
+    /// <inheritdoc cref="FetchMostCompleteStatusAsync"/>
+    public static async Task<ClusterInfo> FetchStatusAsync(ConnectionSettings connection, TimeSpan? timeout = null)
+    {
+        // If no server is listening, this call reports a single error that lists all of them.
+        (await ClientFactory.ConnectAsync(connection)).Dispose();
+        var members = connection.Servers.Select<ApiServerAddress, Func<Task<ClusterInfo>>>(server =>
+            () => CallAsync(connection, server, async client =>
+                {
+                    await client.ConnectAsync(retryFor: TimeSpan.Zero);
+                    return await client.GetClusterAsync();
+                })
+        );
+        return await FetchMostCompleteStatusAsync(
+            [.. members],
+            timeout ?? connection.Timeout ?? LeaderWaitTimeout,
+            TimeProvider.System
+        );
+    }
+
+    /// <summary>
+    /// Returns whether any server completes a linearizable read, which proves that there is a quorum.
+    /// </summary>
+    public static async Task<bool> ConfirmQuorumAsync(ConnectionSettings connection)
+    {
+        // Fail at once if no server is listening, or if the credentials are invalid.
+        (await ClientFactory.ConnectAsync(connection)).Dispose();
+        var reads = connection.Servers.Select(server =>
+            CallAsync(connection, server, client => client.Admin.GetSettingsAsync())
+        );
+        return await Task.WhenEach(reads).AnyAsync(read => read.IsCompletedSuccessfully);
+    }
+
+    /// <summary>
+    /// Returns the most complete cluster status that any member reports. If no member can reach a quorum, this method
+    /// retries until the timeout, because an election may be in progress.
+    /// </summary>
+    /// <exception cref="OrdoUnavailableException">No member responded.</exception>
+    /// <exception cref="CommandException">The members that responded belong to different clusters.</exception>
+    internal static async Task<ClusterInfo> FetchMostCompleteStatusAsync(
+        IReadOnlyList<Func<Task<ClusterInfo>>> members,
+        TimeSpan timeout,
+        TimeProvider clock
+    )
+    {
+        var startedAt = clock.GetTimestamp();
+        while (true)
+        {
+            var best = await AskInTurnAsync(members, clock);
+            if (ReachesQuorum(best) || clock.GetElapsedTime(startedAt) >= timeout)
+            {
+                return best;
+            }
+
+            await Task.Delay(LeaderPollInterval, clock);
+        }
+    }
+
+    /// <remarks>
+    /// A member that has just started or has just lost its leader may report healthy members as unreachable. This
+    /// method therefore continues until a status shows a quorum and no unreachable, awaited or joining member.
+    /// </remarks>
+    private static async Task<ClusterInfo> AskInTurnAsync(
+        IReadOnlyList<Func<Task<ClusterInfo>>> members,
+        TimeProvider clock
+    )
+    {
+        var requests = new List<Task<ClusterInfo>>();
+        foreach (var describe in members)
+        {
+            requests.Add(describe());
+            await Task.WhenAny(requests[^1], Task.Delay(NextMemberDelay, clock));
+            if (await GetBestAsync() is { } status && CountUnknowns(status) == 0)
+            {
+                return status;
+            }
+        }
+
+        // Wait for one response. If all requests have failed, awaiting the last one throws its error.
+        await Task.WhenEach(requests).AnyAsync(request => request.IsCompletedSuccessfully);
+        return await GetBestAsync() ?? await requests[^1];
+
+        async Task<ClusterInfo?> GetBestAsync()
+        {
+            var responses = await Task.WhenAll(requests.Where(request => request.IsCompletedSuccessfully));
+            EnsureSameCluster(responses);
+            return responses.MinBy(CountUnknowns);
+        }
+    }
+
+    private static void EnsureSameCluster(ClusterInfo[] responses)
+    {
+        if (
+            responses.Where(response => response.Id is not null).DistinctBy(response => response.Id).ToList()
+            is [var first, var second, ..]
+        )
+        {
+            throw new CommandException(
+                $"Member {first.Responder} belongs to cluster {first.Id}, but member "
+                    + $"{second.Responder} belongs to cluster {second.Id}. Two clusters can issue the same "
+                    + "numbers. Check --server. If it is right, stop the members of the wrong cluster, and move their "
+                    + "data directories away."
+            );
+        }
+    }
+
+    private static async Task<T> CallAsync<T>(
+        ConnectionSettings connection,
+        ApiServerAddress server,
+        Func<OrdoClient, Task<T>> call
+    )
+    {
+        using var client = ClientFactory.CreateForCommand(
+            connection with
+            {
+                Servers = [server],
+                Timeout = connection.Timeout ?? MemberTimeout,
+            }
+        );
+
+        return await call(client);
+    }
+
+    private static bool ReachesQuorum(ClusterInfo cluster) =>
+        cluster.Leader is not null || cluster.Backend is { Healthy: true };
+
+    /// <summary>
+    /// Scores how incomplete a cluster status is. Lower is better. Each unreachable, awaited or joining member adds 1,
+    /// and so does a responder that accepts no commands. A status without a quorum gets a penalty, so it always scores
+    /// worse than a status with a quorum.
+    /// </summary>
+    private static int CountUnknowns(ClusterInfo cluster) =>
+        cluster.Members.Count(member =>
+            member.Role is MemberRole.Unreachable or MemberRole.Awaited or MemberRole.Joining
+        )
+        + (cluster.Backend is { Healthy: false } ? 1 : 0)
+        + (ReachesQuorum(cluster) ? 0 : 2 + cluster.Members.Count);
+}

@@ -1,0 +1,67 @@
+using System.CommandLine;
+using Ordo.Client;
+using Ordo.CommandLine;
+using Ordo.Server.Json;
+using Ordo.StateMachine;
+
+namespace Ordo.Cli.Commands;
+
+/// <summary>Creates the options that several commands have.</summary>
+internal static class CommonOptions
+{
+    /// <summary>Rejects an empty value, so that an unset variable in a script cannot select everything.</summary>
+    public static Option<string> Text(string name, string helpName, string description) =>
+        new(name)
+        {
+            Description = description,
+            HelpName = helpName,
+            CustomParser = CliOptions.CreateValidatingParser(text => text is "" ? $"{name} is empty" : null),
+        };
+
+    public static Option<DateOnly?> Date(string name, string description) =>
+        new(name)
+        {
+            Description = description,
+            HelpName = "DATE",
+            CustomParser = result =>
+            {
+                var text = result.Tokens[0].Value;
+                if (!PeriodRule.TryParseDate(text, out var date))
+                {
+                    result.AddError($"{name} must be a date such as 2026-12-31, not '{text}'");
+                }
+
+                return date;
+            },
+        };
+
+    /// <summary>Accepts the names that the values have in the API. Each name must be a single word.</summary>
+    public static Option<T?> Choice<T>(string name, string description, params T[] values)
+        where T : struct, Enum =>
+        new Option<T?>(name) { Description = description }.AcceptOnlyFromAmong([
+            .. values.Select(value => ApiJson.GetName(value)),
+        ]);
+
+    public static Option<ReadLevel?> ReadLevel() =>
+        Choice(
+            "--read-level",
+            "A local read uses one member's state, which may be stale. It needs no quorum. Default: linearizable.",
+            Enum.GetValues<ReadLevel>()
+        );
+
+    public static Option<string> Prefix() => Text("--prefix", "TEXT", "List only the names that start with this text.");
+
+    public static Option<string> IdempotencyKey(string description) =>
+        new("--idempotency-key", "--key")
+        {
+            Description = description,
+            HelpName = "KEY",
+            CustomParser = CliOptions.CreateValidatingParser(IdempotencyKeyRules.Validate),
+        };
+
+    public static Option<bool> MustExist(string kind) =>
+        new("--must-exist") { Description = $"Fail if the {kind} does not exist." };
+
+    public static Option<bool> Yes() =>
+        new("--yes") { Description = "Do not ask for confirmation. Required in scripts." };
+}

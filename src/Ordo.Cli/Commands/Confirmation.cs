@@ -1,0 +1,30 @@
+using Ordo.CommandLine;
+
+namespace Ordo.Cli.Commands;
+
+/// <summary>Asks the user to confirm what cannot be undone, by typing the name of its target.</summary>
+internal static class Confirmation
+{
+    /// <param name="description">What is deleted, such as "the topic 'events' and its messages".</param>
+    /// <exception cref="CommandException">There is no terminal, or the user did not confirm.</exception>
+    public static void ConfirmDeletion(string description, string label, string expected)
+    {
+        if (Console.IsInputRedirected)
+        {
+            throw CommandException.Usage($"Deleting {description} in a script needs --yes. Nothing was deleted.");
+        }
+
+        Confirm($"This permanently deletes {description}.", label, expected);
+    }
+
+    /// <param name="label">What the user must type, such as "name".</param>
+    /// <exception cref="CommandException">The user did not type the expected text.</exception>
+    public static void Confirm(string warning, string label, string expected)
+    {
+        Console.Error.Write($"{warning} Type its {label} to confirm: ");
+        if (StandardInput.Reader.ReadLine()?.Trim() != expected.Trim())
+        {
+            throw new CommandException($"The {label} does not match '{expected}', so nothing was changed.");
+        }
+    }
+}

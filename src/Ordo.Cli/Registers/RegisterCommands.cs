@@ -1,0 +1,105 @@
+using System.CommandLine;
+using Ordo.Cli.Commands;
+using Ordo.Client;
+using Ordo.CommandLine;
+
+namespace Ordo.Cli.Registers;
+
+/// <summary>The subcommands of <c>ordo seq</c> that void numbers, and close and reopen periods.</summary>
+internal static class RegisterCommands
+{
+    public static CliCommand CreateVoidCommand()
+    {
+        var name = CreateNameArgument();
+        var number = new Argument<string>("number")
+        {
+            Description = "The document number, such as INV-2026-00017. It is never read as an ID.",
+            HelpName = "NUMBER",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var id = CliOptions.IntegerOption(
+            "--id",
+            "Select the number by its ID, such as 17, if only one period has issued it and the format has no series.",
+            0,
+            long.MaxValue
+        );
+        var reason = new Option<string>("--reason")
+        {
+            Description = "Why the number was never used on a document. The reason is recorded for audits.",
+            HelpName = "TEXT",
+            Required = true,
+        };
+        var command = new CliCommand(
+            "void",
+            "Marks a number as void because no document uses it. The number is never issued again. "
+                + "To cancel a document that exists, issue a credit note with its own number instead.",
+            "ordo seq void invoices --id 1236 --reason \"order 4711 was paid elsewhere\"",
+            "ordo seq void invoices INV-2026-01236 --reason \"printer jam\""
+        )
+        {
+            name,
+            number,
+            id,
+            reason,
+        };
+        command.Validators.Add(result =>
+        {
+            var hasNumber = result.GetResult(number) is { Tokens.Count: > 0 };
+            var hasId = result.GetResult(id) is not null;
+            if (hasNumber == hasId)
+            {
+                result.AddError("specify either the document number or --id");
+            }
+        });
+        command.SetAction(async parsed =>
+        {
+            using var client = await parsed.ConnectAsync();
+            var sequence = client.GetSequence(parsed.GetRequiredValue(name));
+            var voided = parsed.GetValue(id) is { } numberId
+                ? await sequence.VoidNumberAsync(numberId, parsed.GetRequiredValue(reason))
+                : await sequence.VoidNumberAsync(parsed.GetRequiredValue(number), parsed.GetRequiredValue(reason));
+            parsed.PrintResult($"{voided.Number} is void (ID {voided.Id})", voided.ToProto());
+        });
+        return command;
+    }
+
+    public static CliCommand CreateCloseCommand() =>
+        CreatePeriodCommand(
+            "close",
+            "Closes a period, so that the sequence issues no more numbers for that period.",
+            "closed",
+            (sequence, period) => sequence.ClosePeriodAsync(period)
+        );
+
+    public static CliCommand CreateReopenCommand() =>
+        CreatePeriodCommand("reopen", "Lets a closed period issue numbers again.", "open", (sequence, period) =>
+            sequence.ReopenPeriodAsync(period)
+        );
+
+    public static Argument<string> CreateNameArgument() =>
+        NameArgument.ForSequence("The name of a sequence that was created with --format.");
+
+    private static CliCommand CreatePeriodCommand(
+        string verb,
+        string description,
+        string newState,
+        Func<ISequence, string, Task> change
+    )
+    {
+        var name = CreateNameArgument();
+        var period = new Argument<string>("period")
+        {
+            Description = "The period, such as 2025, 2025-Q4, 2025-12, 2025-W52 or 2025-12-31.",
+            HelpName = "PERIOD",
+        };
+        var command = new CliCommand(verb, description, $"ordo seq {verb} invoices 2025") { name, period };
+        command.SetAction(async parsed =>
+        {
+            using var client = await parsed.ConnectAsync();
+            var periodName = parsed.GetRequiredValue(period);
+            await change(client.GetSequence(parsed.GetRequiredValue(name)), periodName);
+            parsed.PrintResult($"{periodName} is {newState}");
+        });
+        return command;
+    }
+}

@@ -1,0 +1,183 @@
+using System.CommandLine;
+using Ordo.Cli.Commands;
+using Ordo.Client;
+using Ordo.CommandLine;
+using Proto = Ordo.Protocol.V1;
+
+namespace Ordo.Cli.Registers;
+
+/// <summary><c>ordo seq register</c>: lists the entries of a register, or moves them to a file.</summary>
+internal static class SeqRegisterCommand
+{
+    private const int CsvBufferSize = 16 * 1024;
+    private const string TableHeader = "number            date        idempotency key";
+
+    public static CliCommand Create()
+    {
+        var name = RegisterCommands.CreateNameArgument();
+        var period = CommonOptions.Text(
+            "--period",
+            "PERIOD",
+            "Show or archive only the numbers of this period, such as 2026."
+        );
+        var fromId = CliOptions.IntegerOption("--from-id", "The first ID to show.", 0, long.MaxValue);
+        var toId = CliOptions.IntegerOption("--to-id", "The last ID to show.", 0, long.MaxValue);
+        var fromDate = CommonOptions.Date("--from-date", "The first document date to show.");
+        var toDate = CommonOptions.Date("--to-date", "The last document date to show.");
+        var number = new Option<string>("--number")
+        {
+            Description = "Show only this document number, such as INV-2026-00017.",
+            HelpName = "NUMBER",
+        };
+        var key = CommonOptions.IdempotencyKey("Show only the numbers of this idempotency key.");
+        var voided = new Option<bool?>("--voided")
+        {
+            Description = "Show only void numbers, or with false the others.",
+        };
+        var descending = new Option<bool>("--descending") { Description = "Start with the newest number." };
+        var limit = CliOptions.IntegerOption("--limit", "Stop after this many entries.", 1, int.MaxValue);
+        var after = CommonOptions.Text("--after", "NUMBER", "Continue after this document number.");
+        var csv = new Option<bool>("--csv") { Description = "Print CSV, for spreadsheets and auditors." };
+        var bom = new Option<bool>("--bom")
+        {
+            Description = "With --csv: start with a byte order mark, so that Excel reads the file as UTF-8.",
+        };
+        var semicolons = new Option<bool>("--semicolons")
+        {
+            Description = "With --csv: separate fields with semicolons, for Excel in regions with a decimal comma.",
+        };
+        var series = new SeriesOption("Show only the numbers of this series.");
+        var archive = CommonOptions.Text(
+            "--archive",
+            "FILE",
+            "Write all numbers in this sequence's register to a new CSV file, and then delete them from the "
+                + "register. With --period, move only the numbers of that period. This frees space for new numbers. "
+                + "'ordo cluster quotas' shows how full the registers are."
+        );
+        var command = new CliCommand(
+            "register",
+            "Lists the numbers that a sequence with a format has issued, except archived ones. Shows each "
+                + "number with its document date, its idempotency key, and whether it is void and why.",
+            "ordo seq register invoices --period 2026",
+            "ordo seq register invoices --number INV-2026-01236",
+            "ordo seq register invoices --period 2026 --csv > invoices-2026.csv",
+            "ordo seq register invoices --period 2025 --archive invoices-2025.csv"
+        )
+        {
+            name,
+            period,
+            csv,
+            bom,
+            semicolons,
+            archive,
+        };
+        Option[] filters = [fromId, toId, fromDate, toDate, number, series, key, voided, descending, limit, after];
+        Array.ForEach(filters, command.Add);
+        command.RejectCombination(archive, [csv, .. filters]);
+        command.RejectCombination(csv, GlobalOptions.Json);
+        command.RequireFor(csv, bom, semicolons);
+        command.SetAction(async parsed =>
+        {
+            var filter = new RegisterFilter
+            {
+                Period = parsed.GetValue(period),
+                FromId = parsed.GetValue(fromId),
+                ToId = parsed.GetValue(toId),
+                FromDate = parsed.GetValue(fromDate),
+                ToDate = parsed.GetValue(toDate),
+                Number = parsed.GetValue(number),
+                Series = parsed.GetValue(series),
+                IdempotencyKey = parsed.GetValue(key),
+                Voided = parsed.GetValue(voided),
+                Descending = parsed.GetValue(descending),
+                Limit = (int?)parsed.GetValue(limit),
+                After = parsed.GetValue(after),
+            };
+            using var client = await parsed.ConnectAsync();
+            var sequence = client.GetSequence(parsed.GetRequiredValue(name));
+            if (parsed.GetValue(archive) is { } file)
+            {
+                var archived = await RegisterArchiver.ArchiveAsync(sequence, filter.Period, file);
+                parsed.PrintResult(
+                    archived.Summary,
+                    new Proto.ArchiveEntriesResponse { ArchivedCount = archived.ArchivedCount }
+                );
+                return;
+            }
+
+            var pages = sequence.ListEntriesAsync(filter);
+            if (parsed.GetValue(csv))
+            {
+                // CSV is always UTF-8, regardless of the console's encoding.
+                await using var csvOutput = new StreamWriter(StandardOutput.OpenStream(), bufferSize: CsvBufferSize);
+                var format = new StateMachine.RegisterCsvFormat(parsed.GetValue(semicolons), parsed.GetValue(bom));
+                await RegisterCsvFile.WriteAsync(pages, csvOutput, format);
+                return;
+            }
+
+            await using var output = StandardOutput.OpenBuffered();
+            if (parsed.WantsJson)
+            {
+                await PrintJsonAsync(parsed, pages, output);
+            }
+            else
+            {
+                await PrintTableAsync(pages, output, sequence.Name);
+            }
+        });
+        return command;
+    }
+
+    private static async Task PrintTableAsync(IAsyncEnumerable<RegisterEntryPage> pages, TextWriter output, string name)
+    {
+        var isEmpty = true;
+        await foreach (var entry in pages.SelectMany(page => page.Entries))
+        {
+            if (isEmpty)
+            {
+                await output.WriteLineAsync(TableHeader);
+                isEmpty = false;
+            }
+
+            var date = JsonOutput.FormatDate(entry.Date) ?? "unknown";
+            var voidSuffix = entry.VoidReason is null ? "" : $"  void: {entry.VoidReason}";
+            await output.WriteLineAsync(
+                $"{entry.Number, -16}  {date, -10}  {entry.IdempotencyKey}{voidSuffix}".TrimEnd()
+            );
+        }
+
+        if (isEmpty)
+        {
+            StandardError.WriteLine(
+                "the register has no matching numbers. They may have been archived. To check, run 'ordo "
+                    + $"seq get {name}'."
+            );
+        }
+    }
+
+    /// <summary>Prints one response. Entries are written as they arrive, because there can be a million.</summary>
+    private static async Task PrintJsonAsync(
+        ParseResult parsed,
+        IAsyncEnumerable<RegisterEntryPage> pages,
+        TextWriter output
+    )
+    {
+        const string opening = "{\"entries\":[";
+        var isEmpty = true;
+        var otherFields = new Proto.ListEntriesResponse();
+        await foreach (var page in pages)
+        {
+            foreach (var entry in page.Entries)
+            {
+                await output.WriteAsync(isEmpty ? opening : ",");
+                await output.WriteAsync(parsed.FormatJson(entry.ToProto()));
+                isEmpty = false;
+            }
+
+            otherFields.MergeFrom((page with { Entries = [] }).ToProto());
+        }
+
+        var ending = parsed.FormatJson(otherFields);
+        await output.WriteLineAsync(isEmpty ? ending : ending[opening.Length..]);
+    }
+}

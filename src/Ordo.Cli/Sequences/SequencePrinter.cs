@@ -1,0 +1,104 @@
+using Ordo.Cli.Commands;
+using Ordo.Client;
+using Ordo.CommandLine;
+using Ordo.Server.Json;
+
+namespace Ordo.Cli.Sequences;
+
+/// <summary>Describes sequences as text.</summary>
+internal static class SequencePrinter
+{
+    public static void WarnIfSuspended(SequenceInfo? sequence)
+    {
+        if (sequence is { Suspended: true })
+        {
+            StandardError.WriteLine(
+                $"'{sequence.Name}' is suspended after a restore. Resume it with 'ordo seq resume --used FILE'."
+            );
+        }
+    }
+
+    public static string DescribeCreation(SequenceInfo sequence) =>
+        sequence switch
+        {
+            { AlreadyExisted: true } => $"exists {sequence.Name}",
+            { DeletedNextId: null } => $"created {sequence.Name}",
+            { Register: null } => $"created {sequence.Name}; an earlier sequence with this name was deleted, and the "
+                + $"deleted sequence's next ID would have been {sequence.DeletedNextId}",
+            _ => $"created {sequence.Name}; an earlier sequence with this name was deleted. The new sequence may "
+                + "repeat the old numbers. To continue after them, run 'ordo seq advance'.",
+        };
+
+    public static IEnumerable<string> Describe(SequenceInfo sequence)
+    {
+        yield return $"name: {sequence.Name}";
+        if (sequence.Suspended)
+        {
+            yield return "state: suspended after a restore, until you run 'ordo seq resume'";
+        }
+
+        yield return $"last ID: {sequence.LastId}";
+        yield return $"step: {sequence.Step}";
+        yield return $"key retention: {DurationOption.Format(sequence.KeyRetention)}";
+        if (sequence.Register is not { } register)
+        {
+            yield break;
+        }
+
+        yield return $"format: {register.Formats[^1].Format}";
+        yield return $"period: {ApiJson.GetName(register.Period)}";
+        if (register.YearStart != default)
+        {
+            yield return $"year start: {register.YearStart}";
+        }
+
+        if (register.Chronological)
+        {
+            yield return "chronological: yes";
+        }
+
+        if (register.MaxLength is { } maxLength)
+        {
+            yield return $"max length: {maxLength}";
+        }
+
+        if (register.Formats.Count > 1)
+        {
+            yield return $"formats: {string.Join(", then ", register.Formats.Select(DescribeFormat))}";
+        }
+
+        if (register.OmittedPeriodCount > 0)
+        {
+            yield return $"earlier periods that are not shown: {register.OmittedPeriodCount}";
+        }
+
+        foreach (var period in register.Periods)
+        {
+            var last = period.LastNumber is null ? $"begins with {period.Start}" : $"last {period.LastNumber}";
+            var archivedCount = period.FirstRetainedId - period.Start;
+
+            // The cluster does not know how many of the archived numbers are void.
+            var counts = archivedCount switch
+            {
+                <= 0 => $"{period.VoidedCount} void",
+                _ when period.FirstRetainedId > period.LastId => $"{archivedCount} archived",
+                _ => $"{archivedCount} archived, {period.VoidedCount} void among the unarchived",
+            };
+            var closed = period.ClosedAt is { } closedAt ? $", closed on {closedAt.UtcDateTime:yyyy-MM-dd}" : "";
+            var series = period.Series is null ? "" : $", series {period.Series}";
+            yield return $"{period.Name}{series}: {last}, {counts}{closed}";
+        }
+    }
+
+    public static string DescribeFormatChange(string pattern, SequenceInfo changed)
+    {
+        var start = new RegisterFormatInfo { FromPeriod = changed.FormatFromPeriod, Format = pattern };
+        var kept = changed.Register?.Formats.SkipWhile(format => format != start).ElementAtOrDefault(1);
+        return kept is null
+            ? DescribeFormat(start)
+            : $"{DescribeFormat(start)}, except in periods that already have numbers, such as {kept.FromPeriod}";
+    }
+
+    private static string DescribeFormat(RegisterFormatInfo format) =>
+        format.FromPeriod is null ? format.Format : $"{format.Format} from {format.FromPeriod} on";
+}

@@ -1,0 +1,47 @@
+using System.CommandLine;
+using Ordo.Cli.Commands;
+using Ordo.Client;
+using Ordo.CommandLine;
+
+namespace Ordo.Cli.Topics;
+
+/// <summary>The options for a topic's retention.</summary>
+internal sealed class RetentionOptions
+{
+    public Option<long?> MaxMessages { get; } =
+        CliOptions.IntegerOption(
+            "--max-messages",
+            "The most messages that the topic retains. The oldest are trimmed first.",
+            1,
+            long.MaxValue
+        );
+
+    public Option<long?> MaxBytes { get; } =
+        CliOptions.IntegerOption(
+            "--max-bytes",
+            "The maximum total size of the topic's messages, in bytes. The oldest are trimmed first.",
+            1,
+            long.MaxValue
+        );
+
+    public DurationOption MaxAge { get; } = new("--max-age", "How long a message is retained.", "1s", "36500d");
+
+    public Option<bool?> RequireCheckpoint { get; } =
+        new("--require-checkpoint")
+        {
+            Description =
+                "Retain each message until an application has applied it and saved a checkpoint (a copy of its "
+                + "state). This option is required for a topic that stores replicated state (AddOrdoReplica).",
+        };
+
+    public Option[] All => [MaxMessages, MaxBytes, MaxAge, RequireCheckpoint];
+
+    public TopicRetention Parse(ParseResult parsed) =>
+        new()
+        {
+            MaxMessages = parsed.GetValue(MaxMessages),
+            MaxBytes = parsed.GetValue(MaxBytes),
+            MaxAge = parsed.GetValue(MaxAge),
+            RequireCheckpoint = parsed.GetValue(RequireCheckpoint),
+        };
+}

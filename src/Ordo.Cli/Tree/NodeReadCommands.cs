@@ -1,0 +1,242 @@
+using System.CommandLine;
+using System.Globalization;
+using System.Text;
+using Ordo.Cli.Clients;
+using Ordo.Cli.Commands;
+using Ordo.Client;
+using Ordo.CommandLine;
+using Ordo.Primitives;
+using Ordo.Server.Json;
+using Proto = Ordo.Protocol.V1;
+
+namespace Ordo.Cli.Tree;
+
+/// <summary><c>ordo node list</c>, <c>get</c> and <c>watch</c>.</summary>
+internal static class NodeReadCommands
+{
+    public static CliCommand CreateListCommand()
+    {
+        var path = NodeCommand.CreatePathArgument("The parent node.");
+        path.DefaultValueFactory = _ => StateMachine.TreePath.Root;
+        var recursive = NodeCommand.CreateRecursiveOption("Print the full paths of all descendants instead.");
+        var command = new CliCommand(
+            "list",
+            "Prints the names of a node's children, one per line.",
+            "ordo node list /app",
+            "ordo node list / --recursive"
+        )
+        {
+            path,
+            recursive,
+        };
+        command.SetAction(async parsed =>
+        {
+            var parent = parsed.GetRequiredValue(path);
+            using var client = await parsed.ConnectAsync();
+            var children = await client.GetNode(parent).ListChildrenAsync();
+            var deniedPaths = new List<string>();
+            var entries = parsed.GetValue(recursive)
+                ? ListDescendantsAsync(client, parent, children.Children, deniedPaths)
+                : children.Children.ToAsyncEnumerable();
+            await PrintListAsync(parsed, entries, children.Position);
+            if (deniedPaths.Count > 0)
+            {
+                throw new RequestFailedException(
+                    OrdoErrorCode.NodeAccessDenied,
+                    $"The children of '{string.Join("', '", deniedPaths)}' are not listed, because access is denied."
+                );
+            }
+        });
+        return command;
+    }
+
+    public static CliCommand CreateGetCommand()
+    {
+        var path = NodeCommand.CreatePathArgument("The node.");
+        var view = CommonOptions.Choice(
+            "--view",
+            "How much of the node to print. The metadata includes its version. Default: full.",
+            Proto.NodeView.Full,
+            Proto.NodeView.Metadata
+        );
+        var command = new CliCommand(
+            "get",
+            "Prints the data of a node. A file or a pipe receives the exact bytes. With --json, the output has the "
+                + "metadata, and the data in the field 'data' (text) or 'dataBase64' (binary data).",
+            "ordo node get /app/color",
+            "ordo node get /app/color --view metadata"
+        )
+        {
+            path,
+            view,
+        };
+        command.SetAction(async parsed =>
+        {
+            var target = parsed.GetRequiredValue(path);
+            using var client = await parsed.ConnectAsync();
+            if (parsed.GetValue(view) == Proto.NodeView.Metadata)
+            {
+                // INode returns only the metadata itself, without the other fields of the response.
+                var request = new Proto.GetNodeRequest { Path = target, View = Proto.NodeView.Metadata };
+                var response = await client.UnaryInvoker.InvokeReadAsync(
+                    static (member, request, call) => member.Tree.GetNodeAsync(request, call),
+                    request,
+                    CancellationToken.None
+                );
+                parsed.PrintResult(Describe(response.ToModel().Metadata), response);
+                return;
+            }
+
+            var node = await client.GetNode(target).GetAsync() ?? throw ClientErrors.NodeNotFound(target);
+            PrintNode(parsed, node);
+        });
+        return command;
+    }
+
+    public static CliCommand CreateWatchCommand()
+    {
+        var path = NodeCommand.CreatePathArgument("The node. It does not have to exist.");
+        var recursive = NodeCommand.CreateRecursiveOption("Include the changes of all descendants.");
+        var after = CliOptions.IntegerOption(
+            "--after-position",
+            "Start after this position, from 'get --json', 'list --json' or an earlier watch. Default: now.",
+            0,
+            long.MaxValue
+        );
+        var command = new CliCommand(
+            "watch",
+            "Prints one line per change until Ctrl-C. A line has the position, the kind (created, updated or "
+                + "deleted) and the path. The kind 'missed' means that some changes are no longer known.",
+            "ordo node watch /app/color",
+            "ordo node watch /app --recursive --json"
+        )
+        {
+            path,
+            recursive,
+            after,
+        };
+        command.SetAction(async parsed =>
+        {
+            var target = parsed.GetRequiredValue(path);
+            using var client = await parsed.ConnectAsync();
+
+            // The first item of a watch without a position has the current position.
+            var start = parsed.GetValue(after) ?? (await client.GetNode(target).WatchAsync().FirstAsync()).Position;
+            StandardError.WriteLine($"Watching '{target}' after position {start}. Press Ctrl-C to stop.");
+            await foreach (var changeSet in client.GetNode(target).WatchAsync(parsed.GetValue(recursive), start))
+            {
+                PrintChanges(parsed, changeSet, target);
+            }
+        });
+        return command;
+    }
+
+    /// <summary>Lists a subtree depth first. It reads one node at a time, so the subtree can have any size.</summary>
+    /// <param name="deniedPaths">Receives the nodes whose children the user may not list.</param>
+    private static async IAsyncEnumerable<string> ListDescendantsAsync(
+        OrdoClient client,
+        string root,
+        IReadOnlyList<string> childNames,
+        List<string> deniedPaths
+    )
+    {
+        var pending = new Stack<string>();
+        PushChildren(root, childNames);
+        while (pending.TryPop(out var path))
+        {
+            try
+            {
+                PushChildren(path, (await client.GetNode(path).ListChildrenAsync()).Children);
+            }
+            catch (OrdoRejectedException rejection) when (rejection.ErrorCode == OrdoErrorCode.NodeNotFound)
+            {
+                continue; // The node was deleted after its parent was listed.
+            }
+            catch (OrdoRejectedException rejection) when (rejection.ErrorCode == OrdoErrorCode.NodeAccessDenied)
+            {
+                deniedPaths.Add(path);
+            }
+
+            yield return path;
+        }
+
+        void PushChildren(string parent, IReadOnlyList<string> names)
+        {
+            foreach (var name in names.Reverse())
+            {
+                pending.Push($"{parent.TrimEnd('/')}/{name}");
+            }
+        }
+    }
+
+    private static async Task PrintListAsync(ParseResult parsed, IAsyncEnumerable<string> entries, long position)
+    {
+        if (parsed.WantsJson)
+        {
+            parsed.PrintJson(
+                new NodeChildren { Children = await entries.ToListAsync(), Position = position }.ToProto()
+            );
+            return;
+        }
+
+        await foreach (var entry in entries)
+        {
+            Console.Out.WriteLine(LineSanitizer.Sanitize(entry));
+        }
+    }
+
+    private static void PrintNode(ParseResult parsed, NodeInfo node)
+    {
+        if (parsed.WantsJson)
+        {
+            parsed.PrintJson(node.ToProto());
+        }
+        else if (Console.IsOutputRedirected)
+        {
+            using var output = StandardOutput.OpenStream();
+            output.Write(node.Data.Span);
+        }
+        else
+        {
+            // Another user may have written the data, so it must not be able to control the terminal.
+            using var text = new StringReader(Encoding.UTF8.GetString(node.Data.Span));
+            while (text.ReadLine() is { } line)
+            {
+                Console.Out.WriteLine(LineSanitizer.Sanitize(line));
+            }
+        }
+    }
+
+    private static string Describe(NodeMetadata metadata) =>
+        $"""
+            version: {metadata.Version}
+            bytes: {metadata.DataLength}
+            created: {JsonOutput.FormatTime(metadata.CreatedAt)} (position {metadata.CreatedPosition})
+            modified: {JsonOutput.FormatTime(metadata.ModifiedAt)} (position {metadata.ModifiedPosition})
+            children: {metadata.ChildCount}
+            children version: {metadata.ChildrenVersion} (position {metadata.ChildrenChangedPosition})
+            ACL version: {metadata.AclVersion}
+            lease: {metadata.LeaseId?.ToString(CultureInfo.InvariantCulture) ?? "none"}
+            """;
+
+    private static void PrintChanges(ParseResult parsed, TreeChangeSet changeSet, string watchedPath)
+    {
+        if (parsed.WantsJson)
+        {
+            parsed.PrintJson(changeSet.ToProto());
+            return;
+        }
+
+        if (changeSet.Missed)
+        {
+            Console.Out.WriteLine($"{changeSet.Position}\tmissed\t{LineSanitizer.Sanitize(watchedPath)}");
+        }
+
+        foreach (var change in changeSet.Changes)
+        {
+            Console.Out.WriteLine(
+                $"{change.Position}\t{ApiJson.GetName(change.Kind)}\t{LineSanitizer.Sanitize(change.Path)}"
+            );
+        }
+    }
+}

@@ -1,0 +1,246 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Ordo.Cli.Clients;
+using Ordo.Cli.Commands;
+using Ordo.Client;
+using Ordo.CommandLine;
+using Proto = Ordo.Protocol.V1;
+
+namespace Ordo.Cli.Users;
+
+/// <summary><c>ordo user</c>: manages users and their permissions.</summary>
+internal static class UserCommand
+{
+    public static CliCommand Create() =>
+        new(
+            "user",
+            "Manages users and permissions. If the cluster has no users, every client has full access.",
+            "ordo user list"
+        )
+        {
+            CreateWhoAmICommand(),
+            CreateListCommand(),
+            CreateGetCommand(),
+            CreateNewUserCommand(),
+            CreateUpdateCommand(),
+            CreateDeleteCommand(),
+        };
+
+    private static CliCommand CreateListCommand()
+    {
+        var command = new CliCommand("list", "Lists the users and their permissions.", "ordo user list");
+        command.SetAction(async parsed =>
+        {
+            using var client = await parsed.ConnectAsync();
+            var users = await client.Admin.ListUsersAsync().ToListAsync();
+            parsed.PrintResult(
+                ToTable(users),
+                new Proto.ListUsersResponse { Users = { users.Select(ProtoMapper.ToProto) } }
+            );
+        });
+        return command;
+    }
+
+    private static CliCommand CreateWhoAmICommand()
+    {
+        var command = new CliCommand("whoami", "Shows your own user and permissions.", "ordo user whoami");
+        command.SetAction(async parsed =>
+        {
+            using var client = await parsed.ConnectAsync();
+            if (await client.Admin.GetCurrentUserAsync() is not { } user)
+            {
+                parsed.PrintResult(
+                    "the cluster has no users, so every client has full access",
+                    new Proto.GetCurrentUserResponse()
+                );
+            }
+            else
+            {
+                parsed.PrintResult(ToTable([user]), new Proto.GetCurrentUserResponse { User = user.ToProto() });
+            }
+        });
+        return command;
+    }
+
+    private static CliCommand CreateGetCommand()
+    {
+        var name = NameArgument.ForUser("The user.");
+        var command = new CliCommand("get", "Shows a user and its permissions.", "ordo user get shop") { name };
+        command.SetAction(async parsed =>
+        {
+            using var client = await parsed.ConnectAsync();
+            var target = parsed.GetRequiredValue(name);
+            var user = await client.Admin.GetUserAsync(target) ?? throw ClientErrors.UserNotFound(target);
+            parsed.PrintResult(ToTable([user]), user.ToProto());
+        });
+        return command;
+    }
+
+    private static CliCommand CreateNewUserCommand()
+    {
+        var name = NameArgument.ForUser("The user.");
+        var permissions = new PermissionOptions();
+        var quota = CreateQuotaOption();
+        var noToken = new Option<bool>("--no-token")
+        {
+            Description = "Create no token. The user then needs a client certificate that was issued for its name.",
+        };
+        var command = new CliCommand(
+            "create",
+            "Creates a user, and prints its token. The first user must be an admin on all names.",
+            "ordo user create boss --admin ''",
+            "ordo user create shop --write shop. --read ''",
+            "ordo user create billing --read orders --write orders/billing",
+            "ordo user create app --write /app"
+        )
+        {
+            name,
+            quota,
+            noToken,
+        };
+        Array.ForEach(permissions.All, command.Add);
+        command.RequireOneOf(permissions.All);
+        command.SetAction(async parsed =>
+        {
+            using var client = await parsed.ConnectAsync();
+            var user = parsed.GetRequiredValue(name);
+            var options = new UserOptions
+            {
+                Token = parsed.GetValue(noToken) ? null : OrdoToken.Generate(),
+                Permissions = permissions.Parse(parsed)!,
+                QuotaPercent = (int?)parsed.GetValue(quota),
+            };
+            await PrintChangeAsync(parsed, user, options.Token, client.Admin.CreateUserAsync(user, options));
+        });
+        return command;
+    }
+
+    private static CliCommand CreateUpdateCommand()
+    {
+        var name = NameArgument.ForUser("The user.");
+        var permissions = new PermissionOptions();
+        var quota = CreateQuotaOption();
+        var newToken = new Option<bool>("--new-token") { Description = "Replace the token, and print the new one." };
+        var command = new CliCommand(
+            "update",
+            "Changes the token, the quota or the permissions of a user. If you give --read, --write or --admin, they "
+                + "replace all of the user's permissions.",
+            "ordo user update shop --write shop. --read ''",
+            "ordo user update shop --quota-percent 30",
+            "ordo user update shop --new-token"
+        )
+        {
+            name,
+            quota,
+            newToken,
+        };
+        Array.ForEach(permissions.All, command.Add);
+        command.RequireOneOf([.. permissions.All, quota, newToken]);
+        command.SetAction(async parsed =>
+        {
+            using var client = await parsed.ConnectAsync();
+            var user = parsed.GetRequiredValue(name);
+            var update = new UserUpdate
+            {
+                Token = parsed.GetValue(newToken) ? OrdoToken.Generate() : null,
+                Permissions = permissions.Parse(parsed),
+                QuotaPercent = (int?)parsed.GetValue(quota),
+            };
+            await PrintChangeAsync(parsed, user, update.Token, client.Admin.UpdateUserAsync(user, update));
+        });
+        return command;
+    }
+
+    private static CliCommand CreateDeleteCommand()
+    {
+        var name = NameArgument.ForUser("The user.");
+        var command = new CliCommand(
+            "delete",
+            "Deletes a user, with the user's token and permissions.",
+            "ordo user delete shop"
+        )
+        {
+            name,
+        };
+        command.SetAction(async parsed =>
+        {
+            var user = parsed.GetRequiredValue(name);
+            using var client = await parsed.ConnectAsync();
+            if (!await client.Admin.DeleteUserAsync(user))
+            {
+                throw ClientErrors.UserNotFound(user);
+            }
+
+            parsed.PrintResult($"deleted user {user}");
+        });
+        return command;
+    }
+
+    private static Option<long?> CreateQuotaOption() =>
+        CliOptions.IntegerOption(
+            "--quota-percent",
+            "Limit the user to this percentage of the memory budget and of each maximum count. A new user has 100, "
+                + "which means no limit of its own.",
+            1,
+            100
+        );
+
+    /// <summary>Prints the changed user, or its new token if there is one.</summary>
+    private static async Task PrintChangeAsync(ParseResult parsed, string name, string? token, Task<UserInfo> change)
+    {
+        UserInfo user;
+        try
+        {
+            user = await change;
+        }
+        catch (OrdoOutcomeUnknownException) when (token is not null)
+        {
+            // If the change took effect, no other token is valid. Print the new token despite the error, because losing
+            // it could lock out the only admin.
+            StandardError.WriteLine(
+                "It is unknown whether the change took effect. If it did, only this new token works "
+                    + $"for {name}, so save it:"
+            );
+            parsed.PrintResult(token, new JsonObject { ["name"] = name, ["token"] = token });
+            throw;
+        }
+
+        if (token is null)
+        {
+            parsed.PrintResult(ToTable([user]), user.ToProto());
+        }
+        else if (parsed.WantsJson)
+        {
+            // The API's message has no token, because the cluster receives only its hash.
+            var json = JsonNode.Parse(parsed.FormatJson(user.ToProto()))!.AsObject();
+            json["token"] = token;
+            JsonOutput.Print(json);
+        }
+        else
+        {
+            StandardError.WriteLine(
+                $"The token of {name} is shown only once. Put it in the environment variable ORDO_TOKEN "
+                    + "for the CLI, or in the setting Ordo:Token for an application:"
+            );
+            Console.Out.WriteLine(token);
+        }
+    }
+
+    private static TextTable ToTable(IEnumerable<UserInfo> users)
+    {
+        var table = new TextTable("user", "read", "write", "admin", "token", "quota");
+        foreach (var user in users)
+        {
+            table.AddRow(
+                user.Name,
+                PermissionOptions.FormatPrefixes(user.Permissions.Read),
+                PermissionOptions.FormatPrefixes(user.Permissions.Write),
+                PermissionOptions.FormatPrefixes(user.Permissions.Admin),
+                user.HasToken ? "yes" : "no",
+                $"{user.QuotaPercent}%"
+            );
+        }
+
+        return table;
+    }
+}

@@ -1,0 +1,58 @@
+namespace Ordo.Client;
+
+/// <summary>One member of a cluster.</summary>
+public sealed record ClusterMember
+{
+    /// <summary>The ID of the member.</summary>
+    public int Id { get; init; }
+
+    /// <summary>What the member currently does.</summary>
+    public MemberRole Role { get; init; }
+
+    /// <summary>True for a voter, which counts toward the quorum, and false for a learner.</summary>
+    public bool Voter { get; init; }
+
+    /// <summary>The last log index that the member is known to have applied.</summary>
+    public long AppliedIndex { get; init; }
+
+    /// <summary>The <c>host:port</c> of the member's API.</summary>
+    public required string Address { get; init; }
+
+    /// <summary>The member's software version, or null if it is unknown.</summary>
+    public string? Version { get; init; }
+
+    /// <summary>An estimate of how many log entries the member is behind the most advanced member.</summary>
+    public long Lag { get; init; }
+
+    /// <summary>The recent average duration of the member's log flushes. Null if unknown, or with etcd.</summary>
+    public TimeSpan? FlushTime { get; init; }
+}
+
+/// <summary>What a member currently does.</summary>
+/// <remarks>A newer server can report a value that has no name here.</remarks>
+public enum MemberRole
+{
+    /// <summary>No value was set.</summary>
+    Unspecified = 0,
+
+    /// <summary>It orders the commands of the cluster.</summary>
+    Leader = 1,
+
+    /// <summary>It replicates the log of the leader.</summary>
+    Follower = 2,
+
+    /// <summary>It is trying to become the leader.</summary>
+    Candidate = 3,
+
+    /// <summary>It replicates the log, but does not vote.</summary>
+    Learner = 4,
+
+    /// <summary>It will vote once it has caught up.</summary>
+    Joining = 5,
+
+    /// <summary>It is being replaced, and has not rejoined yet.</summary>
+    Awaited = 6,
+
+    /// <summary>It has not sent its status recently.</summary>
+    Unreachable = 7,
+}

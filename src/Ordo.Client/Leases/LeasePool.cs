@@ -1,0 +1,305 @@
+using Google.Protobuf.WellKnownTypes;
+using Ordo.Client.Connections;
+using Ordo.Protocol.V1;
+
+namespace Ordo.Client;
+
+/// <summary>Provides the leases of one client, and renews all leases of the same TTL together.</summary>
+/// <remarks>
+/// A lease serves one acquisition at a time. If the outcome of any request is in doubt, the client closes the lease. A
+/// delayed request therefore cannot acquire a lock that is never released. After a confirmed release, the lease is
+/// reused, so that acquiring a lock usually takes a single command.
+/// </remarks>
+internal sealed class LeasePool(
+    UnaryCallInvoker invoker,
+    MemberConnectionManager connections,
+    LeaseConnector connector,
+    ClientSettings settings,
+    CancellationToken closingToken
+)
+{
+    private const int KeepAlivesPerTtl = 4;
+
+    private static readonly UnaryRpc<DeleteLeaseRequest, Empty> CloseRpc = static (member, request, options) =>
+        member.Leases.DeleteLeaseAsync(request, options);
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<TimeSpan, LeaseGroup> _groupsByTtl = [];
+
+    /// <summary>Exists only while there is a group.</summary>
+    private LeaseRenewer? _renewer;
+
+    /// <summary>
+    /// Returns an idle or new lease. Pass it to <see cref="ReturnAsync"/> or <see cref="CloseAsync"/>.
+    /// </summary>
+    public async ValueTask<ClientLease> RentAsync(TimeSpan ttl, CancellationToken cancellationToken)
+    {
+        invoker.ThrowIfClosed();
+        lock (_lock)
+        {
+            while (_groupsByTtl.TryGetValue(ttl, out var group) && group.Idle.TryPop(out var idle))
+            {
+                if (idle.IsValid)
+                {
+                    return idle;
+                }
+            }
+        }
+
+        var lease = await GrantAsync(ttl, cancellationToken).ConfigureAwait(false);
+        if (lease.ExpiresAt - settings.RealTime < ttl / KeepAlivesPerTtl)
+        {
+            return await ReplaceLateLeaseAsync(lease, cancellationToken).ConfigureAwait(false);
+        }
+
+        StartRenewing(lease);
+        return lease;
+    }
+
+    /// <summary>Takes back a lease that certainly holds no lock and waits for none.</summary>
+    public Task ReturnAsync(ClientLease lease)
+    {
+        lock (_lock)
+        {
+            // Without a session, a delayed copy of an earlier request could affect the lease's next acquisition.
+            if (settings.UseSessions && lease.IsValid && _groupsByTtl.TryGetValue(lease.Ttl, out var group))
+            {
+                group.Idle.Push(lease);
+                return Task.CompletedTask;
+            }
+        }
+
+        return CloseAsync(lease);
+    }
+
+    /// <summary>Ends a lease, which releases its lock. During an outage, this continues in the background.</summary>
+    public async Task CloseAsync(ClientLease lease)
+    {
+        lease.MarkLost();
+        await SendCloseAsync(lease)
+            .WaitAsync(settings.StallTimeout, settings.Clock, CancellationToken.None)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>Stops renewing and marks all leases as lost, because the client is being disposed.</summary>
+    public void MarkAllLost()
+    {
+        lock (_lock)
+        {
+            _renewer?.Stop();
+            foreach (var group in _groupsByTtl.Values)
+            {
+                group.Timer.Dispose();
+            }
+        }
+
+        CopyLeases().ForEach(lease => lease.MarkLost());
+    }
+
+    /// <summary>Marks one lease as lost, if it belongs to this client.</summary>
+    public void MarkLost(ulong leaseId) => CopyLeases().Find(lease => lease.Id == leaseId)?.MarkLost();
+
+    /// <summary>
+    /// Makes one brief attempt to close the leases while the client is being disposed. A lease whose lock the
+    /// application has not released is left to expire, because the protected work may still be running.
+    /// </summary>
+    public async Task CloseUnusedAsync()
+    {
+        if (connections.CurrentConnection is not { } connection)
+        {
+            return;
+        }
+
+        IEnumerable<Task> calls = CopyLeases()
+            .Where(lease => !lease.IsProtectingWork)
+            .Select(lease =>
+                connection.Channel.CallUnaryAsync(
+                    CloseRpc,
+                    new DeleteLeaseRequest { Id = lease.Id },
+                    settings.CloseSessionTimeout,
+                    CancellationToken.None
+                )
+            );
+        await Task.WhenAll(calls).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private List<ClientLease> CopyLeases()
+    {
+        lock (_lock)
+        {
+            return [.. _groupsByTtl.Values.SelectMany(group => group.Leases)];
+        }
+    }
+
+    private async Task<ClientLease> GrantAsync(TimeSpan ttl, CancellationToken cancellationToken)
+    {
+        var sentAt = TimeSpan.Zero;
+        UnaryRpc<CreateLeaseRequest, Lease> timedGrant = (member, message, options) =>
+        {
+            sentAt = settings.RealTime;
+            return member.Leases.CreateLeaseAsync(message, options);
+        };
+
+        // A grant is as safe to repeat as a read, because an unused lease expires.
+        var request = new CreateLeaseRequest { Ttl = ttl.ToProto() };
+        var reply = await invoker.InvokeReadAsync(timedGrant, request, cancellationToken).ConfigureAwait(false);
+        return new ClientLease(reply.Id, ttl, sentAt, settings);
+    }
+
+    /// <summary>Replaces a lease whose grant took most of its TTL. If that fails, the returned lease is lost.</summary>
+    /// <remarks>
+    /// A saturated thread pool could delay every further grant just as long. The renewer's thread therefore requests
+    /// the replacement, which is then renewed while the caller still waits for the pool.
+    /// </remarks>
+    private async Task<ClientLease> ReplaceLateLeaseAsync(ClientLease late, CancellationToken cancellationToken)
+    {
+        late.MarkLost();
+        var lease = late;
+        var isWaiting = true;
+        LeaseGroup group;
+        Task attempt;
+        lock (_lock)
+        {
+            invoker.ThrowIfClosed();
+            group = GetOrAddGroup(late.Ttl);
+            group.PendingGrantCount++;
+            attempt = group.Renewer.TryGrantAsync(late.Ttl, Accept);
+        }
+
+        await attempt
+            .WaitAsync(settings.CallTimeout, settings.Clock, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        lock (_lock)
+        {
+            group.PendingGrantCount--;
+            isWaiting = false;
+            return lease;
+        }
+
+        void Accept(ClientLease replacement)
+        {
+            lock (_lock)
+            {
+                if (isWaiting)
+                {
+                    lease = replacement;
+                    StartRenewing(replacement);
+                }
+            }
+        }
+    }
+
+    private void StartRenewing(ClientLease lease)
+    {
+        lock (_lock)
+        {
+            if (closingToken.IsCancellationRequested)
+            {
+                lease.MarkLost();
+                return;
+            }
+
+            var group = GetOrAddGroup(lease.Ttl);
+            group.Leases.Add(lease);
+
+            // A slow grant, for example during an election, may leave too little time until the next regular round.
+            if (settings.RealTime - lease.RequestedAt > lease.Ttl / KeepAlivesPerTtl)
+            {
+                group.Renewer.Renew([lease]);
+            }
+        }
+    }
+
+    /// <summary>The caller must hold the lock.</summary>
+    private LeaseGroup GetOrAddGroup(TimeSpan ttl)
+    {
+        if (!_groupsByTtl.TryGetValue(ttl, out var group))
+        {
+            var interval = ttl / KeepAlivesPerTtl;
+            var timer = settings.RealClock.CreateTimer(_ => StartRound(ttl), state: null, interval, interval);
+            _renewer ??= new LeaseRenewer(connector, settings, GetShortestInterval);
+            group = new LeaseGroup(timer, _renewer);
+            _groupsByTtl.Add(ttl, group);
+        }
+
+        return group;
+    }
+
+    private TimeSpan GetShortestInterval()
+    {
+        lock (_lock)
+        {
+            return _groupsByTtl.Keys.DefaultIfEmpty().Min() / KeepAlivesPerTtl;
+        }
+    }
+
+    /// <summary>Renews the leases that are in use and closes the idle ones. It does not wait for either.</summary>
+    private void StartRound(TimeSpan ttl)
+    {
+        lock (_lock)
+        {
+            if (closingToken.IsCancellationRequested || !_groupsByTtl.TryGetValue(ttl, out var group))
+            {
+                return;
+            }
+
+            while (group.Idle.TryPop(out var idle))
+            {
+                idle.MarkLost();
+                _ = DetachedExecutionContext.RunAsync(() => SendCloseAsync(idle));
+            }
+
+            group.Leases.RemoveWhere(lease => !lease.IsValid);
+            if (group.Leases.Count > 0 || group.PendingGrantCount > 0)
+            {
+                group.Renewer.Renew(group.Leases);
+                return;
+            }
+
+            group.Timer.Dispose();
+            _groupsByTtl.Remove(ttl);
+            if (_groupsByTtl.Count == 0)
+            {
+                group.Renewer.Stop();
+                _renewer = null;
+            }
+        }
+    }
+
+    private async Task SendCloseAsync(ClientLease lease)
+    {
+        try
+        {
+            var request = new DeleteLeaseRequest { Id = lease.Id };
+            var deadline = invoker.DeadlineForNewCall + lease.Ttl;
+            await invoker
+                .InvokeAsync(CloseRpc, request, deadline, static _ => { }, CancellationToken.None)
+                .ConfigureAwait(false);
+            lock (_lock)
+            {
+                _groupsByTtl.GetValueOrDefault(lease.Ttl)?.Leases.Remove(lease);
+            }
+        }
+        catch (OrdoException)
+        {
+            // The lease has already ended, or it will expire because it is no longer renewed.
+        }
+    }
+
+    /// <summary>The leases of one TTL. The pool's lock protects this state.</summary>
+    private sealed class LeaseGroup(ITimer timer, LeaseRenewer renewer)
+    {
+        /// <summary>Starts each round of keep-alives.</summary>
+        public ITimer Timer => timer;
+
+        public LeaseRenewer Renewer => renewer;
+
+        /// <summary>How many callers wait for the renewer to replace a late lease.</summary>
+        public int PendingGrantCount { get; set; }
+
+        /// <summary>All leases, including the idle ones.</summary>
+        public HashSet<ClientLease> Leases { get; } = [];
+
+        public Stack<ClientLease> Idle { get; } = [];
+    }
+}

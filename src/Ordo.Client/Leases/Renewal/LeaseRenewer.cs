@@ -1,0 +1,250 @@
+using Ordo.Client.Connections;
+using Ordo.Protocol.V1;
+
+namespace Ordo.Client;
+
+/// <summary>Sends keep-alives from a dedicated thread, so that a blocked thread pool cannot cost a lease.</summary>
+/// <remarks>
+/// The thread and its connection start with the first request, so a lock that is held only briefly needs neither. The
+/// timers that detect a loss run on another thread, where a hung call cannot delay them.
+/// </remarks>
+/// <param name="getShortestInterval">Returns the shortest keep-alive interval of the client's leases.</param>
+#pragma warning disable CA1001 // The token source has no timer, and the thread still uses it after Stop.
+internal sealed class LeaseRenewer(
+    LeaseConnector connector,
+    ClientSettings settings,
+    Func<TimeSpan> getShortestInterval
+)
+#pragma warning restore CA1001
+{
+    private const int MaxLeasesPerKeepAlive = 1000;
+    private const int MinAttemptsPerInterval = 8;
+    private const int FailuresBeforeWarning = 5;
+    private static readonly TimeSpan InitialBackoff = TimeSpan.FromMilliseconds(10);
+
+    private readonly object _monitor = new();
+    private readonly HashSet<ClientLease> _dueLeases = [];
+    private readonly Queue<PendingGrant> _grants = [];
+    private readonly CancellationTokenSource _stopping = new();
+    private Task? _thread;
+
+    // Only the dedicated thread uses these fields.
+    private ILeaseConnection? _connection;
+    private int _failureCount;
+    private Task _fallback = Task.CompletedTask;
+
+    /// <summary>Renews the leases as soon as possible, and keeps trying for as long as they are valid.</summary>
+    public void Renew(IEnumerable<ClientLease> leases)
+    {
+        lock (_monitor)
+        {
+            _dueLeases.UnionWith(leases);
+            WakeThread();
+        }
+    }
+
+    /// <summary>Makes one attempt to get a new lease, when no keep-alive is due.</summary>
+    /// <param name="onGranted">Runs on the dedicated thread, and only if the attempt succeeds.</param>
+    /// <returns>A task that completes after the attempt. It is canceled if the renewer stops first.</returns>
+    public Task TryGrantAsync(TimeSpan ttl, Action<ClientLease> onGranted)
+    {
+        var grant = new PendingGrant(ttl, onGranted, new(TaskCreationOptions.RunContinuationsAsynchronously));
+        lock (_monitor)
+        {
+            _grants.Enqueue(grant);
+            WakeThread();
+        }
+
+        return grant.Attempted.Task.WaitAsync(_stopping.Token);
+    }
+
+    /// <summary>Makes the thread close its connection and exit.</summary>
+    public void Stop()
+    {
+        _stopping.Cancel();
+        lock (_monitor)
+        {
+            Monitor.Pulse(_monitor);
+        }
+    }
+
+    private static TimeSpan Min(TimeSpan first, TimeSpan second) => first < second ? first : second;
+
+    private void WakeThread()
+    {
+        _thread ??= DedicatedThread.RunAsync("Ordo renewal", Run);
+        Monitor.Pulse(_monitor);
+    }
+
+    private void Run()
+    {
+        while (WaitForWork() is { } work)
+        {
+            work();
+            BackOffAfterFailures();
+        }
+
+        _connection?.Dispose();
+    }
+
+    /// <summary>Returns null after <see cref="Stop"/>.</summary>
+    private Action? WaitForWork()
+    {
+        lock (_monitor)
+        {
+            while (!_stopping.IsCancellationRequested)
+            {
+                _dueLeases.RemoveWhere(lease => !lease.IsValid);
+                if (_dueLeases.Count > 0)
+                {
+                    var batch = _dueLeases.OrderBy(lease => lease.ExpiresAt).Take(MaxLeasesPerKeepAlive).ToArray();
+                    _dueLeases.ExceptWith(batch);
+                    return () => SendKeepAlive(batch);
+                }
+
+                if (_grants.TryDequeue(out var grant))
+                {
+                    return () => SendGrant(grant);
+                }
+
+                Monitor.Wait(_monitor);
+            }
+
+            return null;
+        }
+    }
+
+    private void SendKeepAlive(ClientLease[] leases)
+    {
+        var request = new BatchKeepAliveRequest { Ids = { leases.Select(lease => lease.Id) } };
+        if (TryCall((connection, timeout) => connection.KeepAlive(request, timeout)) is var (reply, sentAt))
+        {
+            ApplyReply(leases, reply, sentAt);
+            return;
+        }
+
+        Renew(leases);
+        if (_fallback.IsCompleted && connector.SharedChannel is { } channel)
+        {
+            _fallback = DetachedExecutionContext.RunAsync(() => SendFallbackAsync(channel, request, leases));
+        }
+    }
+
+    /// <summary>Sends a keep-alive over the connection of the client's other calls, on the thread pool.</summary>
+    /// <remarks>
+    /// That connection may still work when no new one can be opened, for example at a member's connection limit or
+    /// while DNS is down. The dedicated thread does not wait for the result.
+    /// </remarks>
+    private async Task SendFallbackAsync(MemberChannel channel, BatchKeepAliveRequest request, ClientLease[] leases)
+    {
+        var sentAt = settings.RealTime;
+        try
+        {
+            var reply = await channel
+                .CallUnaryAsync(
+                    static (member, request, options) => member.Leases.BatchKeepAliveAsync(request, options),
+                    request,
+                    settings.StallTimeout,
+                    _stopping.Token
+                )
+                .ConfigureAwait(false);
+            ApplyReply(leases, reply, sentAt);
+        }
+        catch (Exception failure) when (failure is MemberCallException or OperationCanceledException)
+        {
+            return;
+        }
+
+        // After a late reply, the leases are already due again.
+        if (settings.RealTime - sentAt < getShortestInterval())
+        {
+            lock (_monitor)
+            {
+                _dueLeases.ExceptWith(leases);
+            }
+        }
+    }
+
+    private static void ApplyReply(ClientLease[] leases, BatchKeepAliveResponse reply, TimeSpan sentAt)
+    {
+        var renewedIds = reply.RenewedIds.ToHashSet();
+        foreach (var lease in leases)
+        {
+            if (!renewedIds.Contains(lease.Id))
+            {
+                lease.MarkLost();
+            }
+            else
+            {
+                lease.OnKeepAliveAcknowledged(sentAt);
+            }
+        }
+    }
+
+    private void SendGrant(PendingGrant grant)
+    {
+        var request = new CreateLeaseRequest { Ttl = grant.Ttl.ToProto() };
+        if (TryCall((connection, timeout) => connection.Grant(request, timeout)) is var (reply, sentAt))
+        {
+            grant.OnGranted(new ClientLease(reply.Id, grant.Ttl, sentAt, settings));
+        }
+
+        grant.Attempted.SetResult();
+    }
+
+    /// <summary>Makes one attempt of a call. After a failure, the next attempt prefers another member.</summary>
+    private (TReply Reply, TimeSpan SentAt)? TryCall<TReply>(Func<ILeaseConnection, CancellationToken, TReply> call)
+    {
+        // A member that does not answer must be abandoned early enough to try others before any lease's deadline.
+        // If all members are that slow, later attempts get more time, so that leases with longer TTLs survive.
+        var allowedTime = getShortestInterval() * Math.Max(_failureCount, 1);
+        var attemptDelay = Min(getShortestInterval() / 2, settings.ConnectionAttemptDelay);
+        _connection ??= connector.TryConnect(attemptDelay, Min(allowedTime, settings.ConnectTimeout), _stopping.Token);
+        if (_connection is null)
+        {
+            _failureCount++;
+            return null;
+        }
+
+        using var timeout = new CancellationTokenSource(Min(allowedTime, settings.StallTimeout), settings.RealClock);
+        using var abort = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, _stopping.Token);
+        try
+        {
+            var sentAt = settings.RealTime;
+            var reply = call(_connection, abort.Token);
+            _failureCount = 0;
+            return (reply, sentAt);
+        }
+#pragma warning disable CA1031 // No failure may end the thread, because all leases depend on it.
+        catch (Exception failure)
+#pragma warning restore CA1031
+        {
+            connector.Abandon(_connection, failure);
+            _connection = null;
+            _failureCount++;
+            return null;
+        }
+    }
+
+    private void BackOffAfterFailures()
+    {
+        // A single failure is normal, because a member closes a connection that has been silent for long.
+        if (_failureCount <= 1)
+        {
+            return;
+        }
+
+        if (_failureCount == FailuresBeforeWarning)
+        {
+            connector.ReportRepeatedFailures();
+        }
+
+        var limit = Min(getShortestInterval() / MinAttemptsPerInterval, settings.MaxBackoff);
+        var delay = RetryPolicy.ComputeBackoff(InitialBackoff, limit, _failureCount, settings.Random);
+#pragma warning disable VSTHRD002 // The thread is dedicated. Unlike Wait, WaitAny does not throw after Stop.
+        Task.WaitAny([Task.Delay(delay, settings.RealClock, _stopping.Token)], CancellationToken.None);
+#pragma warning restore VSTHRD002
+    }
+
+    private sealed record PendingGrant(TimeSpan Ttl, Action<ClientLease> OnGranted, TaskCompletionSource Attempted);
+}

@@ -1,0 +1,85 @@
+namespace Ordo.Client;
+
+/// <summary>The settings and periods of a register, which is a sequence with a format.</summary>
+public sealed record RegisterInfo
+{
+    /// <summary>When numbering restarts.</summary>
+    public NumberPeriod Period { get; init; }
+
+    /// <summary>The month and day on which a year begins, such as <c>07-01</c>.</summary>
+    public MonthDay YearStart { get; init; }
+
+    /// <summary>Whether document dates must not decrease within a period.</summary>
+    public bool Chronological { get; init; }
+
+    /// <summary>All formats, oldest first. There is at least one.</summary>
+    public IReadOnlyList<RegisterFormatInfo> Formats { get; init; } = [];
+
+    /// <summary>
+    /// The periods that the register knows, earliest first. With series, there is one entry for each series in a
+    /// period. Only the last 10,000 entries are listed.
+    /// </summary>
+    public IReadOnlyList<RegisterPeriodInfo> Periods { get; init; } = [];
+
+    /// <summary>The maximum length of a formatted number, or null for no limit.</summary>
+    public int? MaxLength { get; init; }
+
+    /// <summary>How many earlier entries are missing from <see cref="Periods"/>.</summary>
+    public int OmittedPeriodCount { get; init; }
+
+    /// <summary>
+    /// Every period that has unarchived numbers in any series, oldest first. Unlike <see cref="Periods"/>, this list is
+    /// always complete.
+    /// </summary>
+    public IReadOnlyList<UnarchivedPeriodInfo> UnarchivedPeriods { get; init; } = [];
+}
+
+/// <summary>One of the formats of a register.</summary>
+public sealed record RegisterFormatInfo
+{
+    /// <summary>The first period that uses the format, or null for the original format.</summary>
+    public string? FromPeriod { get; init; }
+
+    /// <summary>See <see cref="SequenceOptions.Format"/>.</summary>
+    public required string Format { get; init; }
+}
+
+/// <summary>One period of a register.</summary>
+public sealed record RegisterPeriodInfo
+{
+    /// <summary>The name of the period, such as <c>2026</c>, <c>2026-12</c> or <c>2026-12-31</c>.</summary>
+    public required string Name { get; init; }
+
+    /// <summary>The first ID of the period.</summary>
+    public long Start { get; init; }
+
+    /// <summary>The last ID that was issued, or <c>Start - 1</c> if there is none.</summary>
+    public long LastId { get; init; }
+
+    /// <summary>The last formatted number, or null if there is none.</summary>
+    public string? LastNumber { get; init; }
+
+    /// <summary>IDs below this one have been archived.</summary>
+    public long FirstRetainedId { get; init; }
+
+    /// <summary>How many of the retained numbers are void.</summary>
+    public long VoidedCount { get; init; }
+
+    /// <summary>When the period was closed, or null while it is open.</summary>
+    public DateTimeOffset? ClosedAt { get; init; }
+
+    /// <summary>
+    /// The series, or null. In a register with series, an entry without one has only the settings of the whole period.
+    /// </summary>
+    public string? Series { get; init; }
+}
+
+/// <summary>A period that has unarchived numbers.</summary>
+public sealed record UnarchivedPeriodInfo
+{
+    /// <summary>The name of the period, such as <c>2026</c>, <c>2026-12</c> or <c>2026-12-31</c>.</summary>
+    public required string Name { get; init; }
+
+    /// <summary>Whether the period is closed to new numbers.</summary>
+    public bool Closed { get; init; }
+}

@@ -1,0 +1,17 @@
+namespace Ordo.Client;
+
+/// <summary>The result of <see cref="ISequence.AdvanceAsync"/>.</summary>
+public sealed record AdvanceResult
+{
+    /// <summary>The name of the sequence.</summary>
+    public required string Name { get; init; }
+
+    /// <summary>The number that would have been next without the call.</summary>
+    public required string PreviousNext { get; init; }
+
+    /// <summary>The next number in the same period and series.</summary>
+    public required string Next { get; init; }
+
+    /// <summary>Whether the call raised the counter.</summary>
+    public bool Changed { get; init; }
+}

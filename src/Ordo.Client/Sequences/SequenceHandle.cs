@@ -1,0 +1,240 @@
+using Ordo.Client.Declarations;
+using Ordo.Client.Requests;
+using Ordo.Protocol.V1;
+
+namespace Ordo.Client;
+
+/// <summary>Implements <see cref="ISequence"/> for one name. The sequence's state stays in the cluster.</summary>
+internal sealed partial class SequenceHandle(OrdoClient client, string name, bool mustExist) : ISequence
+{
+    private readonly DeclarationState? _declaration = client.Declarations?.Find(Declaration.SequenceKind, name);
+
+    /// <summary>
+    /// All calls for one ID without an idempotency key share this request, which avoids an allocation.
+    /// </summary>
+    private NextRequest? _singleIdRequest;
+
+    public string Name => name;
+
+    private Fence? Fence { get; init; }
+
+    private string? Series { get; init; }
+
+    public ISequence WithFence(LockFence fence) =>
+        new SequenceHandle(client, name, mustExist) { Fence = fence.ToProto(), Series = Series };
+
+    public ValueTask<long> NextAsync(string? idempotencyKey = null, CancellationToken cancellationToken = default) =>
+        IssueAsync(
+            GetIdRequest(count: 1, idempotencyKey),
+            static (response, indexInGroup) => ReadIds(response, indexInGroup).First,
+            static id => id,
+            cancellationToken
+        );
+
+    public ValueTask<IdRange> NextRangeAsync(
+        int count,
+        string? idempotencyKey = null,
+        CancellationToken cancellationToken = default
+    ) => IssueAsync(GetIdRequest(count, idempotencyKey), ReadIds, static ids => ids.First, cancellationToken);
+
+    public async Task<SequenceInfo> CreateAsync(
+        SequenceOptions? options = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        var reply = await client
+            .WriteInvoker.InvokeAsync(
+                static (member, request, call) => member.Sequences.CreateSequenceAsync(request, call),
+                (options ?? new SequenceOptions()).ToRequest(name, Fence),
+                static (request, session) => request.Session = session,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return reply.ToModel();
+    }
+
+    public async Task<SequenceInfo?> GetAsync(
+        ReadLevel readLevel = ReadLevel.Linearizable,
+        CancellationToken cancellationToken = default
+    )
+    {
+        var reply = await client
+            .UnaryInvoker.InvokeReadOrDefaultAsync(
+                static (member, request, call) => member.Sequences.GetSequenceAsync(request, call),
+                new GetSequenceRequest { Name = name, ReadLevel = readLevel.ToProto() },
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return reply?.ToModel();
+    }
+
+    public async Task<SequenceInfo> UpdateAsync(SequenceUpdate update, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(update);
+        ClientLimits.CheckKeyRetention(update.KeyRetention);
+        var request = update switch
+        {
+            { KeyRetention: { } retention, Format: null } => new UpdateSequenceRequest
+            {
+                KeyRetention = retention.ToProto(),
+            },
+            { KeyRetention: null, Format: { } format } => new UpdateSequenceRequest { Format = format },
+            _ => throw new ArgumentException("Set either KeyRetention or Format, but not both.", nameof(update)),
+        };
+        request.Name = name;
+        request.Fence = Fence;
+        if (update.FromPeriod is { } fromPeriod)
+        {
+            ArgumentException.ThrowIfNullOrEmpty(fromPeriod);
+            request.FromPeriod = fromPeriod;
+        }
+
+        var reply = await client
+            .WriteInvoker.InvokeAsync(
+                static (member, request, call) => member.Sequences.UpdateSequenceAsync(request, call),
+                request,
+                static (request, session) => request.Session = session,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return reply.ToModel();
+    }
+
+    public Task<bool> DeleteAsync(CancellationToken cancellationToken = default) =>
+        Rejections.TryAsync(
+            client.WriteInvoker.InvokeAsync(
+                static (member, request, call) => member.Sequences.DeleteSequenceAsync(request, call),
+                new DeleteSequenceRequest { Name = name, Fence = Fence },
+                static (request, session) => request.Session = session,
+                cancellationToken
+            ),
+            OrdoErrorCode.SequenceNotFound
+        );
+
+    public async Task<AdvanceResult> AdvanceAsync(string after, CancellationToken cancellationToken = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(after);
+        var reply = await client
+            .WriteInvoker.InvokeAsync(
+                static (member, request, call) => member.Sequences.AdvanceSequenceAsync(request, call),
+                new AdvanceSequenceRequest
+                {
+                    Name = name,
+                    Fence = Fence,
+                    After = after,
+                },
+                static (request, session) => request.Session = session,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return reply.ToModel();
+    }
+
+    public async Task<IdempotencyKeyInfo?> GetIdempotencyKeyAsync(
+        string idempotencyKey,
+        ReadLevel readLevel = ReadLevel.Linearizable,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(idempotencyKey);
+        ClientLimits.CheckIdempotencyKey(idempotencyKey);
+        var reply = await client
+            .UnaryInvoker.InvokeReadOrDefaultAsync(
+                static (member, request, call) => member.Sequences.GetIdempotencyKeyAsync(request, call),
+                new GetIdempotencyKeyRequest
+                {
+                    Name = name,
+                    IdempotencyKey = idempotencyKey,
+                    ReadLevel = readLevel.ToProto(),
+                },
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return reply is null
+            ? null
+            : new IdempotencyKeyInfo
+            {
+                Ids = reply.ToIdRange(),
+                Numbers = reply.ToNumbers(),
+                Voided = reply.HasVoided ? reply.Voided : null,
+            };
+    }
+
+    private static IdRange ReadIds(ResponseItem response, int? indexInGroup)
+    {
+        var ids = response.Next.ToIdRange();
+        if (indexInGroup is not { } index)
+        {
+            return ids;
+        }
+
+        var id = ids.First + (index * ids.Step);
+        return new IdRange(id, id, ids.Step);
+    }
+
+    private NextRequest GetIdRequest(int count, string? idempotencyKey)
+    {
+        if (Series is not null)
+        {
+            throw new InvalidOperationException(
+                $"A number of the series '{Series}' needs the date of its document. Call NextNumberAsync."
+            );
+        }
+
+        ClientLimits.CheckIdCount(count);
+        if (count == 1 && idempotencyKey is null)
+        {
+            return _singleIdRequest ??= CreateRequest(count, idempotencyKey);
+        }
+
+        return CreateRequest(count, idempotencyKey);
+    }
+
+    private NextRequest CreateRequest(int count, string? idempotencyKey)
+    {
+        ClientLimits.CheckIdempotencyKey(idempotencyKey);
+        var request = new NextRequest
+        {
+            Name = name,
+            Fence = Fence,
+            // Implicit creation would give a declared name the default definition.
+            MustExist = mustExist || _declaration is not null,
+        };
+        if (count > 1)
+        {
+            request.Count = (uint)count;
+        }
+
+        if (idempotencyKey is not null)
+        {
+            request.IdempotencyKey = idempotencyKey;
+        }
+
+        return request;
+    }
+
+    private ValueTask<TResult> IssueAsync<TResult>(
+        NextRequest request,
+        ResultReader<TResult> readResult,
+        Func<TResult, long> getFirstId,
+        CancellationToken cancellationToken
+    ) =>
+        OrdoClientTelemetry.HasNextIdCallListeners
+            ? IssueWithTelemetryAsync(request, readResult, getFirstId, cancellationToken)
+            : client.ExecuteAsync(request, readResult, _declaration, cancellationToken);
+
+    // This is a separate method so that calls without telemetry allocate no closure.
+    private ValueTask<TResult> IssueWithTelemetryAsync<TResult>(
+        NextRequest request,
+        ResultReader<TResult> readResult,
+        Func<TResult, long> getFirstId,
+        CancellationToken cancellationToken
+    ) =>
+        OrdoClientTelemetry.MeasureNextIdCallAsync(
+            name,
+            request.HasCount ? (int)request.Count : 1,
+            client.Settings.RealClock,
+            () => client.ExecuteAsync(request, readResult, _declaration, cancellationToken),
+            getFirstId
+        );
+}

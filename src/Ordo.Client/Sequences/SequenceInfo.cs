@@ -1,0 +1,60 @@
+namespace Ordo.Client;
+
+/// <summary>A sequence at the time it was read.</summary>
+public sealed record SequenceInfo
+{
+    /// <summary>The name of the sequence.</summary>
+    public required string Name { get; init; }
+
+    /// <summary>The first ID.</summary>
+    public long Start { get; init; }
+
+    /// <summary>The difference between consecutive IDs.</summary>
+    public long Step { get; init; }
+
+    /// <summary>
+    /// The last issued ID, or <c>Start - Step</c> if there is none. If the numbering restarts in each period, this is
+    /// the last ID of the newest period.
+    /// </summary>
+    public long LastId { get; init; }
+
+    /// <summary>How long idempotency keys are kept.</summary>
+    public TimeSpan KeyRetention { get; init; }
+
+    /// <summary>
+    /// The formats and periods of the sequence, or null if it has no format. It is always null in the results of
+    /// <see cref="IOrdoClient.ListSequencesAsync"/>.
+    /// </summary>
+    public RegisterInfo? Register { get; init; }
+
+    /// <summary>The newest format of the sequence, or null if it has no format.</summary>
+    public string? Format { get; init; }
+
+    /// <summary>
+    /// The period in which the requested format begins, or null if no other format precedes it. Only
+    /// <c>UpdateAsync</c> sets this property.
+    /// </summary>
+    public string? FormatFromPeriod { get; init; }
+
+    /// <summary>The formatted form of <see cref="LastId"/>, or null if no formatted number has been issued.</summary>
+    public string? LastNumber { get; init; }
+
+    /// <summary>After <c>CreateAsync</c>, whether it already existed. Otherwise, null.</summary>
+    public bool? AlreadyExisted { get; init; }
+
+    /// <summary>
+    /// The ID at which a deleted sequence of the same name would have continued. For example, it is 43 if that sequence
+    /// issued 1 to 42. Starting the new sequence lower can repeat IDs. Only <c>CreateAsync</c> sets this property. It
+    /// is null if no sequence was deleted.
+    /// </summary>
+    public long? DeletedNextId { get; init; }
+
+    /// <summary>Whether the sequence issues no numbers until an admin resumes it after a restore.</summary>
+    public bool Suspended { get; init; }
+
+    /// <summary>
+    /// Whether <see cref="IOrdoAdmin.ResumeOmittedSequenceAsync"/> rejects this suspended sequence, for example because
+    /// it was already suspended in the backup.
+    /// </summary>
+    public bool MustBeNamed { get; init; }
+}

@@ -1,0 +1,39 @@
+namespace Ordo.Client;
+
+/// <summary>
+/// Limits how much a topic stores. When the topic exceeds a limit, the cluster deletes its oldest messages. Each limit
+/// is positive, or null for none.
+/// </summary>
+public sealed record TopicRetention
+{
+    /// <summary>The maximum number of messages.</summary>
+    public long? MaxMessages { get; init; }
+
+    /// <summary>The maximum total size of the messages in bytes. The newest message is always kept.</summary>
+    public long? MaxBytes { get; init; }
+
+    /// <summary>The maximum age of a message, as measured by the cluster's clock.</summary>
+    public TimeSpan? MaxAge { get; init; }
+
+    /// <summary>
+    /// Whether a message is trimmed only after a checkpoint was saved at or after its offset. Replicas need this
+    /// setting, so that they can always rebuild their state.
+    /// </summary>
+    public bool? RequireCheckpoint { get; init; }
+}
+
+/// <summary>One of the limits of a <see cref="TopicRetention"/>.</summary>
+public enum RetentionLimit
+{
+    /// <summary>No value was set.</summary>
+    Unspecified = 0,
+
+    /// <summary>The number of messages.</summary>
+    MaxMessages = 1,
+
+    /// <summary>The total size.</summary>
+    MaxBytes = 2,
+
+    /// <summary>The age of a message.</summary>
+    MaxAge = 3,
+}

@@ -1,0 +1,11 @@
+namespace Ordo.Client;
+
+/// <summary>A change of a topic.</summary>
+public sealed record TopicUpdate
+{
+    /// <summary>The limits to set. A property that is null keeps its value.</summary>
+    public TopicRetention? Retention { get; init; }
+
+    /// <summary>The limits that no longer apply.</summary>
+    public IReadOnlyList<RetentionLimit> Clear { get; init; } = [];
+}

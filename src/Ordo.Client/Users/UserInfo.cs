@@ -1,0 +1,22 @@
+namespace Ordo.Client;
+
+/// <summary>A user of a cluster.</summary>
+public sealed record UserInfo
+{
+    /// <summary>The name of the user.</summary>
+    public required string Name { get; init; }
+
+    /// <summary>Whether the user has a token. Without one, the user needs a client certificate.</summary>
+    public bool HasToken { get; init; }
+
+    /// <summary>What the user may do.</summary>
+    public required UserPermissions Permissions { get; init; }
+
+    /// <summary>
+    /// The user's limit, in percent of the memory budget and of each maximum count. 100 means no limit of its own.
+    /// </summary>
+    public int QuotaPercent { get; init; }
+
+    /// <summary>After <c>CreateUserAsync</c>, whether it already existed. Otherwise, null.</summary>
+    public bool? AlreadyExisted { get; init; }
+}

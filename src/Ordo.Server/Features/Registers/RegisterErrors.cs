@@ -1,0 +1,179 @@
+using Ordo.Client;
+using Ordo.Server.Access;
+using Ordo.Server.Operations;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.Features;
+
+/// <summary>The part of <see cref="CommandErrors"/> for registers.</summary>
+internal static class RegisterErrors
+{
+    /// <summary>Returns null if the status belongs to another feature.</summary>
+    public static OperationError? Find(in CommandResult result, Command? command, string name, string number) =>
+        result.Status switch
+        {
+            CommandStatus.RegisterNotFound => new(
+                OrdoErrorCode.FormatMismatch,
+                $"The sequence '{name}' has no format, so it issues plain IDs. Omit the date, or create another "
+                    + "sequence with a format."
+            ),
+            CommandStatus.DateRequired => new(
+                OrdoErrorCode.FormatMismatch,
+                $"'{name}' issues document numbers, which need the date of the document. Call NextNumberAsync in "
+                    + ".NET, send a date such as 2026-12-31 over HTTP or gRPC, or use --date with 'ordo next'."
+            ),
+            CommandStatus.PeriodClosed => new(
+                OrdoErrorCode.PeriodClosed,
+                "The numbering period that contains the document date was closed on "
+                    + $"{FormatDay(result.GetPayload<ClosedPeriod>().ClosedAtMs)}. A closed period issues no more "
+                    + "numbers. Use a date in an open period. If this is a retry, look for the key in the archive "
+                    + "first, because the document may already have a number."
+            ),
+            CommandStatus.PeriodNotFound => new(
+                OrdoErrorCode.NotFound,
+                $"'{name}' has no such period. A period has a name such as 2026, 2026-Q4 or 2026-W53. To list the "
+                    + $"periods, run 'ordo seq get {name}'."
+            ),
+            CommandStatus.NumberAlreadyVoided => AlreadyVoided(result.GetPayload<VoidedNumber>()),
+            CommandStatus.NumberVoided => NumbersVoided(result.GetPayload<IssuedIds>()),
+            CommandStatus.NumberNotFound => new(
+                OrdoErrorCode.NotFound,
+                $"'{name}' has issued no {DescribeNumber(command, number)}. To list the issued numbers, "
+                    + $"run 'ordo seq register {name}'."
+            ),
+            CommandStatus.NumberAmbiguous => new(
+                OrdoErrorCode.FormatMismatch,
+                $"'{name}' can have more than one {DescribeNumber(command, number)}, because it has several periods "
+                    + "or series. Use the full formatted number, such as INV-2026-00017, instead of the ID."
+            ),
+            CommandStatus.NumberArchived => new(
+                OrdoErrorCode.NumberArchived,
+                $"The {DescribeNumber(command, number)} is archived, so the cluster can no longer show or void "
+                    + "it. Find the number in the files that 'ordo seq archive' or 'ordo seq register --archive' "
+                    + "wrote, and record any correction there."
+            ),
+            CommandStatus.RegisterNotEmpty => new(
+                OrdoErrorCode.NotEmpty,
+                $"The register of '{name}' has numbers that are not archived. Archive them first with "
+                    + $"'ordo seq register {name} --archive FILE'."
+            ),
+            CommandStatus.RegisterChanged => new(
+                OrdoErrorCode.RegisterChanged,
+                "Numbers in the register were voided or archived after you started to read it. Because the "
+                    + "register has changed, read it again from the start, or run the archive command again."
+            ),
+            CommandStatus.InvalidFormat => OperationError.Invalid(
+                "The date fields of the format do not fit the sequence's periods. Yearly periods need {yyyy}. In "
+                    + "addition to the year, quarters need {q}, months need {MM}, weeks need {ww}, and days need {MM} "
+                    + "and {dd}. Only weekly periods allow {ww}. An example is INV-{yyyy}-{id:00000}."
+            ),
+            CommandStatus.FormatConflict => new(
+                OrdoErrorCode.Rejected,
+                $"With this format, new numbers of '{name}' could look the same as numbers in one of its "
+                    + "earlier formats. Choose a clearly different format, for example one that starts with "
+                    + "other letters."
+            ),
+            CommandStatus.FormatLimitExceeded => new(
+                OrdoErrorCode.Rejected,
+                $"The sequence '{name}' would have too many formats. The limit is {RegisterRules.MaxFormatHistory}, "
+                    + $"or {SeriesRules.MaxFormatsPerRegister} for a sequence with series. Create another sequence "
+                    + "with the new format."
+            ),
+            CommandStatus.FormatImmutable
+                when command
+                    is ChangeFormatCommand { FromPeriod: not ("" or PeriodRule.NeverResettingPeriodName) } change =>
+                new(
+                    OrdoErrorCode.Rejected,
+                    $"The period {change.FromPeriod} of '{name}' already has numbers, so it keeps its format. Begin "
+                        + "the new format in a period without numbers."
+                ),
+            CommandStatus.FormatImmutable => new(
+                OrdoErrorCode.Rejected,
+                $"The format of '{name}' cannot be changed. A new format takes effect when numbering restarts in a "
+                    + "new period, but the numbers of this sequence never restart. Create another "
+                    + "sequence with the new format."
+            ),
+            CommandStatus.SeriesRequired or CommandStatus.SeriesNotAllowed when command is ChangeFormatCommand => new(
+                OrdoErrorCode.FormatMismatch,
+                $"A new format of '{name}' cannot add or remove {{series}}. Create another sequence with this format."
+            ),
+            CommandStatus.SeriesRequired => new(
+                OrdoErrorCode.FormatMismatch,
+                $"The format of '{name}' contains {{series}}, but the request has no series. Call WithSeries in .NET, "
+                    + "send the field 'series' over HTTP or gRPC, or use --series with 'ordo next'."
+            ),
+            CommandStatus.SeriesNotAllowed => new(
+                OrdoErrorCode.FormatMismatch,
+                $"The format of '{name}' has no {{series}}, so the numbers of different series would look the same. "
+                    + "Omit the series, or create another sequence with {series} in its format."
+            ),
+            CommandStatus.SeriesConflict => SeriesConflict(result.GetPayload<ConflictingSeries>(), name),
+            CommandStatus.SeriesLimitExceeded => new(
+                OrdoErrorCode.Exhausted,
+                $"'{name}' cannot have more than {SeriesRules.MaxSeriesPerRegister} series. Use an existing series, "
+                    + "or create another sequence."
+            ),
+            CommandStatus.NumberTooLong => NumberTooLong(result.GetPayload<OverlongNumber>(), command, name),
+            _ => null,
+        };
+
+    /// <param name="number">The requested document number, such as R-2026-00001, or an empty string.</param>
+    public static OperationError FromRead(CommandStatus status, string name, string number)
+    {
+        var result = CommandResult.FromStatus(status);
+        return Find(result, command: null, name, number) ?? SequenceErrors.Find(result, command: null, name)!;
+    }
+
+    /// <summary>Returns the error for a request whose numbers have been voided since they were issued.</summary>
+    private static OperationError NumbersVoided(IssuedIds range)
+    {
+        var numbers = range.Template switch
+        {
+            null => "a number that is",
+            var template when range.FirstId == range.LastId => $"{template.Format(range.FirstId)}, which is",
+            var template => $"{template.Format(range.FirstId)} to {template.Format(range.LastId)}, some of which are",
+        };
+        return new(
+            OrdoErrorCode.NumberVoided,
+            $"An earlier attempt of this request received {numbers} now void. If the document exists and "
+                + "still needs a number, send a new request with a new idempotency key."
+        );
+    }
+
+    private static OperationError SeriesConflict(ConflictingSeries series, string name) =>
+        new(
+            OrdoErrorCode.FormatMismatch,
+            $"The series '{series.Requested}' differs from the series '{series.Existing}' of '{name}' only by case. "
+                + $"Their numbers would collide in a database that ignores case. Use '{series.Existing}', or choose "
+                + "another name."
+        );
+
+    private static OperationError NumberTooLong(OverlongNumber overlong, Command? command, string name)
+    {
+        var action = command switch
+        {
+            ChangeFormatCommand => "Choose a shorter format.",
+            _ when SequenceErrors.RaisesCounter(command) => "Check the number for typos.",
+            IssueNumbersCommand { Series.Length: > 0 } => "No number was consumed. Use a new or shorter series.",
+            _ => "No number was consumed. Continue in another sequence with a different format.",
+        };
+        return new(
+            OrdoErrorCode.Exhausted,
+            $"The number {overlong.Number} would have {overlong.Number.Length} characters, but '{name}' allows at "
+                + $"most {overlong.MaxLength}. {action}"
+        );
+    }
+
+    private static string DescribeNumber(Command? command, string number) =>
+        command is VoidNumberCommand { Id: { } id }
+            ? $"number with the ID {id}"
+            : $"number {ClientInputText.QuoteAndTruncate(number)}";
+
+    private static OperationError AlreadyVoided(VoidedNumber number) =>
+        new(
+            OrdoErrorCode.NumberVoided,
+            $"{number.Template.Format(number.Id)} was already voided on {FormatDay(number.VoidedAtMs)}."
+        );
+
+    private static string FormatDay(long unixMs) => $"{UnixTime.ToUtc(unixMs):yyyy-MM-dd}";
+}

@@ -1,0 +1,94 @@
+using System.Globalization;
+using Ordo.Protocol.V1;
+using Ordo.Server.Json;
+using Ordo.Server.Operations;
+using Ordo.StateMachine;
+using static Ordo.Client.OrdoErrorCode;
+using static Ordo.Server.Operations.RequestFields;
+
+namespace Ordo.Server.Features;
+
+/// <summary>Converts between the register module and the messages of the API.</summary>
+internal static class RegisterMapper
+{
+    public static DateOnly? ParseDate(string text) => PeriodRule.TryParseDate(text, out var date) ? date : null;
+
+    public static PeriodRule ToPeriodRule(CreateSequenceRequest request) =>
+        PeriodRule.Parse(
+            request.Period is NumberPeriod.Unspecified or NumberPeriod.Never ? null : ApiJson.GetName(request.Period),
+            request.HasYearStart ? request.YearStart : null
+        );
+
+    public static RegisterQuery ToQuery(ListEntriesRequest request) =>
+        new(
+            request.Period,
+            request.FromId,
+            request.HasToId ? request.ToId : long.MaxValue,
+            ParseDate(request.FromDate),
+            ParseDate(request.ToDate),
+            request.Number
+        )
+        {
+            IdempotencyKey = request.IdempotencyKey,
+            Series = request.Series,
+            IsVoid = request.HasVoided ? request.Voided : null,
+            IsDescending = request.Descending,
+            AfterNumber = request.After,
+        };
+
+    public static RegisterDetails ToDetails(RegisterDescription register) =>
+        new RegisterDetails
+        {
+            Period = register.PeriodRule.KindText is { } kind
+                ? Enum.Parse<NumberPeriod>(kind, ignoreCase: true)
+                : NumberPeriod.Never,
+            YearStart = register.PeriodRule.YearStartText,
+            Chronological = register.IsChronological,
+            MaxLength = (uint)register.MaxLength,
+            Formats = { register.Formats.Select(entry => ToFormat(entry.From, entry.Format)) },
+            Periods = { register.Periods.Select(ToPeriod) },
+            OmittedPeriodCount = (uint)register.OmittedPeriodCount,
+            UnarchivedPeriods = { register.UnarchivedPeriods.Select(ToUnarchived) },
+        }.WithoutEmptyFields();
+
+    public static RegisterEntry ToEntry(IssuedNumberDescription number) =>
+        new RegisterEntry
+        {
+            Number = number.FormattedNumber,
+            Period = number.PeriodName,
+            Series = number.Series,
+            Id = number.Id,
+            Date = number.DocumentDate?.ToString("O", CultureInfo.InvariantCulture) ?? "",
+            IssuedAt = ProtobufTime.ToTimestampUnlessZero(number.IssuedAtMs),
+            IdempotencyKey = number.IdempotencyKey,
+            VoidedAt = number.VoidReason is null ? null : ProtobufTime.ToTimestampUnlessZero(number.VoidedAtMs),
+            VoidReason = number.VoidReason ?? "",
+        }.WithoutEmptyFields();
+
+    public static VoidNumberResponse ToVoided(string name, VoidedNumber number) =>
+        new()
+        {
+            Name = name,
+            Number = number.Template.Format(number.Id),
+            Id = number.Id,
+        };
+
+    private static RegisterFormat ToFormat(string fromPeriod, string format) =>
+        new RegisterFormat { FromPeriod = fromPeriod, Format = format }.WithoutEmptyFields();
+
+    private static Protocol.V1.UnarchivedPeriod ToUnarchived(StateMachine.UnarchivedPeriod period) =>
+        new() { Name = period.Name, Closed = period.IsClosed };
+
+    private static RegisterPeriod ToPeriod(PeriodDescription period) =>
+        new RegisterPeriod
+        {
+            Name = period.Name,
+            Series = period.Series,
+            Start = period.StartId,
+            LastId = period.LastIssuedId,
+            LastNumber = period.LastFormattedNumber ?? "",
+            FirstRetainedId = period.FirstRetainedId,
+            VoidedCount = period.VoidedCount,
+            ClosedAt = ProtobufTime.ToTimestampUnlessZero(period.ClosedAtMs),
+        }.WithoutEmptyFields();
+}

@@ -1,0 +1,105 @@
+using System.Text;
+using Ordo.Protocol.V1;
+using Ordo.Server.Http;
+using Ordo.Server.Json;
+using Ordo.StateMachine;
+using static Microsoft.AspNetCore.Http.HttpMethods;
+using static Ordo.Server.Http.RestRoute;
+
+namespace Ordo.Server.Features;
+
+/// <summary>The HTTP routes of registers.</summary>
+internal static class RegisterRoutes
+{
+    private const string CsvContentType = "text/csv";
+    private const string PositionHeader = "Ordo-Position";
+
+    public static IEnumerable<RestRoute> All =>
+        [
+            new(Get, "/v1/sequences/{name}/register", RegisterOperations.ListEntries, ListEntriesAsync)
+            {
+                Description =
+                    $"With `Accept: text/csv`, the response is CSV, and the header {PositionHeader} has the position. "
+                    + "For Excel, `bom` adds a UTF-8 byte order mark and `semicolons` replaces the commas. "
+                    + "Both imply CSV.",
+                Flags = ["bom", "semicolons"],
+                ResponseContentTypes = [ApiJson.ContentType, CsvContentType],
+            },
+            Route(Get, "/v1/sequences/{name}/preview", RegisterOperations.Preview),
+            Route(Post, "/v1/sequences/{name}/void", RegisterOperations.Void),
+            Route(Post, "/v1/sequences/{name}/periods/{period}/close", RegisterOperations.ClosePeriod),
+            Route(Post, "/v1/sequences/{name}/periods/{period}/reopen", RegisterOperations.ReopenPeriod),
+            Route(Post, "/v1/sequences/{name}/archive", RegisterOperations.Archive),
+        ];
+
+    private static Task ListEntriesAsync(RestCall call)
+    {
+        var csv = new RegisterCsvFormat(
+            UsesSemicolons: call.HasFlag("semicolons"),
+            HasByteOrderMark: call.HasFlag("bom")
+        );
+        var accepted = call.Context.Request.Headers.Accept.ToString();
+
+        // A generated client lists both types, but can parse only JSON.
+        var wantsCsv =
+            accepted.Contains(CsvContentType, StringComparison.OrdinalIgnoreCase)
+            && !accepted.Contains(ApiJson.ContentType, StringComparison.OrdinalIgnoreCase);
+        return wantsCsv || csv.UsesSemicolons || csv.HasByteOrderMark ? SendCsvAsync(call, csv) : SendJsonAsync(call);
+    }
+
+    /// <summary>Joins all parts into one object, without holding more than one of them.</summary>
+    private static async Task SendJsonAsync(RestCall call)
+    {
+        var fields = ListEntriesResponse.Descriptor.Fields;
+        var lastPart = new ListEntriesResponse();
+        using var writer = new ApiJsonWriter(
+            call.Response.BodyWriter,
+            RequestBinder.WantsInt64AsString(call.Context.Request)
+        );
+        if (await call.SendPartsAsync(call.Stream(RegisterOperations.ListEntries), Start, Write))
+        {
+            writer.Json.WriteEndArray();
+            writer.WriteField(lastPart, fields[ListEntriesResponse.PositionFieldNumber]);
+            writer.WriteField(lastPart, fields[ListEntriesResponse.NextAfterFieldNumber]);
+            writer.Json.WriteEndObject();
+        }
+
+        void Start(ListEntriesResponse _)
+        {
+            call.Response.ContentType = ApiJson.ContentType;
+            writer.Json.WriteStartObject();
+            writer.Json.WriteStartArray(fields[ListEntriesResponse.EntriesFieldNumber].JsonName);
+        }
+
+        void Write(ListEntriesResponse part)
+        {
+            foreach (var entry in part.Entries)
+            {
+                writer.WriteValue(entry);
+            }
+
+            writer.Json.Flush();
+            lastPart = part;
+        }
+    }
+
+    private static Task<bool> SendCsvAsync(RestCall call, RegisterCsvFormat csv)
+    {
+        return call.SendPartsAsync(call.Stream(RegisterOperations.ListEntries), Start, Write);
+
+        void Start(ListEntriesResponse first)
+        {
+            call.Response.Headers[PositionHeader] = first.HasPosition ? $"{first.Position}" : null;
+            call.Response.ContentType = $"{CsvContentType}; charset=utf-8";
+            Encoding.UTF8.GetBytes(csv.Header, call.Response.BodyWriter);
+        }
+
+        void Write(ListEntriesResponse part)
+        {
+            foreach (var entry in part.Entries)
+            {
+                Encoding.UTF8.GetBytes(csv.FormatLine(RegisterCsv.ToFields(entry)), call.Response.BodyWriter);
+            }
+        }
+    }
+}

@@ -1,0 +1,129 @@
+using Ordo.Client;
+using Ordo.Server.Access;
+using Ordo.Server.Operations;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.Features;
+
+/// <summary>The part of <see cref="CommandErrors"/> for sequences.</summary>
+internal static class SequenceErrors
+{
+    /// <summary>Returns null if the status belongs to another feature.</summary>
+    public static OperationError? Find(in CommandResult result, Command? command, string name) =>
+        result.Status switch
+        {
+            CommandStatus.SequenceNotFound when RaisesCounter(command) => new(
+                OrdoErrorCode.SequenceNotFound,
+                $"There is no sequence '{name}'. Check the name, or first create the sequence with 'ordo seq create'."
+            ),
+            CommandStatus.SequenceNotFound when command is NextIdsCommand { CreateIfMissing: true } => new(
+                OrdoErrorCode.SequenceNotFound,
+                $"There is no sequence '{name}', and this cluster does not create sequences automatically. Check the "
+                    + "name, or create the sequence with 'ordo seq create'."
+            ),
+            CommandStatus.SequenceNotFound => SequenceNotFound(name),
+            CommandStatus.SequenceRemoved => SequenceRemoved(name, result.GetPayload<RemovedSequence>().NextId),
+            CommandStatus.SequenceExhausted => new(OrdoErrorCode.Exhausted, DescribeExhaustion(command, name)),
+
+            // Advancing and resuming.
+            CommandStatus.SequenceSuspended => Suspended(result.GetPayload<SuspendedSequence>(), name),
+            CommandStatus.SequenceMustBeNamed => new(
+                OrdoErrorCode.SequenceSuspended,
+                $"'{name}' cannot resume as an omitted sequence, because its name was already suspended in the backup "
+                    + "or was deleted. Send its numbers in use, or state that it has none."
+            ),
+            CommandStatus.SkipRequired => new(
+                OrdoErrorCode.SequenceSuspended,
+                $"'{name}' has no format, so it needs a margin to resume as an omitted sequence. Send how many IDs to "
+                    + "skip, or its highest ID in use."
+            ),
+            CommandStatus.SequenceAlreadyUsed => new(
+                OrdoErrorCode.SequenceSuspended,
+                $"The request states that '{name}' has no numbers, but it has issued some. Send its numbers in use."
+            ),
+            CommandStatus.SequencesStillSuspended => new(
+                OrdoErrorCode.SequenceSuspended,
+                "New names cannot resume while a sequence is suspended. Resume those that 'ordo seq list' shows first."
+            ),
+            CommandStatus.InvalidNumber => InvalidNumber(result.GetPayload<UnrecognizedNumber>(), name),
+            CommandStatus.NumberTooFarAhead => NumberTooFarAhead(result.GetPayload<DistantNumber>(), name),
+            _ => null,
+        };
+
+    public static OperationError SequenceNotFound(string name) =>
+        new(OrdoErrorCode.SequenceNotFound, $"There is no sequence '{name}'.");
+
+    public static OperationError KeyNotFound(string name, string key) =>
+        new(
+            OrdoErrorCode.NotFound,
+            $"The sequence '{name}' holds no key '{key}'. This idempotency " + "key has expired or was never used."
+        );
+
+    public static bool RaisesCounter(Command? command) => command is AdvanceSequenceCommand or ResumeSequenceCommand;
+
+    /// <param name="current">The sequence as it is now, if that is known.</param>
+    public static string DescribeExhaustion(string name, int count, SequenceState? current)
+    {
+        var message = $"The sequence '{name}' cannot issue {FormatIdCount(count)} without exceeding {long.MaxValue}.";
+
+        // Say how many IDs are left only if the request asked for more. The sequence may have enough by now: a retry
+        // receives the original rejection even if the sequence has since been recreated.
+        var remaining = ((Int128)long.MaxValue - current?.LastId) / current?.Step;
+        return remaining < count ? $"{message} It has {FormatIdCount((long)remaining.Value)} left." : message;
+    }
+
+    private static string DescribeExhaustion(Command? command, string name) =>
+        command switch
+        {
+            NextIdsCommand next => DescribeExhaustion(name, next.Count, current: null),
+            _ when RaisesCounter(command) =>
+                $"The next ID of '{name}' would exceed {long.MaxValue}. Check the numbers in the request.",
+            _ => $"'{name}' cannot issue that many numbers for this document date. The last number would exceed the "
+                + "largest possible ID.",
+        };
+
+    /// <param name="nextId">The ID that would have been next, or <see cref="long.MaxValue"/> if none was left.</param>
+    private static OperationError SequenceRemoved(string name, long nextId)
+    {
+        var hint =
+            nextId == long.MaxValue
+                ? ""
+                : $" To continue the old numbering, create the sequence with --start {nextId} and its original --step.";
+        return new(OrdoErrorCode.SequenceDeleted, $"The sequence '{name}' was deleted. Create it again.{hint}");
+    }
+
+    private static OperationError Suspended(SuspendedSequence suspended, string name)
+    {
+        var action = suspended.Exists
+            ? "An admin must run 'ordo seq resume --used FILE' with the numbers in use."
+            : "The sequence does not exist. If it has numbers in use, an admin must first run 'ordo seq create'. "
+                + "'ordo seq resume --used FILE --all' resumes all sequences and new names.";
+        return new(
+            OrdoErrorCode.SequenceSuspended,
+            $"'{name}' is suspended, because the cluster was restored and does not know which numbers were issued "
+                + $"after {UnixTime.ToUtc(suspended.BackupTimeMs):yyyy-MM-dd HH:mm:ss} UTC. {action}"
+        );
+    }
+
+    private static OperationError InvalidNumber(UnrecognizedNumber number, string name)
+    {
+        var action =
+            number.Format.Length == 0
+                ? "The sequence has no format, so use an ID such as 41."
+                : $"Write the whole number in the format of its period. The newest format is {number.Format}.";
+        return new(
+            OrdoErrorCode.FormatMismatch,
+            $"{ClientInputText.QuoteAndTruncate(number.Number)} is not a number of '{name}'. {action}"
+        );
+    }
+
+    private static OperationError NumberTooFarAhead(DistantNumber number, string name) =>
+        new(
+            OrdoErrorCode.FormatMismatch,
+            $"{number.Number} is more than {RegisterRules.MaxNumbersPerRange:N0} numbers ahead, so it is probably "
+                + $"mistyped. If it is correct, run 'ordo seq advance {name} --after {number.HighestAllowedNumber}', "
+                + "and then repeat this request."
+        );
+
+    private static string FormatIdCount(long count) => count == 1 ? "1 ID" : $"{count} IDs";
+}

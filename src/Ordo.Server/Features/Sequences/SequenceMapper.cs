@@ -1,0 +1,136 @@
+using Ordo.Protocol.V1;
+using Ordo.Server.Operations;
+using Ordo.StateMachine;
+using static Ordo.Client.OrdoErrorCode;
+using static Ordo.Server.Operations.RequestFields;
+
+namespace Ordo.Server.Features;
+
+/// <summary>Builds the messages of sequences.proto from the state and from command results.</summary>
+internal static class SequenceMapper
+{
+    public static NextResponse ToNextResponse(string name, in CommandResult result)
+    {
+        var ids = result.GetPayload<IssuedIds>();
+        var response = ToNextResponse(name, ids.FirstId, ids.LastId, ids.Step, ids.Template);
+        if (ids.KeyExpiresAtMs != 0)
+        {
+            response.KeyExpiresAt = ProtobufTime.ToTimestamp(ids.KeyExpiresAtMs);
+            response.Replayed = result.IsReplayedByIdempotencyKey;
+        }
+
+        return response;
+    }
+
+    public static NextResponse ToNextResponse(string name, in IdempotencyKeyInfo key)
+    {
+        var response = ToNextResponse(name, key.FirstId, key.LastId, key.SequenceStep, key.NumberTemplate);
+        response.KeyExpiresAt = ProtobufTime.ToTimestamp(key.ExpiresAtMs);
+        response.Replayed = true;
+        if (response.HasNumber)
+        {
+            response.Voided = key.IsVoided;
+        }
+
+        return response;
+    }
+
+    public static Sequence ToSequence(SequenceState sequence) =>
+        new()
+        {
+            Name = sequence.Name,
+            Start = sequence.StartId,
+            Step = sequence.Step,
+            LastId = sequence.LastId,
+            KeyRetention = ProtobufTime.ToDuration(sequence.IdempotencyKeyRetentionMs),
+        };
+
+    public static Sequence ToCreated(string name, SequenceSettings settings) =>
+        new Sequence
+        {
+            Name = name,
+            Start = settings.StartId,
+            Step = settings.Step,
+            LastId = settings.LastId,
+            KeyRetention = ProtobufTime.ToDuration(settings.KeyRetentionMs),
+            AlreadyExisted = settings.AlreadyExisted,
+            DeletedNextId = settings.NextIdBeforeRemoval,
+        }.WithoutEmptyFields();
+
+    /// <summary>Returns only what an update has determined.</summary>
+    public static Sequence ToUpdated(UpdateSequenceRequest request, in CommandResult result) =>
+        new Sequence
+        {
+            Name = request.Name,
+            KeyRetention = request.KeyRetention ?? new(),
+            Format = request.Format,
+            FormatFromPeriod = (result.Payload as ChangedFormat)?.FromPeriod ?? "",
+        }.WithoutEmptyFields();
+
+    public static AdvanceSequenceResponse ToAdvanced(string name, AdvancedSequence advanced) =>
+        new()
+        {
+            Name = name,
+            PreviousNext = advanced.PreviousNextNumber,
+            Next = advanced.NextNumber,
+            Changed = advanced.NextNumber != advanced.PreviousNextNumber,
+        };
+
+    /// <summary>Adds the summary, and the formats and periods if the sequence has a register.</summary>
+    public static Sequence AddDetails(Sequence sequence, IStateView state)
+    {
+        if (state.Registers.DescribeRegister(sequence.Name) is { } register)
+        {
+            sequence.Register = RegisterMapper.ToDetails(register);
+        }
+
+        return AddSummary(sequence, state);
+    }
+
+    /// <summary>Adds the suspension, and the format and last number if the sequence has a register.</summary>
+    public static Sequence AddSummary(Sequence sequence, IStateView state)
+    {
+        if (state.Sequences.TryGet(sequence.Name, out var current))
+        {
+            sequence.Suspended = current.IsSuspended;
+            sequence.MustBeNamed = current.Suspension == Suspension.MustBeNamed;
+        }
+
+        if (state.Registers.Summarize(sequence.Name) is var (format, lastNumber))
+        {
+            sequence.Format = format;
+            sequence.LastNumber = lastNumber ?? "";
+        }
+
+        return sequence.WithoutEmptyFields();
+    }
+
+    private static NextResponse ToNextResponse(string name, long first, long last, long step, NumberTemplate? template)
+    {
+        var response = new NextResponse
+        {
+            Name = name,
+            First = first,
+            Last = last,
+        };
+        if (step != 1)
+        {
+            response.Step = step;
+        }
+
+        if (template is null)
+        {
+            return response;
+        }
+
+        response.Numbers.AddRange(template.FormatRange(first, last));
+        response.Number = response.Numbers[0];
+        response.Date = template.DocumentDateText;
+        if (template.Series.Length > 0)
+        {
+            response.Series = template.Series;
+        }
+
+        return response;
+    }
+}

@@ -1,0 +1,54 @@
+using Ordo.Client;
+using Ordo.Server.Access;
+using Ordo.Server.Operations;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.Features;
+
+/// <summary>The part of <see cref="CommandErrors"/> for sessions.</summary>
+internal static class SessionErrors
+{
+    /// <summary>Returns null if the status belongs to another feature.</summary>
+    public static OperationError? Find(in CommandResult result, Command command) =>
+        result.Status switch
+        {
+            CommandStatus.SessionNotFound when command is CloseSessionCommand close => new(
+                OrdoErrorCode.NotFound,
+                $"There is no session {close.SessionId}."
+            ),
+            CommandStatus.SessionNotFound => new(
+                OrdoErrorCode.SessionNotFound,
+                "The session was deleted, has expired, was evicted, or belongs to another user. This attempt was not "
+                    + "executed. If you have sent the request before, its outcome is unknown. Create a new session."
+            ),
+            CommandStatus.SessionWindowExceeded => new(
+                OrdoErrorCode.Rejected,
+                "This request is too far ahead of the oldest pending request in its session. Their request "
+                    + $"numbers must differ by less than {SessionRequestId.RequestWindowSize}. Wait for the "
+                    + "responses to earlier requests, and then retry."
+            ),
+            CommandStatus.ResponseDiscarded => new(
+                OrdoErrorCode.ResponseDiscarded,
+                "The response to this request is no longer stored. The client has already acknowledged "
+                    + "receiving the response, so the cluster discarded it. Do not send this request number again."
+            ),
+            CommandStatus.RequestNumberReused => new(
+                OrdoErrorCode.Rejected,
+                "The session used this request number for another request. To retry the earlier request, send it "
+                    + "unchanged. For a new request, use the next request number."
+            ),
+            CommandStatus.IdempotencyKeyReused when result.Payload is ReusedIdempotencyKey { Number: not "" } key =>
+                new(
+                    OrdoErrorCode.KeyReused,
+                    $"This idempotency key belongs to {key.Number}, which was requested with another date, series or "
+                        + "count. To retry that request, send it unchanged. For a new document, use a key that is "
+                        + "unique in the whole sequence, for example one that includes the year and the series."
+                ),
+            CommandStatus.IdempotencyKeyReused => new(
+                OrdoErrorCode.KeyReused,
+                "This idempotency key was used for another request. To retry the earlier request, send it "
+                    + "unchanged. For a new request, use a new key."
+            ),
+            _ => null,
+        };
+}

@@ -1,0 +1,41 @@
+using System.Text.Json;
+using Google.Protobuf.Reflection;
+using Ordo.Protocol.V1;
+
+namespace Ordo.Server.Json;
+
+/// <summary>The rules by which the messages of <c>ordo.v1</c> appear as JSON, in the HTTP API and in the CLI.</summary>
+/// <remarks>
+/// The rules follow https://protobuf.dev/programming-guides/json, with three differences that make the API easier to
+/// use from a shell. A 64-bit integer is a number unless the client asks for strings. An enum value is a short name
+/// such as <c>year</c>. Bytes are text if possible, and otherwise Base64 in a field with <see cref="Base64Suffix"/>.
+/// </remarks>
+internal static class ApiJson
+{
+    public const string ContentType = "application/json";
+    public const string Base64Suffix = "Base64";
+
+    /// <summary>Returns the fields of a message without the fence and the session, which are HTTP headers.</summary>
+    public static IEnumerable<FieldDescriptor> GetFields(MessageDescriptor type) =>
+        type.Fields.InDeclarationOrder().Where(field => !field.Is<Fence>() && !field.Is<SessionRequest>());
+
+    public static bool Is<TMessage>(this FieldDescriptor field) =>
+        field.FieldType == FieldType.Message && field.MessageType.ClrType == typeof(TMessage);
+
+    /// <summary>Returns the field that describes the values of a map.</summary>
+    public static FieldDescriptor GetMapValue(FieldDescriptor map) => map.MessageType.FindFieldByName("value");
+
+    /// <summary>Whether a field is null instead of absent. Monitoring scripts rely on finding <c>leader</c>.</summary>
+    public static bool IsNullIfUnset(FieldDescriptor field) =>
+        field.ContainingType == Cluster.Descriptor && field.FieldNumber == Cluster.LeaderFieldNumber;
+
+    /// <summary>Whether a list is absent instead of empty. That keeps the response for plain IDs short.</summary>
+    public static bool IsAbsentIfEmpty(FieldDescriptor field) =>
+        field.ContainingType == NextResponse.Descriptor && field.FieldNumber == NextResponse.NumbersFieldNumber;
+
+    /// <summary>Returns the values of an enum without the unspecified one, which JSON expresses by absence.</summary>
+    public static IEnumerable<Enum> GetValues(EnumDescriptor type) =>
+        type.Values.Where(value => value.Number != 0).Select(value => (Enum)Enum.ToObject(type.ClrType, value.Number));
+
+    public static string GetName(Enum value) => JsonNamingPolicy.KebabCaseLower.ConvertName(value.ToString());
+}

@@ -1,0 +1,89 @@
+using Google.Protobuf;
+using Ordo.Client;
+using Ordo.Protocol.V1;
+using Ordo.Server.Admission;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.Operations;
+
+/// <summary>
+/// An operation that submits one command to the log. The command declares the required permission and validates its own
+/// fields.
+/// </summary>
+internal sealed class CommandOperation<TRequest, TReply> : UnaryOperation<TRequest, TReply>
+    where TRequest : class, new()
+    where TReply : class, new()
+{
+    /// <summary>Creates the command. It runs before validation, so it must accept any request.</summary>
+    public required Func<TRequest, Command> ToCommand { get; init; }
+
+    /// <summary>Checks the permissions that a command needs besides that on its target.</summary>
+    public Func<Command, SessionRequest?, OperationCall, ValueTask<OperationError?>> Authorize { get; init; } =
+        static (command, _, call) => call.CheckExtraPermissionAsync(command);
+
+    /// <summary>Creates the reply from a successful result. By default, the reply is empty.</summary>
+    public Func<TRequest, CommandResult, OperationResult<TReply>> ToReply { get; init; } =
+        static (_, _) => new TReply();
+
+    /// <summary>
+    /// Adds details to the reply by reading the state after the command was applied. Null if the command's result
+    /// contains everything that the reply needs.
+    /// </summary>
+    /// <remarks>
+    /// This function can fail if a later command has already removed the resource. The client then receives the reply
+    /// of <see cref="ToReply"/> unchanged, because an error would wrongly suggest that its own command had no effect.
+    /// </remarks>
+    public Func<TRequest, TReply, IStateView, OperationCall, OperationResult<TReply>>? CompleteReply { get; init; }
+
+    /// <summary>
+    /// Improves the error message for one error code. If the command fails with <c>Code</c>, then <c>GetMessage</c>
+    /// builds the message from the current state, or returns null to keep it.
+    /// </summary>
+    public (OrdoErrorCode Code, Func<TRequest, IStateView, string?> GetMessage)? ExplainError { get; init; }
+
+    public override Permission Permission => ToCommand(new TRequest()).RequiredPermission;
+
+    protected override async ValueTask<OperationResult<TReply>> ExecuteCoreAsync(TRequest request, OperationCall call)
+    {
+        var command = ToCommand(request).WithFence(GetField<Fence>(request, "fence"));
+        var session = GetField<SessionRequest>(request, "session");
+        if (await AdmitAsync(request, call, command.RequiredPermission, command.TargetName) is { } rejection)
+        {
+            return rejection;
+        }
+
+        if (await Authorize(command, session, call) is { } denial)
+        {
+            return denial;
+        }
+
+        var result = await call.SubmitAsync(command, session);
+        if (result.IsError)
+        {
+            return await ExplainAsync(result.Error, request, call);
+        }
+
+        var reply = ToReply(request, result.Value);
+        return CompleteReply is null || reply.IsError ? reply : await CompleteAsync(request, reply.Value, call);
+    }
+
+    protected override bool TryHoldReply(TReply reply, OperationCall call)
+    {
+        call.Memory?.HoldReply(call.GetReplyBytes(reply));
+        return true;
+    }
+
+    private ValueTask<OperationResult<TReply>> CompleteAsync(TRequest request, TReply reply, OperationCall call) =>
+        call.ReadAfterCommandAsync(state => CompleteReply!(request, reply, state, call).Value ?? reply);
+
+    private async ValueTask<OperationError> ExplainAsync(OperationError error, TRequest request, OperationCall call)
+    {
+        if (ExplainError is not var (code, getMessage) || code != error.Code)
+        {
+            return error;
+        }
+
+        var message = await call.ReadAgainAsync<string>(state => getMessage(request, state) ?? error.Message);
+        return message.IsError ? error : error with { Message = message.Value };
+    }
+}

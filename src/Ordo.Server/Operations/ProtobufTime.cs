@@ -1,0 +1,31 @@
+using Google.Protobuf.WellKnownTypes;
+using Ordo.StateMachine;
+
+namespace Ordo.Server;
+
+/// <summary>Converts between the milliseconds of the state machine and protobuf's types.</summary>
+/// <remarks>Unlike protobuf's own conversions, these accept every value that a client can send.</remarks>
+internal static class ProtobufTime
+{
+    private const int NanosPerMs = 1_000_000;
+
+    public static long ToMs(this Duration duration) => RoundUpToMs(duration.Seconds, duration.Nanos);
+
+    public static long ToUnixMs(this Timestamp time) => RoundUpToMs(time.Seconds, time.Nanos);
+
+    public static Duration ToDuration(long ms) => new() { Seconds = ms / 1000, Nanos = (int)(ms % 1000) * NanosPerMs };
+
+    public static Timestamp ToTimestamp(long unixMs)
+    {
+        var (seconds, ms) = Math.DivRem(Math.Clamp(unixMs, 0, CommandCodec.MaxUnixTimeMs), 1000);
+        return new Timestamp { Seconds = seconds, Nanos = (int)ms * NanosPerMs };
+    }
+
+    public static Timestamp? ToTimestampUnlessZero(long unixMs) => unixMs == 0 ? null : ToTimestamp(unixMs);
+
+    private static long RoundUpToMs(long seconds, int nanos)
+    {
+        var ms = ((Int128)seconds * 1000) + (long)Math.Ceiling((double)nanos / NanosPerMs);
+        return (long)Int128.Clamp(ms, Duration.MinSeconds * 1000, Duration.MaxSeconds * 1000);
+    }
+}

@@ -1,0 +1,33 @@
+using Google.Protobuf;
+using Ordo.Client;
+using Ordo.Protocol.V1;
+using Ordo.Server.Admission;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.Operations;
+
+/// <summary>An operation with one request and one reply.</summary>
+internal abstract class UnaryOperation<TRequest, TReply> : Operation<TRequest>
+    where TRequest : class
+    where TReply : class
+{
+    /// <summary>Runs the operation, and records it in the audit log if it is administrative.</summary>
+    public async ValueTask<OperationResult<TReply>> ExecuteAsync(TRequest request, OperationCall call)
+    {
+        var result = await ExecuteCoreAsync(request, call);
+        if (!result.IsError && !TryHoldReply(result.Value, call))
+        {
+            result = AdmissionControl.BusyError;
+        }
+
+        await AuditAsync(request, call, result.Error);
+        return result;
+    }
+
+    public sealed override void Accept(IOperationVisitor visitor) => visitor.Visit(this);
+
+    /// <summary>Reserves memory for the reply. If that fails, the client must repeat the request.</summary>
+    protected virtual bool TryHoldReply(TReply reply, OperationCall call) => call.TryHoldReply(reply);
+
+    protected abstract ValueTask<OperationResult<TReply>> ExecuteCoreAsync(TRequest request, OperationCall call);
+}

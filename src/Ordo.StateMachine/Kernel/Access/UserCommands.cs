@@ -1,0 +1,119 @@
+using System;
+using System.Collections.Generic;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>A change of one user. It is rejected unless a cluster admin exists afterward.</summary>
+public abstract record UserCommand(string UserName) : Command
+{
+    internal static bool HasKind(byte kind) =>
+        kind == CreateUserCommand.Definition.Kind
+        || kind == UpdateUserCommand.Definition.Kind
+        || kind == DeleteUserCommand.Definition.Kind;
+
+    /// <summary>Rejects the two values that stand for null in an encoded command.</summary>
+    private protected static string? ValidateNotEmpty(IReadOnlyList<AccessRule>? rules, int? quotaPercent) =>
+        (rules, quotaPercent) switch
+        {
+            ([], _) => "The request does not list any permission for the user. Grant read, write or admin on "
+                + "at least one prefix of sequence, topic and lock names, or on a path in the tree.",
+            (_, 0) => "A user's quota must be 1 to 100 percent, not 0.",
+            _ => null,
+        };
+}
+
+/// <summary>Creates a user, or confirms that it exists with these settings.</summary>
+/// <remarks>The payload of a success is <see cref="CreatedUser"/>.</remarks>
+/// <param name="TokenHash">The hash of the token. It is empty for a user who has only certificates.</param>
+/// <param name="QuotaPercent">From 1 to 100. The default is 100.</param>
+/// <param name="OnlyIfNoUsers">
+/// Whether the command does nothing once the cluster has a user. Every member of a new cluster proposes the first
+/// admin, and only the first proposal takes effect.
+/// </param>
+public sealed record CreateUserCommand(
+    string UserName,
+    ReadOnlyMemory<byte> TokenHash,
+    IReadOnlyList<AccessRule> Rules,
+    int? QuotaPercent = null,
+    bool OnlyIfNoUsers = false
+) : UserCommand(UserName)
+{
+    internal static CommandDefinition<CreateUserCommand> Definition { get; } = new(kind: 64, Permission.Admin, Read);
+
+    internal AccessUser User => new(UserName, TokenHash, Rules) { QuotaPercent = QuotaPercent ?? 0 };
+
+    public override string? Validate() => User.Validate() ?? ValidateNotEmpty(Rules, QuotaPercent);
+
+    internal override CommandDefinition GetDefinition() => Definition;
+
+    internal override void WriteFields(ByteWriter writer)
+    {
+        User.WriteTo(writer);
+        writer.WriteBool(OnlyIfNoUsers);
+    }
+
+    private static CreateUserCommand Read(string targetName, ref ByteReader reader)
+    {
+        var user = AccessUser.Read(ref reader);
+        int? quotaPercent = user.QuotaPercent == 0 ? null : user.QuotaPercent;
+        return new(user.Name, user.TokenHash, user.Rules, quotaPercent, OnlyIfNoUsers: reader.ReadBool());
+    }
+}
+
+/// <summary>Changes an existing user. An omitted argument keeps the current value.</summary>
+public sealed record UpdateUserCommand(
+    string UserName,
+    ReadOnlyMemory<byte> TokenHash = default,
+    IReadOnlyList<AccessRule>? Rules = null,
+    int? QuotaPercent = null
+) : UserCommand(UserName)
+{
+    internal static CommandDefinition<UpdateUserCommand> Definition { get; } = new(kind: 65, Permission.Admin, Read);
+
+    private AccessUser Fields => new(UserName, TokenHash, Rules ?? []) { QuotaPercent = QuotaPercent ?? 0 };
+
+    public override string? Validate() => Fields.Validate() ?? ValidateNotEmpty(Rules, QuotaPercent);
+
+    internal override CommandDefinition GetDefinition() => Definition;
+
+    internal override void WriteFields(ByteWriter writer) => Fields.WriteTo(writer);
+
+    private static UpdateUserCommand Read(string targetName, ref ByteReader reader)
+    {
+        var fields = AccessUser.Read(ref reader);
+        return new(
+            fields.Name,
+            fields.TokenHash,
+            fields.Rules.Count == 0 ? null : fields.Rules,
+            fields.QuotaPercent == 0 ? null : fields.QuotaPercent
+        );
+    }
+}
+
+/// <summary>Deletes a user, closes its client sessions and revokes its certificates.</summary>
+public sealed record DeleteUserCommand(string UserName) : UserCommand(UserName)
+{
+    internal static CommandDefinition<DeleteUserCommand> Definition { get; } =
+        new(kind: 66, Permission.Admin, static (_, ref reader) => new(reader.ReadString()));
+
+    public override string? Validate() => ResourceNameRules.Validate(UserName, subject: "user");
+
+    internal override CommandDefinition GetDefinition() => Definition;
+
+    internal override void WriteFields(ByteWriter writer) => writer.WriteString(UserName);
+}
+
+/// <summary>The result of a successful <see cref="CreateUserCommand"/>.</summary>
+/// <param name="AlreadyExisted">
+/// Whether the user existed before. With <see cref="CreateUserCommand.OnlyIfNoUsers"/>, whether any user existed.
+/// </param>
+public sealed record CreatedUser(bool AlreadyExisted) : ResultPayload
+{
+    internal static ResultDefinition Definition { get; } =
+        new(kind: 4, static (ref reader) => new CreatedUser(reader.ReadBool()));
+
+    internal override ResultDefinition GetDefinition() => Definition;
+
+    internal override void WriteFields(ByteWriter writer) => writer.WriteBool(AlreadyExisted);
+}
