@@ -121,7 +121,7 @@ tests:
           - exp_labels: { job: ordo, topic: orders, consumer: billing, severity: ticket }
             exp_annotations:
               summary: "Consumer billing of topic orders in cluster ordo is blocked by 7 trimmed messages."
-              action: "Find it with 'ordo consumer list'. To accept the loss, run 'ordo consumer update TOPIC CONSUMER --from oldest'."
+              action: "Find it with 'ordo consumer list'. To accept the loss, run 'ordo consumer update TOPIC CONSUMER --oldest'."
       - { alertname: OrdoConsumerBlocked, eval_time: 12m }
       - alertname: OrdoConsumerHasDeadLetters
         eval_time: 6m

@@ -73,7 +73,7 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: "The disk of {{ $labels.instance }} has less than 2 GB free, or is predicted to fill within a day."
-          action: "Free disk space, or reduce topic retention with 'ordo topic set NAME --max-bytes N'."
+          action: "Free disk space, or reduce topic retention with 'ordo topic update NAME --max-bytes N'."
 
       - alert: OrdoFlushSlow
         expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(ordo_flush_duration_seconds_bucket[5m]))) > 0.1
@@ -113,7 +113,7 @@ groups:
             is blocked by {{ $value }} trimmed messages.
           action: >-
             Find it with 'ordo consumer list'.
-            To accept the loss, run 'ordo consumer update TOPIC CONSUMER --from oldest'.
+            To accept the loss, run 'ordo consumer update TOPIC CONSUMER --oldest'.
 
       - alert: OrdoConsumerHasDeadLetters
         expr: max by (job, topic, consumer) (ordo_consumer_dead_letters) > 0

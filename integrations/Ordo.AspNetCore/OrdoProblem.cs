@@ -47,7 +47,7 @@ internal sealed record OrdoProblem(int Status, string Code, string Detail)
             return Create(code, detail);
         }
 
-        var isQuotaExceeded = ErrorTable.Get(code).HttpStatus == StatusCodes.Status503ServiceUnavailable;
+        var isQuotaExceeded = code is OrdoErrorCode.QuotaExceeded or OrdoErrorCode.ResponseQuotaExceeded;
         return isQuotaExceeded || code == OrdoErrorCode.SequenceSuspended ? Unavailable : InternalError;
     }
 
@@ -62,13 +62,11 @@ internal sealed record OrdoProblem(int Status, string Code, string Detail)
             OrdoErrorCode.KeyReused =>
                 "The idempotency key was used for a different request. Repeat the original request, or use a new key.",
             OrdoErrorCode.PeriodClosed => "The date is in a closed period. Use a date in an open period.",
-            OrdoErrorCode.NotFound => "The period does not exist. Check its name.",
-            OrdoErrorCode.NotFound => "The number has not been issued. Check the number.",
-            OrdoErrorCode.FormatMismatch => "The ID matches several numbers. Specify the complete number.",
+            OrdoErrorCode.NotFound => "The number, period or other item does not exist. Check the request.",
+            OrdoErrorCode.FormatMismatch => "The date, series or number does not fit the format. Check the request.",
             OrdoErrorCode.NumberVoided => "The number is void and can no longer be used.",
             OrdoErrorCode.NumberArchived => "The number is archived and can no longer be changed.",
-            OrdoErrorCode.FormatMismatch => "The series differs from another one only by case. Check its spelling.",
-            OrdoErrorCode.Exhausted => "The next number would exceed its maximum length, so none was issued.",
+            OrdoErrorCode.Exhausted => "The next number would exceed a limit of its sequence, so none was issued.",
             OrdoErrorCode.OffsetMismatch or OrdoErrorCode.VersionMismatch =>
                 "The data has changed in the meantime. Read it again, and then retry.",
             _ => null,

@@ -12,7 +12,7 @@ public sealed class OrdoDistributedLockHandle : IDistributedSynchronizationHandl
     internal OrdoDistributedLockHandle(IHeldLock held) => _held = held;
 
     /// <summary>Gets the fencing token. It is greater than the tokens of all earlier holders of this lock.</summary>
-    public long FencingToken => _held.Token;
+    public long Token => _held.Token;
 
     /// <summary>Gets the condition that makes a write to Ordo fail once this lock is lost or released.</summary>
     public LockFence Fence => _held.Fence;

@@ -13,7 +13,7 @@ public sealed class OrdoDistributedSynchronizationProvider : IDistributedLockPro
     /// <summary>Creates a provider without contacting the cluster.</summary>
     /// <param name="client">The client. The provider does not dispose of it.</param>
     /// <param name="options">
-    /// The TTL and the value of all locks, or null for the defaults. <see cref="LockOptions.Limit"/> is ignored.
+    /// The TTL and the value of all locks, or null for the defaults. <see cref="LockOptions.MaxHolders"/> is ignored.
     /// </param>
     /// <exception cref="ArgumentNullException"><paramref name="client"/> is null.</exception>
     public OrdoDistributedSynchronizationProvider(IOrdoClient client, LockOptions? options = null)
@@ -27,7 +27,7 @@ public sealed class OrdoDistributedSynchronizationProvider : IDistributedLockPro
     /// <param name="name">Any text. If it is not a valid name in Ordo, a valid name is derived from it.</param>
     /// <returns>The lock. Its <see cref="IDistributedLock.Name"/> is the name that it has in Ordo.</returns>
     /// <exception cref="ArgumentException">The name is null, or an option of the provider is invalid.</exception>
-    public IDistributedLock CreateLock(string name) => Create(name, limit: 1);
+    public IDistributedLock CreateLock(string name) => Create(name, maxHolders: 1);
 
     /// <summary>Returns a semaphore, without contacting the cluster or acquiring the semaphore.</summary>
     /// <param name="name">Any text, as for <see cref="CreateLock"/>. Locks and semaphores share their names.</param>
@@ -37,6 +37,6 @@ public sealed class OrdoDistributedSynchronizationProvider : IDistributedLockPro
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="maxCount"/> is out of range.</exception>
     public IDistributedSemaphore CreateSemaphore(string name, int maxCount) => Create(name, maxCount);
 
-    private LockAdapter Create(string name, int limit) =>
-        new(_client.Lock(LockNames.ToValidName(name), _options with { Limit = limit }), limit);
+    private LockAdapter Create(string name, int maxHolders) =>
+        new(_client.GetLock(LockNames.ToValidName(name), _options with { MaxHolders = maxHolders }), maxHolders);
 }

@@ -1,7 +1,7 @@
 namespace Ordo.EntityFrameworkCore;
 
 /// <summary>The numbering of a document, as its context last saw it.</summary>
-public sealed class NumberStatus
+public sealed record NumberStatus
 {
     /// <summary>Gets the state.</summary>
     public required NumberState State { get; init; }
@@ -13,5 +13,5 @@ public sealed class NumberStatus
     public string? IdempotencyKey { get; init; }
 
     /// <summary>Gets why the document was rejected or is still pending, or null if no attempt has failed.</summary>
-    public string? Error { get; init; }
+    public string? ErrorMessage { get; init; }
 }

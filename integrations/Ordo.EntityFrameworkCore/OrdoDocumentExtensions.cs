@@ -28,7 +28,7 @@ public static class OrdoDocumentExtensions
             State = record.Number is null ? record.State : NumberState.Numbered,
             Sequence = record.Sequence,
             IdempotencyKey = record.Key?.ToString(),
-            Error = record.Error,
+            ErrorMessage = record.Error,
         };
     }
 

@@ -12,7 +12,7 @@ internal sealed class NightlyJob(IOrdoClient ordo) : IJob
     public async ValueTask Execute(IJobExecutionContext context, CancellationToken cancellationToken = default)
     {
         var summary = $"summary-{context.ScheduledFireTimeUtc:s}";
-        var nightly = ordo.Lock("nightly-job", Options);
+        var nightly = ordo.GetLock("nightly-job", Options);
         await using var held = await nightly.TryAcquireAsync(cancellationToken: cancellationToken);
         if (held is null)
         {

@@ -3,8 +3,8 @@ using Quartz;
 
 var builder = Host.CreateApplicationBuilder(args);
 builder.Services.AddOrdoClient();
-builder.Services.AddLeaderService<ReportJob>("report-job");
-builder.Services.AddTopicConsumer<ArchiveHandler>("reports", "archiver");
+builder.Services.AddOrdoLeaderService<ReportJob>("report-job");
+builder.Services.AddOrdoConsumer<ArchiveHandler>("reports", "archiver");
 
 // An instance that was paused must not catch up on a missed occurrence, because the reservation may have ended.
 var cron = builder.Configuration.GetValue("Nightly:Cron", defaultValue: "0 0 2 * * ?");

@@ -18,18 +18,23 @@ else
 builder.Services.AddOrdoNumbering<ShopContext>(numbering =>
 {
     builder.Configuration.Bind("Numbering", numbering);
-    var format = new NumberFormat("INV-{yyyy}-{id:00000}", NumberPeriod.Year) { IsChronological = true };
+    var yearly = new SequenceOptions
+    {
+        Format = "INV-{yyyy}-{id:00000}",
+        Period = NumberPeriod.Year,
+        Chronological = true,
+    };
     numbering
         .For<Invoice>()
         .When(invoice => invoice.Date is not null)
         .UseSequence(invoice => $"{invoice.Tenant}.invoices")
-        .CreateWith(format);
+        .CreateWith(yearly);
     numbering
         .For<CreditNote>()
         .UseSequence(note => $"{note.Tenant}.credit-notes")
-        .CreateWith(format with { Format = "CN-{yyyy}-{id:00000}" });
+        .CreateWith(yearly with { Format = "CN-{yyyy}-{id:00000}" });
 });
-builder.Services.AddLeaderService<NumberAudit>("shop-audit");
+builder.Services.AddOrdoLeaderService<NumberAudit>("shop-audit");
 builder.Services.AddOrdoExceptionHandler();
 
 var database = builder.Configuration.GetConnectionString("shop")

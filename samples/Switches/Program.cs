@@ -3,7 +3,7 @@ using Switches;
 
 var builder = WebApplication.CreateBuilder(args);
 builder.AddOrdoMember(); // appsettings.json lists the three members. Use AddOrdoClient() for an external cluster.
-builder.Services.AddReplica<FeatureSwitches>("switches"); // Loads the state before the first request is served.
+builder.Services.AddOrdoReplica<FeatureSwitches>("switches"); // Loads the state before the first request is served.
 builder.Services.AddProblemDetails();
 
 var app = builder.Build();

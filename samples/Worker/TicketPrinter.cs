@@ -38,7 +38,7 @@ internal sealed partial class TicketPrinter(
         using var timer = new PeriodicTimer(_printInterval);
         for (var printed = 0; printed < _maxTicketCount && !stoppingToken.IsCancellationRequested; )
         {
-            if (await TryIssueAndPrintTicketAsync(stoppingToken))
+            if (await TryPrintNextTicketAsync(stoppingToken))
             {
                 printed++;
             }
@@ -47,14 +47,14 @@ internal sealed partial class TicketPrinter(
         }
     }
 
-    private async Task<bool> TryIssueAndPrintTicketAsync(CancellationToken stoppingToken)
+    private async Task<bool> TryPrintNextTicketAsync(CancellationToken stoppingToken)
     {
         try
         {
             Console.WriteLine($"ticket {await _ticketSequence.NextAsync(stoppingToken)}");
             return true;
         }
-        catch (OrdoCanceledException canceled)
+        catch (OrdoCanceledException<long> canceled)
         {
             // The program is stopping during a request. Log the number, because it will never be used.
             var outcome = await canceled.Outcome.ContinueWith(

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using Ordo.CommandLine;
 
 namespace Ordo.Cli.Tests;
@@ -12,58 +13,27 @@ public sealed class UsageTests
             "serve",
             "next",
             "client",
-            "context",
-            "context add",
             "context use",
-            "context ls",
-            "context rm",
             "cluster health",
             "cluster settings",
-            "access whoami",
+            "user whoami",
             "backup verify",
-            "seq",
-            "seq ls",
-            "seq create",
-            "seq show",
-            "seq set",
             "seq advance",
             "seq resume",
-            "seq rm",
             "seq register",
             "seq void",
             "seq close",
+            "seq reopen",
             "seq archive",
             "seq check",
-            "topic",
-            "topic ls",
-            "topic create",
-            "topic show",
-            "topic set",
-            "topic rm",
             "topic publish",
             "topic read",
             "topic skip",
             "topic trim",
-            "consumer",
-            "consumer create",
-            "consumer get",
-            "consumer list",
-            "consumer update",
-            "consumer delete",
+            "consumer fetch",
             "consumer ack",
             "consumer replay",
-            "lock",
-            "locks",
-            "lease",
-            "lease list",
-            "lease revoke",
-            "tree",
-            "tree ls",
-            "tree get",
-            "tree set",
-            "tree create",
-            "tree rm",
-            "tree watch",
+            "lock delete-reservations",
             "cluster",
             "cluster status",
             "wal",
@@ -84,15 +54,8 @@ public sealed class UsageTests
     [InlineData("cannot be used in a URL", "seq", "show", "..")]
     [InlineData("--set must be KEY=VALUE, not 'bla'", "serve", "--set", "bla")]
     [InlineData("no 'ordo seq rename'", "seq", "rename", "a", "b")]
-    [InlineData("--key-retention must be 1 second to 30 days", "seq", "set", "invoices", "--key-retention", "31d")]
-    [InlineData(
-        "--max-age must be 1 second to 36500 days, or 0 for no limit",
-        "topic",
-        "create",
-        "news",
-        "--max-age",
-        "long"
-    )]
+    [InlineData("--key-retention must be 1s to 30d", "seq", "set", "invoices", "--key-retention", "31d")]
+    [InlineData("--max-age must be 1s to 36500d", "topic", "create", "news", "--max-age", "long")]
     [InlineData("OFFSET must be 1 or more, not '0'", "topic", "skip", "news", "0")]
     [InlineData("Unknown option '-json'", "next", "-json")]
     [InlineData("Unknown option '--jsno'", "topic", "publish", "news", "--jsno")]
@@ -100,19 +63,18 @@ public sealed class UsageTests
     [InlineData("Unknown option '--nowait'", "lock", "job", "--nowait", "--", "true")]
     [InlineData("--since must be a time", "topic", "read", "news", "--since", "yesterday")]
     [InlineData("--hold-at-least must be", "lock", "job", "--hold-at-least", "31d", "--", "true")]
-    [InlineData("--ttl must be 1 second to 1 hour", "lock", "job", "--ttl", "2h", "--", "true")]
-    [InlineData("--limit must be 1 to 1000", "lock", "job", "--limit", "0", "--", "true")]
-    [InlineData("either the formatted number or --id", "seq", "void", "a", "--reason", "x")]
-    [InlineData("either the formatted number or --id", "seq", "void", "a", "1", "--id", "1", "--reason", "x")]
+    [InlineData("--ttl must be 1s to 1h", "lock", "job", "--ttl", "2h", "--", "true")]
+    [InlineData("--max-holders must be 1 to 1000", "lock", "job", "--max-holders", "0", "--", "true")]
+    [InlineData("either the document number or --id", "seq", "void", "a", "--reason", "x")]
+    [InlineData("either the document number or --id", "seq", "void", "a", "1", "--id", "1", "--reason", "x")]
     [InlineData("--from-period requires --format", "seq", "set", "a", "--key-retention", "1d", "--from-period", "2027")]
-    [InlineData("1 to 200 characters", "locks", "a job")]
+    [InlineData("1 to 200 characters", "lock", "get", "a job")]
     [InlineData("ID must be 1 or more, not 'job'", "lease", "revoke", "job")]
     [InlineData("--fence must be NAME=TOKEN", "next", "invoices", "--fence", "")]
     [InlineData("--fence must be NAME=TOKEN", "topic", "publish", "news", "--fence", "job=0")]
-    [InlineData("Invalid path '/app/'", "tree", "create", "/app/")]
-    [InlineData("Unknown option '--parnets'", "tree", "create", "/app", "--parnets")]
-    [InlineData("cannot be combined with --ttl", "tree", "create", "/app", "--container", "--ttl", "1h")]
-    [InlineData("cannot be combined", "tree", "rm", "/app", "--recursive", "--yes", "--expect-version", "1")]
+    [InlineData("Invalid path '/app/'", "node", "create", "/app/")]
+    [InlineData("Unknown option '--parnets'", "node", "create", "/app", "--parnets")]
+    [InlineData("cannot be combined", "node", "rm", "/app", "--recursive", "--yes", "--expected-version", "1")]
     [InlineData("--step must be 1 to 1000000000", "seq", "create", "invoices", "--step", "-1")]
     [InlineData("--members must be 1 to 9, not '10'", "up", "--members", "10")]
     [InlineData("command is missing", "bench")]
@@ -124,18 +86,17 @@ public sealed class UsageTests
         "1,x"
     )]
     [InlineData("--callers must be", "bench", "next", "--callers", "0")]
-    [InlineData("--seconds must be 0.1 to 600 seconds, not 'x'", "bench", "next", "--seconds", "x")]
+    [InlineData("--duration must be 100ms to 10m", "bench", "next", "--duration", "x")]
     [InlineData("cannot be combined with --server", "bench", "next", "--members", "3", "--server", "7410")]
     [InlineData("--sekunden", "bench", "next", "--sekunden", "1")]
     [InlineData("--kills must be 0 to 1000, not 'many'", "demo", "--kills", "many")]
-    [InlineData("--seconds must be 0.1 to 600 seconds, not '0'", "demo", "--seconds", "0")]
+    [InlineData("--interval must be 100ms to 10m", "demo", "--interval", "0")]
     [InlineData("'bash|zsh|pwsh' missing", "completion")]
     [InlineData("The shell must be bash or zsh or pwsh, not 'fish'", "completion", "fish")]
-    [InlineData("--key cannot be combined with --watch", "next", "invoices", "--watch", "--key", "k")]
-    [InlineData("--interval requires --watch", "next", "invoices", "--interval", "1")]
-    [InlineData("--interval must be 0 to 3600 seconds, not '-1'", "next", "invoices", "--watch", "--interval", "-1")]
+    [InlineData("cannot be combined", "next", "invoices", "--interval", "1s", "--key", "k")]
+    [InlineData("--interval must be 0s to 1h", "next", "invoices", "--interval", "-1")]
     [InlineData("cannot be combined", "next", "a", "--preview", "--key", "k")]
-    [InlineData("require --csv", "seq", "register", "a", "--bom")]
+    [InlineData("requires --csv", "seq", "register", "a", "--bom")]
     [InlineData("--archive is empty", "seq", "register", "tickets", "--archive", "")]
     [InlineData("--period is empty", "seq", "register", "tickets", "--archive", "x", "--period", "")]
     [InlineData("select the sequences", "seq", "archive", "--to", "x")]
@@ -172,6 +133,53 @@ public sealed class UsageTests
         var examples = GetHelp($"{command} --help").SkipWhile(line => line != "Examples:");
 
         Assert.Contains(examples, line => line.StartsWith($"  ordo {command}", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("seq", "create get list update delete")]
+    [InlineData("topic", "create get list update delete watch")]
+    [InlineData("consumer", "create get list update delete watch")]
+    [InlineData("node", "create get list update delete watch")]
+    [InlineData("user", "create get list update delete")]
+    [InlineData("context", "create get list update delete")]
+    [InlineData("lease", "get list delete")]
+    [InlineData("lock", "get list watch")]
+    public void Resource_has_the_standard_verbs_with_their_aliases_and_examples(string resource, string verbs)
+    {
+        var aliases = new Dictionary<string, string>
+        {
+            ["get"] = "show",
+            ["list"] = "ls",
+            ["update"] = "set",
+            ["delete"] = "rm",
+        };
+        Command_has_help_with_an_example(resource);
+        foreach (var verb in verbs.Split(' '))
+        {
+            Command_has_help_with_an_example($"{resource} {verb}");
+            var parsed = OrdoProgram.Parse([resource, aliases.GetValueOrDefault(verb, verb), "--help"]);
+            Assert.Equal(verb, parsed.CommandResult.Command.Name);
+        }
+    }
+
+    [Theory]
+    [InlineData("sequence", "seq")]
+    [InlineData("tree", "node")]
+    public void Resource_has_an_alias(string alias, string resource) =>
+        Assert.Equal(GetHelp($"{resource} list --help"), GetHelp($"{alias} ls --help"));
+
+    [Theory]
+    [InlineData("lock ls", "list")]
+    [InlineData("lock get ls", "get", "ls")]
+    [InlineData("lock ls -- ls -l", "lock", "ls", "ls", "-l")]
+    [InlineData("lock get --ttl 5s -- watch", "lock", "get", "watch")]
+    public void Verb_is_the_name_of_a_lock_if_a_command_follows(string line, string command, params string[] arguments)
+    {
+        var result = OrdoProgram.Parse(line.Split(' ')).CommandResult;
+
+        var tokens = result.Children.OfType<ArgumentResult>().SelectMany(argument => argument.Tokens);
+        Assert.Equal(command, result.Command.Name);
+        Assert.Equal(arguments, tokens.Select(token => token.Value));
     }
 
     [Fact]

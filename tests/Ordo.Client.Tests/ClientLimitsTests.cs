@@ -12,8 +12,14 @@ public sealed class ClientLimitsTests
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>("before", () =>
             harness.Client.GetTopic("news").TrimAsync(default, cancellation)
         );
-        await Assert.ThrowsAsync<ArgumentException>("token", () =>
-            harness.Client.Admin.GrantAsync("boss", new() { Admin = [""] }, "x", cancellationToken: cancellation)
-        );
+        await Assert.ThrowsAsync<ArgumentException>("token", () => harness.Client.Admin.CreateUserAsync(
+                "boss",
+                new()
+                {
+                    Permissions = new() { Admin = [""] },
+                    Token = "x",
+                },
+                cancellation
+            ));
     }
 }

@@ -35,8 +35,12 @@ public sealed class BackupTests(SharedMember shared)
         );
         await using var up = TestChildProcess.StartOrdo(cluster.WorkingDirectory, "up", "--data", "restored", "--json");
         await up.WaitForOutputLineAsync(line => line.Contains("\"ready\"", StringComparison.Ordinal));
-        (await RunOnRestoredAsync("next", "invoices")).AssertFailedWithOneErrorLine(1, "suspended", "ordo seq resume");
-        (await RunOnRestoredAsync("next", "new")).AssertFailedWithOneErrorLine(1, "suspended");
+        (await RunOnRestoredAsync("next", "invoices")).AssertFailedWithOneErrorLine(
+            ExitCodes.Rejected,
+            "suspended",
+            "ordo seq resume"
+        );
+        (await RunOnRestoredAsync("next", "new")).AssertFailedWithOneErrorLine(ExitCodes.Rejected, "suspended");
         // The backup contains this idempotency key, so the restored cluster must return the original ID.
         Assert.Equal(["1"], (await RunOnRestoredAsync("next", "tickets", "--key", "k")).AssertSuccess());
 
@@ -184,7 +188,7 @@ public sealed class BackupTests(SharedMember shared)
                 "--server",
                 $"{TestPortAllocator.AllocateTcp()}"
             )
-        ).AssertFailedWithOneErrorLine(1, "The backup could not be downloaded");
+        ).AssertFailedWithOneErrorLine(ExitCodes.Unavailable, "The backup could not be downloaded");
         Assert.Equal(backupBytes, await File.ReadAllBytesAsync(file, TestContext.Current.CancellationToken));
         Assert.Equal(["2"], await cluster.RunOrdoAndGetOutputAsync("next", "invoices"));
 
@@ -206,7 +210,7 @@ public sealed class BackupTests(SharedMember shared)
         AccessRule[] admin = [new(Permission.Admin, "")];
         ClusterRestore.ApplyUserChanges(
             state,
-            [new("boss", default, admin), new("fired", default, admin)],
+            [new CreateUserCommand("boss", default, admin), new CreateUserCommand("fired", default, admin)],
             DateTimeOffset.UtcNow
         );
         await using (var file = File.Create(Path.Combine(cluster.WorkingDirectory, "users.backup")))
@@ -322,7 +326,7 @@ public sealed class BackupTests(SharedMember shared)
         await using var backup = TestChildProcess.Start(
             cluster.WorkingDirectory,
             Repository.OrdoExecutablePath,
-            ["backup", $"{directory}/", "--every", "1s", "--keep", "2"],
+            ["backup", $"{directory}/", "--interval", "1s", "--keep", "2"],
             cluster.ClientEnvironmentVariables
         );
         for (var i = 0; i < 3; i++)

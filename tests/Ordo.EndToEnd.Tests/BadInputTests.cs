@@ -18,15 +18,15 @@ public sealed class BadInputTests(SharedMember shared)
     [InlineData("no 'ordo nxt'", "nxt")]
     [InlineData("host:port", "next", "invoices", "--server", "nowhere")]
     [InlineData("is a directory", "serve", "--config", "/")]
-    [InlineData("needs --yes; nothing was removed", "seq", "rm", "invoices")]
-    [InlineData("needs --yes; nothing was removed", "topic", "rm", "news")]
-    [InlineData("only one of --from, --last and --since", "topic", "read", "news", "--last", "1", "--from", "end")]
+    [InlineData("needs --yes. Nothing was deleted", "seq", "rm", "invoices")]
+    [InlineData("needs --yes. Nothing was deleted", "topic", "rm", "news")]
+    [InlineData("--last cannot be combined with --oldest", "topic", "read", "news", "--last", "1", "--oldest")]
     [InlineData("not 'yesterday'", "topic", "read", "news", "--since", "yesterday")]
-    [InlineData("--ack needs --consumer", "topic", "read", "news", "--ack")]
+    [InlineData("--topic-id requires --offset", "topic", "read", "news", "--topic-id", "1")]
     [InlineData("Invalid header 'tenant'", "topic", "publish", "news", "text", "--header", "tenant")]
-    [InlineData("The new position is missing", "consumer", "update", "news", "mailer")]
-    [InlineData("needs the name of a lock", "locks", "--delete-reservations")]
-    [InlineData("either --wait or --no-wait", "lock", "job", "--wait", "1s", "--no-wait", "--", "true")]
+    [InlineData("specify --offset", "consumer", "update", "news", "mailer")]
+    [InlineData("missing", "lock", "delete-reservations")]
+    [InlineData("--wait cannot be combined with --no-wait", "lock", "job", "--wait", "1s", "--no-wait", "--", "true")]
     [InlineData("the command is missing", "lock", "job")]
     [InlineData("The name of the lock", "lock", "--", "echo", "hello")]
     [InlineData("Unexpected argument 'now'", "lock", "job", "now", "--", "true")]
@@ -38,7 +38,7 @@ public sealed class BadInputTests(SharedMember shared)
     [InlineData("Omit --step", "seq", "create", "a", "--format", "{id}", "--step", "2")]
     [InlineData("year, quarter, month, week or day", "seq", "create", "a", "--format", "{id}", "--period", "hour")]
     [InlineData("Add --date", "next", "a", "--series", "A")]
-    [InlineData("need a format", "seq", "create", "a", "--period", "year")]
+    [InlineData("--period requires --format", "seq", "create", "a", "--period", "year")]
     [InlineData("must be a date", "seq", "register", "a", "--from-date", "soon")]
     public async Task Invalid_arguments_report_one_error_and_exit_with_code_2(
         string expectedError,
@@ -82,20 +82,24 @@ public sealed class BadInputTests(SharedMember shared)
     }
 
     [Fact]
-    public async Task Removing_a_sequence_in_a_terminal_requires_retyping_its_name()
+    public async Task Deleting_a_sequence_in_a_terminal_requires_retyping_its_name()
     {
         var cluster = await shared.GetClusterAsync();
         var sequence = SharedMember.CreateUniqueName();
         var server = cluster.GetMemberClient(1).ApiAddress;
         await cluster.RunOrdoAndGetOutputAsync("next", sequence);
-        var mismatched = await RemoveInTerminalAsync("other\n");
-        Assert.Contains(mismatched.OutputLines, line => line.Contains("nothing was removed", StringComparison.Ordinal));
+        var mismatched = await DeleteInTerminalAsync("other\n");
+        Assert.Contains(mismatched.OutputLines, line => line.Contains("nothing was changed", StringComparison.Ordinal));
         Assert.Equal(["2"], await cluster.RunOrdoAndGetOutputAsync("next", sequence));
-        var confirmed = await RemoveInTerminalAsync($"{sequence}\n");
+        var confirmed = await DeleteInTerminalAsync($"{sequence}\n");
         Assert.Equal((1, 0), (mismatched.ExitCode, confirmed.ExitCode));
-        (await cluster.RunOrdoAsync("next", sequence)).AssertFailedWithOneErrorLine(1, "was removed", "start 3");
+        (await cluster.RunOrdoAsync("next", sequence)).AssertFailedWithOneErrorLine(
+            ExitCodes.Rejected,
+            "was deleted",
+            "start 3"
+        );
 
-        Task<ProcessResult> RemoveInTerminalAsync(string input) =>
+        Task<ProcessResult> DeleteInTerminalAsync(string input) =>
             TestChildProcess.RunAsync(
                 Path.GetTempPath(),
                 "script",
@@ -115,14 +119,17 @@ public sealed class BadInputTests(SharedMember shared)
             "--server",
             $"127.0.0.1:{port}"
         );
-        next.AssertFailedWithOneErrorLine(1, $"127.0.0.1:{port}", "ordo up");
+        next.AssertFailedWithOneErrorLine(ExitCodes.Unavailable, $"127.0.0.1:{port}", "ordo up");
     }
 
     [Fact]
-    public async Task Rejected_request_prints_the_server_message_and_exits_with_code_1()
+    public async Task Rejected_request_prints_the_server_message_and_exits_with_code_3()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
-        (await cluster.RunOrdoAsync("seq", "show", "nothing")).AssertFailedWithOneErrorLine(1, "no sequence 'nothing'");
+        (await cluster.RunOrdoAsync("seq", "show", "nothing")).AssertFailedWithOneErrorLine(
+            ExitCodes.Rejected,
+            "no sequence 'nothing'"
+        );
         Assert.Equal(
             ["created tickets"],
             await cluster.RunOrdoAndGetOutputAsync("seq", "create", "tickets", "--start", "100", "--step", "10")
@@ -132,7 +139,7 @@ public sealed class BadInputTests(SharedMember shared)
             await cluster.RunOrdoAndGetOutputAsync("seq", "create", "tickets", "--start", "100", "--step", "10")
         );
         (await cluster.RunOrdoAsync("seq", "create", "tickets", "--start", "1")).AssertFailedWithOneErrorLine(
-            1,
+            ExitCodes.Rejected,
             "exists with start 100"
         );
         Assert.Equal(["100", "110", "120"], await cluster.RunOrdoAndGetOutputAsync("next", "tickets", "--count", "3"));
@@ -140,29 +147,33 @@ public sealed class BadInputTests(SharedMember shared)
             "seq",
             "show",
             "tickets",
-            "--local",
+            "--read-level=local",
             "--server",
             cluster.GetMemberClient(1).ApiAddress
         );
-        Assert.Contains("last: 120", output);
+        Assert.Contains("last ID: 120", output);
         Assert.Equal(
             ["name     last  step  state", "tickets  120   10    active"],
             await cluster.RunOrdoAndGetOutputAsync("seq", "ls")
         );
         Assert.Equal(
-            ["tickets keeps new keys for 36 hours"],
+            ["tickets keeps new idempotency keys for 36h"],
             await cluster.RunOrdoAndGetOutputAsync("seq", "set", "tickets", "--key-retention", "36h")
         );
-        Assert.Contains("keys kept for: 36 hours", await cluster.RunOrdoAndGetOutputAsync("seq", "show", "tickets"));
-        Assert.Equal(["removed tickets"], await cluster.RunOrdoAndGetOutputAsync("seq", "rm", "tickets", "--yes"));
+        Assert.Contains("key retention: 36h", await cluster.RunOrdoAndGetOutputAsync("seq", "show", "tickets"));
+        Assert.Equal(["deleted tickets"], await cluster.RunOrdoAndGetOutputAsync("seq", "rm", "tickets", "--yes"));
         (await cluster.RunOrdoAsync("seq", "rm", "tickets", "--yes")).AssertFailedWithOneErrorLine(
-            1,
+            ExitCodes.Rejected,
             "no sequence 'tickets'"
         );
-        (await cluster.RunOrdoAsync("next", "tickets")).AssertFailedWithOneErrorLine(1, "was removed", "start 130");
+        (await cluster.RunOrdoAsync("next", "tickets")).AssertFailedWithOneErrorLine(
+            ExitCodes.Rejected,
+            "was deleted",
+            "start 130"
+        );
         Assert.Equal(
             [
-                "created tickets; an earlier sequence with this name was removed, and the removed sequence's "
+                "created tickets; an earlier sequence with this name was deleted, and the deleted sequence's "
                     + "next ID would have been 130",
             ],
             await cluster.RunOrdoAndGetOutputAsync("seq", "create", "tickets")

@@ -11,7 +11,7 @@ public sealed class BenchTests
     [
         "bench",
         "next",
-        "--seconds",
+        "--duration",
         "1",
         "--warm-up",
         "0.1",
@@ -36,19 +36,12 @@ public sealed class BenchTests
         Assert.Equal([(1, "leader"), (1, "follower"), (8, "leader")], results.Select(GetCallerCountAndTarget));
         foreach (var result in results)
         {
-            foreach (
-                var metric in new[]
-                {
-                    "idsPerSecond",
-                    "p50Ms",
-                    "p99Ms",
-                    "flushesPerId",
-                    "memberCpuMicrosPerId",
-                    "memberBytesPerId",
-                    "clientCpuMicrosPerId",
-                    "clientBytesPerId",
-                }
-            )
+            foreach (var metric in new[] { "p50", "p99", "memberCpuPerId", "clientCpuPerId" })
+            {
+                Assert.Matches("^[0-9.]*[1-9][0-9.]*s$", result.GetProperty(metric).GetString());
+            }
+
+            foreach (var metric in new[] { "idsPerSecond", "flushesPerId", "memberBytesPerId", "clientBytesPerId" })
             {
                 Assert.True(result.GetProperty(metric).GetDouble() > 0, metric);
             }
@@ -119,7 +112,7 @@ public sealed class BenchTests
     [Kind(TestKind.Exclusive)]
     public async Task Embedded_benchmark_reports_results_and_cleans_up()
     {
-        var report = await RunBenchmarkAsync("embedded", "--seconds", "0.5", "--warm-up", "0.1", "--callers", "1,8");
+        var report = await RunBenchmarkAsync("embedded", "--duration", "0.5", "--warm-up", "0.1", "--callers", "1,8");
         Assert.Equal(
             [(1, "leader"), (8, "leader")],
             report.GetProperty("results").GetProperty("embedded").EnumerateArray().Select(GetCallerCountAndTarget)
@@ -167,7 +160,7 @@ public sealed class BenchTests
             cluster.WorkingDirectory,
             "bench",
             "next",
-            "--seconds",
+            "--duration",
             "60",
             "--callers",
             "4",
@@ -243,7 +236,7 @@ public sealed class BenchTests
         var port = TestPortAllocator.AllocateTcp();
         (
             await TestChildProcess.RunOrdoAsync(Path.GetTempPath(), "bench", "next", "--server", $"127.0.0.1:{port}")
-        ).AssertFailedWithOneErrorLine(1, $"127.0.0.1:{port}");
+        ).AssertFailedWithOneErrorLine(ExitCodes.Unavailable, $"127.0.0.1:{port}");
     }
 
     /// <summary>Runs the benchmark tool, checks that it leaves no files behind, and returns its JSON report.</summary>

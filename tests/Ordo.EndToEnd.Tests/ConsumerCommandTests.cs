@@ -3,51 +3,54 @@ using Ordo.Client;
 
 namespace Ordo.EndToEnd.Tests;
 
-/// <summary>Tests <c>ordo consumer</c> and <c>ordo topic read --consumer</c> against a cluster.</summary>
+/// <summary>Tests <c>ordo consumer</c> against a cluster.</summary>
 public sealed class ConsumerCommandTests(SharedMember shared)
 {
     private readonly string _topic = SharedMember.CreateUniqueName();
 
     [Fact]
-    public async Task Read_acknowledges_nothing_when_piped_to_head()
+    public async Task Fetch_acknowledges_nothing_when_piped_to_head()
     {
         await PublishAsync(50);
+        await RunAsync($"consumer create {_topic} mailer");
         var cluster = await shared.GetClusterAsync();
 
         var head = await TestChildProcess.RunAsync(
             cluster.WorkingDirectory,
             "sh",
-            ["-c", $"\"$0\" topic read {_topic} --consumer mailer | head -1", Repository.OrdoExecutablePath],
+            ["-c", $"\"$0\" consumer fetch {_topic} mailer | head -1", Repository.OrdoExecutablePath],
             cluster.ClientEnvironmentVariables
         );
 
         Assert.Equal(Lines(1, 1), head.AssertSuccess());
-        Assert.Equal(Lines(1, 50), await ReadAsync());
+        Assert.Equal(Lines(1, 50), await FetchAsync());
     }
 
     [Fact]
-    public async Task Read_with_ack_acknowledges_exactly_what_it_prints_across_pages()
+    public async Task Fetch_with_ack_acknowledges_exactly_what_it_prints_across_pages()
     {
         await PublishAsync(2500);
+        await RunAsync($"consumer create {_topic} mailer");
 
-        Assert.Equal(Lines(1, 2500), await ReadAsync());
-        Assert.Equal(Lines(1, 1200), await ReadAsync("--ack --limit 1200"));
-        Assert.Equal(Lines(1201, 2500), await ReadAsync("--ack"));
-        Assert.Empty(await ReadAsync());
+        Assert.Equal(Lines(1, 2500), await FetchAsync());
+        Assert.Equal(Lines(1, 1200), await FetchAsync("--ack --limit 1200"));
+        Assert.Equal(Lines(1201, 2500), await FetchAsync("--ack"));
+        Assert.Empty(await FetchAsync());
     }
 
     [Fact]
     public async Task Ack_covers_earlier_messages_and_cannot_overwrite_a_move()
     {
         await PublishAsync(3);
-        var ackIds = await ReadAckIdsAsync();
+        await RunAsync($"consumer create {_topic} mailer");
+        var ackIds = await FetchAckIdsAsync();
 
         Assert.Equal(["acknowledged"], await RunAsync($"consumer ack {_topic} mailer {ackIds[1]}"));
-        Assert.Equal(Lines(3, 3), await ReadAsync());
+        Assert.Equal(Lines(3, 3), await FetchAsync());
 
         Assert.Equal(["mailer continues at offset 1"], await RunAsync($"consumer update {_topic} mailer --since 1h"));
         await AssertFailsAsync($"consumer ack {_topic} mailer {ackIds[2]}", "was moved");
-        Assert.Equal(Lines(1, 3), await ReadAsync());
+        Assert.Equal(Lines(1, 3), await FetchAsync());
     }
 
     [Fact]
@@ -56,7 +59,6 @@ public sealed class ConsumerCommandTests(SharedMember shared)
         await PublishAsync(3);
         Assert.Equal(["created mailer at offset 3"], await RunAsync($"consumer create {_topic} mailer --last 1"));
         Assert.Equal(["exists mailer at offset 3"], await RunAsync($"consumer create {_topic} mailer"));
-        await AssertFailsAsync($"topic read {_topic} --consumer mailer --from 1", "already has a position");
 
         foreach (var command in new[] { "consumer list", $"consumer list {_topic}", $"topic show {_topic}" })
         {
@@ -64,6 +66,7 @@ public sealed class ConsumerCommandTests(SharedMember shared)
         }
 
         Assert.Equal(["deleted mailer"], await RunAsync($"consumer delete {_topic} mailer"));
+        await AssertFailsAsync($"consumer fetch {_topic} mailer", "no consumer 'mailer'");
         await AssertFailsAsync($"consumer get {_topic} mailer", "no consumer 'mailer'");
         await AssertFailsAsync($"consumer delete {_topic} mailer", "no consumer 'mailer'");
     }
@@ -76,37 +79,38 @@ public sealed class ConsumerCommandTests(SharedMember shared)
         await RunAsync($"topic trim {_topic} --before 3");
 
         await AssertDetailsAsync("state: blocked", "trimmed: 2");
-        await AssertFailsAsync($"topic read {_topic} --consumer mailer", "offsets 1 to 2 were trimmed");
+        await AssertFailsAsync($"consumer fetch {_topic} mailer", "offsets 1 to 2 were trimmed");
 
-        await RunAsync($"consumer update {_topic} mailer --from oldest");
-        Assert.Equal(Lines(3, 3), await ReadAsync());
+        await RunAsync($"consumer update {_topic} mailer --oldest");
+        Assert.Equal(Lines(3, 3), await FetchAsync());
     }
 
     [Fact]
     public async Task Replay_delivers_dead_letters_only_to_their_consumer()
     {
         await PublishAsync(3);
-        await RunAsync($"consumer create {_topic} audit --from end");
+        await RunAsync($"consumer create {_topic} mailer");
+        await RunAsync($"consumer create {_topic} audit --last 0");
         var address = (await shared.GetClusterAsync()).GetMemberClient(1).ApiAddress;
         await using var client = new OrdoClient(new() { Endpoints = { address }, Timeout = Eventually.DefaultTimeout });
         var mailer = client.GetTopic(_topic).GetConsumer("mailer");
-        foreach (var ackId in (await ReadAckIdsAsync()).Take(2))
+        foreach (var ackId in (await FetchAckIdsAsync()).Take(2))
         {
             await mailer.DeadLetterAsync(ackId, $"{_topic}.dead", 5, "Timeout", TestContext.Current.CancellationToken);
         }
 
         await AssertDetailsAsync("next offset: 3", "dead letters: 2", $"dead-letter topic: {_topic}.dead");
         await RunAsync($"consumer replay {_topic} mailer");
-        Assert.Equal(Lines(1, 3), await ReadAsync());
-        Assert.Equal(Lines(1, 3), await ReadAsync("--ack"));
-        Assert.Empty(await RunAsync($"topic read {_topic} --consumer audit"));
+        Assert.Equal(Lines(1, 3), await FetchAsync());
+        Assert.Equal(Lines(1, 3), await FetchAsync("--ack"));
+        Assert.Empty(await RunAsync($"consumer fetch {_topic} audit"));
 
         await AssertFailsAsync($"consumer replay {_topic} mailer", "no dead letters");
         await RunAsync($"consumer replay {_topic} mailer --from-offset 2");
-        Assert.Equal(Lines(2, 2), await ReadAsync("--ack"));
+        Assert.Equal(Lines(2, 2), await FetchAsync("--ack"));
     }
 
-    /// <summary>Returns what a read prints for a range of offsets. The text of each message is its offset.</summary>
+    /// <summary>Returns what a fetch prints for a range of offsets. The text of each message is its offset.</summary>
     private static IEnumerable<string> Lines(int first, int last) =>
         Enumerable.Range(first, last - first + 1).Select(offset => $"{offset}\t{offset}");
 
@@ -117,17 +121,17 @@ public sealed class ConsumerCommandTests(SharedMember shared)
         (await cluster.RunOrdoWithInputAsync(input, "topic", "publish", _topic)).AssertSuccess();
     }
 
-    private Task<IReadOnlyList<string>> ReadAsync(string options = "") =>
-        RunAsync($"topic read {_topic} --consumer mailer {options}");
+    private Task<IReadOnlyList<string>> FetchAsync(string options = "") =>
+        RunAsync($"consumer fetch {_topic} mailer {options}");
 
-    private async Task<string[]> ReadAckIdsAsync() =>
-        [.. (await ReadAsync("--json")).Select(line => (string)JsonNode.Parse(line)!["ackId"]!)];
+    private async Task<string[]> FetchAckIdsAsync() =>
+        [.. (await FetchAsync("--json")).Select(line => (string)JsonNode.Parse(line)!["ackId"]!)];
 
     private async Task AssertDetailsAsync(params HashSet<string> lines) =>
         Assert.Superset(lines, (await RunAsync($"consumer get {_topic} mailer")).ToHashSet());
 
     private async Task AssertFailsAsync(string command, string error) =>
-        (await TryRunAsync(command)).AssertFailedWithOneErrorLine(1, error);
+        (await TryRunAsync(command)).AssertFailedWithOneErrorLine(ExitCodes.Rejected, error);
 
     private async Task<IReadOnlyList<string>> RunAsync(string command) => (await TryRunAsync(command)).AssertSuccess();
 

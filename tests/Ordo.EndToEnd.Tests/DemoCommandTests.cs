@@ -6,7 +6,7 @@ namespace Ordo.EndToEnd.Tests;
 [Kind(TestKind.Exclusive)]
 public sealed class DemoCommandTests
 {
-    private static readonly string[] ShortRunArguments = ["demo", "--kills", "1", "--seconds", "0.2"];
+    private static readonly string[] ShortRunArguments = ["demo", "--kills", "1", "--interval", "200ms"];
 
     [Fact]
     public async Task Prints_plain_lines_without_a_terminal()
@@ -46,8 +46,11 @@ public sealed class DemoCommandTests
             .RootElement;
         var kill = Assert.Single(report.GetProperty("kills").EnumerateArray());
         Assert.NotEqual(kill.GetProperty("member").GetInt32(), kill.GetProperty("leader").GetInt32());
-        Assert.True(kill.GetProperty("longestWaitMs").GetDouble() > 0);
-        Assert.True(kill.GetProperty("failoverMs").GetDouble() > 0 && kill.GetProperty("recoveryMs").GetDouble() > 0);
+        foreach (var duration in new[] { "longestWait", "failoverTime", "recoveryTime" })
+        {
+            Assert.Matches("^[0-9.]*[1-9][0-9.]*s$", kill.GetProperty(duration).GetString());
+        }
+
         Assert.True(report.GetProperty("ids").GetInt32() > 12);
         Assert.Equal(JsonValueKind.Null, report.GetProperty("violation").ValueKind);
     }
@@ -56,7 +59,7 @@ public sealed class DemoCommandTests
     [Part(TestPart.Variants)]
     public async Task Interrupt_stops_the_members_and_prints_a_summary()
     {
-        await using var demo = TestChildProcess.StartOrdo(Path.GetTempPath(), "demo", "--seconds", "60");
+        await using var demo = TestChildProcess.StartOrdo(Path.GetTempPath(), "demo", "--interval", "1m");
         await demo.WaitForOutputLineAsync(line => line.EndsWith("callers request IDs", StringComparison.Ordinal));
         var members = UnixProcess.GetChildProcessIds(demo.ProcessId);
         Assert.Equal(3, members.Count);

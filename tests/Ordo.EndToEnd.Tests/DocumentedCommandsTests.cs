@@ -6,7 +6,7 @@ namespace Ordo.EndToEnd.Tests;
 public sealed partial class DocumentedCommandsTests
 {
     private const string OrdoUpCommandLine = "./ordo up";
-    private const string WatchOption = " --watch";
+    private const string IntervalOption = " --interval ";
     private const string BenchmarksCommandPrefix = "dotnet run -c Release --project tools/Ordo.Benchmarks --";
     private const string InteractiveClientPrompt = "Type 'get' to trigger get_id() or 'quit' to exit: ";
 
@@ -19,6 +19,7 @@ public sealed partial class DocumentedCommandsTests
         [
             "README.md docs/getting-started/command-line.md docs/guides/document-numbers.md",
             "docs/reference/cli.md",
+            "docs/reference/http-api.md",
             .. Directory
                 .GetFiles(Path.Combine(Repository.Root, "docs", "guides", "migration"), "*.md")
                 .Select(page => Path.GetRelativePath(Repository.Root, page)),
@@ -88,10 +89,10 @@ public sealed partial class DocumentedCommandsTests
         );
         var seconds = commandPrefix.EndsWith("readers", StringComparison.Ordinal)
             ? "--seconds 1"
-            : "--seconds 1 --warm-up 0.1 --rounds 1";
+            : "--duration 1s --warm-up 0.1 --rounds 1";
         var shortened = IdsOptionRegex()
             .Replace(
-                CallersOptionRegex().Replace(SecondsOptionRegex().Replace(localCommand, seconds), "--callers 8"),
+                CallersOptionRegex().Replace(DurationOptionRegex().Replace(localCommand, seconds), "--callers 8"),
                 "--ids 2000"
             );
         using var folder = new TemporaryFolder();
@@ -205,8 +206,8 @@ public sealed partial class DocumentedCommandsTests
     [GeneratedRegex(@"localhost:74(?<offset>\d\d)", RegexOptions.ExplicitCapture, RegexDefaults.TimeoutMs)]
     private static partial Regex DefaultPortRegex();
 
-    [GeneratedRegex(@"--seconds \d+", RegexOptions.None, RegexDefaults.TimeoutMs)]
-    private static partial Regex SecondsOptionRegex();
+    [GeneratedRegex(@"--seconds \d+|--duration \w+", RegexOptions.None, RegexDefaults.TimeoutMs)]
+    private static partial Regex DurationOptionRegex();
 
     [GeneratedRegex(@"--callers [\d,]+", RegexOptions.None, RegexDefaults.TimeoutMs)]
     private static partial Regex CallersOptionRegex();
@@ -251,7 +252,7 @@ public sealed partial class DocumentedCommandsTests
                 return [];
             }
 
-            if (command.EndsWith(WatchOption, StringComparison.Ordinal))
+            if (command.Contains(IntervalOption, StringComparison.Ordinal))
             {
                 return await RunUntilFirstOutputLineAsync(command);
             }

@@ -191,7 +191,7 @@ public sealed class EntityFrameworkCrashTests : IAsyncLifetime
             Assert.Equal(expected.Order(), numbers.Order());
             var register = await _ordo
                 .GetSequence(numbers.Key)
-                .ReadRegisterAsync(cancellationToken: TestCancellationToken)
+                .ListEntriesAsync(cancellationToken: TestCancellationToken)
                 .SelectMany(page => page.Entries)
                 .ToListAsync(TestCancellationToken);
             Assert.Equal(expected, register.Select(entry => entry.Number));

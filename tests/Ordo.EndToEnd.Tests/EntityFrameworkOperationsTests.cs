@@ -49,37 +49,47 @@ public sealed class EntityFrameworkOperationsTests : IDisposable
     [Part(TestPart.Variants)]
     public async Task Missing_permission_and_full_quota_are_retried()
     {
-        var (adminToken, token) = (OrdoAdmin.GenerateToken(), OrdoAdmin.GenerateToken());
+        var (adminToken, token) = (OrdoToken.Generate(), OrdoToken.Generate());
         await using var cluster = await OrdoServeCluster.StartAsync(members: 1, prepare: prepared =>
         {
             prepared.SetConfigSection("access", new JsonObject { ["adminToken"] = adminToken });
             prepared.SetConfigSection("quotas", new JsonObject { ["memoryBytes"] = 128L << 20 });
         });
         await using var admin = CreateClient(cluster.GetMemberClient(1), adminToken);
-        await admin.Admin.GrantAsync("shop", new() { Read = [""] }, token, cancellationToken: TestCancellationToken);
+        await admin.Admin.CreateUserAsync(
+            "shop",
+            new UserOptions
+            {
+                Token = token,
+                Permissions = new() { Read = [""] },
+            },
+            TestCancellationToken
+        );
         await using var user = CreateClient(cluster.GetMemberClient(1), token);
         using var application = await StartApplicationAsync(user);
         var first = await SaveAsync(application, month: 1);
         await WaitForErrorAsync(application, first, "permission");
-        await admin.Admin.GrantAsync(
+        await admin.Admin.UpdateUserAsync(
             "shop",
-            new() { Admin = ["invoices"], Write = [""] },
-            token,
-            cancellationToken: TestCancellationToken
+            new UserUpdate
+            {
+                Permissions = new() { Admin = ["invoices"], Write = [""] },
+            },
+            TestCancellationToken
         );
         Assert.Equal("2026/01/1", await WaitForNumberAsync(application, first));
 
         var filler = admin.GetSequence("filler");
-        await filler.CreateAsync(new NumberFormat("F{id}"), TestCancellationToken);
+        await filler.CreateAsync(new SequenceOptions { Format = "F{id}" }, TestCancellationToken);
         await Assert.ThrowsAsync<OrdoRejectedException>(() => FillAsync(count: 1000));
         await Assert.ThrowsAsync<OrdoRejectedException>(() => FillAsync(count: 30));
         await Assert.ThrowsAsync<OrdoRejectedException>(() => FillAsync(count: 1));
         var second = await SaveAsync(application, month: 2);
         await WaitForErrorAsync(application, second, "memory");
         var page = await filler
-            .ReadRegisterAsync(cancellationToken: TestCancellationToken)
+            .ListEntriesAsync(cancellationToken: TestCancellationToken)
             .FirstAsync(TestCancellationToken);
-        await filler.ArchiveAsync(page.Position, cancellationToken: TestCancellationToken);
+        await filler.ArchiveAllEntriesAsync(page.Position!.Value, cancellationToken: TestCancellationToken);
         Assert.Equal("2026/02/2", await WaitForNumberAsync(application, second));
 
         async Task FillAsync(int count)
@@ -87,7 +97,7 @@ public sealed class EntityFrameworkOperationsTests : IDisposable
             for (var request = 0; request < 10_000; request++)
             {
                 await user.GetSequence(filler.Name)
-                    .NextAsync(first.IssuedOn, count: count, cancellationToken: TestCancellationToken);
+                    .NextNumbersAsync(first.IssuedOn, count, cancellationToken: TestCancellationToken);
             }
         }
     }
@@ -125,9 +135,9 @@ public sealed class EntityFrameworkOperationsTests : IDisposable
         await Eventually.TrueAsync("an attempt has failed", async () =>
         {
             await context.Entry(invoice).ReloadAsync(TestCancellationToken);
-            return context.GetNumberStatus(invoice).Error is not null;
+            return context.GetNumberStatus(invoice).ErrorMessage is not null;
         });
-        Assert.Contains(expected, context.GetNumberStatus(invoice).Error, StringComparison.OrdinalIgnoreCase);
+        Assert.Contains(expected, context.GetNumberStatus(invoice).ErrorMessage, StringComparison.OrdinalIgnoreCase);
     }
 
     private async Task<IHost> StartApplicationAsync(IOrdoClient client)

@@ -118,11 +118,9 @@ public sealed class FullDiskTests
         );
         for (var number = 1; number <= 9; number++)
         {
-            await client.Tree.CreateAsync(
-                $"/{number}",
-                new byte[1_000_000],
-                cancellationToken: TestContext.Current.CancellationToken
-            );
+            await client
+                .GetNode($"/{number}")
+                .CreateAsync(new byte[1_000_000], cancellationToken: TestContext.Current.CancellationToken);
         }
     }
 }

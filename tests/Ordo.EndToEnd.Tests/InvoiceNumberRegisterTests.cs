@@ -16,7 +16,7 @@ public sealed class InvoiceNumberRegisterTests(SharedMember shared)
 
     private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
-    private sealed record Invoice(string FormattedNumber, string IdempotencyKey, DateOnly Date);
+    private sealed record Invoice(string Number, string IdempotencyKey, DateOnly Date);
 
     [Fact]
     [Part(TestPart.Variants)]
@@ -29,7 +29,10 @@ public sealed class InvoiceNumberRegisterTests(SharedMember shared)
         {
             await client
                 .GetSequence("invoices")
-                .CreateAsync(new NumberFormat("INV-{yyyy}-{id:00000}", NumberPeriod.Year), TestCancellationToken);
+                .CreateAsync(
+                    new SequenceOptions { Format = "INV-{yyyy}-{id:00000}", Period = NumberPeriod.Year },
+                    TestCancellationToken
+                );
         }
 
         // Time advances by one second per document. The callers' clocks are skewed by up to five minutes.
@@ -46,8 +49,8 @@ public sealed class InvoiceNumberRegisterTests(SharedMember shared)
                         var date = DateOnly.FromDateTime(NewYearsEve.AddSeconds(document) + clockSkew);
                         var allocation = await client
                             .GetSequence("invoices")
-                            .NextAsync(date, $"order-{document}", cancellationToken: TestCancellationToken);
-                        invoices.Add(new Invoice(allocation.FormattedNumbers[0], $"order-{document}", date));
+                            .NextNumberAsync(date, $"order-{document}", cancellationToken: TestCancellationToken);
+                        invoices.Add(new Invoice(allocation.Number, $"order-{document}", date));
                         if (document == InvoiceCount / 3)
                         {
                             oneThirdIssued.SetResult();
@@ -62,14 +65,14 @@ public sealed class InvoiceNumberRegisterTests(SharedMember shared)
         await callerTasks;
 
         Assert.All(invoices, invoice =>
-            Assert.StartsWith($"INV-{invoice.Date.Year}-", invoice.FormattedNumber, StringComparison.Ordinal)
+            Assert.StartsWith($"INV-{invoice.Date.Year}-", invoice.Number, StringComparison.Ordinal)
         );
         foreach (var year in invoices.GroupBy(invoice => invoice.Date.Year))
         {
             Assert.InRange(year.Count(), 200, InvoiceCount - 200);
             Assert.Equal(
                 Enumerable.Range(1, year.Count()),
-                year.Select(invoice => int.Parse(invoice.FormattedNumber[9..], CultureInfo.InvariantCulture)).Order()
+                year.Select(invoice => int.Parse(invoice.Number[9..], CultureInfo.InvariantCulture)).Order()
             );
         }
 
@@ -80,16 +83,16 @@ public sealed class InvoiceNumberRegisterTests(SharedMember shared)
         await using var retryClient = CreateClient(cluster, 3);
         var firstInvoice = invoices.First();
         Assert.Equal(
-            [firstInvoice.FormattedNumber],
+            firstInvoice.Number,
             (
                 await retryClient
                     .GetSequence("invoices")
-                    .NextAsync(
+                    .NextNumberAsync(
                         new DateOnly(2028, 1, 1),
                         firstInvoice.IdempotencyKey,
                         cancellationToken: TestCancellationToken
                     )
-            ).FormattedNumbers
+            ).Number
         );
     }
 
@@ -149,10 +152,10 @@ public sealed class InvoiceNumberRegisterTests(SharedMember shared)
             ["INV-2027-002"],
             await cluster.RunOrdoAndGetOutputAsync("next", "invoices", "--date", "2027-12-31")
         );
-        var forgotten = (await cluster.RunOrdoAndGetOutputAsync("seq", "register", "invoices"))
-            .Where(line => line.Contains("forgotten", StringComparison.Ordinal))
+        var lost = (await cluster.RunOrdoAndGetOutputAsync("seq", "register", "invoices"))
+            .Where(line => line.Contains("unknown", StringComparison.Ordinal))
             .Select(line => line.Split(' ')[0]);
-        Assert.Equal(["INV-2026-003", "INV-2026-004", "INV-2027-001"], forgotten);
+        Assert.Equal(["INV-2026-003", "INV-2026-004", "INV-2027-001"], lost);
     }
 
     [Fact]
@@ -180,7 +183,7 @@ public sealed class InvoiceNumberRegisterTests(SharedMember shared)
         {
             (
                 await cluster.RunOrdoAsync("seq", "register", sequence, "--archive", $"small/{sequence}.csv")
-            ).AssertFailedWithOneErrorLine(1, $"'small/{sequence}.csv' was not written, and nothing was removed");
+            ).AssertFailedWithOneErrorLine(1, $"'small/{sequence}.csv' was not written, and nothing was deleted");
             Assert.Empty(Directory.GetFileSystemEntries(path));
         }
 
@@ -262,7 +265,7 @@ public sealed class InvoiceNumberRegisterTests(SharedMember shared)
         var sequence = SharedMember.CreateUniqueName();
         await cluster.RunOrdoAndGetOutputAsync("seq", "create", sequence, "--format", "{yyyy}{MM}{dd}/{id}");
         (await cluster.RunOrdoAsync("next", sequence)).AssertFailedWithOneErrorLine(
-            1,
+            ExitCodes.Rejected,
             "need the date of the document",
             "--date"
         );
@@ -319,7 +322,7 @@ public sealed class InvoiceNumberRegisterTests(SharedMember shared)
     {
         await File.WriteAllLinesAsync(
             Path.Combine(cluster.WorkingDirectory, "issued.csv"),
-            invoices.Select(invoice => $"{invoice.FormattedNumber};{invoice.IdempotencyKey}").Prepend("number;order"),
+            invoices.Select(invoice => $"{invoice.Number};{invoice.IdempotencyKey}").Prepend("number;order"),
             TestCancellationToken
         );
         (

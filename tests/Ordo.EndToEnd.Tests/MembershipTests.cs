@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json.Nodes;
+using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -8,6 +9,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Ordo.Client;
 using Ordo.Protocol.V1;
+using MemberRole = Ordo.Protocol.V1.MemberRole;
 
 namespace Ordo.EndToEnd.Tests;
 
@@ -56,11 +58,9 @@ public sealed class MembershipTests(SharedMember shared)
         await using var client = new OrdoClient(options);
         for (var number = 1; number <= 24; number++)
         {
-            await client.Tree.CreateAsync(
-                $"/{number}",
-                new byte[1_000_000],
-                cancellationToken: TestContext.Current.CancellationToken
-            );
+            await client
+                .GetNode($"/{number}")
+                .CreateAsync(new byte[1_000_000], cancellationToken: TestContext.Current.CancellationToken);
         }
 
         await LoseDiskAsync(cluster, 3);
@@ -69,7 +69,7 @@ public sealed class MembershipTests(SharedMember shared)
         await cluster.WaitUntilVoterAsync(3);
 
         await Eventually.TrueAsync("member 3 has the last node", async () =>
-            await cluster.GetMemberClient(3).TrySendAsync(HttpMethod.Get, "v1/tree/nodes/24")
+            await cluster.GetMemberClient(3).TrySendAsync(HttpMethod.Get, "v1/nodes/24")
                 is { StatusCode: HttpStatusCode.OK }
         );
     }
@@ -91,7 +91,7 @@ public sealed class MembershipTests(SharedMember shared)
         Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstIssuedId);
         var address = $"127.0.0.1:{cluster.GetMemberClient(4).PeerPort}";
         (await RunClusterCommandAsync(cluster, "add", address)).AssertFailedWithOneErrorLine(
-            1,
+            ExitCodes.Rejected,
             $"No member answers at {address}"
         );
 
@@ -107,7 +107,7 @@ public sealed class MembershipTests(SharedMember shared)
         await cluster.WaitUntilReadyAsync(4);
         Assert.Equal(2, (await cluster.GetMemberClient(4).NextIdsAsync("invoices")).FirstIssuedId);
         (await RunClusterCommandAsync(cluster, "add", address)).AssertFailedWithOneErrorLine(
-            1,
+            ExitCodes.Rejected,
             "Member 4 already belongs to the cluster"
         );
         Assert.StartsWith(
@@ -117,11 +117,11 @@ public sealed class MembershipTests(SharedMember shared)
         );
 
         (await RunClusterCommandAsync(cluster, "replace", "4")).AssertFailedWithOneErrorLine(
-            1,
+            ExitCodes.Rejected,
             "is running with its data directory, so there is nothing to replace"
         );
         (await RunClusterCommandAsync(cluster, "remove", "9", "--yes")).AssertFailedWithOneErrorLine(
-            1,
+            ExitCodes.Rejected,
             "There is no member 9. The members are 1, 2, 3, 4."
         );
         Assert.StartsWith(
@@ -255,7 +255,7 @@ public sealed class MembershipTests(SharedMember shared)
         var cluster = await shared.GetClusterAsync();
         var sequence = SharedMember.CreateUniqueName();
         (await cluster.RunOrdoAsync("cluster", "remove", "1", "--yes")).AssertFailedWithOneErrorLine(
-            1,
+            ExitCodes.Rejected,
             "Cannot remove member 1, because it is the only voter. Add another member first."
         );
         Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync(sequence)).FirstIssuedId);
@@ -300,29 +300,29 @@ public sealed class MembershipTests(SharedMember shared)
     /// Fakes a member's cluster API just after member 4 was promoted to voter. The fake leader reports the promotion.
     /// The fake follower still reports member 4 as a learner.
     /// </summary>
-    private sealed class FakeClusterService(bool isLeader) : Cluster.ClusterBase
+    private sealed class FakeClusterService(bool isLeader) : ClusterService.ClusterServiceBase
     {
-        public override Task<DescribeReply> Describe(DescribeRequest request, ServerCallContext context) =>
+        public override Task<Cluster> GetCluster(GetClusterRequest request, ServerCallContext context) =>
             Task.FromResult(
-                new DescribeReply
+                new Cluster
                 {
-                    ClusterId = Guid.Empty.ToString(),
+                    Id = Guid.Empty.ToString(),
+                    Backend = new() { Name = "raft", Healthy = true },
                     Members =
                     {
-                        new Member { Id = 4, Role = isLeader ? "follower" : "learner" },
+                        new Member { Id = 4, Role = isLeader ? MemberRole.Follower : MemberRole.Learner },
                     },
                 }
             );
 
-        public override Task<ChangeMembersReply> ChangeMembers(
-            ChangeMembersRequest request,
-            ServerCallContext context
-        ) =>
-            isLeader
-                ? Task.FromResult(new ChangeMembersReply { Member = 4 })
-                : throw new RpcException(
-                    new Status(StatusCode.Unavailable, "Not the leader."),
-                    new Metadata { { "ordo-reason", "unavailable" } }
-                );
+        public override Task<Empty> PromoteMember(PromoteMemberRequest request, ServerCallContext context) =>
+            isLeader ? Task.FromResult(new Empty()) : throw CreateNotLeaderError();
+
+        private static RpcException CreateNotLeaderError()
+        {
+            var problem = new Problem { Code = "unavailable", Kind = FailureKind.Unavailable };
+            var status = new Google.Rpc.Status { Code = (int)StatusCode.Unavailable, Details = { Any.Pack(problem) } };
+            return status.ToRpcException();
+        }
     }
 }

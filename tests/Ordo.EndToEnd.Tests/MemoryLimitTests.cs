@@ -46,7 +46,7 @@ public sealed class MemoryLimitTests
             );
             Assert.True(await IsRejectedAsFullAsync(), "The restarted member must still enforce the quota.");
             Assert.InRange(
-                (await api.SendAsync(HttpMethod.Get, "v1/topics/t")).BodyJson.GetProperty("last").GetInt64(),
+                (await api.SendAsync(HttpMethod.Get, "v1/topics/t")).BodyJson.GetProperty("lastOffset").GetInt64(),
                 66,
                 68
             );
@@ -67,7 +67,7 @@ public sealed class MemoryLimitTests
         {
             using var body = new ByteArrayContent(message);
             using var response = await http.PostAsync("/v1/topics/t/messages", body, cancellation);
-            return response.StatusCode == HttpStatusCode.ServiceUnavailable
+            return response.StatusCode == HttpStatusCode.Conflict
                 && (await response.Content.ReadAsStringAsync(cancellation)).Contains(
                     "quota-exceeded",
                     StringComparison.Ordinal
@@ -92,7 +92,9 @@ public sealed class MemoryLimitTests
         );
 
         await Eventually.TrueAsync("the quota has grown", async () =>
-            (await client.Admin.ListQuotasAsync()).Any(quota => quota is { Resource: "memory", MaxBytes: > 1 << 30 })
+            (await client.Admin.GetQuotasAsync()).Any(quota =>
+                quota is { Resource: QuotaKind.Memory, MaxBytes: > 1 << 30 }
+            )
         );
     }
 }

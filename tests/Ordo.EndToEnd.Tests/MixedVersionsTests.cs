@@ -81,18 +81,23 @@ public sealed class MixedVersionsTests
         await using var client = CreateClient(Eventually.DefaultTimeout, cluster.GetMemberClient(2));
         var receipts = client.GetSequence("receipts");
         await receipts.CreateAsync(
-            new NumberFormat("{yy}/{end:yy}-{id}", NumberPeriod.Year) { YearStart = "04-01" },
+            new SequenceOptions
+            {
+                Format = "{yy}/{end:yy}-{id}",
+                Period = NumberPeriod.Year,
+                YearStart = new MonthDay(4, 1),
+            },
             token
         );
-        await receipts.NextAsync(date, "order", cancellationToken: token);
+        await receipts.NextNumberAsync(date, "order", cancellationToken: token);
         await receipts.VoidNumberAsync("26/27-1", "unused", token);
-        await oldClient.GetSequence("receipts").SetFormatAsync("R{yyyy}-{id}", token);
+        await oldClient.GetSequence("receipts").UpdateAsync(new SequenceUpdate { Format = "R{yyyy}-{id}" }, token);
         await AllocateIdsAndAssertConvergedAsync(cluster, ids: 0);
 
         await RestartMemberWithExecutableAsync(cluster, member: 1, Repository.OrdoExecutablePath);
         var branch = client.GetSequence("branches").WithSeries("A");
-        await branch.CreateAsync(new NumberFormat("{series}-{id}"), token);
-        Assert.Equal(["A-1"], (await branch.NextAsync(date, cancellationToken: token)).FormattedNumbers);
+        await branch.CreateAsync(new SequenceOptions { Format = "{series}-{id}" }, token);
+        Assert.Equal("A-1", (await branch.NextNumberAsync(date, cancellationToken: token)).Number);
         await AllocateIdsAndAssertConvergedAsync(cluster, ids: 3);
     }
 
@@ -152,7 +157,7 @@ public sealed class MixedVersionsTests
         return status
                 .BodyJson.GetProperty("members")
                 .EnumerateArray()
-                .Select(entry => entry.GetProperty("applied").GetInt64())
+                .Select(entry => entry.GetProperty("appliedIndex").GetInt64())
                 .Distinct()
                 .Count() == 1;
     }

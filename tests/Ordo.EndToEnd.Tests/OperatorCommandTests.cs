@@ -12,20 +12,17 @@ public sealed class OperatorCommandTests
     {
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
         var server = cluster.GetMemberClient(1).ApiAddress;
-        var token = (await cluster.RunOrdoAndGetOutputAsync("access", "grant", "boss", "--admin", ""))[0];
+        var token = (await cluster.RunOrdoAndGetOutputAsync("user", "create", "boss", "--admin", ""))[0];
         using var folder = new TemporaryFolder();
         File.WriteAllLines(folder["token"], [token]);
         File.WriteAllLines(folder["wrong"], ["wrong"]);
 
-        (await RunAsync($"context add guest --server {server}")).AssertSuccess();
-        (await RunAsync($"context add boss --server {server} --token-file token")).AssertSuccess();
+        (await RunAsync($"context create guest --server {server}")).AssertSuccess();
+        (await RunAsync($"context create boss --server {server} --token-file token")).AssertSuccess();
         File.Delete(folder["token"]);
-        (await RunAsync("context add boss")).AssertFailedWithOneErrorLine(1, "--replace");
-        (await RunAsync("context add boss --replace")).AssertFailedWithOneErrorLine(2, $"--server {server}");
-        (await RunAsync($"context add boss --replace --server {server} --ca wrong")).AssertFailedWithOneErrorLine(
-            2,
-            "no PEM certificate"
-        );
+        (await RunAsync("context create boss")).AssertFailedWithOneErrorLine(1, "ordo context update");
+        (await RunAsync("context update boss --timeout 2m")).AssertSuccess();
+        (await RunAsync($"context update boss --ca wrong")).AssertFailedWithOneErrorLine(2, "no PEM certificate");
         (await RunAsync("context use typo")).AssertFailedWithOneErrorLine(1, "There is no context 'typo'");
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(folder["contexts.json"]));
         Assert.DoesNotContain(
@@ -34,19 +31,22 @@ public sealed class OperatorCommandTests
             StringComparison.Ordinal
         );
 
-        (await RunAsync("next a")).AssertFailedWithOneErrorLine(1, "Authentication required");
-        (await RunAsync("--token-file wrong next a")).AssertFailedWithOneErrorLine(1, "The token is not valid");
+        (await RunAsync("next a")).AssertFailedWithOneErrorLine(ExitCodes.Rejected, "Authentication required");
+        (await RunAsync("--token-file wrong next a")).AssertFailedWithOneErrorLine(
+            ExitCodes.Rejected,
+            "The token is not valid"
+        );
         Assert.Equal(["1"], (await RunAsync("--context boss --timeout 1m next a")).AssertSuccess());
         (await RunAsync("context use boss")).AssertSuccess();
-        Assert.StartsWith("boss", (await RunAsync("access whoami")).AssertSuccess()[1], StringComparison.Ordinal);
+        Assert.StartsWith("boss", (await RunAsync("user whoami")).AssertSuccess()[1], StringComparison.Ordinal);
         (
             await RunAsync($"next a --server localhost:{cluster.GetMemberClient(1).ApiPort}")
-        ).AssertFailedWithOneErrorLine(1, "context 'boss' was not used");
+        ).AssertFailedWithOneErrorLine(ExitCodes.Rejected, "context 'boss' was not used");
         (await RunAsync("context rm boss")).AssertSuccess();
         Assert.DoesNotContain(token, File.ReadAllText(folder["contexts.json"]), StringComparison.Ordinal);
 
         File.WriteAllText(folder["contexts.json"], "{");
-        (await RunAsync("context add other")).AssertFailedWithOneErrorLine(1, "contexts.json", "Repair or delete");
+        (await RunAsync("context create other")).AssertFailedWithOneErrorLine(1, "contexts.json", "Repair or delete");
 
         Task<ProcessResult> RunAsync(string command) => TestChildProcess.RunOrdoAsync(folder.Path, command.Split(' '));
     }
@@ -63,14 +63,18 @@ public sealed class OperatorCommandTests
             StringComparison.Ordinal
         );
         var incomplete = await RunAsync("cluster init --timeout 1s");
-        Assert.Equal(1, incomplete.ExitCode);
+        Assert.Equal(ExitCodes.Unavailable, incomplete.ExitCode);
         Assert.Contains("was not initialized. Member 2", incomplete.ErrorLines[^1], StringComparison.Ordinal);
 
         cluster.StartMember(2);
         var created = await RunAsync("cluster init --json");
-        var clusterId = (Guid)JsonNode.Parse(Assert.Single(created.AssertSuccess()))!["clusterId"]!;
+        var clusterId = (Guid)JsonNode.Parse(Assert.Single(created.AssertSuccess()))!["id"]!;
         Assert.Equal(["1"], (await RunAsync("next a")).AssertSuccess());
-        (await RunAsync("cluster init")).AssertFailedWithOneErrorLine(1, "already initialized", $"{clusterId}");
+        (await RunAsync("cluster init")).AssertFailedWithOneErrorLine(
+            ExitCodes.Rejected,
+            "already initialized",
+            $"{clusterId}"
+        );
 
         Task<ProcessResult> RunAsync(string command) =>
             TestChildProcess.RunOrdoAsync(
@@ -104,7 +108,7 @@ public sealed class OperatorCommandTests
         await cluster.GetMemberClient(3).WaitForUnreachablePeersAsync([1, 2]);
         var health = await cluster.RunOrdoAsync("cluster", "health", "--json");
         var report = JsonNode.Parse(Assert.Single(health.OutputLines))!;
-        Assert.Equal((1, false), (health.ExitCode, (bool)report["healthy"]!));
+        Assert.Equal((ExitCodes.Unavailable, false), (health.ExitCode, (bool)report["healthy"]!));
         Assert.Equal((1, 2), ((int?)report["reachableVoters"], (int?)report["quorum"]));
     }
 
@@ -117,9 +121,12 @@ public sealed class OperatorCommandTests
             Assert.Single((await RunAsync("next a --key k")).ErrorLines),
             StringComparison.Ordinal
         );
-        await RunAsync("cluster settings --auto-create-sequences off");
+        await RunAsync("cluster settings --auto-create-sequences false");
         Assert.Equal(["1"], (await RunAsync("next a --key k")).AssertSuccess());
-        (await RunAsync("next b")).AssertFailedWithOneErrorLine(1, "does not create sequences automatically");
+        (await RunAsync("next b")).AssertFailedWithOneErrorLine(
+            ExitCodes.Rejected,
+            "does not create sequences automatically"
+        );
         await RunAsync("seq create b");
         var first = await RunAsync("next b");
         Assert.Equal(["1"], [.. first.ErrorLines, .. first.OutputLines]);
@@ -127,8 +134,11 @@ public sealed class OperatorCommandTests
         (await RunAsync("backup saved")).AssertSuccess();
         await cluster.ReplaceWithBackupAsync("saved");
         (await cluster.GetMemberClient(1).ResumeAsync(["a,1", "b,1"], "--all")).AssertSuccess();
-        (await RunAsync("next c")).AssertFailedWithOneErrorLine(1, "does not create sequences automatically");
-        await RunAsync("cluster settings --auto-create-sequences on");
+        (await RunAsync("next c")).AssertFailedWithOneErrorLine(
+            ExitCodes.Rejected,
+            "does not create sequences automatically"
+        );
+        await RunAsync("cluster settings --auto-create-sequences true");
         Assert.Equal(["1"], (await RunAsync("next c")).AssertSuccess());
 
         Task<ProcessResult> RunAsync(string command) => cluster.RunOrdoAsync(command.Split(' '));
@@ -154,6 +164,7 @@ public sealed class OperatorCommandTests
     public async Task Commands_that_change_something_print_JSON_too()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
+        Assert.Equal(["{}"], await cluster.RunOrdoAndGetOutputAsync("--json", "cluster", "promote", "1"));
         string[] commands =
         [
             "topic publish events hello",
@@ -162,13 +173,12 @@ public sealed class OperatorCommandTests
             "seq register a --archive a.csv",
             "seq advance a --after A5",
             "cluster transfer-leader 1",
-            "cluster promote 1",
             "backup saved",
             "backup verify saved",
             "restore saved --data restored",
             "certs dev",
-            "context add local",
-            "access grant boss --admin ", // The last argument is the empty prefix.
+            "context create local",
+            "user create boss --admin ", // The last argument is the empty prefix.
         ];
         foreach (var command in commands)
         {

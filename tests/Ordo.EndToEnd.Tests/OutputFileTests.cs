@@ -35,7 +35,7 @@ public sealed class OutputFileTests(SharedMember shared)
             for file in backup member.key contexts; do ln -s ../$file linked/$file; done
             ordo backup linked/backup
             ordo certs dev --out linked
-            ORDO_CONTEXT_FILE=linked/contexts ordo context add local
+            ORDO_CONTEXT_FILE=linked/contexts ordo context create local
             for file in backup member.key contexts; do test -L linked/$file -a -s real/$file; done
             """
         );
@@ -63,7 +63,7 @@ public sealed class OutputFileTests(SharedMember shared)
             fails_with 'needs a file' ordo seq register $NAME --archive member.pem
             ordo seq register $NAME --csv | grep ^N1
             fails_with 'not a regular file' ordo certs dev --out .
-            ORDO_CONTEXT_FILE=member.pem fails_with 'not a regular file' ordo context add local
+            ORDO_CONTEXT_FILE=member.pem fails_with 'not a regular file' ordo context create local
             test -p member.pem -a "$(echo member.*)" = member.pem
             """
         );

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Text.Json;
 
 namespace Ordo.EndToEnd.Tests;
 
@@ -67,17 +66,7 @@ public sealed class QuickStartTests
         Assert.Equal(["3"], await cluster.RunOrdoAndGetOutputAsync("next", "orders"));
         (
             await cluster.RunOrdoAsync("next", "orders", "--count", "3", "--key", "order-4711")
-        ).AssertFailedWithOneErrorLine(1, "key was used for another request");
-
-        // If the user gives no idempotency key, the CLI generates one. A retry with the generated key must get the same
-        // ID.
-        var report = JsonDocument
-            .Parse(Assert.Single(await cluster.RunOrdoAndGetOutputAsync("next", "orders", "--json")))
-            .RootElement;
-        Assert.Equal(
-            ["4"],
-            await cluster.RunOrdoAndGetOutputAsync("next", "orders", "--key", report.GetProperty("key").GetString()!)
-        );
+        ).AssertFailedWithOneErrorLine(ExitCodes.Rejected, "key was used for another request");
     }
 
     [Fact]

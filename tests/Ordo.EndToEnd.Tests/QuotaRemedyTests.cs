@@ -27,8 +27,8 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("ordo topic set NAME --max-bytes N", "topic set events --max-bytes 1000000")]
-    [InlineData("ordo topic rm NAME", "topic rm events --yes")]
+    [InlineData("ordo topic update NAME --max-bytes N", "topic update events --max-bytes 1000000")]
+    [InlineData("ordo topic delete NAME", "topic delete events --yes")]
     public async Task Messages_can_be_freed(string advice, string command)
     {
         Assert.Contains($"'{advice}'", await FillAsync(PublishAsync), StringComparison.Ordinal);
@@ -48,7 +48,7 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
     public async Task Document_numbers_can_be_archived(string format, string advice, string command)
     {
         await RunAsync($"seq create invoices --format {format}");
-        await RunAsync("access grant admin --quota 1");
+        await RunAsync("user update admin --quota-percent 1");
         Assert.Contains($"'{advice}'", await FillAsync(_ => IssueAsync("2020-05-01")), StringComparison.Ordinal);
 
         await RunAsync(command);
@@ -57,14 +57,14 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
         await Eventually.TrueAsync("a number is issued", async () => IsAccepted(await IssueAsync("2021-05-01")));
 
         Task<MemberHttpResponse> IssueAsync(string date) =>
-            PostJsonAsync("sequences/invoices/next", new { date, key = Guid.NewGuid() });
+            PostJsonAsync("sequences/invoices/next", new { date, idempotencyKey = Guid.NewGuid() });
     }
 
     [Fact]
     public async Task A_full_open_period_is_reported_and_can_be_archived()
     {
         await RunAsync("seq create invoices --format {yyyy}-{id} --period year");
-        await RunAsync("access grant admin --quota 1");
+        await RunAsync("user update admin --quota-percent 1");
         Assert.Contains("For an open period", await FillAsync(_ => IssueAsync()), StringComparison.Ordinal);
         await Eventually.TrueAsync("the health check reports the full quota", async () =>
             (await RunAsync("cluster health")).Contains("are being rejected", StringComparison.Ordinal)
@@ -77,34 +77,35 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
         await Eventually.TrueAsync("a number is issued", async () => IsAccepted(await IssueAsync()));
 
         Task<MemberHttpResponse> IssueAsync() =>
-            PostJsonAsync("sequences/invoices/next", new { date = "2020-05-01", key = Guid.NewGuid() });
+            PostJsonAsync("sequences/invoices/next", new { date = "2020-05-01", idempotencyKey = Guid.NewGuid() });
     }
 
     [Fact]
     public async Task Keys_are_freed_with_their_sequence_but_not_by_a_shorter_retention()
     {
-        await RunAsync("access grant admin --quota 1");
+        await RunAsync("user update admin --quota-percent 1");
         Assert.Contains("does not free existing ones", await FillAsync(NextAsync), StringComparison.Ordinal);
 
-        await RunAsync("seq set tickets --key-retention 1s");
+        await RunAsync("seq update tickets --key-retention 1s");
         Assert.Equal("quota-exceeded", (await NextAsync(MaxRequests)).ErrorCode);
         Assert.Null((await PostAsync("sequences/tickets/next")).ErrorCode);
 
-        await RunAsync("seq rm tickets --yes");
+        await RunAsync("seq delete tickets --yes");
         await RunAsync("seq create tickets");
         await AssertAcceptedAsync(NextAsync);
 
         Task<MemberHttpResponse> NextAsync(int attempt) =>
-            PostJsonAsync("sequences/tickets/next", new { key = $"key-{attempt}" });
+            PostJsonAsync("sequences/tickets/next", new { idempotencyKey = $"key-{attempt}" });
     }
 
     [Fact]
     public async Task A_rejection_names_the_largest_kind_of_data_instead_of_the_requested_one()
     {
-        await FillAsync(attempt => PostAsync($"tree/nodes/node-{attempt}", new string('x', 200_000)));
-        Assert.Contains("'ordo tree rm PATH'", await FillAsync(PublishAsync), StringComparison.Ordinal);
+        var node = JsonSerializer.Serialize(new { data = new string('x', 200_000) });
+        await FillAsync(attempt => SendAsync(HttpMethod.Put, $"nodes/node-{attempt}", node));
+        Assert.Contains("'ordo node delete PATH'", await FillAsync(PublishAsync), StringComparison.Ordinal);
 
-        await RunAsync("tree rm /node-0");
+        await RunAsync("node delete /node-0");
 
         await AssertAcceptedAsync(PublishAsync);
     }
@@ -115,7 +116,7 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
         // With the small heap, the consumers would fill the user's memory before they reach the maximum count.
         await _cluster.DisposeAsync();
         await StartAsync(16 * SmallHeapBytes);
-        await RunAsync("access grant admin --quota 1");
+        await RunAsync("user update admin --quota-percent 1");
         await PostAsync("topics/events/messages", "hello");
         var error = await FillAsync(CreateConsumerAsync);
         Assert.Contains("maximum count", error, StringComparison.Ordinal);
@@ -132,9 +133,9 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
     [Fact]
     public async Task An_admin_is_warned_and_can_raise_a_limit_without_repeating_the_permissions()
     {
-        await RunAsync("access grant admin --quota 10");
+        await RunAsync("user update admin --quota-percent 10");
         Assert.Contains(
-            "'ordo access grant USER --quota PERCENT'",
+            "'ordo user update USER --quota-percent PERCENT'",
             await FillAsync(PublishAsync),
             StringComparison.Ordinal
         );
@@ -144,10 +145,13 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
         );
         Assert.Matches(@"admin +low-priority-memory +- +- +0\.\d +0\.6 +\d+%", await RunAsync("cluster quotas"));
 
-        Assert.Equal("", await RunAsync("access grant admin --quota 100"));
+        Assert.Matches(@"\nadmin .* yes +100%$", await RunAsync("user update admin --quota-percent 100"));
 
         await AssertAcceptedAsync(PublishAsync);
-        (await TryRunAsync("access grant nobody --quota 5")).AssertFailedWithOneErrorLine(1, "no user 'nobody'");
+        (await TryRunAsync("user update nobody --quota-percent 5")).AssertFailedWithOneErrorLine(
+            ExitCodes.Rejected,
+            "no user 'nobody'"
+        );
     }
 
     [Fact]
@@ -179,7 +183,7 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
         {
             if (await send(attempt) is var response && !IsAccepted(response))
             {
-                Assert.True(response.ErrorCode!.EndsWith("-quota-exceeded", StringComparison.Ordinal), response.Body);
+                Assert.True(response.ErrorCode == "quota-exceeded", response.Body);
                 return response.BodyJson.GetProperty("detail").GetString()!;
             }
         }

@@ -142,7 +142,8 @@ public sealed class ReleaseScriptTests(ReleaseFixture release) : IDisposable
             typeof(WebConsole.ConsoleClusterTests),
             typeof(TlsTests),
             typeof(TopicCommandTests),
-            typeof(TreeCommandTests),
+            typeof(NodeCommandTests),
+            typeof(JsonOutputTests),
         ];
         await using var tests = TestChildProcess.Start(
             _folder.Path,

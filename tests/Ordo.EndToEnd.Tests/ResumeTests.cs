@@ -13,7 +13,7 @@ public sealed class ResumeTests
     {
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
         var tenants = Enumerable.Range(0, 1000).ToList();
-        var format = new NumberFormat("R-{yyyy}-{id:00000}", NumberPeriod.Year);
+        var format = new SequenceOptions { Format = "R-{yyyy}-{id:00000}", Period = NumberPeriod.Year };
         await using var database = new SqliteConnection("Data Source=:memory:");
         await database.OpenAsync(TestCancellationToken);
         await using var create = new SqliteCommand(
@@ -70,7 +70,7 @@ public sealed class ResumeTests
         async Task<string[]> IssueAsync(List<int> selected, int year)
         {
             var numbers = await ForEachAsync(selected, async sequence =>
-                (await sequence.NextAsync(new DateOnly(year, 1, 1))).FormattedNumbers[0]
+                (await sequence.NextNumberAsync(new DateOnly(year, 1, 1))).Number
             );
             foreach (var (tenant, number) in selected.Zip(numbers))
             {
@@ -124,7 +124,7 @@ public sealed class ResumeTests
         {
             Assert.True(await member.IsReadyAsync());
             var status = (await member.SendAsync(HttpMethod.Get, "v1/cluster")).BodyJson;
-            Assert.Equal(sequences, status.GetProperty("suspendedSequences").GetInt32());
+            Assert.Equal(sequences, status.GetProperty("suspendedSequenceCount").GetInt32());
             Assert.Equal(newNames, status.GetProperty("newNamesSuspended").GetBoolean());
 
             var metrics = (await member.SendAsync(HttpMethod.Get, "metrics")).Body;

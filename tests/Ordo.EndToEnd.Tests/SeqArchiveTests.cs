@@ -28,7 +28,7 @@ public sealed class SeqArchiveTests(SharedMember shared) : IAsyncLifetime
         await RunAsync("seq create invoices --format {yyyy}-{id} --period year");
         await RunAsync("next invoices --date 2025-12-31 --count 2");
         await RunAsync("next invoices --date 2026-01-01");
-        await RunAsync("seq create Shop:1 --format {yyyy}-{id} --period year --year-begins 04-01");
+        await RunAsync("seq create Shop:1 --format {yyyy}-{id} --period year --year-start 04-01");
         await RunAsync("next Shop:1 --date 2025-03-31");
         await RunAsync("next Shop:1 --date 2025-04-01");
         await RunAsync("seq create tickets --format T{id}");
@@ -66,7 +66,7 @@ public sealed class SeqArchiveTests(SharedMember shared) : IAsyncLifetime
         await RunAsync("next Shop:1 --date 2026-01-01");
         await RunAsync("next tickets --date 2025-01-01");
         var closed = await _cluster.RunOrdoAsync("next", "invoices", "--date", "2025-12-31");
-        closed.AssertFailedWithOneErrorLine(1, "closed");
+        closed.AssertFailedWithOneErrorLine(ExitCodes.Rejected, "closed");
     }
 
     [Fact]
@@ -142,7 +142,7 @@ public sealed class SeqArchiveTests(SharedMember shared) : IAsyncLifetime
         Assert.Equal(
             """
             {"dryRun":false,"closed":[{"name":"N","period":"2025"}],
-            "archived":[{"name":"N","period":"2025","file":"N/N/2025.csv","removed":2}],"skipped":[],
+            "archived":[{"name":"N","period":"2025","file":"N/N/2025.csv","archivedCount":2}],"skipped":[],
             "errors":[{"name":"N-missing","message":"There is no sequence 'N-missing'."},
             {"name":"N-plain","message":"The sequence has no format, so it has nothing to archive."}]}
             """.ReplaceLineEndings(""),
@@ -155,7 +155,7 @@ public sealed class SeqArchiveTests(SharedMember shared) : IAsyncLifetime
     {
         await CreateWithNumbersAsync(count: 1);
         await RunAsync(Archive);
-        await RunAsync($"seq close {_name} 2025 --reopen");
+        await RunAsync($"seq reopen {_name} 2025");
         await RunAsync($"next {_name} --date 2025-12-31 --count 2");
         await RunAsync(Archive);
         await RunAsync($"seq rm {_name} --yes");
@@ -291,7 +291,7 @@ public sealed class SeqArchiveTests(SharedMember shared) : IAsyncLifetime
         {
             var result = await _cluster.RunOrdoAsync(Archive.Split(' '));
             Assert.Equal(1, result.ExitCode);
-            Assert.Contains("nothing was removed", result.ErrorLines[0], StringComparison.Ordinal);
+            Assert.Contains("nothing was deleted", result.ErrorLines[0], StringComparison.Ordinal);
             AssertFiles();
         }
 
@@ -307,14 +307,16 @@ public sealed class SeqArchiveTests(SharedMember shared) : IAsyncLifetime
             new OrdoClientOptions { Endpoints = { _cluster.GetMemberClient(1).ApiAddress } }
         );
         var sequence = client.GetSequence(_name);
-        var format = new NumberFormat("{series}-{yyyy}{MM}{dd}-{id}", NumberPeriod.Day);
+        var format = new SequenceOptions { Format = "{series}-{yyyy}{MM}{dd}-{id}", Period = NumberPeriod.Day };
         await sequence.CreateAsync(format, TestCancellationToken);
         var branches = Enumerable.Range(0, 1000).Select(branch => sequence.WithSeries($"B{branch}")).ToList();
         var days = Enumerable.Range(1, 12).Select(day => new DateOnly(2025, 1, day)).ToList();
         foreach (var day in days)
         {
             await Task.WhenAll(
-                branches.Select(branch => branch.NextAsync(day, cancellationToken: TestCancellationToken).AsTask())
+                branches.Select(branch =>
+                    branch.NextNumberAsync(day, cancellationToken: TestCancellationToken).AsTask()
+                )
             );
         }
 
@@ -322,7 +324,7 @@ public sealed class SeqArchiveTests(SharedMember shared) : IAsyncLifetime
         var register = (await sequence.GetAsync(cancellationToken: TestCancellationToken))!.Register!;
         Assert.DoesNotContain(register.Periods, period => period.Name == "2025-01-01");
         Assert.Equal(
-            days.Select(day => new UnarchivedPeriodInfo($"{day:O}", day.Day == 1)),
+            days.Select(day => new UnarchivedPeriodInfo { Name = $"{day:O}", Closed = day.Day == 1 }),
             register.UnarchivedPeriods
         );
 

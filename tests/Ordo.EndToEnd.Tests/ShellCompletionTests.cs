@@ -20,15 +20,18 @@ public sealed class ShellCompletionTests
 
     [Theory]
     [InlineData("ordo ne", "next")]
-    [InlineData("ordo seq ", "advance archive check close create ls register resume rm set show void")]
+    [InlineData(
+        "ordo seq ",
+        "advance archive check close create delete get list ls register reopen resume rm set show update void"
+    )]
     [InlineData("ordo next invoices --cou", "--count")]
-    [InlineData("ordo next --w", "--watch")]
-    [InlineData("ordo loc", "lock locks")]
+    [InlineData("ordo next --pre", "--preview")]
+    [InlineData("ordo loc", "lock")]
     [InlineData("ordo lock job --n", "--no-wait")]
     [InlineData("ordo lock job --ho", "--hold-at-least")]
     [InlineData("ordo consumer re", "replay")]
-    [InlineData("ordo lease r", "revoke")]
-    [InlineData("ordo tree ", "create get ls rm set watch")]
+    [InlineData("ordo lease d", "delete")]
+    [InlineData("ordo node ", "create delete get list ls rm set show update watch")]
     [InlineData("ordo completion ", "bash pwsh zsh")]
     [InlineData("ordo serve --exit", "")]
     [InlineData("ordo nothing", "")]
@@ -62,7 +65,10 @@ public sealed class ShellCompletionTests
     [Theory]
     [InlineData("./ordo bench n", "next")]
     [InlineData("~/ordo ne", "next")]
-    [InlineData("~/ordo seq ", "advance archive check close create ls register resume rm set show void")]
+    [InlineData(
+        "~/ordo seq ",
+        "advance archive check close create delete get list ls register reopen resume rm set show update void"
+    )]
     public async Task Bash_completes_when_the_program_is_given_by_path(string line, string expected)
     {
         using var folder = new TemporaryFolder();

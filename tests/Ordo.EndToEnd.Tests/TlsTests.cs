@@ -35,10 +35,10 @@ public sealed class TlsTests
         );
         (
             await TestChildProcess.RunOrdoAsync(folder.Path, "seq", "ls", "--server", httpsUrl)
-        ).AssertFailedWithOneErrorLine(1, "certificate", "--ca");
+        ).AssertFailedWithOneErrorLine(ExitCodes.Unavailable, "certificate", "--ca");
         (
             await TestChildProcess.RunOrdoAsync(folder.Path, "next", "orders", "--server", httpsUrl)
-        ).AssertFailedWithOneErrorLine(1, "certificate", "--ca");
+        ).AssertFailedWithOneErrorLine(ExitCodes.Unavailable, "certificate", "--ca");
 
         (
             await TestChildProcess.RunOrdoAsync(
@@ -56,7 +56,7 @@ public sealed class TlsTests
         await RunWithTrustedCertificateAsync("certs", "dev");
         (
             await RunWithTrustedCertificateAsync("seq", "ls", "--server", httpsUrl, "--ca", "ordo-certs/ca.pem")
-        ).AssertFailedWithOneErrorLine(1, "certificate chain");
+        ).AssertFailedWithOneErrorLine(ExitCodes.Unavailable, "certificate chain");
         (
             await RunWithTrustedCertificateAsync(
                 "seq",
@@ -66,10 +66,10 @@ public sealed class TlsTests
                 "--ca",
                 "certificate.pem"
             )
-        ).AssertFailedWithOneErrorLine(1, "NameMismatch");
+        ).AssertFailedWithOneErrorLine(ExitCodes.Unavailable, "NameMismatch");
 
         (await RunWithTrustedCertificateAsync("seq", "ls", "--server", $"{port}")).AssertFailedWithOneErrorLine(
-            1,
+            ExitCodes.Unavailable,
             "requires TLS",
             "https://"
         );
@@ -90,7 +90,7 @@ public sealed class TlsTests
     }
 
     [Fact]
-    public async Task Certificate_of_a_revoked_user_remains_invalid_after_recreating_the_user()
+    public async Task Certificate_of_a_deleted_user_remains_invalid_after_recreating_the_user()
     {
         Prerequisite.RequirePrograms("curl");
         const string token = "a-token-of-more-than-20";
@@ -123,13 +123,21 @@ public sealed class TlsTests
         await RunAsync(admin, "certs", "dev", "--user", "shop");
         await using var member = TestChildProcess.StartOrdo(folder.Path, "serve", "--member", "1");
         (await RunAsync(admin, "cluster", "init")).AssertSuccess();
-        (await GrantAsync()).AssertSuccess();
+        (await CreateUserAsync()).AssertSuccess();
         (await RunAsync(shop, "seq", "ls")).AssertSuccess();
 
-        (await RunAsync(admin, "access", "revoke", "shop")).AssertSuccess();
-        (await RunAsync(shop, "seq", "ls")).AssertFailedWithOneErrorLine(1, "CN=shop", "does not name a user");
-        (await GrantAsync()).AssertSuccess();
-        (await RunAsync(shop, "seq", "ls")).AssertFailedWithOneErrorLine(1, "was revoked", "Issue a certificate");
+        (await RunAsync(admin, "user", "delete", "shop")).AssertSuccess();
+        (await RunAsync(shop, "seq", "ls")).AssertFailedWithOneErrorLine(
+            ExitCodes.Rejected,
+            "CN=shop",
+            "does not name a user"
+        );
+        (await CreateUserAsync()).AssertSuccess();
+        (await RunAsync(shop, "seq", "ls")).AssertFailedWithOneErrorLine(
+            ExitCodes.Rejected,
+            "was deleted",
+            "Issue a certificate"
+        );
 
         await RunAsync(admin, "certs", "dev", "--user", "shop");
         (await RunAsync(shop, "seq", "ls")).AssertSuccess();
@@ -139,9 +147,12 @@ public sealed class TlsTests
             ("ORDO_CERTIFICATE", "foreign/shop.pem"),
             ("ORDO_CERTIFICATE_KEY", "foreign/shop.key")
         );
-        (await RunAsync(foreign, "seq", "ls")).AssertFailedWithOneErrorLine(1, "not issued by the cluster's CA");
+        (await RunAsync(foreign, "seq", "ls")).AssertFailedWithOneErrorLine(
+            ExitCodes.Rejected,
+            "not issued by the cluster's CA"
+        );
 
-        Task<ProcessResult> GrantAsync() => RunAsync(admin, "access", "grant", "shop", "--read", "", "--keep-token");
+        Task<ProcessResult> CreateUserAsync() => RunAsync(admin, "user", "create", "shop", "--read", "", "--no-token");
 
         Task<ProcessResult> RunAsync(Dictionary<string, string> environment, params IReadOnlyList<string> arguments) =>
             TestChildProcess.RunAsync(folder.Path, Repository.OrdoExecutablePath, arguments, environment);

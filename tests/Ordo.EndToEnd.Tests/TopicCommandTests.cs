@@ -9,12 +9,12 @@ public sealed class TopicCommandTests(SharedMember shared)
     private const int MessageCount = 3000;
 
     [Fact]
-    public async Task Follow_receives_each_message_once_when_its_member_is_killed()
+    public async Task Watch_receives_each_message_once_when_its_member_is_killed()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes");
         await cluster.RunOrdoAndGetOutputAsync("topic", "create", "news");
         var server = cluster.GetMemberClient(1).ApiAddress;
-        await using var reader = StartOrdoCliProcess(cluster, "topic", "read", "news", "--follow", "--server", server);
+        await using var reader = StartOrdoCliProcess(cluster, "topic", "watch", "news", "--server", server);
         await using var writer = StartOrdoCliProcess(cluster, "topic", "publish", "news", "--server", server);
         await writer.WriteInputLineAsync("message 1");
         await reader.WaitForOutputLineAsync(line => line == "1\tmessage 1");
@@ -45,7 +45,7 @@ public sealed class TopicCommandTests(SharedMember shared)
                 "a\tb\u001b",
                 "--key",
                 "k",
-                "--type",
+                "--content-type",
                 "text/plain"
             )
         );
@@ -58,7 +58,7 @@ public sealed class TopicCommandTests(SharedMember shared)
                 "a\tb\u001b",
                 "--key",
                 "k",
-                "--type",
+                "--content-type",
                 "text/plain"
             )
         );
@@ -71,8 +71,8 @@ public sealed class TopicCommandTests(SharedMember shared)
             await cluster.RunOrdoAndGetOutputAsync("topic", "read", "news")
         );
         Assert.Matches(
-            """^{"offset":3,"time":"[^"]+","type":"","data":"three","cursor":"[0-9]+-3"}$""",
-            Assert.Single(await cluster.RunOrdoAndGetOutputAsync("topic", "read", "news", "--from", "3", "--json"))
+            """^{"offset":3,"topicId":[0-9]+,"publishedAt":"[^"]+","contentType":"","data":"three",""",
+            Assert.Single(await cluster.RunOrdoAndGetOutputAsync("topic", "read", "news", "--offset", "3", "--json"))
         );
 
         Assert.Equal(["replicas skip offset 2"], await cluster.RunOrdoAndGetOutputAsync("topic", "skip", "news", "2"));
@@ -86,14 +86,17 @@ public sealed class TopicCommandTests(SharedMember shared)
             "--max-messages",
             "1"
         );
-        Assert.Equal(["max messages: 1", "max bytes: none", "max age: 7 days", "consumers: 0"], output.TakeLast(4));
-        (await cluster.RunOrdoAsync("topic", "read", "news", "--from", "1")).AssertFailedWithOneErrorLine(
-            1,
+        Assert.Equal(
+            ["max messages: 1", "max bytes: none", "max age: 7d", "require checkpoint: no", "consumers: 0"],
+            output.TakeLast(5)
+        );
+        (await cluster.RunOrdoAsync("topic", "read", "news", "--offset", "1")).AssertFailedWithOneErrorLine(
+            ExitCodes.Rejected,
             "no longer has the messages at the requested offset",
             "from offset 3"
         );
-        Assert.Equal(["removed news"], await cluster.RunOrdoAndGetOutputAsync("topic", "rm", "news", "--yes"));
-        Assert.Equal(["name  first  last  bytes"], await cluster.RunOrdoAndGetOutputAsync("topic", "ls"));
+        Assert.Equal(["deleted news"], await cluster.RunOrdoAndGetOutputAsync("topic", "rm", "news", "--yes"));
+        Assert.Equal(["name  first offset  last offset  bytes"], await cluster.RunOrdoAndGetOutputAsync("topic", "ls"));
     }
 
     [Fact]
@@ -115,30 +118,31 @@ public sealed class TopicCommandTests(SharedMember shared)
     }
 
     [Fact]
-    public async Task Follow_waits_for_the_topic_and_its_cursor_is_rejected_after_recreation()
+    public async Task Watch_waits_for_the_topic_and_its_cursor_is_rejected_after_recreation()
     {
         var cluster = await shared.GetClusterAsync();
         var topic = SharedMember.CreateUniqueName();
-        string cursor;
-        await using (var reader = StartOrdoCliProcess(cluster, "topic", "read", topic, "--follow", "--json"))
+        string topicId;
+        await using (var reader = StartOrdoCliProcess(cluster, "topic", "watch", topic, "--json"))
         {
             await Eventually.TrueAsync("the reader waits", () =>
                 reader.ErrorLines.Any(line => line.Contains("Waiting", StringComparison.Ordinal))
             );
             await cluster.RunOrdoAndGetOutputAsync("topic", "publish", topic, "old");
             await reader.WaitForOutputLineAsync(line => line.Contains("old", StringComparison.Ordinal));
-            cursor = (string)JsonNode.Parse(reader.OutputLines[0])!["cursor"]!;
+            topicId = JsonNode.Parse(reader.OutputLines[0])!["topicId"]!.ToString();
         }
 
-        Assert.Empty(await cluster.RunOrdoAndGetOutputAsync("topic", "read", topic, "--from", cursor));
+        Assert.Empty(
+            await cluster.RunOrdoAndGetOutputAsync("topic", "read", topic, "--offset=2", "--topic-id", topicId)
+        );
         await cluster.RunOrdoAndGetOutputAsync("topic", "rm", topic, "--yes");
         (await cluster.RunOrdoWithInputAsync("new 1\nnew 2", "topic", "publish", topic)).AssertSuccess();
-        (await cluster.RunOrdoAsync("topic", "read", topic, "--from", cursor)).AssertFailedWithOneErrorLine(
-            1,
-            "recreated or restored"
-        );
-        (await cluster.RunOrdoAsync("topic", "read", topic, "--from", "4")).AssertFailedWithOneErrorLine(
-            1,
+        (
+            await cluster.RunOrdoAsync("topic", "read", topic, "--offset=2", "--topic-id", topicId)
+        ).AssertFailedWithOneErrorLine(ExitCodes.Rejected, "recreated or restored");
+        (await cluster.RunOrdoAsync("topic", "read", topic, "--offset", "4")).AssertFailedWithOneErrorLine(
+            ExitCodes.Rejected,
             "beyond the end"
         );
     }
@@ -148,15 +152,15 @@ public sealed class TopicCommandTests(SharedMember shared)
     {
         var cluster = await shared.GetClusterAsync();
         var topic = SharedMember.CreateUniqueName();
-        string[] publish = ["topic", "publish", topic, "--key", "k", "--expect-offset", "1"];
+        string[] publish = ["topic", "publish", topic, "--key", "k", "--expected-offset", "1"];
         Assert.Equal(["1", "2"], (await cluster.RunOrdoWithInputAsync("a\nb", publish)).AssertSuccess());
         Assert.Equal(["1", "2"], (await cluster.RunOrdoWithInputAsync("a\nb", publish)).AssertSuccess());
         (
-            await cluster.RunOrdoAsync("topic", "publish", topic, "c", "--expect-offset", "2")
-        ).AssertFailedWithOneErrorLine(1, "offset");
+            await cluster.RunOrdoAsync("topic", "publish", topic, "c", "--expected-offset", "2")
+        ).AssertFailedWithOneErrorLine(ExitCodes.Rejected, "offset");
         Assert.Equal(
             ["3"],
-            await cluster.RunOrdoAndGetOutputAsync("topic", "publish", topic, "c", "--expect-offset", "3")
+            await cluster.RunOrdoAndGetOutputAsync("topic", "publish", topic, "c", "--expected-offset", "3")
         );
     }
 
@@ -171,25 +175,22 @@ public sealed class TopicCommandTests(SharedMember shared)
         var second = JsonNode.Parse(Assert.Single(await ReadAsync("--last 2 --limit 1 --json")))!;
         Assert.Equal("b", (string?)second["data"]);
         Assert.Equal(["1\ta", "2\tb", "3\tc"], await ReadAsync("--last 10"));
-        Assert.Equal(["2\tb", "3\tc"], await ReadAsync($"--since {second["time"]}"));
+        Assert.Equal(["2\tb", "3\tc"], await ReadAsync($"--since {second["publishedAt"]}"));
         Assert.Equal(["1\ta", "2\tb"], await ReadAsync("--since 1h --limit 2"));
         Assert.Empty(await ReadAsync("--since 2999-01-01"));
-        Assert.Empty(await ReadAsync("--from end"));
+        Assert.Empty(await ReadAsync("--last 0"));
 
         Task<IReadOnlyList<string>> ReadAsync(string options) =>
             cluster.RunOrdoAndGetOutputAsync(["topic", "read", topic, .. options.Split(' ')]);
     }
 
     [Fact]
-    public async Task Follow_from_the_end_prints_only_new_messages_up_to_the_limit()
+    public async Task Watch_from_the_end_prints_only_new_messages_up_to_the_limit()
     {
         var cluster = await shared.GetClusterAsync();
         var topic = SharedMember.CreateUniqueName();
         await cluster.RunOrdoAndGetOutputAsync("topic", "publish", topic, "old");
-        await using var reader = StartOrdoCliProcess(
-            cluster,
-            $"topic read {topic} --from end --follow --limit 2".Split(' ')
-        );
+        await using var reader = StartOrdoCliProcess(cluster, $"topic watch {topic} --last 0 --limit 2".Split(' '));
 
         // The reader does not report when it has found the end, so keep publishing.
         await Eventually.TrueAsync("the reader has reached its limit", async () =>
@@ -219,6 +220,21 @@ public sealed class TopicCommandTests(SharedMember shared)
         Assert.Equal(MessageCount + 1, lines.Count);
         var expected = new JsonObject { ["tenant"] = "acme", ["query"] = query };
         Assert.All(lines, line => Assert.True(JsonNode.DeepEquals(expected, JsonNode.Parse(line)!["headers"])));
+    }
+
+    [Fact]
+    public async Task Publish_reports_an_unknown_outcome_if_the_member_stops_responding()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(1);
+        await using var writer = StartOrdoCliProcess(cluster, "topic", "publish", "news", "--json");
+        await writer.WriteInputLineAsync("first");
+        await writer.WaitForOutputLineAsync(_ => true);
+
+        UnixProcess.Suspend(cluster.GetMemberProcessId(1));
+        await writer.WriteInputLineAsync("second");
+
+        Assert.Equal(ExitCodes.OutcomeUnknown, await writer.CloseInputAndWaitAsync());
+        Assert.Equal("outcome-unknown", (string?)JsonNode.Parse(writer.ErrorLines[^1])!["kind"]);
     }
 
     private static TestChildProcess StartOrdoCliProcess(OrdoUpCluster cluster, params string[] arguments) =>

@@ -25,7 +25,7 @@ public sealed class BillingContext(DbContextOptions<BillingContext> options) : D
             numbering
                 .For<Invoice>()
                 .UseSequence(invoice => invoice.Tenant)
-                .CreateWith(new NumberFormat("{yyyy}/{MM}/{id}", NumberPeriod.Year))
+                .CreateWith(new SequenceOptions { Format = "{yyyy}/{MM}/{id}", Period = NumberPeriod.Year })
                 .When(invoice => !invoice.IsDraft)
                 .OnNumbered(
                     async (invoice, context, token) =>

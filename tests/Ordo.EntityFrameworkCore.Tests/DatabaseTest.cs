@@ -7,7 +7,7 @@ namespace Ordo.EntityFrameworkCore.Tests;
 /// <param name="postgres">The server for the database, or null to use SQLite.</param>
 public abstract class DatabaseTest(PostgresFixture? postgres) : IAsyncLifetime
 {
-    protected static readonly NumberFormat Yearly = new("{yyyy}-{id}", NumberPeriod.Year);
+    protected static readonly SequenceOptions Yearly = new() { Format = "{yyyy}-{id}", Period = NumberPeriod.Year };
     protected static readonly DateOnly NextYear = new(2027, 1, 1);
 
     private readonly TemporaryFolder _folder = new();
@@ -140,7 +140,7 @@ public abstract class DatabaseTest(PostgresFixture? postgres) : IAsyncLifetime
         await using var context = App.CreateContext();
         var status = context.GetNumberStatus(await context.Invoices.SingleAsync(row => row.Id == invoice.Id));
         Assert.Equal(state, status.State);
-        Assert.Contains(error, status.Error, StringComparison.Ordinal);
+        Assert.Contains(error, status.ErrorMessage, StringComparison.Ordinal);
     }
 
     /// <summary>Checks the number of each row in the order of insertion, and that Ordo has issued no others.</summary>
@@ -151,7 +151,7 @@ public abstract class DatabaseTest(PostgresFixture? postgres) : IAsyncLifetime
         Assert.Equal(expected, await rows.Select(invoice => invoice.Number).ToListAsync());
         var issued = await Member
             .Client.ListSequencesAsync()
-            .SelectMany(sequence => Member.Client.GetSequence(sequence.Name).ReadRegisterAsync())
+            .SelectMany(sequence => Member.Client.GetSequence(sequence.Name).ListEntriesAsync())
             .SelectMany(page => page.Entries.Select(entry => entry.Number))
             .ToListAsync();
         Assert.Equal(expected.OfType<string>().Order(), issued.Order());

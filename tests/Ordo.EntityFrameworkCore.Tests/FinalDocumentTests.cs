@@ -180,8 +180,8 @@ public abstract class FinalDocumentTests(PostgresFixture? postgres) : DatabaseTe
 
         rejected.IssuedOn = NextYear;
         await context.SaveChangesAsync();
-        Assert.Null(context.GetNumberStatus(rejected).Error);
-        Assert.Equal(["2027-2"], (await Sequence.GetByIdempotencyKeyAsync(key))?.FormattedNumbers);
+        Assert.Null(context.GetNumberStatus(rejected).ErrorMessage);
+        Assert.Equal("2027-2", Assert.Single((await Sequence.GetIdempotencyKeyAsync(key))!.Numbers).Number);
         await AssertNumbersAsync("2027-2", "2027-1");
     }
 
@@ -202,7 +202,7 @@ public abstract class FinalDocumentTests(PostgresFixture? postgres) : DatabaseTe
     [Fact]
     public async Task Sequence_can_be_corrected_if_every_request_has_been_answered()
     {
-        await Member.Client.GetSequence("late").CreateAsync(new NumberFormat("L-{id}"));
+        await Member.Client.GetSequence("late").CreateAsync(new SequenceOptions { Format = "L-{id}" });
         await Sequence.ClosePeriodAsync("2026");
         var invoice = await App.SaveAsync(new Invoice { Tenant = "mistyped" });
         await AssertStatusAsync(invoice, NumberState.Pending, "does not exist");
@@ -248,6 +248,23 @@ public abstract class FinalDocumentTests(PostgresFixture? postgres) : DatabaseTe
         Assert.Equal("2026-2", await context.WaitForNumberAsync(invoice));
     }
 
+    [Fact]
+    public async Task Void_number_of_an_earlier_request_is_not_used_after_a_correction()
+    {
+        var sequence = Member.Client.GetSequence("branches");
+        await sequence.CreateAsync(new SequenceOptions { Format = "{series}-{id}" });
+        Member.Faults.DropResponses();
+        var invoice = await App.SaveAsync(new Invoice { Tenant = "branches", Branch = "BER" });
+        await sequence.VoidNumberAsync("BER-1", "A mistake.");
+
+        Assert.Null((await EditAsync(invoice, loaded => loaded.Branch = "HAM")).Number);
+        await AssertStatusAsync(invoice, NumberState.Rejected, "BER-1 was issued for this document, but it is void");
+    }
+
+    [Fact]
+    public async Task Series_that_does_not_fit_the_format_is_rejected() =>
+        await AssertStatusAsync(await App.SaveAsync(new Invoice { Branch = "BER" }), NumberState.Rejected, "series");
+
     [Theory]
     [InlineData("BER", 0)]
     [InlineData("BER", 8)]
@@ -256,7 +273,7 @@ public abstract class FinalDocumentTests(PostgresFixture? postgres) : DatabaseTe
     {
         await Member
             .Client.GetSequence("branches")
-            .CreateAsync(new NumberFormat("{series}-{yyyy}-{id}", NumberPeriod.Year));
+            .CreateAsync(new SequenceOptions { Format = "{series}-{yyyy}-{id}", Period = NumberPeriod.Year });
         Member.Faults.DropResponses();
         var invoice = await App.SaveAsync(new Invoice { Tenant = "branches", Branch = "BER" });
         Member.AdvanceTime(TimeSpan.FromDays(elapsedDays));

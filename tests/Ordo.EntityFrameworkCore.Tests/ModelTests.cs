@@ -165,7 +165,7 @@ public abstract class ModelTests(PostgresFixture? postgres) : DatabaseTest(postg
             .AddDbContextFactory<Billing>(options => UseDatabase(options, ConnectionString).UseOrdo())
             .AddOrdoNumbering<Billing>(numbering => numbering.For<Invoice>().UseSequence("invoices"));
         var shop = CreateApplication<Shop>(services, numbering =>
-            numbering.For<Invoice>().UseSequence("shop").CreateWith(new Client.NumberFormat("S-{id}"))
+            numbering.For<Invoice>().UseSequence("shop").CreateWith(new SequenceOptions { Format = "S-{id}" })
         );
         await using var context = shop.CreateContext();
         await context.Database.EnsureCreatedAsync();
@@ -258,7 +258,11 @@ public abstract class ModelTests(PostgresFixture? postgres) : DatabaseTest(postg
         context.ChangeTracker.Clear();
         var receipt = context.Add(new Receipt()).Entity;
         await context.SaveChangesAsync();
-        Assert.Contains("number but no sequence", context.GetNumberStatus(receipt).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "number but no sequence",
+            context.GetNumberStatus(receipt).ErrorMessage,
+            StringComparison.Ordinal
+        );
         await Assert.ThrowsAsync<InvalidOperationException>(() => context.ExportUsedNumbersAsync(TextWriter.Null));
 
         await context.Database.ExecuteSqlRawAsync(

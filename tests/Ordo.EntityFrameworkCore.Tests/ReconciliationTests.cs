@@ -9,7 +9,7 @@ public abstract class ReconciliationTests(PostgresFixture? postgres) : DatabaseT
     {
         await App.SaveAsync(new Invoice());
         await App.SaveAsync(new Invoice());
-        await Sequence.ArchiveAsync((await Sequence.ReadRegisterAsync().FirstAsync()).Position);
+        await Sequence.ArchiveAllEntriesAsync((await Sequence.ListEntriesAsync().FirstAsync()).Position!.Value);
         await App.SaveAsync(new Invoice { IsHidden = true });
         await App.SaveAsync(new Invoice { IsDraft = true });
         Member.Faults.DropResponses();
@@ -48,21 +48,21 @@ public abstract class ReconciliationTests(PostgresFixture? postgres) : DatabaseT
 
         var sequence = other.Client.GetSequence("invoices");
         await sequence.CreateAsync(Yearly);
-        await sequence.NextAsync(new DateOnly(2026, 1, 1), "another-document");
+        await sequence.NextNumberAsync(new DateOnly(2026, 1, 1), "another-document");
         Assert.Equal(
             [("2026-1", DiscrepancyKind.KeyMismatch), ("2026-2", missing), ("2027-1", missing)],
             await ReconcileAsync(application)
         );
 
-        await sequence.NextAsync(new DateOnly(2026, 1, 1));
-        await sequence.ArchiveAsync((await sequence.ReadRegisterAsync().FirstAsync()).Position);
+        await sequence.NextNumberAsync(new DateOnly(2026, 1, 1));
+        await sequence.ArchiveAllEntriesAsync((await sequence.ListEntriesAsync().FirstAsync()).Position!.Value);
         Assert.Equal([("2027-1", missing)], await ReconcileAsync(application));
     }
 
     [Fact]
     public async Task Export_has_every_number_and_needs_no_cluster()
     {
-        await Member.Client.GetSequence("odd").CreateAsync(new NumberFormat("A,\"{id}"));
+        await Member.Client.GetSequence("odd").CreateAsync(new SequenceOptions { Format = "A,\"{id}" });
         await App.SaveAsync(new Invoice { IsHidden = true });
         await App.SaveAsync(new Invoice { Tenant = "odd" });
         Member.Faults.LoseLeader();

@@ -74,7 +74,7 @@ public abstract class RecoveryTests(PostgresFixture? postgres) : DatabaseTest(po
     {
         await Member
             .Client.GetSequence("dated")
-            .CreateAsync(new NumberFormat("{yyyy}-{id}") { IsChronological = true });
+            .CreateAsync(new SequenceOptions { Format = "{yyyy}-{id}", Chronological = true });
         Member.Faults.FailAsUnavailable();
         await App.SaveAsync(new Invoice { Tenant = "dated" });
         await App.SaveAsync(new Invoice { Tenant = "dated", IssuedOn = NextYear });
@@ -86,7 +86,7 @@ public abstract class RecoveryTests(PostgresFixture? postgres) : DatabaseTest(po
     {
         await Member
             .Client.GetSequence("dated")
-            .CreateAsync(new NumberFormat("{yyyy}-{id}") { IsChronological = true });
+            .CreateAsync(new SequenceOptions { Format = "{yyyy}-{id}", Chronological = true });
         var call = Member.Faults.PauseNextCall();
         var earlier = App.SaveAsync(new Invoice { Tenant = "dated" });
         await call.WhenPaused;
@@ -118,14 +118,35 @@ public abstract class RecoveryTests(PostgresFixture? postgres) : DatabaseTest(po
     }
 
     [Fact]
-    public async Task Sequence_that_was_removed_in_use_is_checked_again()
+    public async Task Sequence_that_was_deleted_in_use_is_checked_again()
     {
         await App.SaveAsync(new Invoice());
-        await Sequence.ArchiveAsync((await Sequence.ReadRegisterAsync().FirstAsync()).Position);
-        await Sequence.RemoveAsync();
+        await Sequence.ArchiveAllEntriesAsync((await Sequence.ListEntriesAsync().FirstAsync()).Position!.Value);
+        await Sequence.DeleteAsync();
         await App.SaveAsync(new Invoice());
 
         await AssertStatusAsync(await App.SaveAsync(new Invoice()), NumberState.Pending, "database has numbers");
+    }
+
+    [Fact]
+    public async Task Sequence_that_was_recreated_without_a_format_keeps_documents_pending()
+    {
+        await App.SaveAsync(new Invoice());
+        await Sequence.ArchiveAllEntriesAsync((await Sequence.ListEntriesAsync().FirstAsync()).Position!.Value);
+        await Sequence.DeleteAsync();
+        await Sequence.CreateAsync();
+
+        await AssertStatusAsync(await App.SaveAsync(new Invoice()), NumberState.Pending, "no format");
+    }
+
+    [Fact]
+    public async Task Sequence_is_not_created_without_a_format()
+    {
+        var application = CreateApplication(numbering => numbering.For<Invoice>().CreateWith((_, _) => new()));
+        var invoice = await application.SaveAsync(new Invoice { Tenant = "plain" });
+
+        await AssertStatusAsync(invoice, NumberState.Pending, "no format");
+        Assert.Null(await Member.Client.GetSequence("plain").GetAsync());
     }
 
     [Fact]
@@ -186,7 +207,7 @@ public abstract class RecoveryTests(PostgresFixture? postgres) : DatabaseTest(po
     [InlineData(true)]
     public async Task Every_counter_is_checked_even_if_its_numbers_would_look_different(bool isImported)
     {
-        var format = new NumberFormat("{yyyy}{MM}-{id}", NumberPeriod.Year);
+        var format = new SequenceOptions { Format = "{yyyy}{MM}-{id}", Period = NumberPeriod.Year };
         await Member.Client.GetSequence("monthly").CreateAsync(format);
         await App.SaveAsync(new Invoice { Tenant = "monthly", IssuedOn = new(2026, 3, 1) });
         await using var context = App.CreateContext();
@@ -217,7 +238,12 @@ public abstract class RecoveryTests(PostgresFixture? postgres) : DatabaseTest(po
     [InlineData("{yyyy}{MM}{dd}-{id}", NumberPeriod.Day, "01-01")]
     public async Task New_period_is_not_mistaken_for_a_lost_counter(string text, NumberPeriod period, string yearStart)
     {
-        var format = new NumberFormat(text, period) { YearStart = yearStart };
+        var format = new SequenceOptions
+        {
+            Format = text,
+            Period = period,
+            YearStart = MonthDay.Parse(yearStart),
+        };
         await Member.Client.GetSequence("periodic").CreateAsync(format);
         DateOnly[] dates = [new(2026, 4, 5), new(2026, 4, 6), new(2026, 3, 31), new(2026, 7, 1), new(2026, 6, 30)];
         foreach (var date in dates)
@@ -306,11 +332,11 @@ public abstract class RecoveryTests(PostgresFixture? postgres) : DatabaseTest(po
     }
 
     [Fact]
-    public async Task Removed_sequence_is_not_created_again()
+    public async Task Deleted_sequence_is_not_created_again()
     {
-        await Sequence.RemoveAsync();
+        await Sequence.DeleteAsync();
         var application = CreateApplication(numbering => numbering.For<Invoice>().CreateWith(Yearly));
-        await AssertStatusAsync(await application.SaveAsync(new Invoice()), NumberState.Pending, "removed");
+        await AssertStatusAsync(await application.SaveAsync(new Invoice()), NumberState.Pending, "deleted");
         Assert.Null(await Sequence.GetAsync());
     }
 
@@ -355,7 +381,7 @@ public abstract class RecoveryTests(PostgresFixture? postgres) : DatabaseTest(po
             numbering
                 .For<Invoice>()
                 .UseSequence((_, context) => context.Tenant)
-                .CreateWith((_, context) => new NumberFormat(context.Tenant + "-{id}"));
+                .CreateWith((_, context) => new SequenceOptions { Format = context.Tenant + "-{id}" });
         });
         Assert.Equal("a-1", await SaveAsync("a"));
         Member.Faults.FailAsUnavailable();

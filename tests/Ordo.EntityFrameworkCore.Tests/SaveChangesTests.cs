@@ -6,6 +6,25 @@ namespace Ordo.EntityFrameworkCore.Tests;
 public abstract class SaveChangesTests(PostgresFixture? postgres) : DatabaseTest(postgres)
 {
     [Fact]
+    public async Task Service_key_selects_the_client()
+    {
+        var services = new ServiceCollection()
+            .AddKeyedSingleton("billing", Member.Client)
+            .AddDbContextFactory<Billing>(options => UseDatabase(options, ConnectionString).UseOrdo())
+            .AddOrdoNumbering<Billing>(
+                numbering =>
+                {
+                    numbering.MaxWait = Eventually.DefaultTimeout;
+                    numbering.For<Invoice>().UseSequence("invoices");
+                },
+                serviceKey: "billing"
+            );
+        await using var application = new TestApplication<Billing>(services);
+
+        Assert.Equal("2026-1", (await application.SaveAsync(new Invoice())).Number);
+    }
+
+    [Fact]
     public async Task Entities_have_their_numbers_when_the_save_returns()
     {
         await using var context = App.CreateContext();
@@ -36,7 +55,9 @@ public abstract class SaveChangesTests(PostgresFixture? postgres) : DatabaseTest
     [Fact]
     public async Task Every_batch_is_numbered_by_date_and_then_in_the_order_of_addition()
     {
-        await Member.Client.GetSequence("dated").CreateAsync(new NumberFormat("{id}") { IsChronological = true });
+        await Member
+            .Client.GetSequence("dated")
+            .CreateAsync(new SequenceOptions { Format = "{id}", Chronological = true });
         await using var context = App.CreateContext();
         List<Invoice> invoices = [];
         for (var month = 1; month <= 3; month++)
@@ -148,11 +169,13 @@ public abstract class SaveChangesTests(PostgresFixture? postgres) : DatabaseTest
     {
         var application = CreateApplication(numbering =>
         {
-            numbering.For<Invoice>().CreateWith((invoice, _) => new NumberFormat(invoice.Tenant + "-{id}"));
+            numbering
+                .For<Invoice>()
+                .CreateWith((invoice, _) => new SequenceOptions { Format = invoice.Tenant + "-{id}" });
             numbering
                 .For<CreditNote>()
                 .UseSequence(credit => $"{credit.Tenant}.credits")
-                .CreateWith(new NumberFormat("CR-{id}"));
+                .CreateWith(new SequenceOptions { Format = "CR-{id}" });
         });
         await application.SaveAsync(new Invoice { Tenant = "a" });
         await application.SaveAsync(new Invoice { Tenant = "b" });

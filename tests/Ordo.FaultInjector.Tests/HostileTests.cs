@@ -12,7 +12,7 @@ public sealed class HostileTests
         { "paths": { "/v1/queues/{name}": { "put": {
           "parameters": [
             { "name": "name", "in": "path", "required": true, "schema": { "type": "string" } },
-            { "name": "lease", "in": "query", "schema": { "type": "string" } }
+            { "name": "leaseId", "in": "query", "schema": { "type": "integer" } }
           ],
           "requestBody": { "content": { "application/json": { "schema": {
             "type": "object", "properties": { "count": { "type": "integer" }, "color": { "type": "string" } }
@@ -55,18 +55,29 @@ public sealed class HostileTests
     {
         var payload = Assert.IsType<HttpPayload>(Encode("http.put.queues.name", "victim"));
 
-        Assert.Equal("/v1/queues/victim.data?lease=9", payload.Url);
+        Assert.Equal("/v1/queues/victim.data?leaseId=9", payload.Url);
         Assert.Equal("""{"count":1}""", Encoding.UTF8.GetString(payload.Bytes));
     }
 
     [Fact]
     public void Repetition_applies_only_to_the_outermost_list()
     {
-        var payload = Encode("grpc.Tree.Update.create", "distinct-1000")!;
+        var payload = Encode("grpc.TreeService.Commit.create", "distinct-1000")!;
 
-        var request = UpdateTreeRequest.Parser.ParseFrom(payload.Bytes[GrpcHeaderBytes..]);
-        Assert.Equal(1_000, request.Operations.DistinctBy(operation => operation.Path).Count());
+        var request = CommitRequest.Parser.ParseFrom(payload.Bytes[GrpcHeaderBytes..]);
+        Assert.Equal(1_000, request.Operations.DistinctBy(operation => operation.Create.Path).Count());
         Assert.All(request.Operations, operation => Assert.Single(operation.Create.Acl));
+    }
+
+    [Fact]
+    public void Json_list_can_consist_of_tiny_values()
+    {
+        var scene = Scene with { OpenApi = File.ReadAllText(Repository.GetFullPath("proto/openapi.json")) };
+        var combination = Attack.Parse("flood:writer:http.post.tree.commit:tiny-values-20k").Expand(scene).Single();
+
+        var body = Encoding.UTF8.GetString(combination.Encode(scene)!.Payload.Bytes);
+
+        Assert.Equal($$"""{"operations":[{{string.Join(',', Enumerable.Repeat("{}", 20_000))}}]}""", body);
     }
 
     [Fact]

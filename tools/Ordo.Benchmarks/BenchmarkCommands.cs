@@ -2,7 +2,6 @@ using Ordo.Benchmarks.Registers;
 using Ordo.Benchmarks.Topics;
 using Ordo.Cli;
 using Ordo.Cli.Bench;
-using Ordo.Cli.Commands;
 using Ordo.Cli.Local;
 using Ordo.CommandLine;
 
@@ -21,7 +20,7 @@ internal static class BenchmarkCommands
             "Measures an in-process member hosted by AddOrdoMember(), with one ID per call and no network.",
             $"{CommandLinePrefix} embedded --callers 1,64"
         );
-        return BenchCommand.AddBenchmarkOptionsAndAction(command, defaultRounds: 1, async (_, options, json, stop) =>
+        return BenchCommand.WithBenchmarkAction(command, defaultRounds: 1, async (_, options, json, stop) =>
         {
             using var directory = TemporaryDirectory.Create(options.DataDirectory, requireDisk: true);
             await using var workload = await EmbeddedMemberWorkload.StartAsync(directory.Path, stop);
@@ -38,10 +37,10 @@ internal static class BenchmarkCommands
     {
         var command = new CliCommand(
             "numbers",
-            "Compares formatted numbers that are recorded in a register with plain IDs, in alternating rounds.",
+            "Compares document numbers that are recorded in a register with plain IDs, in alternating rounds.",
             $"{CommandLinePrefix} numbers --callers 64 --rounds 15"
         );
-        return BenchCommand.AddBenchmarkOptionsAndAction(command, defaultRounds: 3, async (_, options, json, stop) =>
+        return BenchCommand.WithBenchmarkAction(command, defaultRounds: 3, async (_, options, json, stop) =>
         {
             using var directory = TemporaryDirectory.Create(options.DataDirectory, requireDisk: true);
             await using var cluster = await TemporaryCluster.StartAsync(Path.Combine(directory.Path, "ordo"), 3, stop);

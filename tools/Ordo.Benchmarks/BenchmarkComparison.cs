@@ -55,7 +55,7 @@ internal static class BenchmarkComparison
             for (var row = 0; row < allSeries[0].MedianResultPerPlan.Count; row++)
             {
                 table.AddRow([
-                    NextIdBenchmarkReport.FormatCallerCountAndTarget(allSeries[0].MedianResultPerPlan[row].Plan),
+                    NextIdBenchmarkReport.FormatPlan(allSeries[0].MedianResultPerPlan[row].Plan),
                     .. others.SelectMany(other =>
                         new[]
                         {

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Ordo.Cli.Clients;
+using Ordo.Cli.Cluster;
 using Ordo.Cli.Local;
 using Ordo.Client;
 using Ordo.CommandLine;
@@ -160,7 +161,7 @@ internal sealed class MembershipChangeBench : IAsyncDisposable
         using var client = await ClientFactory.ConnectAsync(new ConnectionSettings(_apiAddresses));
         await client.Admin.ReplaceMemberAsync(member.Id, stop);
         _cluster.StartMember(member);
-        while (await FetchMemberRoleAsync(member) is "awaited")
+        while (await FetchMemberRoleAsync(member) is MemberRole.Awaited)
         {
             await Task.Delay(PollInterval, stop);
         }
@@ -168,7 +169,7 @@ internal sealed class MembershipChangeBench : IAsyncDisposable
 
     private async Task WaitUntilVoterAsync(ClusterFileMember member, CancellationToken stop)
     {
-        while (await FetchMemberRoleAsync(member) is not ("follower" or "leader"))
+        while (await FetchMemberRoleAsync(member) is not (MemberRole.Follower or MemberRole.Leader))
         {
             await Task.Delay(PollInterval, stop);
         }
@@ -181,7 +182,7 @@ internal sealed class MembershipChangeBench : IAsyncDisposable
         await _cluster.WaitUntilMemberReadyAsync(member, stop);
     }
 
-    private async Task<string> FetchMemberRoleAsync(ClusterFileMember member)
+    private async Task<MemberRole> FetchMemberRoleAsync(ClusterFileMember member)
     {
         var cluster = await ClusterProbe.FetchStatusAsync(
             new ConnectionSettings(_apiAddresses),

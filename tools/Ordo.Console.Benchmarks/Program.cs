@@ -67,13 +67,13 @@ async Task FillClusterAsync()
     }
 
     var invoices = client.GetSequence("invoices");
-    await invoices.CreateAsync(new NumberFormat("INV-{id:0000000}", NumberPeriod.Never));
+    await invoices.CreateAsync(new SequenceOptions { Format = "INV-{id:0000000}", Period = NumberPeriod.Never });
     for (var batch = 0; batch < NumberCount / 1000; batch++)
     {
-        await invoices.NextAsync(new DateOnly(2026, 12, 31), $"batch-{batch}", count: 1000);
+        await invoices.NextNumbersAsync(new DateOnly(2026, 12, 31), count: 1000, $"batch-{batch}");
     }
 
-    await invoices.VoidNumberByIdAsync(1, "printer jam");
+    await invoices.VoidNumberAsync(1, "printer jam");
 }
 
 // Each round loads the console with an empty cache, and ends when the expected text appears.

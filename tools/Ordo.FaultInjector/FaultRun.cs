@@ -129,15 +129,15 @@ internal sealed class FaultRun(RunOptions options, History history, Cluster clus
     {
         await using var admin = new DotNetApi(cluster, cluster.Admin);
         var (name, token) = cluster.Application;
-        await admin.Client.Admin.GrantAsync(
-            name,
-            new UserPermissions { Write = [""] },
-            token,
-            cancellationToken: deadline
-        );
+        var user = new UserOptions
+        {
+            Token = token,
+            Permissions = new() { Write = [""] },
+        };
+        await admin.Client.Admin.CreateUserAsync(name, user, deadline);
         await admin
             .Client.GetTopic(HealthProbe.TopicName)
-            .SetRetentionAsync(new TopicRetention(MaxMessages: 1), deadline);
+            .UpdateAsync(new TopicUpdate { Retention = new() { MaxMessages = 1 } }, deadline);
         await StartWorkloadsAsync(admin.Client);
     }
 

@@ -3,15 +3,15 @@ using Ordo.Client;
 
 var builder = WebApplication.CreateSlimBuilder(args);
 builder.Services.AddOrdoClient();
-builder.Services.AddOrdoSequence("invoices", new NumberFormat("INV-{yyyy}-{id:00000}", NumberPeriod.Year));
+builder.Services.AddOrdoSequence("invoices", new() { Format = "INV-{yyyy}-{id:00000}", Period = NumberPeriod.Year });
 builder.Services.AddOrdoExceptionHandler();
 builder.Services.AddHealthChecks().AddOrdo();
 
-builder.Services.AddOrdoSequence("tickets", start: 1000);
-builder.Services.AddOrdoTopic("payments", new TopicRetention(MaxAge: TimeSpan.FromDays(30)));
+builder.Services.AddOrdoSequence("tickets", new SequenceOptions { Start = 1000 });
+builder.Services.AddOrdoTopic("payments", new TopicOptions { Retention = new() { MaxAge = TimeSpan.FromDays(30) } });
 
-builder.Services.AddReplica("revenue", new RevenueSerializer(), AppJson.Default.Payment, AppJson.Default.Int64);
-builder.Services.AddTopicConsumer<PaymentHandler>("payments", "revenue");
+builder.Services.AddOrdoReplica("revenue", new RevenueSerializer(), AppJson.Default.Payment, AppJson.Default.Int64);
+builder.Services.AddOrdoConsumer<PaymentHandler>("payments", "revenue");
 builder.Services.ConfigureHttpJsonOptions(json => json.SerializerOptions.TypeInfoResolverChain.Add(AppJson.Default));
 
 var app = builder.Build();
@@ -19,8 +19,8 @@ app.UseExceptionHandler();
 app.MapHealthChecks("/health");
 app.MapPost("/orders/{id}/invoice", async (long id, DateOnly date, IOrdoClient ordo) =>
 {
-    var issued = await ordo.GetSequence("invoices").NextAsync(date, idempotencyKey: $"order-{id}");
-    return issued.FormattedNumbers[0];
+    var issued = await ordo.GetSequence("invoices").NextNumberAsync(date, idempotencyKey: $"order-{id}");
+    return issued.Number;
 });
 
 app.MapPost("/tickets", async (IOrdoClient ordo) => await ordo.GetSequence("tickets").NextAsync());

@@ -50,24 +50,25 @@ public sealed class DocumentBuilder<TContext, TEntity>
 
     /// <summary>Creates a missing sequence when its first document needs a number.</summary>
     /// <remarks>
-    /// A sequence is never created if the database already has numbers of it, or if an admin has removed it. An
+    /// A sequence is never created if the database already has numbers of it, or if an admin has deleted it. An
     /// existing sequence keeps its format. Without this call, documents stay pending until their sequence exists.
     /// The creation needs the admin permission on the sequence's name.
     /// </remarks>
-    /// <param name="format">The format and the other settings of the new sequence.</param>
+    /// <param name="options">The settings of the new sequence. They must include a format.</param>
     /// <returns>The same builder, for chaining.</returns>
-    public DocumentBuilder<TContext, TEntity> CreateWith(NumberFormat format)
+    public DocumentBuilder<TContext, TEntity> CreateWith(SequenceOptions options)
     {
-        ArgumentNullException.ThrowIfNull(format);
-        return CreateWith((_, _) => format);
+        ArgumentNullException.ThrowIfNull(options);
+        ArgumentException.ThrowIfNullOrEmpty(options.Format);
+        return CreateWith((_, _) => options);
     }
 
-    /// <inheritdoc cref="CreateWith(NumberFormat)"/>
-    /// <param name="getFormat">Returns the format for the first document. It may query the context.</param>
-    public DocumentBuilder<TContext, TEntity> CreateWith(Func<TEntity, TContext, NumberFormat> getFormat)
+    /// <inheritdoc cref="CreateWith(SequenceOptions)"/>
+    /// <param name="getOptions">Returns the settings for the first document. It may query the context.</param>
+    public DocumentBuilder<TContext, TEntity> CreateWith(Func<TEntity, TContext, SequenceOptions> getOptions)
     {
-        ArgumentNullException.ThrowIfNull(getFormat);
-        _rule.GetFormat = (entity, context) => getFormat((TEntity)entity, (TContext)context);
+        ArgumentNullException.ThrowIfNull(getOptions);
+        _rule.GetOptions = (entity, context) => getOptions((TEntity)entity, (TContext)context);
         return this;
     }
 

@@ -8,7 +8,7 @@ internal sealed class DocumentRule
 {
     public Func<object, DbContext, string>? GetSequence { get; set; }
 
-    public Func<object, DbContext, NumberFormat>? GetFormat { get; set; }
+    public Func<object, DbContext, SequenceOptions>? GetOptions { get; set; }
 
     public Func<object, bool>? IsFinal { get; set; }
 

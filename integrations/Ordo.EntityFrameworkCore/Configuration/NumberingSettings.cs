@@ -45,7 +45,7 @@ internal sealed class NumberingSettings(Type contextType)
             if (Rules.TryGetValue(type, out var rule))
             {
                 combined.GetSequence ??= rule.GetSequence;
-                combined.GetFormat ??= rule.GetFormat;
+                combined.GetOptions ??= rule.GetOptions;
                 combined.IsFinal ??= rule.IsFinal;
                 combined.OnNumbered ??= rule.OnNumbered;
             }

@@ -2,6 +2,7 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
+using Ordo.Client;
 using Ordo.EntityFrameworkCore;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -11,12 +12,13 @@ public static class OrdoNumberingServiceCollectionExtensions
 {
     /// <summary>Chooses the sequences of a context's documents, and finishes pending ones in the background.</summary>
     /// <remarks>
-    /// The services must include an <see cref="Ordo.Client.IOrdoClient"/>. This method also adds a health check, which
+    /// The services must include an <see cref="IOrdoClient"/>. This method also adds a health check, which
     /// is named <c>ordo-numbering-Billing</c> for a context named <c>Billing</c>. It is degraded if a document is
     /// rejected or has been pending for a minute. The meter <c>Ordo.EntityFrameworkCore</c> has the same data.
     /// </remarks>
     /// <param name="services">The application's services.</param>
     /// <param name="configure">Configures the documents.</param>
+    /// <param name="serviceKey">The key of the client to use, or null for the client without a key.</param>
     /// <typeparam name="TContext">
     /// A context whose options have <c>UseOrdo()</c>. The package creates instances outside any HTTP request.
     /// </typeparam>
@@ -26,12 +28,13 @@ public static class OrdoNumberingServiceCollectionExtensions
     /// <code>
     /// builder.Services.AddOrdoNumbering&lt;Billing&gt;(numbering => numbering.For&lt;Invoice&gt;()
     ///     .UseSequence("invoices")
-    ///     .CreateWith(new NumberFormat("INV-{yyyy}-{id:00000}", NumberPeriod.Year)));
+    ///     .CreateWith(new SequenceOptions { Format = "INV-{yyyy}-{id:00000}", Period = NumberPeriod.Year }));
     /// </code>
     /// </example>
     public static IServiceCollection AddOrdoNumbering<TContext>(
         this IServiceCollection services,
-        Action<NumberingBuilder<TContext>> configure
+        Action<NumberingBuilder<TContext>> configure,
+        string? serviceKey = null
     )
         where TContext : DbContext
     {
@@ -50,7 +53,11 @@ public static class OrdoNumberingServiceCollectionExtensions
 
         services.AddLogging().AddMetrics().TryAddSingleton(TimeProvider.System);
         services.AddKeyedSingleton(key, (provider, _) =>
-            ActivatorUtilities.CreateInstance<Numberer>(provider, builder.Settings)
+            ActivatorUtilities.CreateInstance<Numberer>(
+                provider,
+                builder.Settings,
+                provider.GetRequiredKeyedService<IOrdoClient>(serviceKey)
+            )
         );
         services.AddKeyedSingleton(key, (provider, _) =>
             ActivatorUtilities.CreateInstance<BacklogMonitor>(provider, GetNumberer(provider))

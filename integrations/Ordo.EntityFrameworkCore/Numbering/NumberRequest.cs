@@ -22,7 +22,7 @@ internal static class NumberRequest
     {
         try
         {
-            return new RequestOutcome.Issued(await IssueAsync(client, record, cancellationToken).ConfigureAwait(false));
+            return await IssueAsync(client, record, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception error) when (IsCausedByDocument(error))
         {
@@ -47,13 +47,10 @@ internal static class NumberRequest
                         or OrdoErrorCode.PeriodClosed
                         or OrdoErrorCode.Exhausted
                         or OrdoErrorCode.FormatMismatch
-                        or OrdoErrorCode.FormatMismatch
-                        or OrdoErrorCode.Exhausted
-                        or OrdoErrorCode.Exhausted
                         or OrdoErrorCode.NumberVoided,
                 };
 
-    private static async Task<IdRange> IssueAsync(
+    private static async Task<RequestOutcome> IssueAsync(
         IOrdoClient client,
         NumberingRecord record,
         CancellationToken cancellationToken
@@ -63,22 +60,33 @@ internal static class NumberRequest
         var key = $"{record.Key}";
         try
         {
-            return await sequence
-                .NextAsync(record.Date.GetValueOrDefault(), key, count: 1, cancellationToken)
+            var number = await sequence
+                .NextNumberAsync(record.Date.GetValueOrDefault(), key, cancellationToken)
                 .ConfigureAwait(false);
+            return new RequestOutcome.Issued(number);
         }
         catch (OrdoRejectedException error) when (error.ErrorCode == OrdoErrorCode.KeyReused)
         {
             // No other document has this key, so a request from before a correction has succeeded.
             var earlier = await sequence
-                .GetByIdempotencyKeyAsync(key, cancellationToken: cancellationToken)
+                .GetIdempotencyKeyAsync(key, cancellationToken: cancellationToken)
                 .ConfigureAwait(false);
-            if (earlier is null)
+            if (earlier is not { Numbers: [var number, ..] })
             {
                 throw;
             }
 
-            return earlier.Value;
+            return earlier.Voided is true
+                ? new RequestOutcome.Rejected($"The number {number} was issued for this document, but it is void.")
+                : new RequestOutcome.Issued(number);
+        }
+        catch (OrdoRejectedException error) when (error.ErrorCode == OrdoErrorCode.FormatMismatch)
+        {
+            // The document is not the cause if an admin has recreated the sequence without a format.
+            var info = await sequence.GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
+            return info?.Register is null
+                ? new RequestOutcome.Postponed(error.Message)
+                : new RequestOutcome.Rejected(error.Message);
         }
     }
 }

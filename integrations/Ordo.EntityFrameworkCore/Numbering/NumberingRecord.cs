@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Ordo.Client;
 
 namespace Ordo.EntityFrameworkCore;
 
@@ -77,22 +78,22 @@ internal sealed record NumberingRecord
 
         return outcome switch
         {
-            RequestOutcome.Issued issued => StoreNumber(request, issued),
+            RequestOutcome.Issued issued => StoreNumber(request, issued.Number),
             RequestOutcome.Failed failed => RecordFailure(request, failed),
             _ => throw new UnreachableException(),
         };
     }
 
     /// <summary>Stores the number even after a correction or a rejection, to avoid a gap.</summary>
-    private NumberingRecord StoreNumber(NumberingRecord request, RequestOutcome.Issued issued) =>
+    private NumberingRecord StoreNumber(NumberingRecord request, DocumentNumber issued) =>
         this with
         {
             State = NumberState.Numbered,
             Sequence = request.Sequence,
-            Series = issued.Range.Series,
-            Date = issued.Range.DocumentDate,
-            Number = issued.Range.FormattedNumbers[0],
-            Id = issued.Range.First,
+            Series = issued.Series,
+            Date = issued.Date,
+            Number = issued.Number,
+            Id = issued.Id,
             OpenRequests = 0,
             Error = null,
         };

@@ -286,7 +286,7 @@ internal sealed partial class NumberingRun(
 
     private async Task RecordStoreFailureAsync(Attempt attempt, Exception error)
     {
-        var number = ((RequestOutcome.Issued)attempt.Outcome).Range.FormattedNumbers[0];
+        var number = ((RequestOutcome.Issued)attempt.Outcome).Number;
         var reason = $"{StoreFailurePrefix} {number}: {error.GetBaseException().Message}";
         if (reason != attempt.Request.Error)
         {

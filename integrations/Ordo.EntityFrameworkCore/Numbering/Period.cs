@@ -36,7 +36,7 @@ internal sealed record Period(DateOnly First, DateOnly Last)
 
     private static DateOnly GetYearStart(DateOnly date, RegisterInfo register)
     {
-        var start = DateOnly.Parse($"{date.Year}-{register.YearStart}", CultureInfo.InvariantCulture);
+        var start = new DateOnly(date.Year, register.YearStart.Month, register.YearStart.Day);
         return start <= date ? start : start.AddYears(-1);
     }
 }

@@ -6,7 +6,7 @@ namespace Ordo.EntityFrameworkCore;
 internal abstract record RequestOutcome
 {
     /// <summary>Ordo has issued a number for the document's key, now or earlier.</summary>
-    public sealed record Issued(IdRange Range) : RequestOutcome;
+    public sealed record Issued(DocumentNumber Number) : RequestOutcome;
 
     public abstract record Failed(string Reason) : RequestOutcome;
 

@@ -20,15 +20,15 @@ internal sealed class SequenceCatalog(IOrdoClient client, NumberingSettings sett
     private readonly ConcurrentDictionary<Counter, RegisterInfo> _checkedCounters = new();
 
     /// <summary>Returns false for a sequence that has not been prepared.</summary>
-    public bool IsChronological(string sequence) => _registers.GetValueOrDefault(sequence) is { IsChronological: true };
+    public bool IsChronological(string sequence) => _registers.GetValueOrDefault(sequence) is { Chronological: true };
 
-    /// <summary>Makes the next use check a sequence again, because an admin may remove and recreate it.</summary>
+    /// <summary>Makes the next use check a sequence again, because an admin may delete and recreate it.</summary>
     public void Forget(string sequence) => _registers.TryRemove(sequence, out _);
 
     /// <summary>Prepares the sequence of a pending document.</summary>
     /// <returns>Null, or the reason why the counter of the document's period and series must not be used.</returns>
     /// <exception cref="InvalidOperationException">The sequence is missing or cannot be checked.</exception>
-    /// <exception cref="OrdoException">Ordo could not describe or create the sequence.</exception>
+    /// <exception cref="OrdoException">Ordo could not read or create the sequence.</exception>
     public async Task<string?> PrepareAsync(
         DocumentStore store,
         NumberingRecord record,
@@ -56,25 +56,24 @@ internal sealed class SequenceCatalog(IOrdoClient client, NumberingSettings sett
             )
             .MaxAsync(cancellationToken: cancellationToken)
             .ConfigureAwait(false);
-        if (await PreviewAsync(record, cancellationToken).ConfigureAwait(false) is not { } next)
+        if (await PreviewNumberAsync(record, cancellationToken).ConfigureAwait(false) is not { } next)
         {
             return null;
         }
 
-        if (next.DocumentDate > period.Last)
+        if (next.Date > period.Last)
         {
             // A chronological sequence will move the document to another counter.
-            return await PrepareAsync(store, record with { Date = next.DocumentDate }, cancellationToken)
-                .ConfigureAwait(false);
+            return await PrepareAsync(store, record with { Date = next.Date }, cancellationToken).ConfigureAwait(false);
         }
 
         // The unique index cannot replace this check. Ordo would already have bound the key to the repeated number.
         if (
-            highestId >= next.First
+            highestId >= next.Id
             || await IsBehindImportAsync(store, counter, next, cancellationToken).ConfigureAwait(false)
         )
         {
-            return $"The sequence '{name}' would issue {next.FormattedNumbers[0]}, but the database already has that "
+            return $"The sequence '{name}' would issue {next.Number}, but the database already has that "
                 + "number or a later one. Connect to the original cluster, or run 'ordo seq advance' with the "
                 + "highest number of each period and series.";
         }
@@ -92,11 +91,11 @@ internal sealed class SequenceCatalog(IOrdoClient client, NumberingSettings sett
     private static ValueTask<bool> IsBehindImportAsync(
         DocumentStore store,
         Counter counter,
-        IdRange next,
+        DocumentNumber next,
         CancellationToken cancellationToken
     )
     {
-        var number = next.FormattedNumbers[0];
+        var number = next.Number;
         return store
             .Context.QueryRecordsAsync(rows =>
                 SelectConflicts(rows.Where(row => row.Id == null)).Select(row => row.Sequence).Distinct()
@@ -104,7 +103,7 @@ internal sealed class SequenceCatalog(IOrdoClient client, NumberingSettings sett
             .AnyAsync(cancellationToken);
 
         IQueryable<NumberingRecord> SelectConflicts(IQueryable<NumberingRecord> imported) =>
-            next.First == 1
+            next.Id == 1
                 ? counter.SelectNumbered(imported)
                 : imported.Where(row => row.Sequence == counter.Sequence && row.Number == number);
     }
@@ -146,16 +145,23 @@ internal sealed class SequenceCatalog(IOrdoClient client, NumberingSettings sett
         await store.Context.ThrowIfNumbersLackSequenceAsync(cancellationToken).ConfigureAwait(false);
         var documents = await store.LoadAsync([record.Key!.Value], cancellationToken).ConfigureAwait(false);
         var entity = documents.Single().Entry.Entity;
-        var format = settings.GetRule(entity).GetFormat?.Invoke(entity, store.Context)
+        var options = settings.GetRule(entity).GetOptions?.Invoke(entity, store.Context)
             ?? throw new InvalidOperationException(
                 $"The sequence '{sequence.Name}' does not exist. Create it with 'ordo seq create', or add "
                     + "CreateWith() in AddOrdoNumbering()."
             );
+        if (options.Format is null)
+        {
+            throw new InvalidOperationException(
+                $"The options for the sequence '{sequence.Name}' have no format. Set Format in CreateWith()."
+            );
+        }
+
         try
         {
-            // This throws for a sequence that an admin has removed, which must not start over.
+            // This throws for a sequence that an admin has deleted, which must not start over.
             await sequence
-                .PreviewAsync(record.Date.GetValueOrDefault(), cancellationToken: cancellationToken)
+                .PreviewNumberAsync(record.Date.GetValueOrDefault(), cancellationToken: cancellationToken)
                 .ConfigureAwait(false);
         }
         catch (OrdoRejectedException error) when (error.ErrorCode != OrdoErrorCode.SequenceDeleted)
@@ -163,17 +169,17 @@ internal sealed class SequenceCatalog(IOrdoClient client, NumberingSettings sett
             // The creation itself reports any other problem.
         }
 
-        return await sequence.CreateAsync(format, cancellationToken).ConfigureAwait(false);
+        return await sequence.CreateAsync(options, cancellationToken).ConfigureAwait(false);
     }
 
     /// <returns>The next number, or null if Ordo would reject this document.</returns>
-    private async Task<IdRange?> PreviewAsync(NumberingRecord record, CancellationToken cancellationToken)
+    private async Task<DocumentNumber?> PreviewNumberAsync(NumberingRecord record, CancellationToken cancellationToken)
     {
         try
         {
             return await NumberRequest
                 .GetSequence(client, record)
-                .PreviewAsync(record.Date.GetValueOrDefault(), cancellationToken: cancellationToken)
+                .PreviewNumberAsync(record.Date.GetValueOrDefault(), cancellationToken: cancellationToken)
                 .ConfigureAwait(false);
         }
         catch (Exception error) when (NumberRequest.IsCausedByDocument(error))

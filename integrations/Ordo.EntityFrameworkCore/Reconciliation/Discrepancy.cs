@@ -6,7 +6,7 @@ public sealed record Discrepancy
     /// <summary>Gets the name of the sequence.</summary>
     public required string Sequence { get; init; }
 
-    /// <summary>Gets the formatted number.</summary>
+    /// <summary>Gets the document number.</summary>
     public required string Number { get; init; }
 
     /// <summary>Gets what reconciliation found.</summary>

@@ -25,7 +25,7 @@ internal sealed class SequenceReconciler(DbContext context, ISequence sequence, 
 
     public async Task<List<Discrepancy>> RunAsync()
     {
-        await ReadRegisterAsync().ConfigureAwait(false);
+        await LoadRegisterAsync().ConfigureAwait(false);
         var name = sequence.Name;
         var records = context.QueryRecordsAsync(rows =>
             rows.Where(row => row.Sequence == name).OrderByDescending(row => row.Id)
@@ -64,7 +64,7 @@ internal sealed class SequenceReconciler(DbContext context, ISequence sequence, 
         return entry.VoidReason is null ? null : DiscrepancyKind.SavedButVoid;
     }
 
-    private async Task ReadRegisterAsync()
+    private async Task LoadRegisterAsync()
     {
         _register = (await sequence.GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false))?.Register;
         if (_register is null)
@@ -73,7 +73,7 @@ internal sealed class SequenceReconciler(DbContext context, ISequence sequence, 
         }
 
         await foreach (
-            var page in sequence.ReadRegisterAsync(cancellationToken: cancellationToken).ConfigureAwait(false)
+            var page in sequence.ListEntriesAsync(cancellationToken: cancellationToken).ConfigureAwait(false)
         )
         {
             foreach (var entry in page.Entries)
@@ -105,7 +105,7 @@ internal sealed class SequenceReconciler(DbContext context, ISequence sequence, 
         {
             // After a restore of Ordo, the entry can show another month or day than the row. A lookup accepts both.
             entry = await sequence
-                .ReadRegisterAsync(new RegisterFilter { Number = number }, cancellationToken: cancellationToken)
+                .ListEntriesAsync(new RegisterFilter { Number = number }, cancellationToken: cancellationToken)
                 .SelectMany(page => page.Entries)
                 .SingleAsync(cancellationToken)
                 .ConfigureAwait(false);

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using Ordo.Client;
 using Ordo.CommandLine;
 using Ordo.Server.Json;
@@ -35,12 +36,29 @@ internal static class CommonOptions
             },
         };
 
-    /// <summary>Accepts the names that the values have in the API. Each name must be a single word.</summary>
+    /// <summary>Accepts the names that the values have in the API.</summary>
     public static Option<T?> Choice<T>(string name, string description, params T[] values)
-        where T : struct, Enum =>
-        new Option<T?>(name) { Description = description }.AcceptOnlyFromAmong([
-            .. values.Select(value => ApiJson.GetName(value)),
-        ]);
+        where T : struct, Enum
+    {
+        var names = Array.ConvertAll(values, value => ApiJson.GetName(value));
+        var option = new Option<T?>(name) { Description = description, CustomParser = Parse };
+        option.CompletionSources.Clear();
+        option.CompletionSources.Add(names);
+        return option;
+
+        T? Parse(ArgumentResult result)
+        {
+            var text = result.Tokens[0].Value;
+            var index = Array.IndexOf(names, text);
+            if (index >= 0)
+            {
+                return values[index];
+            }
+
+            result.AddError($"{name} must be {string.Join(", ", names[..^1])} or {names[^1]}, not '{text}'");
+            return null;
+        }
+    }
 
     public static Option<ReadLevel?> ReadLevel() =>
         Choice(

@@ -49,7 +49,11 @@ internal sealed partial class SessionStream
             }
             catch (MemberCallException failure)
             {
-                wasDrained = failure.ErrorCode == OrdoErrorCode.Unavailable;
+                wasDrained =
+                    failure.ErrorCode
+                        is OrdoErrorCode.Unavailable
+                            or OrdoErrorCode.Unauthenticated
+                            or OrdoErrorCode.TooManyFailures;
                 _connectionManager.Disconnect(connection, failure.Message);
             }
             finally
@@ -252,8 +256,8 @@ internal sealed partial class SessionStream
     /// deduplicate retries of its requests. This method then fails every request that may have been executed.
     /// </summary>
     /// <param name="wasDrained">
-    /// Whether the member ended the stream with an "unavailable" error. Before doing so, a member replies to every
-    /// request that it has accepted. An attempt without a reply was therefore not executed.
+    /// Whether an attempt without a reply was certainly not executed. A member replies to every accepted request before
+    /// it ends a stream as unavailable. It ends a stream with an authentication error only before the first request.
     /// </param>
     private void OnStreamClosed(bool wasDrained)
     {

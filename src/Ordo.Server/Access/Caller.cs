@@ -280,7 +280,7 @@ internal sealed class Caller
         return UnauthenticatedError with
         {
             Message =
-                $"The certificate is not accepted, because it is too old. The user '{user.Name}' was revoked at "
+                $"The certificate is not accepted, because it is too old. The user '{user.Name}' was deleted at "
                 + $"{UnixTime.ToIsoString(user.CertificatesValidAfterMs)}, which invalidated all earlier "
                 + "certificates for that name. Issue a certificate whose validity period begins after that time.",
         };

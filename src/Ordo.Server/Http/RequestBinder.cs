@@ -128,6 +128,12 @@ internal sealed class RequestBinder
                 throw BindingException.Invalid($"The query parameter '{name}' is repeated. Send it once.");
             }
 
+            // An unset variable in ?admin=$PREFIX must not grant the permission on all names.
+            if (parameter.Field is { IsRepeated: true, FieldType: FieldType.String } && values.Contains(""))
+            {
+                throw BindingException.InvalidValue(name, "", "a string that is not empty, or a JSON body");
+            }
+
             var message = parameter.Parent is null ? request : GetOrCreate(request, parameter.Parent);
             foreach (var text in values)
             {

@@ -17,13 +17,7 @@ internal sealed partial class MetricsEndpoint(RequestDelegate exporter, MemberMe
     {
         var exporter = routes.CreateApplicationBuilder().UseOpenTelemetryPrometheusScrapingEndpoint(_ => true).Build();
         var endpoint = new MetricsEndpoint(exporter, member);
-        routes
-            .MapGet("/metrics", (HttpRequest request) => endpoint.HandleAsync(request.HttpContext))
-            .RequireAnyUser()
-            .Produces<string>(contentType: "text/plain")
-            .WithTags("metrics")
-            .WithName("getMetrics")
-            .WithSummary("Get the member's metrics in the Prometheus format");
+        routes.MapGet("/metrics", endpoint.HandleAsync).RequireAnyUser();
     }
 
     private async Task HandleAsync(HttpContext context)

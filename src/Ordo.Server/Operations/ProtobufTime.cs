@@ -9,9 +9,11 @@ internal static class ProtobufTime
 {
     private const int NanosPerMs = 1_000_000;
 
-    public static long ToMs(this Duration duration) => RoundUpToMs(duration.Seconds, duration.Nanos);
+    public static long ToMs(this Duration duration) =>
+        Combine(duration.Seconds, (long)Math.Ceiling((double)duration.Nanos / NanosPerMs));
 
-    public static long ToUnixMs(this Timestamp time) => RoundUpToMs(time.Seconds, time.Nanos);
+    /// <summary>Rounds down like the time of a message, so that a read since a time misses no message.</summary>
+    public static long ToUnixMs(this Timestamp time) => Combine(time.Seconds, time.Nanos / NanosPerMs);
 
     public static Duration ToDuration(long ms) => new() { Seconds = ms / 1000, Nanos = (int)(ms % 1000) * NanosPerMs };
 
@@ -23,9 +25,6 @@ internal static class ProtobufTime
 
     public static Timestamp? ToTimestampUnlessZero(long unixMs) => unixMs == 0 ? null : ToTimestamp(unixMs);
 
-    private static long RoundUpToMs(long seconds, int nanos)
-    {
-        var ms = ((Int128)seconds * 1000) + (long)Math.Ceiling((double)nanos / NanosPerMs);
-        return (long)Int128.Clamp(ms, Duration.MinSeconds * 1000, Duration.MaxSeconds * 1000);
-    }
+    private static long Combine(long seconds, long ms) =>
+        (long)Int128.Clamp(((Int128)seconds * 1000) + ms, Duration.MinSeconds * 1000, Duration.MaxSeconds * 1000);
 }

@@ -37,7 +37,7 @@ public sealed class ServerLayerTests
         // Skip the health endpoints. They bypass Ordo.Server.Operations and ask the member directly whether it is
         // ready.
         var adapters = ServerTypes.Where(type =>
-            IsInNamespace(type, frontEnd) && !type.FullName!.StartsWith($"{frontEnd}.Health", StringComparison.Ordinal)
+            BelongsTo(type, frontEnd) && !type.FullName!.StartsWith($"{frontEnd}.Health", StringComparison.Ordinal)
         );
         var used = ILReferenceScanner.Scan(adapters).ReferencedTypes;
         Assert.Contains(used, type => IsInNamespace(type, "Ordo.Server.Operations"));
@@ -46,10 +46,25 @@ public sealed class ServerLayerTests
         // Front ends may use only these types from Ordo.StateMachine. The list deliberately contains no commands,
         // command results or state types.
         string[] allowed = ["AccessUser", "Permission", "RegisterCsvFormat"];
+
+        // A route refers to these only as type arguments of the list operation that it binds.
+        string[] listItems = ["LockDescription", "SequenceState", "TopicDescription"];
         Assert.Empty(
-            used.Where(type => IsInNamespace(type, "Ordo.StateMachine")).Select(type => type.Name).Except(allowed)
+            used.Where(type => IsInNamespace(type, "Ordo.StateMachine"))
+                .Select(type => type.Name)
+                .Except([.. allowed, .. listItems])
         );
     }
+
+    private static bool BelongsTo(Type type, string frontEnd) =>
+        IsInNamespace(type, frontEnd) || (frontEnd == "Ordo.Server.Http" && IsHttpPartOfFeature(type));
+
+    /// <summary>Nested types count too, because the compiler moves lambdas and async methods into them.</summary>
+    private static bool IsHttpPartOfFeature(Type type) =>
+        type.DeclaringType is { } outer
+            ? IsHttpPartOfFeature(outer)
+            : IsInNamespace(type, "Ordo.Server.Features")
+                && (type.Name.EndsWith("Routes", StringComparison.Ordinal) || type.Name == "MessageEventStream");
 
     private static bool IsRuntimeOrBackend(Type type) =>
         IsInNamespace(type, "Ordo.Server.Runtime") || IsInNamespace(type, "Ordo.Server.Backends");

@@ -11,7 +11,7 @@ public sealed class OrdoWorkloadTests
     [InlineData(1, 5, 5)]
     [InlineData(10, 11, 20)]
     public void Accepts_a_range_of_the_requested_size(int count, long first, long last) =>
-        Assert.Equal(first, OrdoWorkload.ValidateRangeAndGetFirstId(new IdRange(first, last), count));
+        Assert.Equal(first, OrdoWorkload.GetVerifiedFirstId(new IdRange(first, last), count));
 
     [Theory]
     [InlineData(10, 11, 19, 1)]
@@ -20,7 +20,7 @@ public sealed class OrdoWorkloadTests
     public void Rejects_a_range_with_the_wrong_size_or_step(int count, long first, long last, long step)
     {
         var failure = Assert.Throws<CommandException>(() =>
-            OrdoWorkload.ValidateRangeAndGetFirstId(new IdRange(first, last, step), count)
+            OrdoWorkload.GetVerifiedFirstId(new IdRange(first, last, step), count)
         );
         Assert.StartsWith("Requested 10 consecutive IDs, but received 11-", failure.Message, StringComparison.Ordinal);
     }
@@ -47,6 +47,5 @@ public sealed class OrdoWorkloadTests
         Assert.Null(OrdoWorkload.FindFileSystemType(new Dictionary<string, double> { ["ordo_term"] = 1 }));
     }
 
-    private static ClusterInfo CreateClusterInfo(long term, int? leader) =>
-        new(Guid.Empty, leader, term, RespondingMemberId: 1, []);
+    private static ClusterInfo CreateClusterInfo(long term, int? leader) => new() { Leader = leader, Term = term };
 }

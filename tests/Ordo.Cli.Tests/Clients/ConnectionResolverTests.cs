@@ -1,4 +1,5 @@
 using Ordo.Cli.Clients;
+using Ordo.Cli.Contexts;
 using Ordo.CommandLine;
 
 namespace Ordo.Cli.Tests.Clients;

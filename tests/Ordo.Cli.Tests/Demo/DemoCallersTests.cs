@@ -72,11 +72,11 @@ public sealed class DemoCallersTests : IDisposable
         var minute = 60 * Stopwatch.Frequency;
         _statistics.RecordId(caller: 0, id: 1, Stopwatch.GetTimestamp() - minute);
         Assert.True(_statistics.GetLongestCallerWait() >= TimeSpan.FromMinutes(1));
-        var stall = _statistics.GetLongestGapBetweenIds();
+        var stall = _statistics.GetLongestDowntime();
         // The time since the latest ID also counts as a gap.
-        Assert.True(_statistics.GetLongestGapBetweenIds() >= stall);
+        Assert.True(_statistics.GetLongestDowntime() >= stall);
         _statistics.RecordId(caller: 1, id: 2, Stopwatch.GetTimestamp());
-        Assert.True(_statistics.GetLongestGapBetweenIds() >= stall);
+        Assert.True(_statistics.GetLongestDowntime() >= stall);
         _statistics.ResetWaitTimes();
         Assert.Equal(TimeSpan.Zero, _statistics.GetLongestCallerWait());
         Assert.Equal((2, 2), (_statistics.IdCount, _statistics.HighestId));

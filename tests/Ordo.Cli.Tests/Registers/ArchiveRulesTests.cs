@@ -16,7 +16,7 @@ public sealed class ArchiveRulesTests
     [InlineData(NumberPeriod.Day, "01-01", "2025-12-31", "2025-12-31")]
     public void Period_is_closed_only_after_its_last_day(NumberPeriod kind, string yearStart, string period, string end)
     {
-        var register = new RegisterInfo(kind, yearStart, IsChronological: false, [], []);
+        var register = new RegisterInfo { Period = kind, YearStart = MonthDay.Parse(yearStart) };
         var lastDay = DateOnly.Parse(end, CultureInfo.InvariantCulture);
 
         Assert.False(ArchiveRun.EndsBefore(register, period, lastDay));
@@ -26,7 +26,7 @@ public sealed class ArchiveRulesTests
     [Fact]
     public void Sequence_without_periods_is_never_closed()
     {
-        var register = new RegisterInfo(NumberPeriod.Never, "01-01", IsChronological: false, [], []);
+        var register = new RegisterInfo { Period = NumberPeriod.Never };
 
         Assert.False(ArchiveRun.EndsBefore(register, "all", DateOnly.MaxValue));
     }

@@ -12,7 +12,11 @@ public sealed class RegisterReconciliationTests
     [InlineData("2026-07-01", "2026-06-3", 2)]
     public void Only_a_row_without_a_date_matches_another_month(string date, string document, int differences)
     {
-        var register = new RegisterInfo(NumberPeriod.Year, "01-01", false, [new(null, "{yyyy}-{MM}-{id}")], []);
+        var register = new RegisterInfo
+        {
+            Period = NumberPeriod.Year,
+            Formats = [new() { Format = "{yyyy}-{MM}-{id}" }],
+        };
         var reconciliation = new RegisterReconciliation([document]);
 
         reconciliation.CompareRowWithDocuments(new RegisterCsvRow(["2026-07-3", "2026", "3", date, "", "", "", ""]));

@@ -6,14 +6,26 @@ namespace Ordo.Cli.Tests.Resume;
 
 public sealed class ResumePlanTests
 {
-    private static readonly SequenceInfo Tickets = new("tickets", 1, 1, LastId: 7, TimeSpan.Zero)
+    private static readonly SequenceInfo Tickets = new()
     {
-        IsSuspended = true,
+        Name = "tickets",
+        Start = 1,
+        Step = 1,
+        LastId = 7,
+        Suspended = true,
     };
 
     private static readonly SequenceInfo Invoices = CreateRegister(
         "{series}/{yyyy}/{id}",
-        new RegisterPeriodInfo("2026", 1, 5, "A/2026/5", 1, 0, null) { Series = "A" }
+        new RegisterPeriodInfo
+        {
+            Name = "2026",
+            Start = 1,
+            LastId = 5,
+            LastNumber = "A/2026/5",
+            FirstRetainedId = 1,
+            Series = "A",
+        }
     );
 
     [Fact]
@@ -107,7 +119,7 @@ public sealed class ResumePlanTests
     [Fact]
     public void A_run_without_a_file_can_be_repeated_with_the_same_margin()
     {
-        SequenceInfo[] resumed = [Tickets with { IsSuspended = false }];
+        SequenceInfo[] resumed = [Tickets with { Suspended = false }];
 
         Assert.True(Plan(file: null, new(Skip: 7), resumed).ResumesAll);
         Assert.Throws<CommandException>(() => Plan(file: null, new(Skip: 100), resumed));
@@ -132,7 +144,7 @@ public sealed class ResumePlanTests
     [InlineData("8", 1)]
     public void An_active_sequence_is_changed_only_by_a_higher_number(string number, int changes)
     {
-        var plan = Plan($"tickets,{number}\n", sequences: [Tickets with { IsSuspended = false }]);
+        var plan = Plan($"tickets,{number}\n", sequences: [Tickets with { Suspended = false }]);
 
         Assert.Equal((changes, 0), (plan.Named.Count, plan.Errors.Count));
     }
@@ -165,6 +177,11 @@ public sealed class ResumePlanTests
             Name = "invoices",
             Format = format,
             LastNumber = periods.LastOrDefault()?.LastNumber,
-            Register = new RegisterInfo(NumberPeriod.Year, "01-01", false, [new(null, format)], periods),
+            Register = new RegisterInfo
+            {
+                Period = NumberPeriod.Year,
+                Formats = [new() { Format = format }],
+                Periods = periods,
+            },
         };
 }

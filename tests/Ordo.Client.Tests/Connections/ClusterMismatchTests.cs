@@ -24,7 +24,7 @@ public sealed class ClusterMismatchTests
             OrdoErrorCode.ClusterMismatch,
             (
                 await Assert.ThrowsAsync<OrdoRejectedException>(() =>
-                    client.DescribeClusterAsync(TestContext.Current.CancellationToken)
+                    client.GetClusterAsync(TestContext.Current.CancellationToken)
                 )
             ).ErrorCode
         );
@@ -118,10 +118,10 @@ public sealed class ClusterMismatchTests
         var cluster = new FakeCluster { IsInitialized = false };
         await using var member = await FakeMember.StartAsync(cluster);
         await using var client = ClientHarness.CreateClient(ClientHarness.CreateClientOptions(members: member));
-        Assert.Null((await client.DescribeClusterAsync(TestContext.Current.CancellationToken)).Id);
+        Assert.Null((await client.GetClusterAsync(TestContext.Current.CancellationToken)).Id);
         cluster.IsInitialized = true;
         Assert.Equal(1, await client.SkipBackoffsAsync(client.GetSequence("orders").NextAsync()));
-        Assert.Equal(cluster.ClusterId, (await client.DescribeClusterAsync(TestContext.Current.CancellationToken)).Id);
+        Assert.Equal(cluster.ClusterId, (await client.GetClusterAsync(TestContext.Current.CancellationToken)).Id);
     }
 
     [Fact]

@@ -61,12 +61,12 @@ public sealed class EndpointPolicyTests
         var settings = ClientHarness.CreateSettings(options, clock: clock);
         var transport = new RecordingTransport(settings);
         await using var client = new OrdoClient(settings, transport);
-        await client.DescribeClusterAsync(TestContext.Current.CancellationToken);
+        await client.GetClusterAsync(TestContext.Current.CancellationToken);
 
         // After a failure, the client prefers any other member that it knows.
-        client.ConnectionManager.ReportFailureAndDisconnect(client.ConnectionManager.CurrentConnection!, "A test.");
+        client.ConnectionManager.Disconnect(client.ConnectionManager.CurrentConnection!, "A test.");
         clock.Advance(TimeSpan.FromSeconds(1));
-        await client.DescribeClusterAsync(TestContext.Current.CancellationToken);
+        await client.GetClusterAsync(TestContext.Current.CancellationToken);
 
         Assert.Equal(isAllowed, transport.Addresses.Any(address => !address.IsLoopback));
     }

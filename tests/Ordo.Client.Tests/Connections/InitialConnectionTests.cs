@@ -1,4 +1,3 @@
-using Grpc.Core;
 using Ordo.Client.Tests.Fakes;
 
 namespace Ordo.Client.Tests.Connections;
@@ -41,8 +40,7 @@ public sealed class InitialConnectionTests
     {
         await using var harness = await ClientHarness.StartAsync();
         var member = harness.FakeMembers[0];
-        member.UnaryCallErrorSelector = _ =>
-            FakeCluster.CreateRpcException(StatusCode.Unauthenticated, "unauthenticated");
+        member.UnaryCallErrorSelector = _ => FakeCluster.CreateRpcException(OrdoErrorCode.Unauthenticated);
         var failure = await Assert.ThrowsAsync<OrdoRejectedException>(() =>
             harness.Client.ConnectAsync(TimeSpan.FromMinutes(1))
         );

@@ -14,7 +14,8 @@ public sealed class LeaderFollowingTests
         long requestedIdCount = 0;
         foreach (var member in harness.FakeMembers)
         {
-            member.OnNextIdRequestReceived = item => Interlocked.Add(ref requestedIdCount, Math.Max(item.Count, 1));
+            member.OnNextIdRequestReceived = item =>
+                Interlocked.Add(ref requestedIdCount, Math.Max(item.Next.Count, 1));
         }
 
         foreach (var leaderId in new[] { 1, 2, 3, 1, 2 })
@@ -35,7 +36,7 @@ public sealed class LeaderFollowingTests
         await MoveLeaderAsync(harness, leaderId: 1);
         var (received, mayReply) = (new TaskCompletionSource(), new TaskCompletionSource());
         harness.FakeMembers[0].BeforeUnaryCallHook = method =>
-            method == "Get" && received.TrySetResult() ? mayReply.Task : Task.CompletedTask;
+            method == "GetSequence" && received.TrySetResult() ? mayReply.Task : Task.CompletedTask;
         var read = harness.Client.GetSequence("orders").GetAsync();
         await Wait.UntilTrueAsync(() => received.Task.IsCompleted);
 

@@ -15,14 +15,14 @@ public sealed class MemberConnectionTests
         channel.Dispose();
         var call = await Assert.ThrowsAsync<MemberCallException>(() =>
             channel.CallUnaryAsync(
-                UnaryCallInvoker.DescribeRpc,
-                new DescribeRequest(),
+                UnaryCallInvoker.GetClusterRpc,
+                new GetClusterRequest(),
                 TimeSpan.FromSeconds(1),
                 CancellationToken.None
             )
         );
         Assert.Equal((StatusCode.Unavailable, false), (call.StatusCode, call.WasRequestSent));
-        var stream = Assert.Throws<MemberCallException>(() => channel.OpenNextIdStream(CancellationToken.None));
+        var stream = Assert.Throws<MemberCallException>(() => channel.OpenSessionStream(CancellationToken.None));
         Assert.Equal((StatusCode.Unavailable, false), (stream.StatusCode, stream.WasRequestSent));
     }
 
@@ -32,8 +32,8 @@ public sealed class MemberConnectionTests
         using var channel = CreateUnreachableChannel();
         var call = await Assert.ThrowsAsync<MemberCallException>(() =>
             channel.CallUnaryAsync(
-                UnaryCallInvoker.DescribeRpc,
-                new DescribeRequest(),
+                UnaryCallInvoker.GetClusterRpc,
+                new GetClusterRequest(),
                 TimeSpan.FromSeconds(30),
                 CancellationToken.None
             )
@@ -62,8 +62,8 @@ public sealed class MemberConnectionTests
             }
         };
         var call = channel.CallUnaryAsync(
-            UnaryCallInvoker.DescribeRpc,
-            new DescribeRequest(),
+            UnaryCallInvoker.GetClusterRpc,
+            new GetClusterRequest(),
             TimeSpan.FromMinutes(1),
             cancellationSource.Token
         );
@@ -78,15 +78,15 @@ public sealed class MemberConnectionTests
     {
         using var channel = CreateUnreachableChannel();
         var connection = new MemberConnection(UnreachableAddress, channel);
-        Assert.False(connection.RecordUnavailableAndCheckThreshold(MillisecondsToTimeSpan(0)));
-        Assert.False(connection.RecordUnavailableAndCheckThreshold(MillisecondsToTimeSpan(10)));
-        Assert.False(connection.RecordUnavailableAndCheckThreshold(MillisecondsToTimeSpan(20)));
-        Assert.True(connection.RecordUnavailableAndCheckThreshold(MillisecondsToTimeSpan(100)));
+        Assert.False(connection.RecordUnavailable(MillisecondsToTimeSpan(0)));
+        Assert.False(connection.RecordUnavailable(MillisecondsToTimeSpan(10)));
+        Assert.False(connection.RecordUnavailable(MillisecondsToTimeSpan(20)));
+        Assert.True(connection.RecordUnavailable(MillisecondsToTimeSpan(100)));
         Assert.True(connection.RecordSuccess());
         Assert.False(connection.RecordSuccess());
-        Assert.False(connection.RecordUnavailableAndCheckThreshold(MillisecondsToTimeSpan(110)));
-        Assert.False(connection.RecordUnavailableAndCheckThreshold(MillisecondsToTimeSpan(300)));
-        Assert.True(connection.RecordUnavailableAndCheckThreshold(MillisecondsToTimeSpan(310)));
+        Assert.False(connection.RecordUnavailable(MillisecondsToTimeSpan(110)));
+        Assert.False(connection.RecordUnavailable(MillisecondsToTimeSpan(300)));
+        Assert.True(connection.RecordUnavailable(MillisecondsToTimeSpan(310)));
     }
 
     [Fact]
@@ -95,9 +95,7 @@ public sealed class MemberConnectionTests
         await using var harness = await ClientHarness.StartAsync();
         var member = harness.FakeMembers[0];
         member.UnaryCallErrorSelector = method =>
-            method == "OpenSession"
-                ? FakeCluster.CreateRpcException(StatusCode.ResourceExhausted, "quota-exceeded")
-                : null;
+            method == "CreateSession" ? FakeCluster.CreateRpcException(OrdoErrorCode.QuotaExceeded) : null;
         var orders = harness.Client.GetSequence("orders");
         for (var i = 0; i < 3; i++)
         {
@@ -117,7 +115,8 @@ public sealed class MemberConnectionTests
         var member = harness.FakeMembers[0];
         var orders = harness.Client.GetSequence("orders");
         Assert.Equal(1, await orders.NextAsync());
-        member.BeforeUnaryCallHook = method => method == "Get" ? new TaskCompletionSource().Task : Task.CompletedTask;
+        member.BeforeUnaryCallHook = method =>
+            method == "GetSequence" ? new TaskCompletionSource().Task : Task.CompletedTask;
         var read = orders.GetAsync();
         await Wait.UntilTrueAsync(() => member.ActiveUnaryCallCount == 1);
         await harness.Clock.AdvanceToTimerAsync(ClientHarness.LongTimeout);
@@ -139,7 +138,7 @@ public sealed class MemberConnectionTests
         foreach (var member in harness.FakeMembers)
         {
             member.BeforeUnaryCallHook = method =>
-                method == "Get" && Interlocked.Increment(ref getCalls) == 1
+                method == "GetSequence" && Interlocked.Increment(ref getCalls) == 1
                     ? new TaskCompletionSource().Task
                     : Task.CompletedTask;
         }
@@ -152,7 +151,7 @@ public sealed class MemberConnectionTests
     }
 
     [Fact]
-    public async Task Backs_off_from_members_that_only_respond_to_Describe()
+    public async Task Backs_off_from_members_that_only_respond_to_GetCluster()
     {
         var timeout = TimeSpan.FromSeconds(40);
         await using var harness = await ClientHarness.StartAsync(members: 2, options =>
@@ -163,7 +162,9 @@ public sealed class MemberConnectionTests
         foreach (var member in harness.FakeMembers)
         {
             member.UnaryCallErrorSelector = method =>
-                method == "Describe" ? null : new RpcException(new Status(StatusCode.Internal, "Broken by the test."));
+                method == "GetCluster"
+                    ? null
+                    : new RpcException(new Status(StatusCode.Internal, "Broken by the test."));
         }
 
         var call = harness.Client.GetSequence("orders").NextAsync().AsTask();

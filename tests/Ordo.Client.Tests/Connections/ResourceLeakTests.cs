@@ -49,14 +49,14 @@ public sealed class ResourceLeakTests
         var orders = harness.Client.GetSequence("orders");
         await orders.CreateAsync();
         member.BeforeUnaryCallHook = method =>
-            method is "Get" or "List" ? new TaskCompletionSource().Task : Task.CompletedTask;
+            method is "GetSequence" or "ListSequences" ? new TaskCompletionSource().Task : Task.CompletedTask;
         for (var round = 0; round < 50; round++)
         {
             using var cancellationSource = new CancellationTokenSource();
             Task[] calls =
             [
                 orders.GetAsync(cancellationToken: cancellationSource.Token),
-                orders.RemoveAsync(cancellationSource.Token),
+                orders.DeleteAsync(cancellationSource.Token),
                 ListSequencesAsync(harness.Client, cancellationSource.Token),
                 orders.CreateAsync(cancellationToken: cancellationSource.Token),
             ];
@@ -89,7 +89,7 @@ public sealed class ResourceLeakTests
             orders.NextAsync().AsTask(),
             orders.GetAsync(),
             orders.CreateAsync(),
-            harness.Client.DescribeClusterAsync(TestContext.Current.CancellationToken),
+            harness.Client.GetClusterAsync(TestContext.Current.CancellationToken),
         ];
         await harness.Client.WaitForReconnectBackoffAsync();
         foreach (var call in calls)
@@ -141,7 +141,7 @@ public sealed class ResourceLeakTests
             foreach (var member in harness.FakeMembers)
             {
                 member.NextIdHandlingSelector = item =>
-                    item.Number % 5 == 0 && Interlocked.Increment(ref failures) <= 2
+                    item.RequestNumber % 5 == 0 && Interlocked.Increment(ref failures) <= 2
                         ? NextIdRequestHandling.ApplyAndDisconnect
                         : NextIdRequestHandling.Apply;
             }

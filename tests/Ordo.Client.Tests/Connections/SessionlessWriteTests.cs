@@ -7,18 +7,9 @@ namespace Ordo.Client.Tests.Connections;
 /// <summary>Tests which writes a client without sessions retries, and which outcomes it reports.</summary>
 public sealed class SessionlessWriteTests
 {
-    private static readonly RpcException Unavailable = FakeCluster.CreateRpcException(
-        StatusCode.Unavailable,
-        "unavailable"
-    );
-    private static readonly RpcException Unknown = FakeCluster.CreateRpcException(
-        StatusCode.DeadlineExceeded,
-        "outcome-unknown"
-    );
-    private static readonly RpcException Rejected = FakeCluster.CreateRpcException(
-        StatusCode.PermissionDenied,
-        "forbidden"
-    );
+    private static readonly RpcException Unavailable = FakeCluster.CreateRpcException(OrdoErrorCode.Unavailable);
+    private static readonly RpcException Unknown = FakeCluster.CreateRpcException(OrdoErrorCode.OutcomeUnknown);
+    private static readonly RpcException Rejected = FakeCluster.CreateRpcException(OrdoErrorCode.Forbidden);
     private static readonly RpcException TransportFailure = new(new Status(StatusCode.Internal, "Broken."));
 
     private readonly ConcurrentQueue<string> _writes = new();
@@ -42,9 +33,9 @@ public sealed class SessionlessWriteTests
         var sequence = harness.Client.GetSequence("a");
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(async () => await sequence.NextAsync());
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() =>
-            harness.Client.SkipBackoffsAsync(sequence.RemoveAsync())
+            harness.Client.SkipBackoffsAsync(sequence.DeleteAsync())
         );
-        Assert.Equal(["Next", "Remove"], _writes);
+        Assert.Equal(["Next", "DeleteSequence"], _writes);
     }
 
     [Fact]
@@ -62,9 +53,9 @@ public sealed class SessionlessWriteTests
     {
         await using var harness = await StartAsync(Unavailable, Rejected);
         await Assert.ThrowsAsync<OrdoRejectedException>(() =>
-            harness.Client.SkipBackoffsAsync(harness.Client.GetSequence("a").RemoveAsync())
+            harness.Client.SkipBackoffsAsync(harness.Client.GetSequence("a").DeleteAsync())
         );
-        Assert.Equal(["Remove", "Remove"], _writes);
+        Assert.Equal(["DeleteSequence", "DeleteSequence"], _writes);
     }
 
     [Fact]
@@ -83,10 +74,10 @@ public sealed class SessionlessWriteTests
         await using var harness = await StartAsync(Unknown, Unknown);
         var sequence = harness.Client.GetSequence("a");
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() =>
-            sequence.SetKeyRetentionAsync(TimeSpan.FromDays(1))
+            sequence.UpdateAsync(new SequenceUpdate { KeyRetention = TimeSpan.FromDays(1) })
         );
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => sequence.CreateAsync());
-        Assert.Equal(["SetKeyRetention", "Create"], _writes);
+        Assert.Equal(["UpdateSequence", "CreateSequence"], _writes);
     }
 
     [Fact]
@@ -96,7 +87,7 @@ public sealed class SessionlessWriteTests
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() =>
             harness.Client.SkipBackoffsAsync(harness.Client.Admin.RemoveMemberAsync(2))
         );
-        Assert.Equal(["ChangeMembers", "ChangeMembers"], _writes);
+        Assert.Equal(["RemoveMember", "RemoveMember"], _writes);
     }
 
     /// <summary>
@@ -110,7 +101,7 @@ public sealed class SessionlessWriteTests
         {
             member.UnaryCallErrorSelector = method =>
             {
-                if (method == "Describe")
+                if (method == "GetCluster")
                 {
                     return null;
                 }

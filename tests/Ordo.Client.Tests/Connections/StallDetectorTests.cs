@@ -8,7 +8,7 @@ public sealed class StallDetectorTests : IDisposable
 {
     private readonly TestClock _clock = new();
     private readonly StallDetector _detector;
-    private DescribeReply? _status;
+    private Cluster? _status;
     private long _readCount;
     private int _probeCount;
     private bool _isStalled;
@@ -73,11 +73,12 @@ public sealed class StallDetectorTests : IDisposable
         bool isLeft
     )
     {
-        _status = new DescribeReply
+        _status = new Cluster { Backend = new Backend { Healthy = isHealthy } };
+        if (leader != 0)
         {
-            Leader = (uint)leader,
-            Backend = new Backend { Healthy = isHealthy },
-        };
+            _status.Leader = (uint)leader;
+        }
+
         _detector.BeginWait(isWatch);
         RunChecks(StallDetector.ChecksPerProbe);
         Assert.False(_isStalled);
@@ -87,10 +88,10 @@ public sealed class StallDetectorTests : IDisposable
 
     public void Dispose() => _detector.Dispose();
 
-    private Task<DescribeReply?> ProbeAsync()
+    private Task<Cluster?> ProbeAsync()
     {
         _probeCount++;
-        var reply = new TaskCompletionSource<DescribeReply?>();
+        var reply = new TaskCompletionSource<Cluster?>();
         if (_status is not null)
         {
             _readCount++;

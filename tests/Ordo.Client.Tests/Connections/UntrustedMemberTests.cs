@@ -18,7 +18,7 @@ public sealed class UntrustedMemberTests
         var orders = client.GetSequence("orders");
         await AssertExplainsTlsFailureAsync(orders.NextAsync().AsTask());
         await AssertExplainsTlsFailureAsync(orders.GetAsync());
-        await AssertExplainsTlsFailureAsync(orders.RemoveAsync());
+        await AssertExplainsTlsFailureAsync(orders.DeleteAsync());
 
         async Task AssertExplainsTlsFailureAsync(Task call)
         {

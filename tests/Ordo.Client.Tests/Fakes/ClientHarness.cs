@@ -1,3 +1,6 @@
+using Google.Protobuf;
+using Ordo.Client.Requests;
+
 namespace Ordo.Client.Tests.Fakes;
 
 /// <summary>Runs fake members and a client with seeded random numbers and a clock that stands still.</summary>
@@ -76,6 +79,19 @@ internal sealed class ClientHarness : IAsyncDisposable
             ClusterIdCheckTimeout = LongTimeout,
             CloseSessionTimeout = LongTimeout,
         };
+    }
+
+    /// <summary>Submits a request directly to the stream. The result is an ID of a sequence with step 1.</summary>
+    public PendingRequest<long> Submit(IMessage payload)
+    {
+        var request = PendingRequest<long>.Rent(
+            payload,
+            (response, indexInGroup) => response.Next.First + (indexInGroup ?? 0),
+            Clock.GetTimestamp() + Client.Settings.CallTimeoutInTimestampTicks,
+            CancellationToken.None
+        );
+        Client.SessionStream.SubmitRequest(request);
+        return request;
     }
 
     public async ValueTask DisposeAsync()

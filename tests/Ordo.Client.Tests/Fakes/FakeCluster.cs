@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using System.Globalization;
+using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Ordo.Protocol.V1;
 
@@ -13,9 +13,10 @@ internal sealed class FakeCluster
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<string, Sequence> _sequencesByName = [];
-    private readonly Dictionary<ulong, Dictionary<ulong, NextItemReply>> _repliesBySessionId = [];
+    private readonly Dictionary<ulong, Dictionary<ulong, ResponseItem>> _repliesBySessionId = [];
     private ulong _nextSessionId = 1;
     private ulong _lastLeaseId;
+    private ulong _lastToken;
 
     public Guid ClusterId { get; } = Guid.NewGuid();
 
@@ -27,8 +28,8 @@ internal sealed class FakeCluster
 
     public ConcurrentBag<FakeMember> Members { get; } = [];
 
-    /// <summary>The TTLs of the open leases by ID. These leases never expire.</summary>
-    public ConcurrentDictionary<ulong, long> LeaseTtlsMs { get; } = new();
+    /// <summary>The open leases by ID. These leases never expire.</summary>
+    public ConcurrentDictionary<ulong, Lease> Leases { get; } = new();
 
     /// <summary>The lowest pending request numbers that idle sessions have reported.</summary>
     public ConcurrentDictionary<ulong, ulong> AcknowledgedNumbersBySessionId { get; } = new();
@@ -44,11 +45,10 @@ internal sealed class FakeCluster
         }
     }
 
-    public Lease GrantLease(long ttlMs)
+    public Lease CreateLease(Duration ttl)
     {
         var id = Interlocked.Increment(ref _lastLeaseId);
-        LeaseTtlsMs[id] = ttlMs;
-        return new Lease { Id = id, TtlMs = ttlMs };
+        return Leases[id] = new Lease { Id = id, Ttl = ttl };
     }
 
     public ulong OpenSession()
@@ -81,59 +81,32 @@ internal sealed class FakeCluster
         lock (_lock)
         {
             return _sequencesByName.TryGetValue(name, out var sequence)
-                ? ((sequence.Last - sequence.Start) / sequence.Step) + 1
+                ? ((sequence.LastId - sequence.Start) / sequence.Step) + 1
                 : 0;
         }
     }
 
-    /// <summary>Applies a request for IDs, or returns the stored reply if the request is a retry.</summary>
-    public NextItemReply ApplyNextIdRequest(ulong session, ulong lowestPending, NextItem item)
+    /// <summary>Applies a request, or returns the stored reply if the request is a retry.</summary>
+    public ResponseItem ApplyStreamRequest(ulong session, ulong lowestPending, RequestItem item)
     {
         lock (_lock)
         {
             if (!_repliesBySessionId.TryGetValue(session, out var responses))
             {
-                return CreateErrorReply(item, StatusCode.FailedPrecondition, "session-not-found");
+                return CreateErrorReply(item, OrdoErrorCode.SessionNotFound);
             }
 
             Assert.True(
-                item.Number >= lowestPending && item.Number - lowestPending < 1024,
-                $"Request number {item.Number} is outside the window that starts at {lowestPending}."
+                item.RequestNumber >= lowestPending && item.RequestNumber - lowestPending < 1024,
+                $"Request number {item.RequestNumber} is outside the window that starts at {lowestPending}."
             );
-            if (responses.TryGetValue(item.Number, out var storedResponse))
+            if (!responses.TryGetValue(item.RequestNumber, out var response))
             {
-                return storedResponse;
+                response = responses[item.RequestNumber] = Execute(item);
+                response.RequestNumber = item.RequestNumber;
             }
 
-            var sequence = FindSequence(item.Name);
-            if (sequence is null && item.MustExist)
-            {
-                return responses[item.Number] = CreateErrorReply(item, StatusCode.NotFound, "sequence-not-found");
-            }
-
-            sequence ??= _sequencesByName[item.Name] = new Sequence
-            {
-                Name = item.Name,
-                Start = 1,
-                Step = 1,
-                Last = 0,
-                KeyRetentionMs = 86_400_000,
-            };
-            if (sequence.Last > long.MaxValue - (Math.Max(item.Count, 1) * sequence.Step))
-            {
-                var exhausted = ErrorTable.Get(OrdoErrorCode.Exhausted);
-                return responses[item.Number] = CreateErrorReply(item, exhausted.GrpcStatus, exhausted.WireCode);
-            }
-
-            var first = sequence.Last + sequence.Step;
-            sequence.Last += Math.Max(item.Count, 1) * sequence.Step;
-            return responses[item.Number] = new NextItemReply
-            {
-                Number = item.Number,
-                First = first,
-                Last = sequence.Last,
-                Step = sequence.Step,
-            };
+            return response;
         }
     }
 
@@ -144,10 +117,10 @@ internal sealed class FakeCluster
         {
             if (!_repliesBySessionId.TryGetValue(request.SessionId, out var responses))
             {
-                throw CreateRpcException(StatusCode.FailedPrecondition, "session-not-found");
+                throw CreateRpcException(OrdoErrorCode.SessionNotFound);
             }
 
-            Assert.True(responses.TryAdd(request.Number, new NextItemReply()), "A write was applied twice.");
+            Assert.True(responses.TryAdd(request.RequestNumber, new ResponseItem()), "A write was applied twice.");
             return write();
         }
     }
@@ -160,54 +133,88 @@ internal sealed class FakeCluster
         }
     }
 
-    public Sequence CreateSequence(CreateRequest request) =>
-        _sequencesByName[request.Name] = new Sequence
+    public Sequence CreateSequence(CreateSequenceRequest request)
+    {
+        var start = request.HasStart ? request.Start : 1;
+        var step = request.HasStep ? request.Step : 1;
+        return _sequencesByName[request.Name] = new Sequence
         {
             Name = request.Name,
-            Start = request.Start,
-            Step = request.Step,
-            Last = request.Start - request.Step,
-            KeyRetentionMs = request.KeyRetentionMs,
+            Start = start,
+            Step = step,
+            LastId = start - step,
+            KeyRetention = request.KeyRetention ?? TimeSpan.FromDays(7).ToDuration(),
         };
+    }
 
-    public Sequence? SetKeyRetention(SetKeyRetentionRequest request)
+    public Sequence? UpdateSequence(UpdateSequenceRequest request)
     {
         if (_sequencesByName.TryGetValue(request.Name, out var sequence))
         {
-            sequence.KeyRetentionMs = request.KeyRetentionMs;
+            sequence.KeyRetention = request.KeyRetention;
         }
 
         return sequence;
     }
 
-    public bool RemoveSequence(string name) => _sequencesByName.Remove(name);
+    public bool DeleteSequence(string name) => _sequencesByName.Remove(name);
 
-    public IEnumerable<Sequence> ListSequences(string after)
+    public ListSequencesResponse ListSequences(string after)
     {
+        const int pageSize = 1000;
         lock (_lock)
         {
-            return
-            [
-                .. _sequencesByName
-                    .Values.Where(sequence => string.CompareOrdinal(sequence.Name, after) > 0)
-                    .OrderBy(sequence => sequence.Name, StringComparer.Ordinal)
-                    .Take(1000),
-            ];
+            var sequences = _sequencesByName
+                .Values.Where(sequence => string.CompareOrdinal(sequence.Name, after) > 0)
+                .OrderBy(sequence => sequence.Name, StringComparer.Ordinal);
+            var page = new ListSequencesResponse { Sequences = { sequences.Take(pageSize) } };
+            if (page.Sequences.Count == pageSize)
+            {
+                page.NextAfter = page.Sequences[^1].Name;
+            }
+
+            return page;
         }
     }
 
-    public static NextItemReply CreateErrorReply(NextItem item, StatusCode code, string reason) =>
-        new()
+    public static ResponseItem CreateErrorReply(RequestItem item, OrdoErrorCode code) =>
+        new() { RequestNumber = item.RequestNumber, Problem = CreateProblem(code) };
+
+    public static RpcException CreateRpcException(OrdoErrorCode code) => CreateProblem(code).ToRpcException();
+
+    private static Problem CreateProblem(OrdoErrorCode code) => Problems.Create(code, $"Injected error: {code}.");
+
+    private ResponseItem Execute(RequestItem item) =>
+        item.RequestCase switch
         {
-            Number = item.Number,
-            Code = (int)code,
-            Detail = $"Said by the test: {reason}.",
-            Reason = reason,
+            RequestItem.RequestOneofCase.Next => IssueIds(item.Next),
+            RequestItem.RequestOneofCase.AcquireLock => new() { AcquireLock = new() { Token = ++_lastToken } },
+            RequestItem.RequestOneofCase.ReleaseLock => new() { ReleaseLock = new() },
+            _ => throw new NotSupportedException($"The fake cluster does not support {item.RequestCase}."),
         };
 
-    public static RpcException CreateRpcException(StatusCode code, string reason) =>
-        new(
-            new Status(code, string.Create(CultureInfo.InvariantCulture, $"Said by the test: {reason}.")),
-            new Metadata { { "ordo-reason", reason } }
-        );
+    private ResponseItem IssueIds(NextRequest request)
+    {
+        var sequence = FindSequence(request.Name);
+        if (sequence is null && request.MustExist)
+        {
+            return new() { Problem = CreateProblem(OrdoErrorCode.SequenceNotFound) };
+        }
+
+        sequence ??= CreateSequence(new() { Name = request.Name });
+        var distance = (request.HasCount ? request.Count : 1) * sequence.Step;
+        if (sequence.LastId > long.MaxValue - distance)
+        {
+            return new() { Problem = CreateProblem(OrdoErrorCode.Exhausted) };
+        }
+
+        var ids = new NextResponse { First = sequence.LastId + sequence.Step, Last = sequence.LastId + distance };
+        if (sequence.Step != 1)
+        {
+            ids.Step = sequence.Step;
+        }
+
+        sequence.LastId = ids.Last;
+        return new() { Next = ids };
+    }
 }

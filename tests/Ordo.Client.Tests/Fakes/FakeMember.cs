@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
@@ -7,6 +8,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Ordo.Protocol.V1;
+using Role = Ordo.Protocol.V1.MemberRole;
 
 namespace Ordo.Client.Tests.Fakes;
 
@@ -56,7 +58,7 @@ internal sealed class FakeMember : IAsyncDisposable
     public string Address => $"127.0.0.1:{Port}";
 
     /// <summary>Selects how each stream request is handled.</summary>
-    public Func<NextItem, NextIdRequestHandling> NextIdHandlingSelector { get; set; } =
+    public Func<RequestItem, NextIdRequestHandling> NextIdHandlingSelector { get; set; } =
         _ => NextIdRequestHandling.Apply;
 
     /// <summary>
@@ -67,7 +69,7 @@ internal sealed class FakeMember : IAsyncDisposable
     /// <summary>
     /// Returns a replacement reply after a stream request has been handled, or null to keep the normal reply.
     /// </summary>
-    public Func<NextItem, NextItemReply?> NextIdReplyOverride { get; set; } = _ => null;
+    public Func<RequestItem, ResponseItem?> NextIdReplyOverride { get; set; } = _ => null;
 
     /// <summary>Delays a unary call until the returned task completes.</summary>
     public Func<string, Task> BeforeUnaryCallHook { get; set; } = _ => Task.CompletedTask;
@@ -79,14 +81,14 @@ internal sealed class FakeMember : IAsyncDisposable
     public Action<string> OnUnaryCallReceived { get; set; } = _ => { };
 
     /// <summary>Called for each stream request after it has been handled and before the reply is sent.</summary>
-    public Action<NextItem> OnNextIdRequestReceived { get; set; } = _ => { };
+    public Action<RequestItem> OnNextIdRequestReceived { get; set; } = _ => { };
 
     public List<int> RequestCountsPerReceivedFrame { get; } = [];
 
-    /// <summary>Whether the reply to Describe lists the other members.</summary>
+    /// <summary>Whether the reply to GetCluster lists the other members.</summary>
     public bool AdvertisesPeers { get; set; } = true;
 
-    /// <summary>The address of this member in replies to Describe, or null for its real address.</summary>
+    /// <summary>The address of this member in replies to GetCluster, or null for its real address.</summary>
     public string? AdvertisedAddress { get; set; }
 
     public int TotalAcceptedConnectionCount => Volatile.Read(ref _totalAcceptedConnectionCount);
@@ -135,11 +137,13 @@ internal sealed class FakeMember : IAsyncDisposable
             .Services.AddSingleton(new FakeClusterService(this))
             .AddSingleton(new FakeSequencesService(this))
             .AddSingleton(new FakeLeasesService(this))
+            .AddSingleton(new FakeSessionsService(this))
             .AddGrpc();
         var app = builder.Build();
         app.MapGrpcService<FakeClusterService>();
         app.MapGrpcService<FakeLeasesService>();
         app.MapGrpcService<FakeSequencesService>();
+        app.MapGrpcService<FakeSessionsService>();
         try
         {
             await app.StartAsync();
@@ -200,13 +204,13 @@ internal sealed class FakeMember : IAsyncDisposable
         }
     }
 
-    private DescribeReply CreateDescribeReply() =>
-        new()
+    private Cluster GetCluster()
+    {
+        var status = new Cluster
         {
-            ResponderId = (uint)_memberId,
-            Leader = (uint)_cluster.LeaderId,
+            Responder = (uint)_memberId,
             Term = 7,
-            ClusterId = _cluster.IsInitialized ? _cluster.ClusterId.ToString() : "",
+            Backend = new Backend { Name = "raft", Healthy = _cluster.LeaderId != 0 },
             Members =
             {
                 _cluster
@@ -214,16 +218,28 @@ internal sealed class FakeMember : IAsyncDisposable
                     .Select(member => new Member
                     {
                         Id = (uint)member._memberId,
-                        Role = member._memberId == _cluster.LeaderId ? "leader" : "follower",
+                        Role = member._memberId == _cluster.LeaderId ? Role.Leader : Role.Follower,
                         Voter = true,
                         Address = member.AdvertisedAddress ?? member.Address,
                     }),
             },
         };
+        if (_cluster.IsInitialized)
+        {
+            status.Id = _cluster.ClusterId.ToString();
+        }
+
+        if (_cluster.LeaderId != 0)
+        {
+            status.Leader = (uint)_cluster.LeaderId;
+        }
+
+        return status;
+    }
 
     private async Task HandleNextIdStreamAsync(
-        IAsyncStreamReader<NextFrame> requests,
-        IServerStreamWriter<NextReplyFrame> replies,
+        IAsyncStreamReader<ExecuteRequest> requests,
+        IServerStreamWriter<ExecuteResponse> replies,
         ServerCallContext call
     )
     {
@@ -233,7 +249,7 @@ internal sealed class FakeMember : IAsyncDisposable
             while (await requests.MoveNext())
             {
                 var frame = requests.Current;
-                var replyFrame = new NextReplyFrame();
+                var replyFrame = new ExecuteResponse();
                 lock (RequestCountsPerReceivedFrame)
                 {
                     RequestCountsPerReceivedFrame.Add(frame.Items.Count);
@@ -260,12 +276,12 @@ internal sealed class FakeMember : IAsyncDisposable
         }
     }
 
-    private NextItemReply? HandleNextIdRequest(NextFrame frame, NextItem item, ServerCallContext call)
+    private ResponseItem? HandleNextIdRequest(ExecuteRequest frame, RequestItem item, ServerCallContext call)
     {
         var behavior = NextIdHandlingSelector(item);
         var reply = behavior is NextIdRequestHandling.Drop or NextIdRequestHandling.ReplyUnavailable
             ? null
-            : _cluster.ApplyNextIdRequest(frame.SessionId, frame.LowestPending, item);
+            : _cluster.ApplyStreamRequest(frame.SessionId, frame.LowestPending, item);
         OnNextIdRequestReceived(item);
         if (behavior == NextIdRequestHandling.ApplyAndDisconnect)
         {
@@ -276,128 +292,128 @@ internal sealed class FakeMember : IAsyncDisposable
             ?? behavior switch
             {
                 NextIdRequestHandling.Apply => reply,
-                NextIdRequestHandling.ReplyUnavailable => FakeCluster.CreateErrorReply(
-                    item,
-                    StatusCode.Unavailable,
-                    "unavailable"
-                ),
+                NextIdRequestHandling.ReplyUnavailable => FakeCluster.CreateErrorReply(item, OrdoErrorCode.Unavailable),
                 NextIdRequestHandling.ApplyAndReplyOutcomeUnknown => FakeCluster.CreateErrorReply(
                     item,
-                    StatusCode.DeadlineExceeded,
-                    "outcome-unknown"
+                    OrdoErrorCode.OutcomeUnknown
                 ),
                 _ => null,
             };
     }
 
-    private sealed class FakeClusterService(FakeMember member) : Cluster.ClusterBase
+    private sealed class FakeClusterService(FakeMember member) : ClusterService.ClusterServiceBase
     {
-        public override Task<DescribeReply> Describe(DescribeRequest request, ServerCallContext context) =>
-            member.HandleUnaryCallAsync(context, member.CreateDescribeReply);
+        public override Task<Cluster> GetCluster(GetClusterRequest request, ServerCallContext context) =>
+            member.HandleUnaryCallAsync(context, member.GetCluster);
 
         public override async Task Backup(
             BackupRequest request,
-            IServerStreamWriter<BackupChunk> responseStream,
+            IServerStreamWriter<BackupResponse> responseStream,
             ServerCallContext context
         )
         {
             await member.BeforeBackupHook().WaitAsync(context.CancellationToken);
-            var chunk = new BackupChunk { Data = Google.Protobuf.ByteString.CopyFromUtf8("backup") };
+            var chunk = new BackupResponse { Data = Google.Protobuf.ByteString.CopyFromUtf8("backup") };
             await responseStream.WriteAsync(chunk, context.CancellationToken);
         }
 
-        public override Task<ChangeMembersReply> ChangeMembers(
-            ChangeMembersRequest request,
-            ServerCallContext context
-        ) => member.HandleUnaryCallAsync(context, () => new ChangeMembersReply());
+        public override Task<Empty> RemoveMember(RemoveMemberRequest request, ServerCallContext context) =>
+            member.HandleUnaryCallAsync(context, () => new Empty());
     }
 
-    private sealed class FakeLeasesService(FakeMember member) : Leases.LeasesBase
+    private sealed class FakeLeasesService(FakeMember member) : LeaseService.LeaseServiceBase
     {
         private readonly FakeCluster _cluster = member._cluster;
 
-        public override Task<Lease> Grant(GrantLeaseRequest request, ServerCallContext context) =>
-            member.HandleUnaryCallAsync(context, () => _cluster.GrantLease(request.TtlMs));
+        public override Task<Lease> CreateLease(CreateLeaseRequest request, ServerCallContext context) =>
+            member.HandleUnaryCallAsync(context, () => _cluster.CreateLease(request.Ttl));
 
-        public override Task<KeepAliveReply> KeepAlive(KeepAliveRequest request, ServerCallContext context) =>
+        public override Task<BatchKeepAliveResponse> BatchKeepAlive(
+            BatchKeepAliveRequest request,
+            ServerCallContext context
+        ) =>
             member.HandleUnaryCallAsync(context, () =>
-                new KeepAliveReply { TtlsMs = { request.Ids.Select(id => _cluster.LeaseTtlsMs.GetValueOrDefault(id)) } }
+                new BatchKeepAliveResponse { RenewedIds = { request.Ids.Where(_cluster.Leases.ContainsKey) } }
             );
 
-        public override Task<EndLeaseReply> Close(EndLeaseRequest request, ServerCallContext context) =>
+        public override Task<Empty> DeleteLease(DeleteLeaseRequest request, ServerCallContext context) =>
             member.HandleUnaryCallAsync(context, () =>
-                _cluster.LeaseTtlsMs.TryRemove(request.Id, out _)
-                    ? new EndLeaseReply()
-                    : throw FakeCluster.CreateRpcException(StatusCode.NotFound, "lease-not-found")
+                _cluster.Leases.TryRemove(request.Id, out _)
+                    ? new Empty()
+                    : throw FakeCluster.CreateRpcException(OrdoErrorCode.LeaseNotFound)
             );
     }
 
-    private sealed class FakeSequencesService(FakeMember member) : Sequences.SequencesBase
+    private sealed class FakeSessionsService(FakeMember member) : SessionService.SessionServiceBase
     {
         private readonly FakeCluster _cluster = member._cluster;
 
-        public override Task<OpenSessionReply> OpenSession(OpenSessionRequest request, ServerCallContext context) =>
-            member.HandleUnaryCallAsync(context, () => new OpenSessionReply { SessionId = _cluster.OpenSession() });
+        public override Task<CreateSessionResponse> CreateSession(
+            CreateSessionRequest request,
+            ServerCallContext context
+        ) => member.HandleUnaryCallAsync(context, () => new CreateSessionResponse { Id = _cluster.OpenSession() });
 
-        public override Task<CloseSessionReply> CloseSession(CloseSessionRequest request, ServerCallContext context) =>
+        public override Task<Empty> DeleteSession(DeleteSessionRequest request, ServerCallContext context) =>
             member.HandleUnaryCallAsync(context, () =>
-                _cluster.EndSession(request.SessionId)
-                    ? new CloseSessionReply()
-                    : throw FakeCluster.CreateRpcException(StatusCode.NotFound, "session-not-found")
+                _cluster.EndSession(request.Id)
+                    ? new Empty()
+                    : throw FakeCluster.CreateRpcException(OrdoErrorCode.NotFound)
             );
 
-        public override Task<AcknowledgeResponsesReply> AcknowledgeResponses(
-            AcknowledgeResponsesRequest request,
-            ServerCallContext context
-        )
+        public override Task<Empty> AcknowledgeResponses(AcknowledgeResponsesRequest request, ServerCallContext context)
         {
-            _cluster.AcknowledgedNumbersBySessionId[request.SessionId] = request.LowestPending;
-            return Task.FromResult(new AcknowledgeResponsesReply());
+            _cluster.AcknowledgedNumbersBySessionId[request.Id] = request.LowestPending;
+            return Task.FromResult(new Empty());
         }
 
-        public override Task<NextReply> Next(NextRequest request, ServerCallContext context) =>
-            member.HandleUnaryCallAsync(context, () => new NextReply
+        public override Task Execute(
+            IAsyncStreamReader<ExecuteRequest> requestStream,
+            IServerStreamWriter<ExecuteResponse> responseStream,
+            ServerCallContext context
+        ) => member.HandleNextIdStreamAsync(requestStream, responseStream, context);
+    }
+
+    private sealed class FakeSequencesService(FakeMember member) : SequenceService.SequenceServiceBase
+    {
+        private readonly FakeCluster _cluster = member._cluster;
+
+        public override Task<NextResponse> Next(NextRequest request, ServerCallContext context) =>
+            member.HandleUnaryCallAsync(context, () => new NextResponse
                 {
                     First = 1,
                     Last = 1,
                     Step = 1,
                 });
 
-        public override Task<Sequence> Create(CreateRequest request, ServerCallContext context) =>
+        public override Task<Sequence> CreateSequence(CreateSequenceRequest request, ServerCallContext context) =>
             member.HandleUnaryCallAsync(context, () =>
                 _cluster.ApplyWriteOnceInSession(request.Session, () => _cluster.CreateSequence(request))
             );
 
-        public override Task<Sequence> SetKeyRetention(SetKeyRetentionRequest request, ServerCallContext context) =>
+        public override Task<Sequence> UpdateSequence(UpdateSequenceRequest request, ServerCallContext context) =>
             member.HandleUnaryCallAsync(context, () =>
-                _cluster.ApplyWriteOnceInSession(request.Session, () => _cluster.SetKeyRetention(request))
+                _cluster.ApplyWriteOnceInSession(request.Session, () => _cluster.UpdateSequence(request))
                 ?? throw CreateNotFoundException()
             );
 
-        public override Task<RemoveReply> Remove(RemoveRequest request, ServerCallContext context) =>
+        public override Task<Empty> DeleteSequence(DeleteSequenceRequest request, ServerCallContext context) =>
             member.HandleUnaryCallAsync(context, () =>
                 _cluster.ApplyWriteOnceInSession(request.Session, () =>
-                    _cluster.RemoveSequence(request.Name) ? new RemoveReply() : throw CreateNotFoundException()
+                    _cluster.DeleteSequence(request.Name) ? new Empty() : throw CreateNotFoundException()
                 )
             );
 
-        public override Task<Sequence> Get(GetRequest request, ServerCallContext context) =>
+        public override Task<Sequence> GetSequence(GetSequenceRequest request, ServerCallContext context) =>
             member.HandleUnaryCallAsync(context, () =>
                 _cluster.FindSequence(request.Name) ?? throw CreateNotFoundException()
             );
 
-        public override Task<ListReply> List(ListRequest request, ServerCallContext context) =>
-            member.HandleUnaryCallAsync(context, () =>
-                new ListReply { Sequences = { _cluster.ListSequences(request.After) } }
-            );
-
-        public override Task NextStream(
-            IAsyncStreamReader<NextFrame> requestStream,
-            IServerStreamWriter<NextReplyFrame> responseStream,
+        public override Task<ListSequencesResponse> ListSequences(
+            ListSequencesRequest request,
             ServerCallContext context
-        ) => member.HandleNextIdStreamAsync(requestStream, responseStream, context);
+        ) => member.HandleUnaryCallAsync(context, () => _cluster.ListSequences(request.After));
 
         private static RpcException CreateNotFoundException() =>
-            FakeCluster.CreateRpcException(StatusCode.NotFound, "sequence-not-found");
+            FakeCluster.CreateRpcException(OrdoErrorCode.SequenceNotFound);
     }
 }

@@ -1,4 +1,3 @@
-using Grpc.Core;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -25,9 +24,9 @@ public sealed class ClientClockTests
         await using var harness = await ClientHarness.StartAsync();
         var member = harness.FakeMembers[0];
         member.UnaryCallErrorSelector = method =>
-            method == "Grant" ? FakeCluster.CreateRpcException(StatusCode.PermissionDenied, "forbidden") : null;
+            method == "CreateLease" ? FakeCluster.CreateRpcException(OrdoErrorCode.Forbidden) : null;
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);
-        builder.Services.AddSingleton<IOrdoClient>(harness.Client).AddLeaderService<IdleService>("job");
+        builder.Services.AddSingleton<IOrdoClient>(harness.Client).AddOrdoLeaderService<IdleService>("job");
         using var host = builder.Build();
         await host.StartAsync();
 
@@ -36,7 +35,7 @@ public sealed class ClientClockTests
         var backoff = await harness.Clock.AdvanceToNextTimerAsync();
 
         Assert.InRange(backoff.TotalMilliseconds, 125, 250);
-        await Wait.UntilTrueAsync(() => !harness.Cluster.LeaseTtlsMs.IsEmpty);
+        await Wait.UntilTrueAsync(() => !harness.Cluster.Leases.IsEmpty);
         await host.StopAsync();
     }
 

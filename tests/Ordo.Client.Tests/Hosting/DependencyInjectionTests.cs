@@ -46,8 +46,8 @@ public sealed class DependencyInjectionTests
             ("Ordo:eu:Endpoints:0", eu.FakeMembers[0].Address)
         );
         await host.StartAsync(TestContext.Current.CancellationToken);
-        await host.Services.GetRequiredKeyedService<IOrdoClient>("eu").GetSequence("orders").NextAsync(3);
-        await host.Services.GetRequiredKeyedService<IOrdoClient>("us").GetSequence("orders").NextAsync(5);
+        await host.Services.GetRequiredKeyedService<IOrdoClient>("eu").GetSequence("orders").NextRangeAsync(3);
+        await host.Services.GetRequiredKeyedService<IOrdoClient>("us").GetSequence("orders").NextRangeAsync(5);
         Assert.Equal((3, 5), (eu.Cluster.GetIssuedIdCount("orders"), us.Cluster.GetIssuedIdCount("orders")));
     }
 
@@ -124,7 +124,7 @@ public sealed class DependencyInjectionTests
         };
         ActivitySource.AddActivityListener(traces);
         var name = $"traced-{Guid.NewGuid()}";
-        Assert.Equal(new IdRange(1, 4), await harness.Client.GetSequence(name).NextAsync(4));
+        Assert.Equal(new IdRange(1, 4), await harness.Client.GetSequence(name).NextRangeAsync(4));
         await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
             await harness.Client.GetSequence(name + "x", mustExist: true).NextAsync()
         );

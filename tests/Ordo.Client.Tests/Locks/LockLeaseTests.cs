@@ -1,6 +1,5 @@
 using System.Net;
 using System.Threading.Channels;
-using Grpc.Core;
 using Ordo.Client.Tests.Fakes;
 using Ordo.Protocol.V1;
 
@@ -25,7 +24,7 @@ public sealed class LockLeaseTests : IAsyncLifetime
     public async Task First_deadline_counts_from_sending_the_request_for_the_lease()
     {
         await using var client = CreateClient();
-        PauseCalls("Grant", "KeepAlive");
+        PauseCalls("CreateLease", "BatchKeepAlive");
         var acquisition = AcquireAsync(client);
         var grant = await WaitForPausedCallAsync();
         AdvanceTo(seconds: 20);
@@ -38,7 +37,7 @@ public sealed class LockLeaseTests : IAsyncLifetime
     public async Task Deadline_counts_from_sending_the_last_acknowledged_keep_alive()
     {
         await using var client = CreateClient();
-        PauseCalls("KeepAlive");
+        PauseCalls("BatchKeepAlive");
         var held = await AcquireAsync(client);
         AdvanceTo(seconds: 45);
         var keepAlive = await WaitForPausedCallAsync();
@@ -76,7 +75,7 @@ public sealed class LockLeaseTests : IAsyncLifetime
     {
         await using var client = CreateClient();
         var held = await AcquireAsync(client);
-        _cluster.LeaseTtlsMs.Clear();
+        _cluster.Leases.Clear();
         AdvanceTo(seconds: 25);
 
         await Wait.UntilTrueAsync(() => held.Lost.IsCancellationRequested);
@@ -88,12 +87,12 @@ public sealed class LockLeaseTests : IAsyncLifetime
     {
         await using var client = CreateClient();
         _member.OnNextIdRequestReceived = item =>
-            _clock.AdvanceWithoutFiringTimers(item.Acquire.Lease == 1 ? Options.Ttl : TimeSpan.Zero);
+            _clock.AdvanceWithoutFiringTimers(item.AcquireLock.LeaseId == 1 ? Options.Ttl : TimeSpan.Zero);
 
         var held = await AcquireAsync(client);
         Assert.True(held.IsHeld);
         Assert.Equal(2, held.LeaseId);
-        Assert.Equal([2UL], _cluster.LeaseTtlsMs.Keys);
+        Assert.Equal([2UL], _cluster.Leases.Keys);
     }
 
     [Fact]
@@ -123,9 +122,9 @@ public sealed class LockLeaseTests : IAsyncLifetime
         _member.OnNextIdRequestReceived = _ => cancellation.Cancel();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
-            client.Lock("job", Options).AcquireAsync(cancellation.Token)
+            client.GetLock("job", Options).AcquireAsync(cancellation.Token)
         );
-        Assert.Empty(_cluster.LeaseTtlsMs);
+        Assert.Empty(_cluster.Leases);
     }
 
     [Fact]
@@ -134,10 +133,10 @@ public sealed class LockLeaseTests : IAsyncLifetime
         await using var client = CreateClient();
         var held = await AcquireAsync(client);
         await held.DisposeAsync();
-        Assert.Single(_cluster.LeaseTtlsMs);
+        Assert.Single(_cluster.Leases);
 
         AdvanceTo(seconds: 25);
-        await Wait.UntilTrueAsync(() => _cluster.LeaseTtlsMs.IsEmpty);
+        await Wait.UntilTrueAsync(() => _cluster.Leases.IsEmpty);
         Assert.False(held.Lost.IsCancellationRequested);
     }
 
@@ -145,7 +144,7 @@ public sealed class LockLeaseTests : IAsyncLifetime
     public async Task Lease_whose_grant_was_slow_is_renewed_at_once()
     {
         await using var client = CreateClient();
-        PauseCalls("Grant", "KeepAlive");
+        PauseCalls("CreateLease", "BatchKeepAlive");
         var acquisition = AcquireAsync(client);
         var grant = await WaitForPausedCallAsync();
         AdvanceTo(seconds: 26);
@@ -159,7 +158,7 @@ public sealed class LockLeaseTests : IAsyncLifetime
     public async Task Lease_whose_grant_took_most_of_its_TTL_is_replaced_by_the_renewer()
     {
         await using var client = CreateClient();
-        PauseCalls("Grant");
+        PauseCalls("CreateLease");
         var acquisition = AcquireAsync(client);
         var grant = await WaitForPausedCallAsync();
         AdvanceTo(seconds: 80);
@@ -192,8 +191,8 @@ public sealed class LockLeaseTests : IAsyncLifetime
         await AcquireAsync(client);
         await using var other = await FakeMember.StartAsync(_cluster, id: 2);
         var hasMoved = false;
-        other.OnUnaryCallReceived = method => hasMoved |= method == "KeepAlive";
-        PauseCalls("KeepAlive");
+        other.OnUnaryCallReceived = method => hasMoved |= method == "BatchKeepAlive";
+        PauseCalls("BatchKeepAlive");
         AdvanceTo(seconds: 25);
         var keepAlive = await WaitForPausedCallAsync();
         if (isSilent)
@@ -202,7 +201,7 @@ public sealed class LockLeaseTests : IAsyncLifetime
         }
         else
         {
-            keepAlive.SetException(FakeCluster.CreateRpcException(StatusCode.Unavailable, "unavailable"));
+            keepAlive.SetException(FakeCluster.CreateRpcException(OrdoErrorCode.Unavailable));
         }
 
         await Wait.UntilTrueAsync(() => hasMoved);
@@ -221,7 +220,7 @@ public sealed class LockLeaseTests : IAsyncLifetime
         };
         await using var client = new OrdoClient(settings);
         await AcquireAsync(client);
-        PauseCalls("KeepAlive");
+        PauseCalls("BatchKeepAlive");
 
         AdvanceTo(seconds: 25);
 
@@ -235,7 +234,7 @@ public sealed class LockLeaseTests : IAsyncLifetime
         await using var client = CreateClient();
         var lease = await client.Leases.RentAsync(Options.Ttl, CancellationToken.None);
         _member.UnaryCallErrorSelector = method =>
-            method == "Describe" ? FakeCluster.CreateRpcException(StatusCode.Unavailable, "unavailable") : null;
+            method == "GetCluster" ? FakeCluster.CreateRpcException(OrdoErrorCode.Unavailable) : null;
         AdvanceTo(seconds: 25);
 
         await Wait.UntilTrueAsync(() => lease.ExpiresAt == TimeSpan.FromSeconds(25 + 90));
@@ -249,7 +248,7 @@ public sealed class LockLeaseTests : IAsyncLifetime
         await _member.StopAsync();
         await using var foreign = await FakeMember.StartAsync(new FakeCluster(), port: _member.Port);
         var wasRenewed = false;
-        foreign.OnUnaryCallReceived = method => wasRenewed |= method == "KeepAlive";
+        foreign.OnUnaryCallReceived = method => wasRenewed |= method == "BatchKeepAlive";
         AdvanceTo(seconds: 25);
 
         await Wait.UntilTrueAsync(() => wasRenewed || foreign.TotalAcceptedConnectionCount >= 2);
@@ -275,21 +274,21 @@ public sealed class LockLeaseTests : IAsyncLifetime
         var settings = ClientHarness.CreateSettings(ClientHarness.CreateClientOptions(_member));
         var endPoint = IPEndPoint.Parse(_member.Address);
         using var connection = new NetworkLeaseConnection(settings.Endpoints[0], endPoint, settings);
-        _cluster.LeaseTtlsMs[ulong.MaxValue] = 10_000;
-        var request = new KeepAliveRequest { Ids = { Enumerable.Repeat(ulong.MaxValue, 1000) } };
+        _cluster.Leases[ulong.MaxValue] = new Lease();
+        var request = new BatchKeepAliveRequest { Ids = { Enumerable.Repeat(ulong.MaxValue, 1000) } };
         var cancellation = TestContext.Current.CancellationToken;
 
         await DedicatedThread.RunAsync("test", () =>
         {
             for (var call = 0; call < 150; call++)
             {
-                Assert.Equal(1000, connection.KeepAlive(request, cancellation).TtlsMs.Count);
+                Assert.Equal(1000, connection.KeepAlive(request, cancellation).RenewedIds.Count);
             }
         });
     }
 
     private static Task<IHeldLock> AcquireAsync(OrdoClient client) =>
-        client.Lock("job", Options).AcquireAsync().WaitAsync(Eventually.DefaultTimeout);
+        client.GetLock("job", Options).AcquireAsync().WaitAsync(Eventually.DefaultTimeout);
 
     private OrdoClient CreateClient() =>
         ClientHarness.CreateClient(ClientHarness.CreateClientOptions(_member), clock: _clock);

@@ -13,35 +13,37 @@ public sealed class GrpcContractTests
         Assert.Equal(
             [
                 "Next",
-                "NextStream <>",
-                "Create",
-                "SetKeyRetention",
-                "Get",
-                "List",
-                "Remove",
-                "GetKey",
-                "OpenSession",
-                "CloseSession",
-                "AcknowledgeResponses",
-                "DescribeKey",
-                "Advance",
-                "Resume",
+                "CreateSequence",
+                "GetSequence",
+                "ListSequences",
+                "UpdateSequence",
+                "DeleteSequence",
+                "GetIdempotencyKey",
+                "AdvanceSequence",
+                "ResumeSequence",
+                "ResumeNewNames",
             ],
             SequencesReflection.Descriptor.Services.Single().Methods.Select(FormatMethodNameWithStreaming)
         );
         Assert.Equal(
             [
-                "Describe",
-                "Initialize",
+                "GetCluster",
+                "InitializeCluster",
                 "TransferLeader",
-                "ChangeMembers",
-                "ListQuotas",
+                "AddMember",
+                "PromoteMember",
+                "ReplaceMember",
+                "RemoveMember",
+                "GetQuotas",
                 "GetSettings",
-                "SetSettings",
+                "UpdateSettings",
                 "Backup >",
-                "ResumeNewNames",
             ],
             ClusterReflection.Descriptor.Services.Single().Methods.Select(FormatMethodNameWithStreaming)
+        );
+        Assert.Equal(
+            ["CreateSession", "DeleteSession", "AcknowledgeResponses", "Execute <>"],
+            SessionsReflection.Descriptor.Services.Single().Methods.Select(FormatMethodNameWithStreaming)
         );
         Assert.Equal("ordo.v1", SequencesReflection.Descriptor.Package);
     }
@@ -49,36 +51,32 @@ public sealed class GrpcContractTests
     [Fact]
     public void Frame_encoding_is_stable()
     {
-        var frame = new NextFrame
+        var frame = new ExecuteRequest
         {
             SessionId = 7,
             LowestPending = 3,
             Items =
             {
-                new NextItem
+                new RequestItem
                 {
-                    Number = 5,
-                    Name = "ab",
-                    Count = 1,
-                    Key = "k",
+                    RequestNumber = 5,
+                    Next = new() { Name = "ab", IdempotencyKey = "k" },
                 },
             },
         };
-        Assert.Equal("080710031A0B0805120261621801" + "2A016B", Convert.ToHexString(frame.ToByteArray()));
-        var reply = new NextReplyFrame
+        Assert.Equal("080710031A0B0805" + "1A070A02616222016B", Convert.ToHexString(frame.ToByteArray()));
+        var reply = new ExecuteResponse
         {
             Items =
             {
-                new NextItemReply
+                new ResponseItem
                 {
-                    Number = 5,
-                    First = 1,
-                    Last = 1,
-                    Step = 1,
+                    RequestNumber = 5,
+                    Next = new() { First = 1, Last = 1 },
                 },
             },
         };
-        Assert.Equal("0A08" + "0805" + "2001" + "2801" + "3001", Convert.ToHexString(reply.ToByteArray()));
+        Assert.Equal("0A08" + "0805" + "1A04" + "1001" + "1801", Convert.ToHexString(reply.ToByteArray()));
     }
 
     [Fact]
@@ -91,8 +89,8 @@ public sealed class GrpcContractTests
             random.NextBytes(bytes);
             try
             {
-                var frame = NextFrame.Parser.ParseFrom(bytes);
-                Assert.Equal(frame, NextFrame.Parser.ParseFrom(frame.ToByteArray()));
+                var frame = ExecuteRequest.Parser.ParseFrom(bytes);
+                Assert.Equal(frame, ExecuteRequest.Parser.ParseFrom(frame.ToByteArray()));
             }
             catch (InvalidProtocolBufferException)
             {

@@ -10,7 +10,7 @@ internal static class ConsumersGuideSamples
     {
         #region Register a consumer
         var options = new TopicConsumerOptions { DeadLetterTopic = "orders.failed" };
-        builder.Services.AddOrdoClient().AddTopicConsumer<BillingHandler>("orders", "billing", options);
+        builder.Services.AddOrdoClient().AddOrdoConsumer<BillingHandler>("orders", "billing", options);
         #endregion
     }
 

@@ -10,7 +10,7 @@ internal static class LocksGuideSamples
     public static async Task HoldAsync(IOrdoClient client, CancellationToken cancellationToken)
     {
         #region Hold a lock
-        await using var held = await client.Lock("nightly").AcquireAsync(cancellationToken);
+        await using var held = await client.GetLock("nightly").AcquireAsync(cancellationToken);
         await BuildReportAsync(held.Lost);
         #endregion
     }
@@ -18,8 +18,8 @@ internal static class LocksGuideSamples
     public static async Task TryAcquireAsync(IOrdoClient client)
     {
         #region Try to acquire
-        var options = new LockOptions { Ttl = TimeSpan.FromSeconds(30), Limit = 3 };
-        await using var held = await client.Lock("exports", options).TryAcquireAsync(TimeSpan.FromSeconds(5));
+        var options = new LockOptions { Ttl = TimeSpan.FromSeconds(30), MaxHolders = 3 };
+        await using var held = await client.GetLock("exports", options).TryAcquireAsync(TimeSpan.FromSeconds(5));
         if (held is null)
         {
             Console.WriteLine("Three exports are already running.");
@@ -27,10 +27,10 @@ internal static class LocksGuideSamples
         #endregion
     }
 
-    public static async Task ObserveAsync(IOrdoClient client, CancellationToken cancellationToken)
+    public static async Task WatchAsync(IOrdoClient client, CancellationToken cancellationToken)
     {
         #region Observe
-        await foreach (LockInfo state in client.Lock("nightly").ObserveAsync(cancellationToken))
+        await foreach (LockInfo state in client.GetLock("nightly").WatchAsync(cancellationToken))
         {
             Console.WriteLine(state.Holders is [var leader] ? $"The leader is {leader.Value}." : "No leader.");
         }
@@ -48,7 +48,7 @@ internal static class LocksGuideSamples
     public static void RegisterLeaderService(WebApplicationBuilder builder)
     {
         #region Register a leader service
-        builder.Services.AddOrdoClient().AddLeaderService<Heartbeat>("heartbeat");
+        builder.Services.AddOrdoClient().AddOrdoLeaderService<Heartbeat>("heartbeat");
         #endregion
     }
 
@@ -71,7 +71,7 @@ internal static class LocksGuideSamples
     {
         #region Scheduled job
         var options = new LockOptions { HoldAtLeast = TimeSpan.FromMinutes(10) };
-        await using var held = await client.Lock("nightly", options).TryAcquireAsync();
+        await using var held = await client.GetLock("nightly", options).TryAcquireAsync();
         if (held is not null)
         {
             await BuildReportAsync(held.Lost);

@@ -14,7 +14,7 @@ internal static class ReadmeSamples
         var orders = client.GetSequence("orders");
 
         long id = await orders.NextAsync();
-        IdRange block = await orders.NextAsync(100); // 100 consecutive IDs.
+        IdRange block = await orders.NextRangeAsync(100); // 100 consecutive IDs.
 
         // For 7 days, the same key returns the same ID in any process.
         long invoice = await orders.NextAsync(idempotencyKey: "invoice-2026-0042");
@@ -87,9 +87,9 @@ internal static class ReadmeSamples
         #region Cancellation
         try
         {
-            await orders.NextAsync(10, cancellationToken: cancellationToken);
+            await orders.NextRangeAsync(10, cancellationToken: cancellationToken);
         }
-        catch (OrdoCanceledException canceled) // The request was already sent.
+        catch (OrdoCanceledException<IdRange> canceled) // The request was already sent.
         {
             IdRange unusedIds = await canceled.Outcome; // Throws an OrdoException if the request failed.
             saveUnusedIds(unusedIds);
@@ -103,11 +103,11 @@ internal static class ReadmeSamples
     {
         #region Creating and reading
         var tickets = client.GetSequence("tickets");
-        await tickets.CreateAsync(start: 1000, step: 10, keyRetention: TimeSpan.FromDays(30));
+        await tickets.CreateAsync(new SequenceOptions { Start = 1000, Step = 10 });
 
         SequenceInfo? latest = await tickets.GetAsync(); // Includes every acknowledged write.
         SequenceInfo? local = await tickets.GetAsync(ReadLevel.Local); // Reads from one member and may be stale.
-        IdRange? issued = await tickets.GetByIdempotencyKeyAsync("ticket-17"); // Null if the key is unknown.
+        IdempotencyKeyInfo? issued = await tickets.GetIdempotencyKeyAsync("ticket-17"); // Null if the key is unknown.
         await foreach (var sequence in client.ListSequencesAsync())
         {
             Console.WriteLine($"{sequence.Name}: {sequence.LastId}");
@@ -116,8 +116,8 @@ internal static class ReadmeSamples
         Assert.Equal((990L, 990L, null), (latest!.LastId, local!.LastId, issued));
     }
 
-#pragma warning disable CA2016 // For brevity, the sample passes the token only to ReadAsync.
-    public static async Task PublishAndReadAsync(
+#pragma warning disable CA2016 // For brevity, the sample passes the token only to WatchAsync.
+    public static async Task PublishAndWatchAsync(
         IOrdoClient client,
         byte[] firstPayload,
         byte[] secondPayload,
@@ -132,7 +132,7 @@ internal static class ReadmeSamples
         await prices.PublishAsync([new(firstPayload), new(secondPayload)], idempotencyKey: "delivery-17");
 
         // Starts at the oldest retained message, and then waits for new ones.
-        await foreach (var message in prices.ReadAsync(cancellationToken: cancellationToken))
+        await foreach (var message in prices.WatchAsync(cancellationToken: cancellationToken))
         {
             Console.WriteLine($"{message.Offset} {message.Text}");
         }
@@ -164,7 +164,7 @@ internal static class ReadmeSamples
     {
         #region Consumers
         // Resumes at the offset that the cluster has stored for this consumer.
-        await foreach (var message in prices.GetConsumer("billing").ReadAsync(cancellationToken))
+        await foreach (var message in prices.GetConsumer("billing").ConsumeAsync(cancellationToken))
         {
             // Requesting the next message acknowledges this one. After a crash, recent messages may be repeated.
             await processMessage(message);
@@ -183,7 +183,7 @@ internal static class ReadmeSamples
     {
         #region Cursor stored in a database
         // On the first run, loadCursor returns new TopicCursor().
-        await foreach (var message in prices.ReadAsync(from: await loadCursor(), cancellationToken))
+        await foreach (var message in prices.WatchAsync(start: await loadCursor(), cancellationToken))
         {
             await using var transaction = await database.BeginTransactionAsync(cancellationToken);
             await processMessage(message, transaction);
@@ -217,7 +217,7 @@ internal static class ReadmeSamples
     public static async Task JoinReplicaAsync(IOrdoClient client)
     {
         #region Joining a replica
-        // With dependency injection, use services.AddReplica<Counters>("counts") instead.
+        // With dependency injection, use services.AddOrdoReplica<Counters>("counts") instead.
         await using var counters = await client.GetTopic("counts").JoinAsync<Counters>();
 
         // Every replica applies the command. The result comes from the local replica.
@@ -231,7 +231,7 @@ internal static class ReadmeSamples
     public static async Task CreateRegisterAsync(IOrdoClient client)
     {
         #region Creating a register
-        var format = new NumberFormat("INV-{yyyy}-{id:00000}", NumberPeriod.Year);
+        var format = new SequenceOptions { Format = "INV-{yyyy}-{id:00000}", Period = NumberPeriod.Year };
         await client.GetSequence("invoices").CreateAsync(format);
         #endregion
     }
@@ -242,28 +242,36 @@ internal static class ReadmeSamples
         var invoices = client.GetSequence("invoices");
         await invoices.ClosePeriodAsync("2025");
 
-        ulong position = 0;
-        await foreach (var page in invoices.ReadRegisterAsync(new RegisterFilter { Period = "2025" }))
+        long position = 0;
+        await foreach (var page in invoices.ListEntriesAsync(new RegisterFilter { Period = "2025" }))
         {
             await saveDurably(page.Entries);
-            position = page.Position;
+            position = page.Position!.Value; // It is set, because the period is the only filter.
         }
 
-        await invoices.ArchiveAsync(position, "2025"); // Rejected if a number was voided after the read.
+        await invoices.ArchiveEntriesAsync(position, "2025"); // Rejected if a number was voided after the read.
         #endregion
     }
 
     public static async Task AdministerAsync(IOrdoClient client, string endpoint, Func<string, Task> saveToken)
     {
         #region Administration
-        var adminToken = OrdoAdmin.GenerateToken();
+        var adminToken = OrdoToken.Generate();
         await saveToken(adminToken); // The cluster stores only a hash of the token.
-        await client.Admin.GrantAsync("admin", new UserPermissions { Admin = [""] }, adminToken);
+        await client.Admin.CreateUserAsync(
+            "admin",
+            new()
+            {
+                Token = adminToken,
+                Permissions = new() { Admin = [""] },
+            }
+        );
 
         await using var admin = new OrdoClient(new OrdoClientOptions { Endpoints = [endpoint], Token = adminToken });
-        var shopToken = OrdoAdmin.GenerateToken();
+        var shopToken = OrdoToken.Generate();
         await saveToken(shopToken);
-        await admin.Admin.GrantAsync("shop", new UserPermissions { Write = ["shop."] }, shopToken);
+        var permissions = new UserPermissions { Write = ["shop."] };
+        await admin.Admin.CreateUserAsync("shop", new() { Token = shopToken, Permissions = permissions });
 
         await using var backup = File.Create("ordo.backup");
         await admin.Admin.BackupAsync(backup);

@@ -30,9 +30,9 @@ public sealed partial class ReadmeTests
     public void Options_table_lists_every_option_with_its_default()
     {
         var defaults = new OrdoClientOptions();
-        var options = typeof(OrdoClientOptions)
-            .GetProperties()
-            .Select(option => (option.Name, FormatOptionDefaultValue(option.GetValue(defaults))));
+        var options = Hosting.OptionBindingTests.ConfigurableOptions.Select(option =>
+            (option.Name, FormatOptionDefaultValue(option.GetValue(defaults)))
+        );
         var table = OptionsTableRowRegex()
             .Matches(ReadmeText)
             .Select(row => (row.Groups["name"].Value, row.Groups["value"].Value));
@@ -46,7 +46,7 @@ public sealed partial class ReadmeTests
             .Assembly.GetExportedTypes()
             .Where(type => type.IsAssignableTo(typeof(Exception)) && !type.IsAbstract);
         Assert.All(exceptions, exception =>
-            Assert.Contains($"| `{exception.Name}` |", ReadmeText, StringComparison.Ordinal)
+            Assert.Contains($"| `{exception.Name.Split('`')[0]}", ReadmeText, StringComparison.Ordinal)
         );
     }
 

@@ -10,11 +10,11 @@ internal static class TreeGuideSamples
     public static async Task WriteAsync(IOrdoClient client)
     {
         #region Write
-        await client.Tree.CreateAsync("/shop/Mail/Host", "smtp1"u8.ToArray(), new() { CreateParents = true });
+        await client.GetNode("/shop/Mail/Host").CreateAsync("smtp1"u8.ToArray(), new() { CreateParents = true });
 
-        if (await client.Tree.GetAsync("/shop/Mail/Host") is { } node)
+        if (await client.GetNode("/shop/Mail/Host").GetAsync() is { } node)
         {
-            await client.Tree.SetAsync(node.Path, "smtp2"u8.ToArray(), expectedVersion: node.Metadata.Version);
+            await client.GetNode(node.Path).UpdateAsync("smtp2"u8.ToArray(), expectedVersion: node.Metadata.Version);
         }
         #endregion
     }
@@ -22,8 +22,8 @@ internal static class TreeGuideSamples
     public static async Task CommitAsync(IOrdoClient client)
     {
         #region Commit
-        await client.Tree.CommitAsync([
-            NodeOperation.Set("/shop/Mail/Host", "smtp3"u8.ToArray(), expectedVersion: 1),
+        await client.CommitAsync([
+            NodeOperation.Update("/shop/Mail/Host", "smtp3"u8.ToArray(), expectedVersion: 1),
             NodeOperation.Create("/shop/Mail/Port", "587"u8.ToArray()),
         ]);
         #endregion
@@ -32,8 +32,10 @@ internal static class TreeGuideSamples
     public static async Task RegisterAsync(IOrdoClient client)
     {
         #region Register
-        var options = new CreateNodeOptions { IsSequential = true, CreateParents = true };
-        await using var node = await client.Tree.CreateEphemeralAsync("/workers/w-", "10.0.0.7"u8.ToArray(), options);
+        var options = new NodeOptions { Sequential = true, CreateParents = true };
+        await using var node = await client
+            .GetNode("/workers/w-")
+            .CreateEphemeralAsync("10.0.0.7"u8.ToArray(), options);
         await ServeAsync(node.Lost);
         #endregion
     }
@@ -41,11 +43,11 @@ internal static class TreeGuideSamples
     public static async Task WatchAsync(IOrdoClient client)
     {
         #region Watch
-        await foreach (TreeChangeSet item in client.Tree.WatchAsync("/workers", recursive: true))
+        await foreach (TreeChangeSet item in client.GetNode("/workers").WatchAsync(recursive: true))
         {
-            if (item.HasMissedChanges)
+            if (item.Missed)
             {
-                var nodes = await client.Tree.GetSubtreeAsync("/workers");
+                var nodes = await client.GetNode("/workers").GetSubtreeAsync();
                 Console.WriteLine($"Nodes: {string.Join(", ", nodes.Select(node => node.Path))}");
             }
 

@@ -13,9 +13,7 @@ internal abstract class ApplicationVersion
     private sealed class Typed<T>(Holder<T> holder) : ApplicationVersion
     {
         public override byte[] Write(bool isCommand) =>
-            isCommand
-                ? CreateDispatcher().SerializeAndVerifyCommand(holder)
-                : CreateCodec().EncodeAndVerify(holder, []);
+            isCommand ? CreateDispatcher().SerializeCommand(holder) : CreateCodec().EncodeVerified(holder, []);
 
         public override void AssertReads(byte[] data, bool isCommand)
         {

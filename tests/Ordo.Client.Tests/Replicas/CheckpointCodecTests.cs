@@ -243,24 +243,20 @@ public sealed class CheckpointCodecTests
     {
         var json = new ReplicaOptions().JsonOptions;
         var failure = Assert.Throws<ArgumentException>(() =>
-            CommandDispatcher<NoOpState<GetOnlyState>>
-                .Create(json)
-                .SerializeAndVerifyCommand(new GetOnlyState { Items = { 1 } })
+            CommandDispatcher<NoOpState<GetOnlyState>>.Create(json).SerializeCommand(new GetOnlyState { Items = { 1 } })
         );
         Assert.Contains("GetOnlyState.Items", failure.Message, StringComparison.Ordinal);
         Assert.Throws<ArgumentException>(() =>
-            CommandDispatcher<NoOpState<BaseState>>
-                .Create(json)
-                .SerializeAndVerifyCommand<BaseState>(new DerivedState())
+            CommandDispatcher<NoOpState<BaseState>>.Create(json).SerializeCommand<BaseState>(new DerivedState())
         );
 
         var order = new Order([1, 2], ("a", 1), 5, new byte[] { 1, 2, 3 }.AsMemory(1)) { Note = "local" };
-        Assert.NotEmpty(CommandDispatcher<NoOpState<Order>>.Create(json).SerializeAndVerifyCommand(order));
+        Assert.NotEmpty(CommandDispatcher<NoOpState<Order>>.Create(json).SerializeCommand(order));
     }
 
     private static T RoundTripState<T>(T state)
         where T : class, new() =>
-        new CheckpointCodec<T>(null).Decode(new CheckpointCodec<T>(null).EncodeAndVerify(state, [])).State;
+        new CheckpointCodec<T>(null).Decode(new CheckpointCodec<T>(null).EncodeVerified(state, [])).State;
 
     private static T RoundTripValue<T>(T value) => RoundTripState(new Box<T> { Value = value }).Value;
 
@@ -278,7 +274,7 @@ public sealed class CheckpointCodecTests
     {
         var format = new CheckpointCodec<Box<T>>(new PlainJsonSerializer<Box<T>>());
         var failure = Assert.Throws<NotSupportedException>(() =>
-            format.EncodeAndVerify(new Box<T> { Value = value }, [])
+            format.EncodeVerified(new Box<T> { Value = value }, [])
         );
         Assert.Contains(reason, failure.Message, StringComparison.Ordinal);
     }

@@ -13,7 +13,7 @@ public sealed class CheckpointSchedulerTests
         var cancellation = TestContext.Current.CancellationToken;
         var topic = DispatchProxy.Create<ITopic, FakeTopic>();
         var scheduler = new CheckpointScheduler(topic, new ReplicaOptions(), isUnderTest: false);
-        var message = new TopicMessage(Offset: 1, Data: default, ContentType: "", Timestamp: default, TopicId: 1);
+        var message = new TopicMessage { Offset = 1, TopicId = 1 };
 
         ((FakeTopic)topic).SaveCheckpointResult = Task.FromException(new OrdoRejectedException(reason, "Rejected."));
         await scheduler.SaveUnlessNewerCheckpointExistsAsync(message, () => [], cancellation);

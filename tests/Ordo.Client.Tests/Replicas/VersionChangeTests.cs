@@ -132,7 +132,7 @@ public sealed partial class VersionChangeTests
     public void The_options_of_an_application_also_name_enums_and_reject_unknown_properties()
     {
         var dispatcher = CommandDispatcher<Holder<Status>>.Create(JsonSerializerOptions.Default);
-        Assert.Equal("""{"Value":"Open"}"""u8, dispatcher.SerializeAndVerifyCommand(new Holder<Status>()));
+        Assert.Equal("""{"Value":"Open"}"""u8, dispatcher.SerializeCommand(new Holder<Status>()));
         Assert.Throws<JsonException>(() => dispatcher.DeserializeCommand("""{"Other":1}"""u8));
     }
 

@@ -14,7 +14,7 @@ public sealed class CancellationTests
         var call = harness.Client.GetSequence("orders").NextAsync(cancellationSource.Token).AsTask();
         await cancellationSource.CancelAsync();
         var canceled = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call);
-        Assert.IsNotType<OrdoCanceledException>(canceled);
+        Assert.IsNotType<OrdoCanceledException>(canceled, exactMatch: false);
         Assert.Equal(cancellationSource.Token, canceled.CancellationToken);
         await Assert.ThrowsAnyAsync<OperationCanceledException>(async () =>
             await harness.Client.GetSequence("orders").NextAsync(cancellationSource.Token)
@@ -32,10 +32,10 @@ public sealed class CancellationTests
         harness.FakeMembers[0].OnNextIdRequestReceived = _ => received.TrySetResult();
         using var cancellationSource = new CancellationTokenSource();
         var orders = harness.Client.GetSequence("orders");
-        var call = orders.NextAsync(3, cancellationSource.Token).AsTask();
+        var call = orders.NextRangeAsync(3, cancellationSource.Token).AsTask();
         await received.Task.WaitAsync(Eventually.DefaultTimeout);
         await cancellationSource.CancelAsync();
-        var canceled = await Assert.ThrowsAsync<OrdoCanceledException>(() => call);
+        var canceled = await Assert.ThrowsAsync<OrdoCanceledException<IdRange>>(() => call);
         Assert.Equal(cancellationSource.Token, canceled.CancellationToken);
         Assert.False(canceled.Outcome.IsCompleted);
         harness.FakeMembers[0].NextIdHandlingSelector = _ => NextIdRequestHandling.Apply;
@@ -56,7 +56,7 @@ public sealed class CancellationTests
         var call = harness.Client.GetSequence("orders").NextAsync(cancellationSource.Token).AsTask();
         await received.Task.WaitAsync(Eventually.DefaultTimeout);
         await cancellationSource.CancelAsync();
-        var canceled = await Assert.ThrowsAsync<OrdoCanceledException>(() => call);
+        var canceled = await Assert.ThrowsAsync<OrdoCanceledException<long>>(() => call);
         harness.Clock.Advance(ClientHarness.LongTimeout);
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => canceled.Outcome);
     }
@@ -107,9 +107,9 @@ public sealed class CancellationTests
                 {
                     reportedIds.Add(await call);
                 }
-                catch (OrdoCanceledException canceled)
+                catch (OrdoCanceledException<long> canceled)
                 {
-                    reportedIds.Add((await canceled.Outcome).First);
+                    reportedIds.Add(await canceled.Outcome);
                     canceledAfterSend++;
                 }
                 catch (OperationCanceledException)
@@ -140,10 +140,10 @@ public sealed class CancellationTests
         var orders = harness.Client.GetSequence("orders");
         Task[] calls =
         [
-            harness.Client.DescribeClusterAsync(cancellationSource.Token),
+            harness.Client.GetClusterAsync(cancellationSource.Token),
             orders.GetAsync(cancellationToken: cancellationSource.Token),
             orders.CreateAsync(cancellationToken: cancellationSource.Token),
-            orders.RemoveAsync(cancellationSource.Token),
+            orders.DeleteAsync(cancellationSource.Token),
         ];
         await cancellationSource.CancelAsync();
         foreach (var call in calls)

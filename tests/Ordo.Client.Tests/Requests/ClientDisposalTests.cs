@@ -16,16 +16,16 @@ public sealed class ClientDisposalTests
         await orders.NextAsync();
         await harness.Client.DisposeAsync();
         var singleCall = orders.NextAsync();
-        var rangeCall = orders.NextAsync(3);
+        var rangeCall = orders.NextRangeAsync(3);
         await Assert.ThrowsAsync<ObjectDisposedException>(async () => await singleCall);
         await Assert.ThrowsAsync<ObjectDisposedException>(async () => await rangeCall);
         Task[] calls =
         [
             orders.GetAsync(),
-            orders.GetByIdempotencyKeyAsync("k"),
+            orders.GetIdempotencyKeyAsync("k"),
             orders.CreateAsync(),
-            orders.RemoveAsync(),
-            harness.Client.DescribeClusterAsync(TestContext.Current.CancellationToken),
+            orders.DeleteAsync(),
+            harness.Client.GetClusterAsync(TestContext.Current.CancellationToken),
         ];
         foreach (var call in calls)
         {
@@ -51,10 +51,11 @@ public sealed class ClientDisposalTests
         var received = new CountdownEvent(2);
         var bothReceived = new TaskCompletionSource();
         var gate = new TaskCompletionSource();
-        member.BeforeUnaryCallHook = method => method is "Get" or "Create" ? gate.Task : Task.CompletedTask;
+        member.BeforeUnaryCallHook = method =>
+            method is "GetSequence" or "CreateSequence" ? gate.Task : Task.CompletedTask;
         member.OnUnaryCallReceived = method =>
         {
-            if (method is "Get" or "Create" && received.Signal())
+            if (method is "GetSequence" or "CreateSequence" && received.Signal())
             {
                 bothReceived.SetResult();
             }
@@ -62,7 +63,7 @@ public sealed class ClientDisposalTests
         var orders = harness.Client.GetSequence("orders");
         var read = orders.GetAsync();
         var write = orders.CreateAsync();
-        var queuedWrite = orders.RemoveAsync(); // This call is queued behind the previous write.
+        var queuedWrite = orders.DeleteAsync(); // This call is queued behind the previous write.
         await bothReceived.Task;
         await harness.Client.DisposeAsync().AsTask().WaitAsync(Eventually.DefaultTimeout);
         await Assert.ThrowsAsync<OrdoUnavailableException>(() => read.WaitAsync(Eventually.DefaultTimeout));

@@ -1,4 +1,3 @@
-using Grpc.Core;
 using Ordo.Client.Tests.Fakes;
 
 namespace Ordo.Client.Tests.Requests;
@@ -14,7 +13,7 @@ public sealed class IdAllocationTests
         Assert.Equal("orders", orders.Name);
         Assert.Equal(1, await orders.NextAsync());
         Assert.Equal(2, await orders.NextAsync(TestContext.Current.CancellationToken));
-        Assert.Equal(new IdRange(3, 7), await orders.NextAsync(5));
+        Assert.Equal(new IdRange(3, 7), await orders.NextRangeAsync(5));
         Assert.Equal(8, await orders.NextAsync(idempotencyKey: "k"));
     }
 
@@ -45,7 +44,7 @@ public sealed class IdAllocationTests
         await using var harness = await ClientHarness.StartAsync();
         var orders = harness.Client.GetSequence("orders");
         await orders.NextAsync();
-        await orders.CreateAsync(start: 5);
+        await orders.CreateAsync(new() { Start = 5 });
         Assert.Equal(2, harness.Cluster.OpenSessionCount);
         var received = new TaskCompletionSource();
         harness.FakeMembers[0].NextIdHandlingSelector = _ => NextIdRequestHandling.Drop;
@@ -80,7 +79,7 @@ public sealed class IdAllocationTests
     {
         await using var client = new OrdoClient(new OrdoClientOptions { Endpoints = ["127.0.0.1:1"] });
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(async () =>
-            await client.GetSequence("orders").NextAsync(count)
+            await client.GetSequence("orders").NextRangeAsync(count)
         );
     }
 
@@ -112,16 +111,16 @@ public sealed class IdAllocationTests
     }
 
     [Fact]
-    public async Task Removed_sequence_is_rejected_with_SequenceRemoved()
+    public async Task Deleted_sequence_is_rejected_with_SequenceDeleted()
     {
         await using var harness = await ClientHarness.StartAsync();
         harness.FakeMembers[0].NextIdReplyOverride = item =>
-            FakeCluster.CreateErrorReply(item, StatusCode.FailedPrecondition, "sequence-deleted");
+            FakeCluster.CreateErrorReply(item, OrdoErrorCode.SequenceDeleted);
         var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
             await harness.Client.GetSequence("gone").NextAsync()
         );
         Assert.Equal(
-            (OrdoErrorCode.SequenceDeleted, "Said by the test: sequence-removed."),
+            (OrdoErrorCode.SequenceDeleted, "Injected error: SequenceDeleted."),
             (rejected.ErrorCode, rejected.Message)
         );
     }

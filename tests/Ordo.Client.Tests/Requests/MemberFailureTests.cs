@@ -24,7 +24,7 @@ public sealed class MemberFailureTests
         foreach (var member in harness.FakeMembers)
         {
             member.NextIdHandlingSelector = item =>
-                item.Number % 7 == 3 && Interlocked.Increment(ref failures) <= 10
+                item.RequestNumber % 7 == 3 && Interlocked.Increment(ref failures) <= 10
                     ? behavior
                     : NextIdRequestHandling.Apply;
         }
@@ -87,7 +87,7 @@ public sealed class MemberFailureTests
         harness.Clock.Advance(ClientHarness.LongTimeout);
         var failure = await Assert.ThrowsAsync<OrdoUnavailableException>(() => call);
         Assert.Contains(harness.FakeMembers[0].Address, failure.Message, StringComparison.Ordinal);
-        var read = harness.Client.DescribeClusterAsync(TestContext.Current.CancellationToken);
+        var read = harness.Client.GetClusterAsync(TestContext.Current.CancellationToken);
         await Assert.ThrowsAsync<OrdoUnavailableException>(() =>
             harness.Clock.AdvanceUntilAsync(read, ClientHarness.LongTimeout)
         );
@@ -135,7 +135,7 @@ public sealed class MemberFailureTests
         await using var harness = await ClientHarness.StartAsync();
         var member = harness.FakeMembers[0];
         member.NextIdHandlingSelector = _ => NextIdRequestHandling.Drop;
-        member.NextIdReplyOverride = item => FakeCluster.CreateErrorReply(item, StatusCode.InvalidArgument, "invalid");
+        member.NextIdReplyOverride = item => FakeCluster.CreateErrorReply(item, OrdoErrorCode.Invalid);
 
         var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
             await harness
@@ -190,20 +190,22 @@ public sealed class MemberFailureTests
         foreach (var member in harness.FakeMembers)
         {
             member.UnaryCallErrorSelector = method =>
-                method is "Create" or "SetKeyRetention" or "Remove" or "Get"
+                method is "CreateSequence" or "UpdateSequence" or "DeleteSequence" or "GetSequence"
                 && Interlocked.Increment(ref failures) % 2 == 1
                     ? new RpcException(new Status(StatusCode.Unavailable, "Broken by the test."))
                     : null;
         }
 
-        var created = await harness.Client.SkipBackoffsAsync(orders.CreateAsync(start: 10, step: 5));
+        var created = await harness.Client.SkipBackoffsAsync(orders.CreateAsync(new() { Start = 10, Step = 5 }));
         Assert.Equal((10, 5, 5), (created.Start, created.Step, created.LastId));
-        Assert.Equal(new IdRange(10, 15, 5), await orders.NextAsync(2));
+        Assert.Equal(new IdRange(10, 15, 5), await orders.NextRangeAsync(2));
         Assert.Equal(15, (await harness.Client.SkipBackoffsAsync(orders.GetAsync()))!.LastId);
-        var updated = await harness.Client.SkipBackoffsAsync(orders.SetKeyRetentionAsync(TimeSpan.FromDays(30)));
+        var updated = await harness.Client.SkipBackoffsAsync(
+            orders.UpdateAsync(new SequenceUpdate { KeyRetention = TimeSpan.FromDays(30) })
+        );
         Assert.Equal(TimeSpan.FromDays(30), updated.KeyRetention);
-        Assert.True(await harness.Client.SkipBackoffsAsync(orders.RemoveAsync()));
-        Assert.False(await harness.Client.SkipBackoffsAsync(orders.RemoveAsync()));
+        Assert.True(await harness.Client.SkipBackoffsAsync(orders.DeleteAsync()));
+        Assert.False(await harness.Client.SkipBackoffsAsync(orders.DeleteAsync()));
         Assert.Null(await harness.Client.SkipBackoffsAsync(orders.GetAsync()));
     }
 
@@ -215,11 +217,11 @@ public sealed class MemberFailureTests
         Assert.Equal(1, await orders.NextAsync());
         var member = harness.FakeMembers.Single(candidate => candidate.OpenStreamCount == 1);
         member.UnaryCallErrorSelector = method =>
-            method == "Describe" ? null : FakeCluster.CreateRpcException(StatusCode.Unavailable, "unavailable");
+            method == "GetCluster" ? null : FakeCluster.CreateRpcException(OrdoErrorCode.Unavailable);
         member.NextIdHandlingSelector = _ => NextIdRequestHandling.ReplyUnavailable;
         Assert.Equal(1, (await harness.Client.SkipBackoffsAsync(orders.GetAsync()))!.LastId);
         Assert.Equal(2, await harness.Client.SkipBackoffsAsync(orders.NextAsync()));
-        await harness.Client.SkipBackoffsAsync(orders.RemoveAsync());
+        await harness.Client.SkipBackoffsAsync(orders.DeleteAsync());
     }
 
     [Fact]
@@ -240,7 +242,7 @@ public sealed class MemberFailureTests
         var orders = harness.Client.GetSequence("orders");
         await orders.CreateAsync();
         harness.Cluster.EndAllSessions();
-        Assert.True(await orders.RemoveAsync());
+        Assert.True(await orders.DeleteAsync());
     }
 
     [Fact]
@@ -250,7 +252,7 @@ public sealed class MemberFailureTests
         foreach (var i in Enumerable.Range(0, 2500))
         {
             harness.Cluster.CreateSequence(
-                new Protocol.V1.CreateRequest
+                new Protocol.V1.CreateSequenceRequest
                 {
                     Name = $"s{i:0000}",
                     Start = 1,
@@ -261,7 +263,10 @@ public sealed class MemberFailureTests
 
         var names = new List<string>();
         await foreach (
-            var sequence in harness.Client.ListSequencesAsync(ReadLevel.Local, TestContext.Current.CancellationToken)
+            var sequence in harness.Client.ListSequencesAsync(
+                readLevel: ReadLevel.Local,
+                cancellationToken: TestContext.Current.CancellationToken
+            )
         )
         {
             names.Add(sequence.Name);

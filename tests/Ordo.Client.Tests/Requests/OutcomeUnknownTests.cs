@@ -8,10 +8,9 @@ namespace Ordo.Client.Tests.Requests;
 public sealed class OutcomeUnknownTests
 {
     [Theory]
-    [InlineData("quota-exceeded")]
-    [InlineData("quota-exceeded")]
-    [InlineData("response-quota-exceeded")]
-    public async Task Quota_error_on_a_retry_does_not_reject_an_applied_request(string reason)
+    [InlineData(OrdoErrorCode.QuotaExceeded)]
+    [InlineData(OrdoErrorCode.ResponseQuotaExceeded)]
+    public async Task Quota_error_on_a_retry_does_not_reject_an_applied_request(OrdoErrorCode code)
     {
         await using var harness = await ClientHarness.StartAsync();
         var member = harness.FakeMembers[0];
@@ -24,9 +23,7 @@ public sealed class OutcomeUnknownTests
                 _ => NextIdRequestHandling.Apply,
             };
         member.NextIdReplyOverride = item =>
-            Volatile.Read(ref attempts) == 2
-                ? FakeCluster.CreateErrorReply(item, StatusCode.ResourceExhausted, reason)
-                : null;
+            Volatile.Read(ref attempts) == 2 ? FakeCluster.CreateErrorReply(item, code) : null;
         var id = await harness.Client.SkipBackoffsAsync(harness.Client.GetSequence("orders").NextAsync());
         Assert.Equal((1, 1), (id, harness.Cluster.GetIssuedIdCount("orders")));
     }
@@ -37,7 +34,7 @@ public sealed class OutcomeUnknownTests
         await using var harness = await ClientHarness.StartAsync();
         harness.FakeMembers[0].NextIdHandlingSelector = _ => NextIdRequestHandling.Drop;
         harness.FakeMembers[0].NextIdReplyOverride = item =>
-            FakeCluster.CreateErrorReply(item, StatusCode.ResourceExhausted, "quota-exceeded");
+            FakeCluster.CreateErrorReply(item, OrdoErrorCode.QuotaExceeded);
         var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
             await harness.Client.GetSequence("orders").NextAsync()
         );
@@ -49,7 +46,7 @@ public sealed class OutcomeUnknownTests
     {
         await using var harness = await ClientHarness.StartAsync();
         harness.FakeMembers[0].NextIdReplyOverride = item =>
-            FakeCluster.CreateErrorReply(item, StatusCode.FailedPrecondition, "response-discarded");
+            FakeCluster.CreateErrorReply(item, OrdoErrorCode.ResponseDiscarded);
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(async () =>
             await harness.Client.GetSequence("orders").NextAsync()
         );
@@ -61,11 +58,9 @@ public sealed class OutcomeUnknownTests
         await using var harness = await ClientHarness.StartAsync();
         var member = harness.FakeMembers[0];
         var calls = 0;
-        member.OnUnaryCallReceived = method => calls += method == "Create" ? 1 : 0;
+        member.OnUnaryCallReceived = method => calls += method == "CreateSequence" ? 1 : 0;
         member.UnaryCallErrorSelector = method =>
-            method == "Create"
-                ? FakeCluster.CreateRpcException(StatusCode.FailedPrecondition, "response-discarded")
-                : null;
+            method == "CreateSequence" ? FakeCluster.CreateRpcException(OrdoErrorCode.ResponseDiscarded) : null;
         var orders = harness.Client.GetSequence("orders");
         for (var attempts = 1; attempts <= 5; attempts++)
         {
@@ -90,37 +85,39 @@ public sealed class OutcomeUnknownTests
         var calls = 0;
         var items = 0;
         member.UnaryCallErrorSelector = method =>
-            method is "Create" or "Get" && Interlocked.Increment(ref calls) % 2 == 1
+            method is "CreateSequence" or "GetSequence" && Interlocked.Increment(ref calls) % 2 == 1
                 ? new RpcException(new Status(code, "Said on the way."))
                 : null;
         member.NextIdReplyOverride = item =>
             Interlocked.Increment(ref items) == 1
-                ? new NextItemReply
+                ? new ResponseItem
                 {
-                    Number = item.Number,
-                    Code = (int)code,
-                    Detail = "Said on the way.",
+                    RequestNumber = item.RequestNumber,
+                    Problem = new Problem { Detail = "Said on the way." },
                 }
                 : null;
         var orders = harness.Client.GetSequence("orders");
-        Assert.Equal(9, (await harness.Client.SkipBackoffsAsync(orders.CreateAsync(start: 10))).LastId);
+        Assert.Equal(9, (await harness.Client.SkipBackoffsAsync(orders.CreateAsync(new() { Start = 10 }))).LastId);
         Assert.Equal(10, await harness.Client.SkipBackoffsAsync(orders.NextAsync()));
         Assert.Equal(10, (await harness.Client.SkipBackoffsAsync(orders.GetAsync()))!.LastId);
     }
 
     [Theory]
-    [InlineData(StatusCode.ResourceExhausted, "quota-exceeded")]
-    [InlineData(StatusCode.InvalidArgument, "invalid")]
-    [InlineData(StatusCode.Unimplemented, "")]
-    internal async Task In_doubt_write_has_unknown_outcome_if_only_its_retry_is_rejected(StatusCode code, string reason)
+    [InlineData(OrdoErrorCode.QuotaExceeded)]
+    [InlineData(OrdoErrorCode.Invalid)]
+    [InlineData(null)]
+    internal async Task In_doubt_write_has_unknown_outcome_if_only_its_retry_is_rejected(OrdoErrorCode? code)
     {
+        var rejection = code is null
+            ? new RpcException(new Status(StatusCode.Unimplemented, "The member is too old."))
+            : FakeCluster.CreateRpcException(code.Value);
         await using var harness = await ClientHarness.StartAsync();
         var calls = 0;
         harness.FakeMembers[0].UnaryCallErrorSelector = method =>
-            method != "Create" ? null
+            method != "CreateSequence" ? null
             : Interlocked.Increment(ref calls) == 1
                 ? new RpcException(new Status(StatusCode.Unavailable, "Broken by the test."))
-            : FakeCluster.CreateRpcException(code, reason);
+            : rejection;
         var call = harness.Client.GetSequence("orders").CreateAsync();
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => harness.Client.SkipBackoffsAsync(call));
     }
@@ -131,10 +128,10 @@ public sealed class OutcomeUnknownTests
         await using var harness = await ClientHarness.StartAsync();
         var calls = 0;
         harness.FakeMembers[0].UnaryCallErrorSelector = method =>
-            method != "Create" ? null
+            method != "CreateSequence" ? null
             : Interlocked.Increment(ref calls) == 1
                 ? new RpcException(new Status(StatusCode.Unavailable, "Broken by the test."))
-            : FakeCluster.CreateRpcException(StatusCode.AlreadyExists, "configuration-mismatch");
+            : FakeCluster.CreateRpcException(OrdoErrorCode.ConfigurationMismatch);
         var call = harness.Client.GetSequence("orders").CreateAsync();
         Assert.Equal(
             OrdoErrorCode.ConfigurationMismatch,
@@ -151,13 +148,13 @@ public sealed class OutcomeUnknownTests
         var received = new TaskCompletionSource();
         member.OnUnaryCallReceived = method =>
         {
-            if (method == "Create")
+            if (method == "CreateSequence")
             {
                 received.TrySetResult();
             }
         };
         member.BeforeUnaryCallHook = method =>
-            method == "Create" ? new TaskCompletionSource().Task : Task.CompletedTask;
+            method == "CreateSequence" ? new TaskCompletionSource().Task : Task.CompletedTask;
         var call = client.GetSequence("orders").CreateAsync();
         await received.Task.WaitAsync(Eventually.DefaultTimeout);
         await member.StopAsync();
@@ -170,9 +167,10 @@ public sealed class OutcomeUnknownTests
     {
         await using var harness = await ClientHarness.StartAsync();
         var creates = 0;
-        harness.FakeMembers[0].OnUnaryCallReceived = method => Interlocked.Add(ref creates, method == "Create" ? 1 : 0);
+        harness.FakeMembers[0].OnUnaryCallReceived = method =>
+            Interlocked.Add(ref creates, method == "CreateSequence" ? 1 : 0);
         harness.FakeMembers[0].BeforeUnaryCallHook = method =>
-            method == "Create" ? new TaskCompletionSource().Task : Task.CompletedTask;
+            method == "CreateSequence" ? new TaskCompletionSource().Task : Task.CompletedTask;
         var calls = Enumerable
             .Range(0, 12)
             .Select(i => harness.Client.GetSequence($"orders-{i}").CreateAsync())

@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
-using Ordo.Client.Requests;
 using Ordo.Client.Tests.Fakes;
+using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Tests.Requests;
 
@@ -39,7 +39,7 @@ public sealed class RequestLoopTests
         await using var member = await FakeMember.StartAsync(new FakeCluster());
         await using var client = ClientHarness.CreateClient(ClientHarness.CreateClientOptions(members: member), random);
         member.NextIdHandlingSelector = item =>
-            item.Number == 2 ? NextIdRequestHandling.ReplyUnavailable : NextIdRequestHandling.Apply;
+            item.RequestNumber == 2 ? NextIdRequestHandling.ReplyUnavailable : NextIdRequestHandling.Apply;
         random.OnNextDouble = () => throw new InvalidTimeZoneException("A fault of the test.");
         var orders = client.GetSequence("orders");
         var calls = await StartCallsBatchedInOneFrameAsync(member, () =>
@@ -69,7 +69,7 @@ public sealed class RequestLoopTests
         // This callback runs after the request is applied and before the reply is sent.
         member.OnNextIdRequestReceived = item =>
         {
-            if (item.Count == AbandonedCount)
+            if (item.Next.Count == AbandonedCount)
             {
                 cancellationSource.Cancel();
             }
@@ -84,14 +84,14 @@ public sealed class RequestLoopTests
             ]
         );
         Assert.Equal(1, await calls[0]);
-        var canceled = await Assert.ThrowsAsync<OrdoCanceledException>(() => calls[1]);
+        var canceled = await Assert.ThrowsAsync<OrdoCanceledException<IdRange>>(() => calls[1]);
         Assert.Equal(new IdRange(2, 7920, 1), await canceled.Outcome);
         Assert.Equal((7921, 7922), (await calls[2], await calls[3]));
         Assert.Equal(7923, await orders.NextAsync());
         Assert.Equal((1, 1), (Volatile.Read(ref thrown), member.TotalAcceptedConnectionCount));
 
         async Task<long> AllocateFirstIdAsync(int count) =>
-            (await orders.NextAsync(count, count == 1 ? CancellationToken.None : cancellationSource.Token)).First;
+            (await orders.NextRangeAsync(count, count == 1 ? CancellationToken.None : cancellationSource.Token)).First;
     }
 
     [Fact]
@@ -133,23 +133,9 @@ public sealed class RequestLoopTests
         await using var harness = await ClientHarness.StartAsync();
         var orders = harness.Client.GetSequence("orders");
         Assert.Equal(1, await orders.NextAsync());
-        var now = harness.Clock.GetTimestamp();
-        var invalidRequest = new PendingRequest(new RequestPool());
-        var call = new ValueTask<long>(invalidRequest, invalidRequest.ValueTaskVersion).AsTask();
-        // The null name makes the send loop throw.
-        invalidRequest.Initialize(
-            null!,
-            1,
-            payload: null,
-            expectedOffset: null,
-            idempotencyKey: null,
-            fence: null,
-            mustExist: false,
-            now,
-            now + harness.Client.Settings.CallTimeoutInTimestampTicks,
-            CancellationToken.None
-        );
-        harness.Client.SessionStream.SubmitRequest(invalidRequest);
+
+        // The stream cannot carry this type of request, so the send loop throws.
+        var call = harness.Submit(new GetClusterRequest()).CallerTask.AsTask();
         await harness.Client.WaitForReconnectBackoffAsync();
         harness.Clock.Advance(ClientHarness.LongTimeout);
         await Assert.ThrowsAnyAsync<OrdoException>(() => call);
@@ -201,7 +187,7 @@ public sealed class RequestLoopTests
             member.OnUnaryCallReceived = method =>
             {
                 if (
-                    method is "OpenSession" or "Get"
+                    method is "CreateSession" or "GetSequence"
                     && Interlocked.Increment(ref failures) is < 60 and var callNumber
                     && callNumber % 3 == 0
                 )
@@ -231,13 +217,7 @@ public sealed class RequestLoopTests
 
         // Enqueue the request directly, because this test needs the request's own ValueTask. NextAsync would wrap it in
         // an ordinary task whenever a concurrent test has a telemetry listener attached.
-        var request = harness.Client.EnqueueNextIdRequest(
-            (SequenceHandle)orders,
-            1,
-            idempotencyKey: null,
-            CancellationToken.None
-        );
-        var early = new ValueTask<long>(request, request.ValueTaskVersion);
+        var early = harness.Submit(new NextRequest { Name = "orders" }).CallerTask;
         await received.Task;
         Assert.Throws<InvalidOperationException>(() => early.GetAwaiter().GetResult());
         var other = orders.NextAsync().AsTask();

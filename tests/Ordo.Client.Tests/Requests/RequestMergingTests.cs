@@ -21,7 +21,8 @@ public sealed class RequestMergingTests : IAsyncLifetime
     {
         _harness = await ClientHarness.StartAsync();
         Member.BeforeUnaryCallHook = _ => _mayConnect.Task;
-        Member.OnNextIdRequestReceived = item => _receivedItems.Enqueue((item.Number, Math.Max(item.Count, 1)));
+        Member.OnNextIdRequestReceived = item =>
+            _receivedItems.Enqueue((item.RequestNumber, Math.Max(item.Next.Count, 1)));
     }
 
     public ValueTask DisposeAsync() => _harness.DisposeAsync();
@@ -46,7 +47,7 @@ public sealed class RequestMergingTests : IAsyncLifetime
             .. StartCalls(1),
             Orders.NextAsync(idempotencyKey: "k").AsTask(),
             .. StartCalls(1),
-            Orders.NextAsync(2).AsTask(),
+            Orders.NextRangeAsync(2).AsTask(),
             .. StartCalls(1),
             _harness.Client.GetSequence("orders", mustExist: true).NextAsync().AsTask(),
             .. StartCalls(1),
@@ -81,10 +82,8 @@ public sealed class RequestMergingTests : IAsyncLifetime
     public async Task Retry_repeats_the_item_even_if_one_of_its_requests_has_timed_out(int expiredIndex)
     {
         HandleFirstItem(NextIdRequestHandling.ApplyWithoutReply);
-        PendingRequest[] requests = [Enqueue(), Enqueue(), Enqueue()];
-        var calls = requests
-            .Select(request => new ValueTask<long>(request, request.ValueTaskVersion).AsTask())
-            .ToList();
+        PendingRequest<long>[] requests = [Enqueue(), Enqueue(), Enqueue()];
+        var calls = requests.Select(request => request.CallerTask.AsTask()).ToList();
         _mayConnect.SetResult();
         await Wait.UntilTrueAsync(() => !_receivedItems.IsEmpty);
 
@@ -100,13 +99,7 @@ public sealed class RequestMergingTests : IAsyncLifetime
 
         Assert.Equal([(3UL, 3U), (3UL, 3U)], _receivedItems);
 
-        PendingRequest Enqueue() =>
-            _harness.Client.EnqueueNextIdRequest(
-                (SequenceHandle)Orders,
-                1,
-                idempotencyKey: null,
-                CancellationToken.None
-            );
+        PendingRequest<long> Enqueue() => _harness.Submit(new Protocol.V1.NextRequest { Name = "orders" });
     }
 
     [Fact]
@@ -166,7 +159,7 @@ public sealed class RequestMergingTests : IAsyncLifetime
 
     private void CreateOrders(long start, long step) =>
         _harness.Cluster.CreateSequence(
-            new Protocol.V1.CreateRequest
+            new Protocol.V1.CreateSequenceRequest
             {
                 Name = "orders",
                 Start = start,

@@ -8,7 +8,7 @@ namespace Ordo.Client.Tests.Requests;
 /// </summary>
 public sealed class RequestWindowTests
 {
-    private readonly RequestPool _requestPool = new();
+    private readonly RequestPool<long> _requestPool = new();
     private readonly RequestWindow _window = new();
 
     [Fact]
@@ -72,7 +72,7 @@ public sealed class RequestWindowTests
 
     private List<PendingRequest> AddRequestsToWindow(int count)
     {
-        var requests = Enumerable.Range(0, count).Select(_ => _requestPool.Rent()).ToList();
+        var requests = Enumerable.Range(0, count).Select(_ => _requestPool.Rent()).ToList<PendingRequest>();
         requests.ForEach(_window.Add);
         return requests;
     }

@@ -1,4 +1,3 @@
-using Grpc.Core;
 using Ordo.Client.Connections;
 using Ordo.Client.Requests;
 using Ordo.Client.Tests.Fakes;
@@ -51,17 +50,15 @@ public sealed class SessionQuotaTests
         ulong? throttled = null;
         member.NextIdHandlingSelector = item =>
         {
-            if (throttled is null || throttled == item.Number)
+            if (throttled is null || throttled == item.RequestNumber)
             {
-                throttled = numbersToReject.Remove(item.Number) ? item.Number : null;
+                throttled = numbersToReject.Remove(item.RequestNumber) ? item.RequestNumber : null;
             }
 
             return throttled is null ? NextIdRequestHandling.Apply : NextIdRequestHandling.Drop;
         };
         member.NextIdReplyOverride = item =>
-            throttled is null
-                ? null
-                : FakeCluster.CreateErrorReply(item, StatusCode.ResourceExhausted, "response-quota-exceeded");
+            throttled is null ? null : FakeCluster.CreateErrorReply(item, OrdoErrorCode.ResponseQuotaExceeded);
 
         AssertConsecutive(await harness.Client.SkipBackoffsAsync(Task.WhenAll(StartCalls(harness, 2000))));
         Assert.Empty(numbersToReject);
@@ -76,7 +73,7 @@ public sealed class SessionQuotaTests
         var mayConnect = new TaskCompletionSource();
         member.BeforeUnaryCallHook = _ => mayConnect.Task;
         member.NextIdHandlingSelector = item =>
-            item.Number == 1 ? NextIdRequestHandling.Apply : NextIdRequestHandling.Drop;
+            item.RequestNumber == 1 ? NextIdRequestHandling.Apply : NextIdRequestHandling.Drop;
         var calls = StartCalls(harness, 3 * RequestWindow.Capacity);
         harness.Clock.Advance(timeout / 2);
         mayConnect.SetResult();
@@ -95,8 +92,8 @@ public sealed class SessionQuotaTests
         await using var harness = await ClientHarness.StartAsync();
         var attempts = 0;
         harness.FakeMembers[0].UnaryCallErrorSelector = method =>
-            method == "Create" && ++attempts == 1
-                ? FakeCluster.CreateRpcException(StatusCode.ResourceExhausted, "response-quota-exceeded")
+            method == "CreateSequence" && ++attempts == 1
+                ? FakeCluster.CreateRpcException(OrdoErrorCode.ResponseQuotaExceeded)
                 : null;
 
         await harness.Client.SkipBackoffsAsync(harness.Client.GetSequence("orders").CreateAsync());
@@ -118,7 +115,7 @@ public sealed class SessionQuotaTests
         };
         harness.FakeMembers[0].OnUnaryCallReceived = method =>
         {
-            if (method == "Create")
+            if (method == "CreateSequence")
             {
                 EvictTwice();
             }
@@ -170,7 +167,7 @@ public sealed class SessionQuotaTests
         DisposeInBlockedContext(harness.Client);
 
         Assert.Equal(0, harness.Cluster.OpenSessionCount);
-        Assert.Empty(harness.Cluster.LeaseTtlsMs);
+        Assert.Empty(harness.Cluster.Leases);
     }
 
     [Fact]

@@ -39,7 +39,7 @@ public sealed class MemberAccessControlTests
     public void Leader_rejects_a_membership_change_from_a_revoked_or_anonymous_client()
     {
         var revoked = GrantAdmin("fired");
-        SubmitAndAssertOk(new SetAccessCommand("fired", default, []));
+        SubmitAndAssertOk(new DeleteUserCommand("fired"));
 
         foreach (var principal in new[] { revoked, Principal.Anonymous })
         {
@@ -62,7 +62,7 @@ public sealed class MemberAccessControlTests
     public void Revocation_in_the_last_command_survives_a_restart_without_a_quorum()
     {
         GrantAdmin("fired");
-        SubmitAndAssertOk(new SetAccessCommand("fired", default, []));
+        SubmitAndAssertOk(new DeleteUserCommand("fired"));
         _cluster.RunFor(1000);
         Array.ForEach(MemberIds, _cluster.KillMemberWithPowerLoss);
 
@@ -131,7 +131,7 @@ public sealed class MemberAccessControlTests
 
     private Principal GrantAdmin(string name)
     {
-        SubmitAndAssertOk(new SetAccessCommand(name, default, [new AccessRule(Permission.Admin, "")]));
+        SubmitAndAssertOk(new CreateUserCommand(name, default, [new AccessRule(Permission.Admin, "")]));
         return _cluster[_cluster.LeaderId].State.AccessControl.Users.Single(user => user.Name == name).TokenPrincipal;
     }
 

@@ -86,7 +86,7 @@ public sealed class ProposalQueueTests
         Flood(_admin.TokenPrincipal, CreateCostlyCommand("large message"), count: 100);
 
         Assert.Equal(0, CountAppliedBefore(Submit(_admin.TokenPrincipal, new RenewLeasesCommand([1]))));
-        var revocation = Submit(_admin.TokenPrincipal, new SetAccessCommand("heavy1", default, []));
+        var revocation = Submit(_admin.TokenPrincipal, new DeleteUserCommand("heavy1"));
         Assert.InRange(CountAppliedBefore(revocation), 0, 6);
     }
 
@@ -150,7 +150,7 @@ public sealed class ProposalQueueTests
 
         Assert.Null(Run(_light.TokenPrincipal, write).Failure);
         Assert.Null(Run(_heavy[0].TokenPrincipal, new RenewLeasesCommand([1])).Failure);
-        Assert.Null(Run(_admin.TokenPrincipal, new SetAccessCommand("heavy2", default, [])).Failure);
+        Assert.Null(Run(_admin.TokenPrincipal, new DeleteUserCommand("heavy2")).Failure);
         Assert.NotNull(Run(_heavy[0].CertificatePrincipal, NextId).Failure);
 
         _logBytes = 0;
@@ -225,7 +225,7 @@ public sealed class ProposalQueueTests
 
     private AccessUser AddUser(string name, Permission permission)
     {
-        Run(Principal.System, new SetAccessCommand(name, default, [new AccessRule(permission, "")]));
+        Run(Principal.System, new CreateUserCommand(name, default, [new AccessRule(permission, "")]));
         return _state.AccessControl.Users.Single(user => user.Name == name);
     }
 

@@ -4,6 +4,7 @@ namespace Ordo.StateMachine.Tests;
 public sealed class AccessControlTests
 {
     private static readonly AccessRule[] AdminRules = [new(Permission.Admin, "")];
+    private static readonly AccessRule[] ReadRules = [new(Permission.Read, "x")];
 
     private readonly StateMachineDriver _driver = new();
 
@@ -12,22 +13,26 @@ public sealed class AccessControlTests
     {
         Assert.Equal(
             CommandStatus.NoAdminRemaining,
-            SetUserAccessRules("shop", new AccessRule(Permission.Admin, "shop.")).Status
+            CreateUser("shop", new AccessRule(Permission.Admin, "shop.")).Status
         );
-        Assert.Equal(CommandStatus.Ok, SetUserAccessRules("boss", AdminRules).Status);
-        Assert.Equal(CommandStatus.Ok, SetUserAccessRules("shop", new AccessRule(Permission.Write, "shop.")).Status);
-        Assert.Equal(CommandStatus.NoAdminRemaining, SetUserAccessRules("boss").Status);
-        Assert.Equal(CommandStatus.UserNotFound, SetUserAccessRules("nobody").Status);
+        Assert.Equal(CommandStatus.Ok, CreateUser("boss", AdminRules).Status);
+        Assert.Equal(CommandStatus.Ok, CreateUser("shop", new AccessRule(Permission.Write, "shop.")).Status);
+        Assert.Equal(CommandStatus.NoAdminRemaining, _driver.Apply(new DeleteUserCommand("boss")).Status);
+        Assert.Equal(
+            CommandStatus.NoAdminRemaining,
+            _driver.Apply(new UpdateUserCommand("boss", Rules: ReadRules)).Status
+        );
+        Assert.Equal(CommandStatus.UserNotFound, _driver.Apply(new DeleteUserCommand("nobody")).Status);
         Assert.Equal(["boss", "shop"], _driver.State.AccessControl.Users.Select(user => user.Name));
     }
 
     [Fact]
     public void Initial_admin_is_not_created_when_a_user_exists()
     {
-        SetUserAccessRules("boss", AdminRules);
+        CreateUser("boss", AdminRules);
         Assert.True(
             _driver
-                .Apply(new SetAccessCommand("admin", new byte[32], AdminRules, OnlyIfNoUsers: true))
+                .Apply(new CreateUserCommand("admin", new byte[32], AdminRules, OnlyIfNoUsers: true))
                 .GetPayload<CreatedUser>()
                 .AlreadyExisted
         );
@@ -55,13 +60,99 @@ public sealed class AccessControlTests
     public void Changing_rules_keeps_the_token_and_users_survive_a_snapshot()
     {
         var tokenHash = Enumerable.Range(0, 32).Select(index => (byte)index).ToArray();
-        _driver.Apply(new SetAccessCommand("boss", tokenHash, AdminRules));
-        SetUserAccessRules("boss", new AccessRule(Permission.Read, "x"), AdminRules[0]);
+        _driver.Apply(new CreateUserCommand("boss", tokenHash, AdminRules));
+        _driver.Apply(new UpdateUserCommand("boss", Rules: [.. ReadRules, .. AdminRules]));
         var restored = SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes());
         Assert.Equal(_driver.State.Hash, restored.Hash);
         Assert.Equal(tokenHash, Assert.Single(restored.AccessControl.Users).TokenHash.ToArray());
     }
 
-    private CommandResult SetUserAccessRules(string name, params AccessRule[] rules) =>
-        _driver.Apply(new SetAccessCommand(name, default, rules));
+    [Fact]
+    public void Creating_a_user_again_confirms_it_but_never_changes_it()
+    {
+        CreateUser("boss", AdminRules);
+        var create = new CreateUserCommand("shop", new byte[32], ReadRules);
+        Assert.False(_driver.Apply(create).GetPayload<CreatedUser>().AlreadyExisted);
+        var original = GetUser("shop");
+
+        Assert.True(_driver.Apply(create).GetPayload<CreatedUser>().AlreadyExisted);
+        Assert.True(_driver.Apply(create with { QuotaPercent = 100 }).GetPayload<CreatedUser>().AlreadyExisted);
+        Assert.Equal(CommandStatus.UserExists, _driver.Apply(create with { TokenHash = default }).Status);
+        Assert.Equal(CommandStatus.UserExists, _driver.Apply(create with { Rules = AdminRules }).Status);
+        Assert.Equal(CommandStatus.UserExists, _driver.Apply(create with { QuotaPercent = 20 }).Status);
+        Assert.Equal(original, GetUser("shop"));
+    }
+
+    [Fact]
+    public void Update_changes_only_what_it_contains()
+    {
+        CreateUser("boss", AdminRules);
+        CreateUser("shop", ReadRules);
+        var original = GetUser("shop");
+
+        _driver.Apply(new UpdateUserCommand("shop", QuotaPercent: 20));
+        Assert.Equal(original with { QuotaPercent = 20 }, GetUser("shop"));
+
+        _driver.Apply(new UpdateUserCommand("shop", Rules: AdminRules));
+        Assert.Equal(AdminRules, GetUser("shop").Rules);
+        Assert.Equal(20, GetUser("shop").QuotaPercent);
+        Assert.Equal(original.TokenPrincipal, GetUser("shop").TokenPrincipal);
+    }
+
+    [Fact]
+    public void Repeating_a_token_change_keeps_the_new_token_valid()
+    {
+        CreateUser("boss", AdminRules);
+        var update = new UpdateUserCommand("boss", new byte[32]);
+        _driver.Apply(update);
+        var principal = GetUser("boss").TokenPrincipal;
+
+        Assert.Equal(CommandStatus.Ok, _driver.ApplyAs(principal, update).Status);
+        Assert.Equal(principal, GetUser("boss").TokenPrincipal);
+    }
+
+    [Fact]
+    public void Update_does_not_recreate_a_deleted_user()
+    {
+        CreateUser("boss", AdminRules);
+        CreateUser("shop", ReadRules);
+        Assert.Equal(CommandStatus.Ok, _driver.Apply(new DeleteUserCommand("shop")).Status);
+
+        var result = _driver.Apply(new UpdateUserCommand("shop", new byte[32], ReadRules));
+
+        Assert.Equal(CommandStatus.UserNotFound, result.Status);
+        Assert.Equal("boss", Assert.Single(_driver.State.AccessControl.Users).Name);
+    }
+
+    [Fact]
+    public void Admin_of_a_prefix_cannot_change_users()
+    {
+        CreateUser("boss", AdminRules);
+        CreateUser("shop", new AccessRule(Permission.Admin, "shop"));
+        var principal = GetUser("shop").TokenPrincipal;
+        Command[] commands =
+        [
+            new CreateUserCommand("shop.new", default, ReadRules),
+            new UpdateUserCommand("shop", Rules: AdminRules),
+            new DeleteUserCommand("shop"),
+        ];
+
+        Assert.All(commands, command =>
+            Assert.Equal(CommandStatus.Forbidden, _driver.ApplyAs(principal, command).Status)
+        );
+    }
+
+    [Fact]
+    public void Empty_permissions_and_a_quota_of_zero_are_invalid()
+    {
+        Assert.NotNull(new CreateUserCommand("shop", default, Rules: []).Validate());
+        Assert.NotNull(new CreateUserCommand("shop", default, ReadRules, QuotaPercent: 0).Validate());
+        Assert.NotNull(new UpdateUserCommand("shop", Rules: []).Validate());
+        Assert.NotNull(new UpdateUserCommand("shop", QuotaPercent: 0).Validate());
+    }
+
+    private AccessUser GetUser(string name) => _driver.State.AccessControl.Users.Single(user => user.Name == name);
+
+    private CommandResult CreateUser(string name, params AccessRule[] rules) =>
+        _driver.Apply(new CreateUserCommand(name, default, rules));
 }

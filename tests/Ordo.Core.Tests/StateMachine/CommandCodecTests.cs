@@ -102,13 +102,19 @@ public sealed class CommandCodecTests
             )
         );
         AssertEncodingAfterHeader(
-            "31" + "0161" + "01" + "05" + "E807" + "00" + "01",
-            new CreateTopicCommand("a", new TopicRetention(5, 1000, RequireCheckpoint: true), IsUpdate: true)
+            "31" + "0161" + "05" + "E807" + "00" + "01",
+            new CreateTopicCommand("a", new TopicRetention(5, 1000, RequireCheckpoint: true))
         );
         AssertEncodingAfterHeader(
             "38" + "0161" + "0105" + "00" + "00" + "0100",
             new UpdateRetentionCommand("a", MaxMessages: 5, RequireCheckpoint: false)
         );
+        AssertEncodingAfterHeader(
+            "40" + "00" + "0161" + "00" + "01" + "020162" + "14" + "01",
+            new CreateUserCommand("a", default, [new(Permission.Write, "b")], QuotaPercent: 20, OnlyIfNoUsers: true)
+        );
+        AssertEncodingAfterHeader("41" + "00" + "0161" + "00" + "00" + "00", new UpdateUserCommand("a"));
+        AssertEncodingAfterHeader("42" + "00" + "0161", new DeleteUserCommand("a"));
         AssertEncodingAfterHeader("32" + "0161", new DeleteTopicCommand("a"));
         AssertEncodingAfterHeader("34" + "0161" + "07" + "00", new SkipMessageCommand("a", 7));
         AssertEncodingAfterHeader("37" + "0161" + "07" + "00", new TrimTopicCommand("a", 7));

@@ -114,8 +114,7 @@ internal static class CommandGenerators
                     NextPositiveInt64(random),
                     random.NextInRange(0, CommandCodec.MaxUnixTimeMs),
                     random.NextBool(0.5)
-                ),
-                random.NextBool(0.5)
+                )
             ),
             8 => new DeleteTopicCommand(NextName(random)),
             9 or >= 26 => NextConsumerCommand(random),
@@ -132,21 +131,7 @@ internal static class CommandGenerators
                 1 + random.Next(int.MaxValue),
                 NextPositiveInt64(random)
             ),
-            13 => new SetAccessCommand(
-                NextName(random),
-                random.NextBool(0.5)
-                    ? default
-                    : Enumerable.Range(0, AccessUser.TokenHashLength).Select(_ => (byte)random.NextUInt64()).ToArray(),
-                [
-                    .. Enumerable
-                        .Range(0, random.Next(4))
-                        .Select(_ => new AccessRule(
-                            (Permission)(1 + random.Next(3)),
-                            random.NextBool(0.3) ? "" : NextName(random)
-                        )),
-                ],
-                random.NextBool(0.2)
-            ),
+            13 => NextUserCommand(random),
             14 => random.Next(4) switch
             {
                 0 => new ResumeNewNamesCommand(),
@@ -225,6 +210,23 @@ internal static class CommandGenerators
 
     private static Dictionary<string, string> NextHeaders(SeededRandom random) =>
         new() { [NextName(random)] = "Zürich", [NextName(random)] = "" };
+
+    private static Command NextUserCommand(SeededRandom random)
+    {
+        var name = NextName(random);
+        var tokenHash = random.NextBool(0.5) ? [] : SHA256.HashData(NextBytes(random));
+        var rules = Enumerable
+            .Range(0, 1 + random.Next(3))
+            .Select(_ => new AccessRule((Permission)(1 + random.Next(3)), random.NextBool(0.3) ? "" : NextName(random)))
+            .ToList();
+        int? quotaPercent = random.NextBool(0.5) ? null : 1 + random.Next(100);
+        return random.Next(3) switch
+        {
+            0 => new CreateUserCommand(name, tokenHash, rules, quotaPercent, random.NextBool(0.2)),
+            1 => new UpdateUserCommand(name, tokenHash, random.NextBool(0.5) ? null : rules, quotaPercent),
+            _ => new DeleteUserCommand(name),
+        };
+    }
 
     private static Command NextConsumerCommand(SeededRandom random)
     {

@@ -15,7 +15,7 @@ public sealed class ConsumerAccessTests
         var driver = new StateMachineDriver();
         var admin = driver.CreateOrUpdateUserWithPermission("root", Permission.Admin).TokenPrincipal;
         var user = driver.CreateOrUpdateUserWithPermission("app", Permission.Read).TokenPrincipal;
-        driver.Apply(new SetAccessCommand("app", default, [new(Permission.Read, ""), new(Permission.Write, writable)]));
+        driver.Apply(new UpdateUserCommand("app", Rules: [new(Permission.Read, ""), new(Permission.Write, writable)]));
         driver.Apply(new PublishCommand("orders", [new MessageContent(default)]));
         var create = new CreateConsumerCommand("orders", "billing", TopicStart.Oldest);
         driver.ApplyAs(admin, create);
@@ -60,7 +60,7 @@ public sealed class ConsumerAccessTests
         var rules = needed
             .Where(rule => rule.Name != missing)
             .Select(rule => new AccessRule(rule.Permission, rule.Name));
-        driver.Apply(new SetAccessCommand("app", default, [.. rules]));
+        driver.Apply(new UpdateUserCommand("app", Rules: [.. rules]));
         driver.Apply(new PublishCommand("orders", [new MessageContent(default)]));
         driver.Apply(new CreateConsumerCommand("orders", "billing", TopicStart.Oldest));
         var ackId = new AckId(driver.State.Consumers.Fetch("orders", "billing")!.Epoch, 1);

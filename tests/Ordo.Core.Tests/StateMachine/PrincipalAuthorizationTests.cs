@@ -26,7 +26,7 @@ public sealed class PrincipalAuthorizationTests
     {
         _driver.CreateOrUpdateUserWithPermission("root", Permission.Admin);
         var revokedAdmin = _driver.CreateOrUpdateUserWithPermission("fired", Permission.Admin);
-        var backdoor = new SetAccessCommand("backdoor", new byte[32], AdminRules);
+        var backdoor = new CreateUserCommand("backdoor", new byte[32], AdminRules);
 
         _driver.RevokeUser("fired");
         Assert.Equal(CommandStatus.Unauthenticated, ApplyAndGetStatus(revokedAdmin.TokenPrincipal, backdoor));
@@ -44,7 +44,7 @@ public sealed class PrincipalAuthorizationTests
         _driver.CreateOrUpdateUserWithPermission("shop", Permission.Read, "shop.");
         Assert.Equal(CommandStatus.Forbidden, ApplyAndGetStatus(originalUser.TokenPrincipal, SampleNextIdsCommand));
 
-        _driver.Apply(new SetAccessCommand("shop", new byte[32], originalUser.Rules));
+        _driver.Apply(new UpdateUserCommand("shop", new byte[32], originalUser.Rules));
         Assert.Equal(
             CommandStatus.Unauthenticated,
             ApplyAndGetStatus(originalUser.TokenPrincipal, SampleNextIdsCommand)
@@ -144,7 +144,10 @@ public sealed class PrincipalAuthorizationTests
             CommandStatus.ConfigurationMismatch,
             ApplyAndGetStatus(writer, new CreateSequenceCommand("shop.ids", StartId: 1))
         );
-        Assert.Equal(CommandStatus.Forbidden, ApplyAndGetStatus(writer, topic with { IsUpdate = true }));
+        Assert.Equal(
+            CommandStatus.Forbidden,
+            ApplyAndGetStatus(writer, new UpdateRetentionCommand(topic.TopicName, MaxMessages: 1))
+        );
     }
 
     [Fact]
@@ -155,7 +158,10 @@ public sealed class PrincipalAuthorizationTests
         var retention = new TopicRetention(MaxMessages: 5, RequireCheckpoint: true);
 
         Assert.Equal(CommandStatus.Ok, ApplyAndGetStatus(writer, new CreateTopicCommand("shop.stock", retention)));
-        Assert.Equal(CommandStatus.Forbidden, ApplyAndGetStatus(writer, new CreateTopicCommand("bank.stock", retention)));
+        Assert.Equal(
+            CommandStatus.Forbidden,
+            ApplyAndGetStatus(writer, new CreateTopicCommand("bank.stock", retention))
+        );
     }
 
     private CommandStatus ApplyAndGetStatus(Principal principal, Command command) =>

@@ -332,7 +332,7 @@ public sealed class QuotaTests
         _driver.SetBudget(2 * SmallBudget);
         FloodUntilRejected(Principal.System, FloodScenarios["messages"].Command);
 
-        _driver.Apply(new CreateTopicCommand("events", new TopicRetention(MaxMessages: 1), IsUpdate: true));
+        _driver.Apply(new UpdateRetentionCommand("events", MaxMessages: 1));
         _driver.ClusterTimeMs += 8 * StateMachineDriver.DayMs;
         while (_driver.State.IdempotencyKeyCount > 0)
         {
@@ -512,7 +512,7 @@ public sealed class QuotaTests
             7 => new ChangeFormatCommand(name, random.NextBool(0.5) ? "A{yyyy}/{id}" : "BB{yyyy}/{id}"),
             8 => new ClosePeriodCommand(name, "2030", random.NextBool(0.5)),
             9 => new OpenSessionCommand(),
-            10 => new CreateTopicCommand(name, new TopicRetention(MaxMessages: random.Next(20)), IsUpdate: true),
+            10 => new UpdateRetentionCommand(name, MaxMessages: random.Next(20)),
             11 when random.NextBool(0.2) => new DeleteTopicCommand(name),
             12 when random.NextBool(0.3) => new DeleteConsumerCommand(name, $"c{random.Next(4)}"),
             12 => new CreateConsumerCommand(name, $"c{random.Next(4)}", TopicStart.Oldest),

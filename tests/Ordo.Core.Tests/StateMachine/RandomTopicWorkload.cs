@@ -30,8 +30,8 @@ internal sealed class RandomTopicWorkload(ulong seed, bool hasTightBudget)
             >= 40 => new SetMemoryBudgetCommand(NextBudget(), OnlyIfLower: _random.NextBool(0.2)),
             0 => new RaiseFeatureLevelCommand(FeatureLevel.Initial),
             1 when _random.NextBool(0.3) => new DeleteTopicCommand(NextName()),
-            4 => NextRetentionUpdate(NextRetention()),
-            < 5 => new CreateTopicCommand(NextName(), NextRetention(), _random.NextBool(0.7)),
+            2 or 3 or 4 => NextRetentionUpdate(NextRetention()),
+            1 => new CreateTopicCommand(NextName(), NextRetention()),
             < 9 => NextConsumerCommand(NextName(), NextName()),
             < 12 => new SkipMessageCommand(NextName(), PickOffsetNearLastPublished()),
             < 19 => new CheckpointPartCommand(

@@ -137,8 +137,8 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
             case SetMemoryBudgetCommand set:
                 _budgetBytes = set.OnlyIfLower && set.Bytes > _budgetBytes ? _budgetBytes : set.Bytes;
                 return CommandResult.FromStatus(CommandStatus.Ok);
-            case CreateTopicCommand set:
-                return SetTopic(set, wallClockMs, context);
+            case CreateTopicCommand create:
+                return CreateTopic(create, wallClockMs, context);
             case UpdateRetentionCommand update:
                 return ExecuteOnTopic(update.TopicName, topic => topic.UpdateRetention(update, context.ClusterTimeMs));
             case DeleteTopicCommand remove:
@@ -356,35 +356,24 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
         return bytes <= 0 || UsedBytes + bytes <= TopicLimit;
     }
 
-    private CommandResult SetTopic(CreateTopicCommand set, long wallClockMs, CommandContext context)
+    private CommandResult CreateTopic(CreateTopicCommand create, long wallClockMs, CommandContext context)
     {
-        if (!_topics.TryGetValue(set.TopicName, out var topic))
+        if (!_topics.TryGetValue(create.TopicName, out var topic))
         {
-            if (set.IsUpdate)
-            {
-                return CommandResult.FromStatus(CommandStatus.TopicNotFound);
-            }
-
-            if (CheckQuota(QuotaResource.Topics, _topics.Count, GetTopicBytes(set.TopicName)) is { } rejection)
+            if (CheckQuota(QuotaResource.Topics, _topics.Count, GetTopicBytes(create.TopicName)) is { } rejection)
             {
                 return rejection;
             }
 
-            _topics[set.TopicName] = new ModelTopic
+            _topics[create.TopicName] = new ModelTopic
             {
                 Id = TopicIds.Create(context.LogPosition, wallClockMs),
-                Retention = set.Retention,
+                Retention = create.Retention,
             };
             return CommandResult.Ok(new CreatedTopic(AlreadyExisted: false));
         }
 
-        if (set.IsUpdate)
-        {
-            topic.Retention = set.Retention;
-            topic.TrimMessages(context.ClusterTimeMs);
-        }
-
-        var (existing, requested) = (topic.Retention, set.Retention);
+        var (existing, requested) = (topic.Retention, create.Retention);
         var mismatch = SettingMismatch.Find(ResourceSetting.MaxMessages, existing.MaxMessages, requested.MaxMessages)
             ?? SettingMismatch.Find(ResourceSetting.MaxBytes, existing.MaxBytes, requested.MaxBytes)
             ?? SettingMismatch.Find(ResourceSetting.MaxAgeMs, existing.MaxAgeMs, requested.MaxAgeMs)

@@ -68,19 +68,18 @@ internal sealed class StateMachineDriver(OrdoState state)
         string name,
         Permission permission,
         string prefix = "",
-        int quotaPercent = 0
+        int? quotaPercent = null
     )
     {
-        var command = new SetAccessCommand(name, default, [new AccessRule(permission, prefix)])
-        {
-            QuotaPercent = quotaPercent,
-        };
+        AccessRule[] rules = [new(permission, prefix)];
+        Command command = State.AccessControl.Users.Any(user => user.Name == name)
+            ? new UpdateUserCommand(name, TokenHash: default, rules, quotaPercent)
+            : new CreateUserCommand(name, TokenHash: default, rules, quotaPercent);
         Assert.Equal(CommandStatus.Ok, Apply(command).Status);
         return State.AccessControl.Users.Single(user => user.Name == name);
     }
 
-    public void RevokeUser(string name) =>
-        Assert.Equal(CommandStatus.Ok, Apply(new SetAccessCommand(name, default, [])).Status);
+    public void RevokeUser(string name) => Assert.Equal(CommandStatus.Ok, Apply(new DeleteUserCommand(name)).Status);
 
     public CommandResult Apply(Command command, SessionRequestId? sessionRequestId = null)
     {

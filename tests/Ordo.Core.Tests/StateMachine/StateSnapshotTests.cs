@@ -277,7 +277,7 @@ public sealed class StateSnapshotTests
             IdempotencyKey: "k"
         );
         driver.Apply(publish);
-        driver.Apply(new CreateTopicCommand("ab", new TopicRetention(5, 600, 7000), IsUpdate: true));
+        driver.Apply(new UpdateRetentionCommand("ab", 5, 600, 7000));
         driver.Apply(new CreateConsumerCommand("ab", "r", new TopicStart.Last(0)));
         driver.Apply(new SkipMessageCommand("ab", 2));
         driver.Apply(new CheckpointPartCommand("ab", 7, 0, "y"u8.ToArray()));
@@ -384,7 +384,7 @@ public sealed class StateSnapshotTests
             .Append($"FF {FormatUInt64AsHex((ulong)records.Length)} {FormatUInt64AsHex(state.Hash.ContentHash)}")
             .Select(record => record.Replace(" ", ""))
             .Select(record => $"{record.Length / 2:X2}{record}");
-        Assert.Equal("0E" + string.Concat(expected), Convert.ToHexString(state.ToSnapshotBytes()));
+        Assert.Equal("0F" + string.Concat(expected), Convert.ToHexString(state.ToSnapshotBytes()));
     }
 
     private static string SectionHeaderHex(string name) =>

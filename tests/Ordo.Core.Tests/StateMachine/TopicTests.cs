@@ -304,14 +304,11 @@ public sealed class TopicTests
             _topicDriver.Apply(new CreateTopicCommand("t", new TopicRetention(2))).Status
         );
         Assert.Equal("1a 2b 3c", _topicDriver.FormatRetainedMessages());
-        Assert.Equal(
-            (CommandStatus.Ok, true),
-            GetOutcome(_topicDriver.Apply(new CreateTopicCommand("t", new TopicRetention(2), IsUpdate: true)))
-        );
+        Assert.Equal(CommandStatus.Ok, _topicDriver.Apply(new UpdateRetentionCommand("t", MaxMessages: 2)).Status);
         Assert.Equal("2b 3c", _topicDriver.FormatRetainedMessages());
         Assert.Equal(
             CommandStatus.TopicNotFound,
-            _topicDriver.ApplyExpectingNoChange(new CreateTopicCommand("u", default, IsUpdate: true))
+            _topicDriver.ApplyExpectingNoChange(new UpdateRetentionCommand("u", MaxMessages: 2))
         );
 
         static (CommandStatus, bool) GetOutcome(CommandResult result) =>
@@ -612,7 +609,8 @@ internal sealed class TopicDriver
             Apply(new CreateTopicCommand("t", default));
         }
 
-        Apply(new CreateTopicCommand("t", retention, IsUpdate: true));
+        var (maxMessages, maxBytes, maxAgeMs, requireCheckpoint) = retention;
+        Apply(new UpdateRetentionCommand("t", maxMessages, maxBytes, maxAgeMs, requireCheckpoint));
     }
 
     /// <summary>

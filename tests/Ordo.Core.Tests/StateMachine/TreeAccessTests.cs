@@ -113,7 +113,7 @@ public sealed class TreeAccessTests
     [InlineData("/app/../other")]
     [InlineData("app/config")]
     public void Rejects_a_permission_on_an_invalid_path(string prefix) =>
-        Assert.NotNull(new SetAccessCommand("app", default, [new AccessRule(Permission.Read, prefix)]).Validate());
+        Assert.NotNull(new CreateUserCommand("app", default, [new AccessRule(Permission.Read, prefix)]).Validate());
 
     [Fact]
     public void A_user_cannot_create_nodes_outside_its_subtree()

@@ -72,9 +72,8 @@ public sealed class ReplaceCrashTests
     {
         // A successful read shows that the remaining voters have a leader and reach each other.
         await workload.SendAsync(member, HttpMethod.Get, "v1/sequences", stop: stop);
-        var body = new { replace = 3 };
-        var response = await workload.SendAsync(member, HttpMethod.Post, "v1/cluster/members", body, stop: stop);
-        Assert.True(response.StatusCode == HttpStatusCode.OK, $"{response.Body}");
+        var response = await workload.SendAsync(member, HttpMethod.Post, "v1/cluster/members/3/replace", stop: stop);
+        Assert.True(response.StatusCode == HttpStatusCode.NoContent, $"{response.Body}");
     }
 
     /// <summary>Flips a bit in the log, and returns the new content of the file.</summary>

@@ -93,7 +93,8 @@ public sealed class ResumeCrashTests
             var sequence = (await workload.SendAsync(member, HttpMethod.Get, "v1/sequences/receipts")).BodyJson;
             if (sequence.GetProperty("suspended").GetBoolean())
             {
-                hasCrashedBetweenBatches |= sequence.GetProperty("periods").GetArrayLength() > 0;
+                hasCrashedBetweenBatches |=
+                    sequence.GetProperty("register").GetProperty("periods").GetArrayLength() > 0;
                 await workload.AssertSuspendedAsync(member, $"receipts/next?date={Days[0]}");
                 await workload.AssertSuspendedAsync(member, $"receipts/next?date={Days[^1]}");
                 await workload.AssertSuspendedAsync(member, "new/next");
@@ -133,7 +134,7 @@ public sealed class ResumeCrashTests
         {
             var preview = await workload.SendAsync(member, HttpMethod.Get, $"v1/sequences/receipts/preview?date={day}");
             Assert.True(preview.StatusCode == HttpStatusCode.OK, preview.Body);
-            Assert.Equal($"{day}/{LastReceipt + 1}", preview.BodyJson.GetProperty("text").GetString());
+            Assert.Equal($"{day}/{LastReceipt + 1}", preview.BodyJson.GetProperty("number").GetString());
         }
     }
 

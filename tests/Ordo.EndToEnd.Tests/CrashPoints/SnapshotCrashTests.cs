@@ -118,7 +118,7 @@ public sealed class SnapshotCrashTests
         }
 
         var status = await workload.SendAsync(member, HttpMethod.Get, "v1/cluster");
-        var applied = status.BodyJson.GetProperty("members")[0].GetProperty("applied").GetInt64();
+        var applied = status.BodyJson.GetProperty("members")[0].GetProperty("appliedIndex").GetInt64();
         await Eventually.TrueAsync("both members have a new snapshot", async () =>
         {
             await workload.GrowLogAsync(member);

@@ -14,8 +14,8 @@ internal sealed record Workload
     public const string FirstAdminToken = "token-of-the-first-admin-0123456789abcdef";
     public const string OperatorToken = "token-of-the-operator-0123456789abcdef";
 
-    private const string LargeNodePath = "v1/tree/nodes/large";
-    private static readonly byte[] Mebibyte = new byte[1 << 20];
+    private const string LargeNodePath = "v1/nodes/large";
+    private static readonly string Mebibyte = new('x', 1 << 20);
 
     private string _token = FirstAdminToken;
 
@@ -35,14 +35,15 @@ internal sealed record Workload
         await workload.IssueNextIdAsync(member);
         var tokenSha256 = Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(OperatorToken)));
         string[] allNames = [""];
-        await workload.SendAsync(member, HttpMethod.Put, "v1/access/operator", new { tokenSha256, admin = allNames });
+        var permissions = new { admin = allNames };
+        await workload.SendAsync(member, HttpMethod.Put, "v1/users/operator", new { tokenSha256, permissions });
         workload._token = OperatorToken;
-        await workload.SendAsync(member, HttpMethod.Delete, "v1/access/admin");
+        await workload.SendAsync(member, HttpMethod.Delete, "v1/users/admin");
         await workload.SendAsync(member, HttpMethod.Post, "v1/sequences/tickets/next");
-        await workload.SendAsync(member, HttpMethod.Post, LargeNodePath);
+        await workload.SendAsync(member, HttpMethod.Put, LargeNodePath);
 
-        var lease = await workload.SendAsync(member, HttpMethod.Post, "v1/leases", new { ttlSeconds = 3600 });
-        var lockPath = $"v1/locks/job?lease={lease.BodyJson.GetProperty("id")}";
+        var lease = await workload.SendAsync(member, HttpMethod.Post, "v1/leases", new { ttl = "1h" });
+        var lockPath = $"v1/locks/job/acquire?leaseId={lease.BodyJson.GetProperty("id")}";
         var grant = await workload.SendAsync(member, HttpMethod.Post, lockPath);
         workload.FencingToken = grant.BodyJson.GetProperty("token").GetInt64();
         await workload.AssertIntactAsync(member);
@@ -57,12 +58,12 @@ internal sealed record Workload
     {
         if (MustResume)
         {
-            string[] usedNumbers = [$"{LastId}"];
+            string[] numbers = [$"{LastId}"];
             var response = await SendAsync(
                 member,
                 HttpMethod.Post,
                 "v1/sequences/invoices/resume",
-                new { usedNumbers },
+                new { used = new { numbers } },
                 stop: stop
             );
             Assert.True(response.StatusCode == HttpStatusCode.OK, response.Body);
@@ -76,7 +77,7 @@ internal sealed record Workload
     /// <summary>Adds 1 MiB to the log by overwriting a node.</summary>
     public async Task GrowLogAsync(MemberHttpClient member, CancellationToken? stop = null)
     {
-        var response = await SendAsync(member, HttpMethod.Put, LargeNodePath, Mebibyte, stop: stop);
+        var response = await SendAsync(member, HttpMethod.Patch, LargeNodePath, new { data = Mebibyte }, stop: stop);
         Assert.True(response.StatusCode == HttpStatusCode.OK, response.Body);
     }
 
@@ -94,7 +95,7 @@ internal sealed record Workload
         if (FencingToken is not null)
         {
             var status = await SendAsync(member, HttpMethod.Get, "v1/locks/job");
-            Assert.Equal(FencingToken, status.BodyJson.GetProperty("holder").GetProperty("token").GetInt64());
+            Assert.Equal(FencingToken, status.BodyJson.GetProperty("holders")[0].GetProperty("token").GetInt64());
         }
     }
 
@@ -119,7 +120,7 @@ internal sealed record Workload
         });
     }
 
-    /// <summary>Sends a request until it has a definite result. The body is a byte array or is sent as JSON.</summary>
+    /// <summary>Sends a request until it has a definite result. The body is sent as JSON.</summary>
     public async Task<MemberHttpResponse> SendAsync(
         MemberHttpClient member,
         HttpMethod method,
@@ -146,12 +147,7 @@ internal sealed record Workload
             async () =>
             {
                 stop?.ThrowIfCancellationRequested();
-                HttpContent? content = body switch
-                {
-                    null => null,
-                    byte[] bytes => new ByteArrayContent(bytes),
-                    _ => JsonContent.Create(body),
-                };
+                var content = body is null ? null : JsonContent.Create(body);
                 response = await member.TrySendAsync(method, path, content, [.. headers]);
                 return response is { IsRetryable: false };
             }

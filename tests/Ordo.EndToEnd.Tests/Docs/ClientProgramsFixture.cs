@@ -12,7 +12,7 @@ public sealed class ClientProgramsFixture : IDisposable
     /// </summary>
     private static readonly Dictionary<string, string> PrerequisiteCommandsByLanguage = new()
     {
-        ["Python"] = "python3 -c 'import grpc, google.protobuf, grpc_tools'",
+        ["Python"] = "python3 -c 'import grpc, google.protobuf' && command -v protoc && command -v grpc_python_plugin",
         ["Node"] = $"command -v node && test -d {GrpcJs.NodeModulesDirectory}/@grpc/grpc-js",
         ["Java"] =
             "command -v javac && command -v protoc && command -v grpc_java_plugin && test -f /usr/share/java/grpc-netty.jar",

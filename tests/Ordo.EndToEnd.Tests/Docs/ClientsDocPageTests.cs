@@ -229,10 +229,10 @@ public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClass
         );
     }
 
-    private static async Task<long> GetLastIssuedIdAsync(MemberHttpClient member, string readMode)
+    private static async Task<long> GetLastIssuedIdAsync(MemberHttpClient member, string readLevel)
     {
-        var response = await member.SendAsync(HttpMethod.Get, $"v1/sequences/orders?read={readMode}");
-        return response.BodyJson.TryGetProperty("last", out var last) ? last.GetInt64() : 0;
+        var response = await member.SendAsync(HttpMethod.Get, $"v1/sequences/orders?readLevel={readLevel}");
+        return response.BodyJson.TryGetProperty("lastId", out var last) ? last.GetInt64() : 0;
     }
 
     private async Task<ClientsDocPage.LanguageSection> BuildProgramAsync(string language)

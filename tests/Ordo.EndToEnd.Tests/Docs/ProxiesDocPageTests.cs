@@ -51,7 +51,7 @@ public sealed class ProxiesDocPageTests
         Assert.Contains(ids, line => line.EndsWith($"Received id: {requests}", StringComparison.Ordinal));
 
         // The benchmark sends concurrent requests and checks every ID.
-        string[] shortRun = ["--callers", "8", "--seconds", "1", "--warm-up", "0.1", "--rounds", "1"];
+        string[] shortRun = ["--callers", "8", "--duration", "1s", "--warm-up", "0.1", "--rounds", "1"];
         (await RunOrdoAsync("", ["bench", "next", "--server", url, .. shortRun])).AssertSuccess();
 
         foreach (var version in new[] { "--http1.1", "--http2" })
@@ -81,7 +81,7 @@ public sealed class ProxiesDocPageTests
         await using var follower = TestChildProcess.Start(
             cluster.WorkingDirectory,
             Repository.OrdoExecutablePath,
-            ["topic", "read", "news", "--from", "1", "--follow"],
+            ["topic", "watch", "news", "--offset", "1"],
             environment
         );
         await follower.WaitForOutputLineAsync(line => line.Contains("first", StringComparison.Ordinal));

@@ -24,6 +24,6 @@ public sealed class ZooKeeperGuideTests(SharedMember shared)
 
         (await TestChildProcess.RunAsync(folder.Path, Python.InterpreterPath, ["-c", program])).AssertSuccess();
 
-        Assert.Equal(["blue"], await cluster.RunOrdoAndGetOutputAsync("tree", "get", "/app/color"));
+        Assert.Equal(["blue"], await cluster.RunOrdoAndGetOutputAsync("node", "get", "/app/color"));
     }
 }

@@ -18,10 +18,10 @@ public sealed class EtcdHealthTests
         var member = cluster.GetMemberClient(1);
         var status = (await member.SendAsync(HttpMethod.Get, "v1/cluster")).BodyJson;
         Assert.Equal(
-            $$"""{"name":"etcd","endpoints":["{{etcd.CommaSeparatedClientEndpoints}}"],"healthy":true,"detail":""}""",
+            $$"""{"name":"etcd","endpoints":["{{etcd.CommaSeparatedClientEndpoints}}"],"healthy":true}""",
             status.GetProperty("backend").GetRawText()
         );
-        Assert.Equal(JsonValueKind.Null, status.GetProperty("leader").ValueKind);
+        Assert.False(status.TryGetProperty("leader", out _));
 
         await etcd.KillServerAsync(0);
         Assert.False(await member.IsReadyAsync());

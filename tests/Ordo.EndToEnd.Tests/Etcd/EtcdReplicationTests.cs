@@ -101,7 +101,7 @@ public sealed class EtcdReplicationTests
             )
             {
                 Assert.True(
-                    read.BodyJson.GetProperty("last").GetInt64() >= id,
+                    read.BodyJson.GetProperty("lastId").GetInt64() >= id,
                     $"Stale read from member {reader.MemberId} after ID {id} was issued: {read.Body}"
                 );
                 reads[reader.MemberId - 1]++;

@@ -23,7 +23,7 @@ internal sealed class RequestReplayer(string sequence, long sessionId)
     {
         var response = await member.SendAsync(HttpMethod.Post, "v1/sessions");
         Assert.Equal(HttpStatusCode.Created, response.StatusCode);
-        return new RequestReplayer(sequence, response.BodyJson.GetProperty("session").GetInt64());
+        return new RequestReplayer(sequence, response.BodyJson.GetProperty("id").GetInt64());
     }
 
     /// <summary>Requests 1 to 4 IDs from each member, both with idempotency keys and with the session.</summary>
@@ -42,7 +42,11 @@ internal sealed class RequestReplayer(string sequence, long sessionId)
     public static (string, string)[] CreateIdempotencyKeyHeaders() => [("Idempotency-Key", $"key-{Guid.NewGuid():N}")];
 
     public (string, string)[] CreateNextSessionRequestHeaders() =>
-        [("Ordo-Session", $"{sessionId}"), ("Ordo-Request", $"{_nextRequestNumber++}"), ("Ordo-Lowest-Awaited", "1")];
+        [
+            ("Ordo-Session-Id", $"{sessionId}"),
+            ("Ordo-Request-Number", $"{_nextRequestNumber++}"),
+            ("Ordo-Lowest-Pending", "1"),
+        ];
 
     /// <summary>Replays every request on each member, and asserts that it returns the original IDs.</summary>
     public async Task AssertRetriesReturnSameIdsAsync(IEnumerable<MemberHttpClient> members)

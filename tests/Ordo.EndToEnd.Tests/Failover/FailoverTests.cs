@@ -121,9 +121,9 @@ public sealed class FailoverTests
             {
                 return (await call, 0);
             }
-            catch (OrdoCanceledException exception)
+            catch (OrdoCanceledException<long> exception)
             {
-                return ((await exception.Outcome).First, 1);
+                return (await exception.Outcome, 1);
             }
             catch (OperationCanceledException)
             {

@@ -59,7 +59,7 @@ internal sealed class LockCli(string workingDirectory, string servers, string lo
         return [.. rows.Select(row => row.Split(' ', StringSplitOptions.RemoveEmptyEntries))];
     }
 
-    /// <summary>Waits until the lock has these states, such as "holding". <c>ordo locks</c> must show them.</summary>
+    /// <summary>Waits until the lock has these states, such as "holding". The CLI must show them.</summary>
     public async Task WaitForStatesAsync(params string[] states)
     {
         await using var client = new OrdoClient(
@@ -67,10 +67,12 @@ internal sealed class LockCli(string workingDirectory, string servers, string lo
         );
         await Eventually.TrueAsync($"the lock has the states [{string.Join(", ", states)}]", async () =>
         {
-            var state = await client.Lock(LockName).GetAsync(TestContext.Current.CancellationToken);
+            var state = await client
+                .GetLock(LockName)
+                .GetAsync(cancellationToken: TestContext.Current.CancellationToken);
             var count = state.HolderCount + state.WaiterCount + state.RevokedHolderCount + state.ReservationCount;
             return count == states.Length && state.ReservationCount == states.Count(name => name == "reserved");
         });
-        Assert.Equal(states, (await ReadTableAsync("locks", LockName)).Select(row => row[0]));
+        Assert.Equal(states, (await ReadTableAsync("lock", "get", LockName)).Select(row => row[0]));
     }
 }

@@ -96,14 +96,17 @@ public sealed class LockCommandTests(SharedMember shared)
     public async Task No_wait_fails_once_the_limit_is_reached()
     {
         var cli = await CreateCliAsync();
-        await using var first = cli.StartLocked(options: ["--limit", "2", "--value", "alice"]);
+        await using var first = cli.StartLocked(options: ["--max-holders", "2", "--value", "alice"]);
         await ReadNumberAsync(first);
-        await using var second = cli.StartLocked(options: ["--limit", "2", "--no-wait"]);
+        await using var second = cli.StartLocked(options: ["--max-holders", "2", "--no-wait"]);
         await ReadNumberAsync(second);
 
-        var third = await cli.RunAsync("lock", cli.LockName, "--limit", "2", "--no-wait", "--", "false");
+        var third = await cli.RunAsync("lock", cli.LockName, "--max-holders", "2", "--no-wait", "--", "false");
         third.AssertFailedWithOneErrorLine(BusyExitCode, "held by alice", "and 1 more");
-        (await cli.RunAsync("lock", cli.LockName, "--", "true")).AssertFailedWithOneErrorLine(1, "limit");
+        (await cli.RunAsync("lock", cli.LockName, "--", "true")).AssertFailedWithOneErrorLine(
+            ExitCodes.Rejected,
+            "holders"
+        );
     }
 
     [Fact]
@@ -128,13 +131,16 @@ public sealed class LockCommandTests(SharedMember shared)
         var fence = Assert.Single((await cli.RunLockedAsync("--hold-at-least", "1h")).AssertSuccess());
         await cli.WaitForStatesAsync("reserved");
 
-        (await cli.RunAsync("next", cli.LockName, "--fence", fence)).AssertFailedWithOneErrorLine(1, "does not hold");
+        (await cli.RunAsync("next", cli.LockName, "--fence", fence)).AssertFailedWithOneErrorLine(
+            ExitCodes.Rejected,
+            "does not hold"
+        );
         var second = await cli.RunLockedAsync("--hold-at-least", "1h");
         second.AssertFailedWithOneErrorLine(BusyExitCode, "reserved until");
 
         await using var waiter = cli.StartLocked();
         await cli.WaitForStatesAsync("reserved", "waiting");
-        (await cli.RunAsync("locks", cli.LockName, "--delete-reservations")).AssertSuccess();
+        (await cli.RunAsync("lock", "delete-reservations", cli.LockName)).AssertSuccess();
         await ReadNumberAsync(waiter);
     }
 
@@ -148,7 +154,10 @@ public sealed class LockCommandTests(SharedMember shared)
         await holder.KillAndWaitAsync();
 
         await cli.WaitForStatesAsync("reserved");
-        (await cli.RunAsync("next", cli.LockName, "--fence", fence)).AssertFailedWithOneErrorLine(1, "does not hold");
+        (await cli.RunAsync("next", cli.LockName, "--fence", fence)).AssertFailedWithOneErrorLine(
+            ExitCodes.Rejected,
+            "does not hold"
+        );
         (await cli.RunLockedAsync("--no-wait")).AssertFailedWithOneErrorLine(BusyExitCode, "reserved until");
     }
 
@@ -213,7 +222,10 @@ public sealed class LockCommandTests(SharedMember shared)
         Assert.Equal(LostExitCode, await holder.WaitForExitAsync());
         Assert.Contains(holder.ErrorLines, line => line.Contains("Lost the lock 'job'", StringComparison.Ordinal));
         Assert.True(UnixProcess.HasExited(orphan));
-        (await cli.RunAsync("lease", "revoke", "999999")).AssertFailedWithOneErrorLine(1, "no lease 999999");
+        (await cli.RunAsync("lease", "revoke", "999999")).AssertFailedWithOneErrorLine(
+            ExitCodes.Rejected,
+            "no lease 999999"
+        );
     }
 
     [Fact]
@@ -285,7 +297,7 @@ public sealed class LockCommandTests(SharedMember shared)
             """
             echo $ORDO_FENCING_TOKEN; read line
             "$ORDO" next ids --fence $ORDO_FENCE 2>&1
-            "$ORDO" next ids --fence $ORDO_FENCE --watch 2>&1
+            "$ORDO" next ids --fence $ORDO_FENCE --interval 1s 2>&1
             "$ORDO" topic publish news text --fence $ORDO_FENCE 2>&1
             """,
             ShortTtl
@@ -308,7 +320,7 @@ public sealed class LockCommandTests(SharedMember shared)
     }
 
     private static async Task<IEnumerable<string[]>> ListOwnLockAsync(LockCli cli) =>
-        (await cli.ReadTableAsync("locks")).Where(row => row[0] == cli.LockName);
+        (await cli.ReadTableAsync("lock", "list")).Where(row => row[0] == cli.LockName);
 
     private async Task<LockCli> CreateCliAsync()
     {

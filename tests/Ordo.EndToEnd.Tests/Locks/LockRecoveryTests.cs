@@ -114,7 +114,7 @@ public sealed class LockRecoveryTests
         // Kill the holder, so that it cannot close its lease. A read then fails only after more than the TTL.
         await second.KillAndWaitAsync();
         await etcd.KillServerAsync(0);
-        Assert.Equal(1, (await cli.RunAsync("locks")).ExitCode);
+        Assert.Equal(ExitCodes.Unavailable, (await cli.RunAsync("lock", "list")).ExitCode);
         var sinceOutage = Stopwatch.StartNew();
         etcd.StartServer(0);
 

@@ -32,7 +32,7 @@ public sealed class ScheduledJobTests
         {
             var cli = new LockCli(cluster.WorkingDirectory, string.Join(',', servers), $"job-{occurrence % LockCount}");
             await Eventually.TrueAsync($"the reservation of {cli.LockName} has ended", async () =>
-                await client.Lock(cli.LockName).GetAsync(TestCancellationToken)
+                await client.GetLock(cli.LockName).GetAsync(cancellationToken: TestCancellationToken)
                     is { HolderCount: 0, ReservationCount: 0 }
             );
 

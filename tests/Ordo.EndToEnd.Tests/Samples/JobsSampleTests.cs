@@ -18,8 +18,8 @@ public sealed class JobsSampleTests
         await first.WaitForOutputLineAsync("archived");
         await using var second = StartInstance();
         await using var third = StartInstance();
-        await WaitForTwoStandbysAsync(client.Lock("report-job"));
-        await WaitForTwoStandbysAsync(client.Lock("reports:consumer:archiver"));
+        await WaitForTwoStandbysAsync(client.GetLock("report-job"));
+        await WaitForTwoStandbysAsync(client.GetLock("reports:consumer:archiver"));
 
         await first.KillAsync();
 
@@ -53,18 +53,19 @@ public sealed class JobsSampleTests
         await late.WaitForOutputLineAsync("skipped summary");
         Assert.Single(await cluster.RunOrdoAndGetOutputAsync("topic", "read", "summaries"));
 
-        (await cluster.RunOrdoAsync("locks", "nightly-job", "--delete-reservations")).AssertSuccess();
+        (await cluster.RunOrdoAsync("lock", "delete-reservations", "nightly-job")).AssertSuccess();
         await late.WaitForOutputLineAsync("published summary");
     }
 
     private static Task WaitForTwoStandbysAsync(ILock leaderLock) =>
         Eventually.TrueAsync($"two instances wait for {leaderLock.Name}", async () =>
-            await leaderLock.GetAsync(TestContext.Current.CancellationToken) is { HolderCount: 1, WaiterCount: 2 }
+            await leaderLock.GetAsync(cancellationToken: TestContext.Current.CancellationToken)
+                is { HolderCount: 1, WaiterCount: 2 }
         );
 
     private static async Task<List<string>> ReadAsync(OrdoClient client, string topic)
     {
-        var page = await client.GetTopic(topic).ReadPageAsync(cancellationToken: TestContext.Current.CancellationToken);
+        var page = await client.GetTopic(topic).ReadAsync(cancellationToken: TestContext.Current.CancellationToken);
         return [.. page.Messages.Select(message => message.Text)];
     }
 }

@@ -37,7 +37,7 @@ internal sealed class SampleAppProcess : IAsyncDisposable
     {
         using var api = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{apiPort}") };
         var path = new Uri($"/v1/sequences/{sequence}", UriKind.Relative);
-        using var removed = await api.DeleteAsync(path, TestContext.Current.CancellationToken);
+        using var deleted = await api.DeleteAsync(path, TestContext.Current.CancellationToken);
         using var created = await api.PutAsJsonAsync(
             path,
             new { start = long.MaxValue },

@@ -65,9 +65,9 @@ public sealed class ShopInMemoryTests : IDisposable
         Assert.Equal("INV-2026-00001", await PlaceOrderAndGetInvoiceNumberAsync(http, "o-1"));
 
         // Wait until the audit service has its lock, because acquiring it is a write that would consume the fault.
-        var auditLock = shop.Services.GetRequiredService<IOrdoClient>().Lock("shop-audit");
+        var auditLock = shop.Services.GetRequiredService<IOrdoClient>().GetLock("shop-audit");
         await auditLock
-            .ObserveAsync(TestCancellationToken)
+            .WatchAsync(TestCancellationToken)
             .FirstAsync(state => state.HolderCount > 0, TestCancellationToken);
         shop.Services.GetRequiredService<OrdoFaults>().DropResponses();
         Assert.Null(await PlaceOrderAndGetInvoiceNumberAsync(http, "o-2"));

@@ -13,7 +13,7 @@ public sealed class ConsoleAccessTests(ChromiumFixture chromium) : ConsoleTest(c
     {
         await using var admin = await OpenAsync("users");
         await admin.ShowsAsync("There are no users");
-        var token = await GrantAsync(admin, ("Name", "boss"));
+        var token = await CreateUserAsync(admin, ("Name", "boss"));
 
         // This address reaches the member, but the browser does not count it as loopback.
         await using var remote = await OpenAsync("users", $"[::ffff:7f00:1]:{Address.Split(':')[^1]}");
@@ -31,7 +31,7 @@ public sealed class ConsoleAccessTests(ChromiumFixture chromium) : ConsoleTest(c
     {
         await using var admin = await OpenAsync("users");
         await admin.ShowsAsync("There are no users");
-        var token = await GrantAsync(admin, ("Name", "boss"), ("Limit", "1"));
+        var token = await CreateUserAsync(admin, ("Name", "boss"), ("Quota", "1"));
         await using var client = new OrdoClient(new OrdoClientOptions { Endpoints = { Address }, Token = token });
         for (var i = 0; i < 80; i++)
         {
@@ -56,12 +56,12 @@ public sealed class ConsoleAccessTests(ChromiumFixture chromium) : ConsoleTest(c
             await CallAsync($"POST topics/{name}/messages", "hello");
         }
 
-        await CallAsync("POST tree/nodes/app");
+        await CallAsync("PUT nodes/app");
         await using var admin = await OpenAsync("users");
         await admin.ShowsAsync("There are no users");
-        await GrantAsync(admin, ("Name", "boss"));
+        await CreateUserAsync(admin, ("Name", "boss"));
         await admin.ListsAsync("boss (you)");
-        var token = await GrantAsync(admin, ("Name", "shop"), ("Read", "shop.*\nshop.o*\na.*\n/app"));
+        var token = await CreateUserAsync(admin, ("Name", "shop"), ("Read", "shop.*\nshop.o*\na.*\n/app"));
 
         await using var shop = await OpenAsync("sequences");
         await shop.SignInAsync("wrong");
@@ -89,13 +89,13 @@ public sealed class ConsoleAccessTests(ChromiumFixture chromium) : ConsoleTest(c
                 .ToHaveCountAsync(0);
         }
 
-        await admin.RunAsync("Edit shop", ("Write", "shop.*"), ("Limit", "10"));
+        await admin.RunAsync("Edit shop", ("Write", "shop.*"), ("Quota", "10"));
         await shop.GoToAsync("topics");
         await shop.ListsAsync("a.one", "shop.one");
         await shop.RunAsync("Publish", ("Topic name", "shop.two"));
         await admin.ShowsAsync("topics 1 of 1,000");
         await admin.AssertAccessibleAsync();
-        await admin.RunAsync("Revoke shop", ("confirm", "shop"));
+        await admin.RunAsync("Delete shop", ("confirm", "shop"));
         await shop.ShowsAsync("Sign in");
         await admin.Button("Sign out").ClickAsync();
         await admin.Page.ReloadAsync();
@@ -104,17 +104,17 @@ public sealed class ConsoleAccessTests(ChromiumFixture chromium) : ConsoleTest(c
 
     [Fact]
     [Part(TestPart.Variants)]
-    public async Task Editing_does_not_bring_back_a_user_who_was_revoked_meanwhile()
+    public async Task Editing_does_not_bring_back_a_user_who_was_deleted_meanwhile()
     {
         await using var console = await OpenAsync("users");
-        var token = await GrantAsync(console, ("Name", "boss"));
-        await GrantAsync(console, ("Name", "shop"), ("Read", "*"));
+        var token = await CreateUserAsync(console, ("Name", "boss"));
+        await CreateUserAsync(console, ("Name", "shop"), ("Read", "*"));
         await console.Button("Edit shop").ClickAsync();
         await Cluster
             .GetMemberClient(1)
-            .SendAsync(HttpMethod.Delete, "v1/access/shop", ("Authorization", $"Bearer {token}"));
+            .SendAsync(HttpMethod.Delete, "v1/users/shop", ("Authorization", $"Bearer {token}"));
         await console.SubmitAsync();
-        await Expect(console.Dialog).ToContainTextAsync("changed or revoked");
+        await Expect(console.Dialog).ToContainTextAsync("no user");
     }
 
     [Fact]
@@ -122,13 +122,13 @@ public sealed class ConsoleAccessTests(ChromiumFixture chromium) : ConsoleTest(c
     public async Task New_token_is_shown_even_if_the_response_is_lost()
     {
         await using var console = await OpenAsync("users");
-        await console.Page.RouteAsync("**/access/boss", async route =>
+        await console.Page.RouteAsync("**/users/boss*", async route =>
         {
             await route.FetchAsync();
             await console.Page.Keyboard.PressAsync("Escape");
             await route.AbortAsync();
         });
-        await console.SignInAsync(await GrantAsync(console, ("Name", "boss")));
+        await console.SignInAsync(await CreateUserAsync(console, ("Name", "boss")));
         await console.ListsAsync("boss (you)");
     }
 
@@ -136,7 +136,7 @@ public sealed class ConsoleAccessTests(ChromiumFixture chromium) : ConsoleTest(c
     [Part(TestPart.Variants)]
     public async Task Keyboard_alone_can_delete_a_node_but_only_with_its_name()
     {
-        await CallAsync("POST tree/nodes/app");
+        await CallAsync("PUT nodes/app");
         await using var console = await OpenAsync("sequences");
         var keyboard = console.Page.Keyboard;
         await ActivateAsync(console.Link("Tree"));
@@ -198,9 +198,9 @@ public sealed class ConsoleAccessTests(ChromiumFixture chromium) : ConsoleTest(c
         await console.ShowsAsync("none yet");
     }
 
-    private static async Task<string> GrantAsync(ConsolePage console, params (string, string)[] fields)
+    private static async Task<string> CreateUserAsync(ConsolePage console, params (string, string)[] fields)
     {
-        await console.Button("Grant access").ClickAsync();
+        await console.Button("Create user").ClickAsync();
         await console.SubmitAsync(fields);
         var token = await console.Dialog.Locator("pre").InnerTextAsync();
         await console.Button("Close").ClickAsync();

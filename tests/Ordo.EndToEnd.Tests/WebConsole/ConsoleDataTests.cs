@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Microsoft.Playwright;
 using Ordo.Browser;
 using Ordo.Client;
@@ -24,7 +25,7 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
         await console.ShowsAsync("A period begins with its first number");
 
         await CallAsync("POST sequences/invoices/next?date=2026-05-01&count=7");
-        await console.RunAsync("Edit", ("Format", "RE-{yyyy}-{id}"), ("Keep idempotency keys", "36h"));
+        await console.RunAsync("Edit", ("Format", "RE-{yyyy}-{id}"), ("Key retention", "36h"));
         await console.ShowsAsync("RE-{yyyy}-{id} from 2027");
         await console.ShowsAsync("36 hours");
         await console.RunAsync("Close 2026", ("confirm", "2026"));
@@ -123,7 +124,7 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
         await CallAsync("PUT sequences/invoices", """{"format":"{yyyy}/{id}","period":"year"}""");
         await CallAsync("POST sequences/invoices/next?date=2025-05-01&count=48");
         await CallAsync("POST sequences/invoices/next?date=2026-05-01&count=3");
-        await CallAsync("POST sequences/invoices/next?date=2026-05-01", """{"key":"2"}""");
+        await CallAsync("POST sequences/invoices/next?date=2026-05-01", """{"idempotencyKey":"2"}""");
         await console.Page.ReloadAsync();
         await console.Link("invoices").ClickAsync();
         await console.Link("Next page").ClickAsync();
@@ -166,13 +167,13 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
     {
         await using var console = await OpenAsync("topics");
         await console.ShowsAsync("ordo topic publish");
-        await console.RunAsync("Publish", ("Topic name", "orders"), ("Message", Html));
+        await console.RunAsync("Publish", ("Topic name", "orders"), ("Message", Html), ("Headers", "a=1, b=x=ü"));
         await console.ListsAsync("orders");
         await console.AssertAccessibleAsync();
         await console.Link("orders").ClickAsync();
-        await console.ShowsAsync(Html);
+        await console.ShowsAsync($"{Html} a: 1 b: x=ü");
 
-        await CallAsync("POST topics/orders/messages?lines=true", string.Join('\n', Enumerable.Range(2, 18)));
+        await PublishOrdersAsync(count: 18);
         foreach (var letter in "abcde")
         {
             await CallAsync("POST topics/orders/messages", new string(letter, 1_000_000));
@@ -182,8 +183,8 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
         await console.Link("Older").ClickAsync();
         await console.ListsAsync("4", "3", "2", "1");
 
-        await CallAsync("PUT topics/orders/consumers/mailer", """{"from":"5"}""");
-        await CallAsync("PATCH topics/orders", """{"maxMessages":1000}""");
+        await CallAsync("PUT topics/orders/consumers/mailer?offset=5");
+        await CallAsync("PATCH topics/orders?maxMessages=1000");
         await CallAsync("PUT topics/orders/checkpoint?offset=1", "state");
         await console.ShowsAsync("Retention 1,000 messages Newest checkpoint at offset 1");
         await console.ShowsAsync("mailer behind 5 20");
@@ -191,13 +192,15 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
         await console.ShowsAsync("mailer behind 2 23");
         await console.RunAsync("Skip message 3", ("confirm", "orders"));
         await Cluster.OrdoUpProcess.WaitForErrorLineAsync(line =>
-            line.Contains("Topics.Skip outcome=ok", StringComparison.Ordinal)
-            && line.Contains("offset: 3", StringComparison.Ordinal)
+            line.Contains("SkipMessage outcome=ok", StringComparison.Ordinal)
+            && line.Contains("\"offset\":3", StringComparison.Ordinal)
         );
         await console.Page.ReloadAsync();
         await console.ShowsAsync("skipped");
         await console.RunAsync("Go to offset", ("Offset", "2"));
         await console.ListsAsync("mailer", "2", "1");
+        await console.RunAsync("Go to time", ("Time", "2000-01-01 08:00"));
+        await console.ListsAsync("mailer", "1");
         await console.AssertAccessibleAsync();
     }
 
@@ -211,8 +214,8 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
         await CallAsync("POST topics/orders/messages", "order 2");
         var billing = client.GetTopic("orders").GetConsumer("billing");
         await billing.CreateAsync(cancellationToken: token);
-        await billing.DeadLetterAsync((await FetchAsync()).AckId, "orders.dead", 5, Error, token);
-        await billing.RecordAttemptsAsync((await FetchAsync()).AckId, 2, Error, token);
+        await billing.DeadLetterAsync((await FetchAsync()).AckId!, "orders.dead", 5, Error, token);
+        await billing.RecordAttemptsAsync((await FetchAsync()).AckId!, 2, Error, token);
 
         await using var console = await OpenAsync("topics/orders");
         await console.ShowsAsync($"billing retrying 2 attempts. {Error}");
@@ -227,13 +230,13 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
         await console.ShowsAsync("tenant: acme");
         await console.AssertAccessibleAsync();
 
-        await billing.AcknowledgeAsync((await FetchAsync()).AckId, token);
+        await billing.AcknowledgeAsync((await FetchAsync()).AckId!, token);
         await console.Page.GoBackAsync();
         await console.RunAsync("Replay billing");
         await console.ShowsAsync("billing replaying");
         var replayed = await FetchAsync();
         Assert.Equal("order 1", replayed.Text);
-        await billing.AcknowledgeAsync(replayed.AckId, token);
+        await billing.AcknowledgeAsync(replayed.AckId!, token);
         await console.ShowsAsync("billing caught up");
 
         async Task<TopicMessage> FetchAsync() => (await billing.FetchAsync(cancellationToken: token)).Messages[0];
@@ -243,14 +246,14 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
     [Part(TestPart.Variants)]
     public async Task Paused_messages_stay_visible_after_retention_has_trimmed_them()
     {
-        await CallAsync("PUT topics/orders", """{"maxMessages":2}""");
-        await CallAsync("POST topics/orders/messages?lines=true", "a\nb");
+        await CallAsync("PUT topics/orders?maxMessages=2");
+        await PublishOrdersAsync(count: 2);
         await using var console = await OpenAsync("topics/orders");
         await console.Link("Pause").ClickAsync();
         await Expect(console.Link("Follow")).ToBeVisibleAsync();
         foreach (var offsets in new[] { "3 to 4", "5 to 6" })
         {
-            await CallAsync("POST topics/orders/messages?lines=true", "c\nd");
+            await PublishOrdersAsync(count: 2);
             await console.ShowsAsync(offsets);
         }
 
@@ -267,7 +270,7 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
     {
         await using var console = await OpenAsync("topics");
         await console.Page.RouteAsync(
-            "**/messages*",
+            "**/publish*",
             async route =>
             {
                 await route.FetchAsync();
@@ -280,7 +283,7 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
         await Expect(console.Dialog).ToContainTextAsync("may have taken effect");
         await console.SubmitAsync();
         await Expect(console.Dialog).ToBeHiddenAsync();
-        Assert.Equal(1, (await CallAsync("GET topics/orders")).BodyJson.GetProperty("last").GetInt32());
+        Assert.Equal(1, (await CallAsync("GET topics/orders")).BodyJson.GetProperty("lastOffset").GetInt32());
     }
 
     [Fact]
@@ -288,10 +291,10 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
     {
         await using var console = await OpenAsync("locks");
         await console.ShowsAsync("ordo lock nightly");
-        var holder = (await CallAsync("POST leases", """{"ttlSeconds":1000}""")).BodyJson.GetProperty("id");
-        var waiter = (await CallAsync("POST leases", """{"ttlSeconds":3000}""")).BodyJson.GetProperty("id");
-        await CallAsync($"POST locks/job?lease={holder}&value={Uri.EscapeDataString(Html)}");
-        _ = CallAsync($"POST locks/job?lease={waiter}&value=second&wait=1h");
+        var holder = (await CallAsync("POST leases?ttl=1000s")).BodyJson.GetProperty("id");
+        var waiter = (await CallAsync("POST leases?ttl=3000s")).BodyJson.GetProperty("id");
+        await CallAsync($"POST locks/job/acquire?leaseId={holder}&value={Uri.EscapeDataString(Html)}");
+        await CallAsync($"POST locks/job/acquire?leaseId={waiter}&value=second&enqueue=true");
         await console.ShowsAsync($"job {Html} 9"); // The countdown has passed 999 seconds.
         await console.AssertAccessibleAsync();
         await console.Link("job").ClickAsync();
@@ -318,32 +321,32 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
     {
         const string Name = Html + " 100%2F?#ü";
         await using var console = await OpenAsync("tree");
-        await console.ShowsAsync("ordo tree create");
+        await console.ShowsAsync("ordo node create");
         await console.RunAsync("Create node", ("Path", $"/{Name}"), ("Data", Html));
         await Expect(console.Card("Data")).ToContainTextAsync(Html);
         await console.ShowsAsync("world anyone read, write, create, delete, admin");
         await console.AssertAccessibleAsync();
 
-        var node = $"tree/nodes/{Uri.EscapeDataString(Name)}";
+        var node = $"nodes/{Uri.EscapeDataString(Name)}";
         await console.Button("Edit").ClickAsync();
         await CallAsync($"DELETE {node}");
-        await CallAsync($"POST {node}", "recreated");
+        await CallAsync($"PUT {node}", """{"data":"recreated"}""");
         await console.ShowsAsync("recreated");
         await console.SubmitAsync();
         await Expect(console.Dialog).ToContainTextAsync("deleted and created again");
         await console.Button("Cancel").ClickAsync();
 
         await console.Button("Edit").ClickAsync();
-        await CallAsync($"PUT {node}", "one\r\ntwo");
+        await CallAsync($"PATCH {node}", """{"data":"one\r\ntwo"}""");
         await console.ShowsAsync("one two");
         await console.SubmitAsync(("Data", "outdated"));
         await Expect(console.Dialog.GetByRole(AriaRole.Alert)).ToContainTextAsync("version");
         await Expect(console.Dialog.GetByLabel("Data")).ToHaveValueAsync("outdated");
         await console.Button("Cancel").ClickAsync();
         await console.RunAsync("Edit", ("Data", "one\nthree"));
-        Assert.Equal("one\r\nthree", (await CallAsync($"GET {node}")).Body);
+        Assert.Equal("one\r\nthree", (await CallAsync($"GET {node}")).BodyJson.GetProperty("data").GetString());
 
-        await CallAsync($"PUT {node}", "\0\0\0");
+        await CallAsync($"PATCH {node}", """{"dataBase64":"AAAA"}""");
         await console.ShowsAsync("Base64 AAAA");
         await console.RunAsync("Edit", ("Base64", "b2s="));
         await console.ShowsAsync("Data ok");
@@ -351,6 +354,12 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
         await console.ShowsAsync("only its built-in nodes");
         await console.GoToAsync("tree/%2E%2E/%2E%2E/cluster");
         await console.ShowsAsync("cannot be used in a URL");
+    }
+
+    private async Task PublishOrdersAsync(int count)
+    {
+        var messages = Enumerable.Repeat(new { data = "order" }, count);
+        await CallAsync("POST topics/orders/publish", JsonSerializer.Serialize(new { messages }));
     }
 
     private static async Task CheckAgainstListAsync(ConsolePage console, byte[] list)

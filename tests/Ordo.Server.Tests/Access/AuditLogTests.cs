@@ -1,7 +1,8 @@
 using Microsoft.Extensions.Logging;
 using Ordo.Client;
 using Ordo.Server.Embedded;
-using Ordo.Server.Operations;
+using Ordo.Server.Features;
+using Ordo.Server.Http;
 using Ordo.Server.Runtime;
 using Ordo.Server.Tests.Runtime;
 using Ordo.Server.Tests.ZooKeeper.Hosting;
@@ -19,20 +20,15 @@ public sealed class AuditLogTests
     private static readonly (string, string) App = ("Authorization", "Bearer token-of-app");
 
     [Fact]
-    public void Every_operation_for_admins_is_audited_unless_it_only_lists() =>
+    public void Every_operation_for_admins_is_audited_unless_it_only_gets_or_lists() =>
         Assert.All(
             OperationCatalog.All.Where(operation =>
                 operation.Permission == Permission.Admin
                 && !operation.Rpc.Name.StartsWith("List", StringComparison.Ordinal)
+                && !operation.Rpc.Name.StartsWith("Get", StringComparison.Ordinal)
             ),
             operation =>
-                Assert.NotNull(
-                    AuditPolicy.Describe(
-                        operation,
-                        Activator.CreateInstance(operation.Rpc.InputType.ClrType)!,
-                        user: null
-                    )
-                )
+                Assert.NotNull(operation.Audit?.Invoke(FieldBinder.CreateMessage(operation.Rpc.InputType), null))
         );
 
     [Fact]
@@ -49,7 +45,7 @@ public sealed class AuditLogTests
                 StallTimeout = Eventually.DefaultTimeout,
             }
         );
-        var embedded = new Protocol.V1.Sequences.SequencesClient(
+        var embedded = new Protocol.V1.SequenceService.SequenceServiceClient(
             new InProcessCallInvoker(member.Server.MemberHost, Eventually.DefaultTimeout)
         );
         var zooKeeper = await member.ConnectAsAsync("app");
@@ -57,22 +53,22 @@ public sealed class AuditLogTests
         await member.Api.PostAsync("/v1/sequences/a/next", Root);
         await member.Api.DeleteAsync("/v1/sequences/a", App);
         await member.Api.DeleteAsync("/v1/sequences/a", Root);
-        await grpc.GetSequence("a").RemoveAsync(cancellation);
+        await grpc.GetSequence("a").DeleteAsync(cancellation);
         await grpc.Admin.BackupAsync(Stream.Null, cancellationToken: cancellation);
-        await embedded.CreateAsync(new() { Name = "b" }, cancellationToken: cancellation);
-        await member.Api.PostAsync("/v1/tree/nodes/config", Root);
+        await embedded.CreateSequenceAsync(new() { Name = "b" }, cancellationToken: cancellation);
+        await member.Api.PutAsync("/v1/nodes/config", "", Root);
         await zooKeeper.SucceedsAsync(Create("/app"), SetAcl("/app", [Acl.World()]));
-        await member.Log.WaitForMessageAsync(LogLevel.Information, "setAcl /app");
+        await member.Log.WaitForMessageAsync(LogLevel.Information, "updateAcl /app");
 
         Assert.Equal(
             [
-                "user=app action=Sequences.Remove outcome=forbidden api=http",
-                "user=root action=Sequences.Remove outcome=ok api=http",
-                "user=root action=Sequences.Remove outcome=sequence-not-found api=grpc",
-                "user=root action=Cluster.Backup outcome=ok api=grpc",
-                "user=(application) action=Sequences.Create outcome=ok api=embedded",
-                "user=root action=Tree.Update outcome=ok api=http",
-                "user=app action=Tree.Update outcome=ok api=zookeeper",
+                "user=app action=DeleteSequence outcome=forbidden api=http",
+                "user=root action=DeleteSequence outcome=ok api=http",
+                "user=root action=DeleteSequence outcome=sequence-not-found api=grpc",
+                "user=root action=Backup outcome=ok api=grpc",
+                "user=(application) action=CreateSequence outcome=ok api=embedded",
+                "user=root action=CreateNode outcome=ok api=http",
+                "user=app action=Commit outcome=ok api=zookeeper",
             ],
             GetEntries(member).Select(entry => string.Join(' ', entry.Split(' ')[1..5]))
         );
@@ -86,42 +82,36 @@ public sealed class AuditLogTests
         await member.Api.SendAsync("POST", "/v1/topics/a/messages", "one", headers: App);
         await member.Api.PutAsync(Consumer, "{}", App);
         var ackId = (await member.Api.SendAsync("GET", $"{Consumer}/messages", headers: App)).BodyJson["ackId"];
-        await member.Api.SendAsync("POST", $"{Consumer}/ack", $$"""{"ackId":"{{ackId}}"}""", headers: App);
-        await member.Api.SendAsync("PATCH", Consumer, """{"last":1}""", headers: App);
+        await member.Api.SendAsync("POST", $"{Consumer}/acknowledge", $$"""{"ackId":"{{ackId}}"}""", headers: App);
+        await member.Api.SendAsync("PATCH", Consumer, """{"start":{"last":1}}""", headers: App);
         await member.Api.PostAsync($"{Consumer}/replay", App);
         await member.Api.DeleteAsync(Consumer, App);
         await member.Api.DeleteAsync("/v1/locks/job/reservations", App);
 
         Assert.Equal(
             [
-                "action=Consumers.Update outcome=ok",
-                "action=Consumers.Replay outcome=message-not-found",
-                "action=Consumers.Delete outcome=ok",
-                "action=Locks.DeleteReservations outcome=forbidden",
+                "action=UpdateConsumer outcome=ok",
+                "action=Replay outcome=not-found",
+                "action=DeleteConsumer outcome=ok",
+                "action=DeleteLockReservations outcome=forbidden",
             ],
             GetEntries(member).Select(entry => string.Join(' ', entry.Split(' ')[2..4]))
         );
     }
 
     [Fact]
-    public async Task Entries_hide_token_hashes_escape_text_and_name_an_admin_who_revokes_their_own_user()
+    public async Task Entries_hide_token_hashes_escape_text_and_name_an_admin_who_deletes_their_own_user()
     {
         await using var member = await StartWithUsersAsync();
         await TestUsers.CreateUserAndGetAuthHeaderAsync(member.Api, "next", "admin", Root);
         await member.Api.SendAsync("POST", "/v1/sequences/a/void", """{"id":1,"reason":"\"\nuser=x"}""", headers: Root);
-        await member.Api.DeleteAsync("/v1/access/root", Root);
+        await member.Api.DeleteAsync("/v1/users/root", Root);
 
         Assert.Collection(
             GetEntries(member),
-            grant =>
-                Assert.EndsWith(
-                    "target=\"next\" details=\"newToken: true, admin: ''\"",
-                    grant,
-                    StringComparison.Ordinal
-                ),
-            voided => Assert.Contains("""reason: \"\nuser=x""", voided, StringComparison.Ordinal),
-            revoke =>
-                Assert.Contains("user=root action=AccessControl.Revoke outcome=ok", revoke, StringComparison.Ordinal)
+            created => Assert.Matches("""target="next" .*tokenSha256\W+\(new\).*admin""", created),
+            voided => Assert.Contains("""\\\"\\nuser=x""", voided, StringComparison.Ordinal),
+            deleted => Assert.Contains("user=root action=DeleteUser outcome=ok", deleted, StringComparison.Ordinal)
         );
     }
 
@@ -134,7 +124,7 @@ public sealed class AuditLogTests
         var subject = new AuditSubject("a", new string('x', 100_000) + "end");
         var rejected = new AuditEntry(
             "app",
-            "Tree.Update",
+            "Commit",
             subject,
             "forbidden",
             MayHaveTakenEffect: false,

@@ -103,7 +103,7 @@ public sealed class BrowserGuardTests(BrowserGuardTests.AllowlistedMemberFixture
         using var http = new HttpClient { DefaultRequestHeaders = { Host = "any.example" } };
         using var channel = GrpcChannel.ForAddress(_api.BaseAddress, new GrpcChannelOptions { HttpClient = http });
 
-        var reply = await new Sequences.SequencesClient(channel).NextAsync(
+        var reply = await new SequenceService.SequenceServiceClient(channel).NextAsync(
             new NextRequest { Name = "grpc" },
             cancellationToken: TestContext.Current.CancellationToken
         );

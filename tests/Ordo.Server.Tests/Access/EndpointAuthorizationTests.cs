@@ -9,9 +9,8 @@ using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.DependencyInjection;
 using Ordo.Protocol.V1;
 using Ordo.Server.Access;
+using Ordo.Server.Features;
 using Ordo.Server.Http;
-using Ordo.Server.Operations;
-using Ordo.Server.Tests.Operations;
 
 namespace Ordo.Server.Tests.Access;
 
@@ -32,7 +31,7 @@ public sealed class EndpointAuthorizationTests
         };
         var server = await cluster.StartMemberAsync(1);
         using var http = new HttpClient { BaseAddress = cluster.CreateApiClient(1).BaseAddress };
-        await SetLimitedUserPermissionAsync(http);
+        await SetLimitedUserPermissionAsync(http, "read", "PUT");
 
         var publicRoutes = new List<string>();
         var endpoints = server
@@ -72,14 +71,17 @@ public sealed class EndpointAuthorizationTests
                     // A route of the tree admits any user, but then authorizes the node's path.
                     Assert.Equal(
                         HttpStatusCode.Forbidden,
-                        await SendHttpAndGetStatusAsync(http, method, path, LimitedUserToken)
+                        await SendHttpAndGetStatusAsync(
+                            http,
+                            method,
+                            method == "PATCH" ? $"{path}?data=x" : path,
+                            LimitedUserToken
+                        )
                     );
                     continue;
                 }
 
-                var requiredPermission = endpoint
-                    .Metadata.GetMetadata<RestRoute>()
-                    ?.Operations.Min(operation => operation.Permission)
+                var requiredPermission = endpoint.Metadata.GetMetadata<RestRoute>()?.Operation.Permission
                     ?? StateMachine.Permission.None;
                 Assert.True(
                     (await SendHttpAndGetStatusAsync(http, method, path, LimitedUserToken) == HttpStatusCode.Forbidden)
@@ -126,11 +128,11 @@ public sealed class EndpointAuthorizationTests
         };
         await cluster.StartMemberAsync(1);
         using var http = new HttpClient { BaseAddress = cluster.CreateApiClient(1).BaseAddress };
-        await SetLimitedUserPermissionAsync(http);
+        await SetLimitedUserPermissionAsync(http, "read", "PUT");
 
         using var channel = GrpcChannel.ForAddress(http.BaseAddress!);
         var permittedMethods = new List<string>();
-        foreach (var method in OperationCatalogTests.AllRpcs)
+        foreach (var method in OperationCatalog.All.Select(operation => operation.Rpc))
         {
             Assert.Equal(StatusCode.Unauthenticated, await CallGrpcAndGetStatusAsync(channel, method, token: null));
 
@@ -144,30 +146,35 @@ public sealed class EndpointAuthorizationTests
             );
             if (await CallGrpcAndGetStatusAsync(channel, method, LimitedUserToken) != StatusCode.PermissionDenied)
             {
-                permittedMethods.Add($"{method.Service.Name}.{method.Name}");
+                permittedMethods.Add(method.Name);
             }
         }
 
         Assert.Equal(
             [
-                "AccessControl.GetCurrentUser",
-                "Cluster.Describe",
-                "Cluster.GetSettings",
-                "Leases.Close",
-                "Leases.Grant",
-                "Leases.KeepAlive",
-                "Locks.List",
-                "Sequences.AcknowledgeResponses",
-                "Sequences.CloseSession",
-                "Sequences.List",
-                "Sequences.NextStream",
-                "Sequences.OpenSession",
-                "Topics.List",
-                "Topics.PublishStream",
-                "Tree.Get",
-                "Tree.ListChildren",
-                "Tree.ReadChanges",
-                "Tree.Update",
+                "AcknowledgeResponses",
+                "BatchKeepAlive",
+                "Commit",
+                "CreateLease",
+                "CreateNode",
+                "CreateSession",
+                "DeleteLease",
+                "DeleteNode",
+                "DeleteSession",
+                "Execute",
+                "GetCluster",
+                "GetCurrentUser",
+                "GetNode",
+                "GetSettings",
+                "GetSubtree",
+                "KeepAlive",
+                "ListChildren",
+                "ListLocks",
+                "ListSequences",
+                "ListTopics",
+                "UpdateNode",
+                "UpdateNodeAcl",
+                "WatchNode",
             ],
             permittedMethods.Order(StringComparer.Ordinal)
         );
@@ -176,59 +183,56 @@ public sealed class EndpointAuthorizationTests
             permittedMethods.Order(),
             OperationCatalog
                 .All.Where(operation => operation.Permission == StateMachine.Permission.None)
-                .Select(operation => $"{operation.Rpc.Service.Name}.{operation.Rpc.Name}")
+                .Select(operation => operation.Rpc.Name)
                 .Order()
         );
 
         // Each item of a stream is authorized separately, so permission changes take effect immediately.
-        using var stream = new Sequences.SequencesClient(channel).NextStream(
+        using var stream = new SessionService.SessionServiceClient(channel).Execute(
             CreateAuthHeaders(LimitedUserToken),
             cancellationToken: TestCancellationToken
         );
-        Assert.Equal((int)StatusCode.PermissionDenied, await SendNextItemAndGetStatusAsync(stream, "orders"));
+        Assert.Equal("forbidden", await GetErrorOfNextItemAsync(stream, "orders"));
         await SetLimitedUserPermissionAsync(http, "write");
-        Assert.Equal(0, await SendNextItemAndGetStatusAsync(stream, "zzz-orders"));
-        await SetLimitedUserPermissionAsync(http);
-        Assert.Equal((int)StatusCode.PermissionDenied, await SendNextItemAndGetStatusAsync(stream, "zzz-orders"));
+        Assert.Null(await GetErrorOfNextItemAsync(stream, "zzz-orders"));
+        await SetLimitedUserPermissionAsync(http, "read");
+        Assert.Equal("forbidden", await GetErrorOfNextItemAsync(stream, "zzz-orders"));
     }
 
-    private static async Task<int> SendNextItemAndGetStatusAsync(
-        AsyncDuplexStreamingCall<NextFrame, NextReplyFrame> stream,
+    private static async Task<string?> GetErrorOfNextItemAsync(
+        AsyncDuplexStreamingCall<ExecuteRequest, ExecuteResponse> stream,
         string name
     )
     {
         await stream.RequestStream.WriteAsync(
-            new NextFrame { Items = { new NextItem { Name = name } } },
+            new ExecuteRequest { Items = { new RequestItem { Next = new() { Name = name } } } },
             TestCancellationToken
         );
         Assert.True(await stream.ResponseStream.MoveNext(TestCancellationToken));
-        return Assert.Single(stream.ResponseStream.Current.Items).Code;
+        return Assert.Single(stream.ResponseStream.Current.Items).Problem?.Code;
     }
 
-    private static async Task SetLimitedUserPermissionAsync(HttpClient http, string permission = "read")
+    private static async Task SetLimitedUserPermissionAsync(HttpClient http, string permission, string method = "PATCH")
     {
         var digest = Convert.ToHexStringLower(Authenticator.HashToken(LimitedUserToken));
-        var status = await SendHttpAndGetStatusAsync(
-            http,
-            "PUT",
-            "/v1/access/small",
-            AdminToken,
-            $$"""{"tokenSha256":"{{digest}}","{{permission}}":["zzz"]}"""
+        var path = $"/v1/users/small?tokenSha256={digest}&{permission}=zzz";
+        Assert.True(
+            await SendHttpAndGetStatusAsync(http, method, path, AdminToken)
+                is HttpStatusCode.OK
+                    or HttpStatusCode.Created
         );
-        Assert.Equal(HttpStatusCode.OK, status);
     }
 
     private static async Task<HttpStatusCode> SendHttpAndGetStatusAsync(
         HttpClient http,
         string method,
         string path,
-        string? token,
-        string body = ""
+        string? token
     )
     {
         using var request = new HttpRequestMessage(new HttpMethod(method), path)
         {
-            Content = method == "GET" ? null : new StringContent(body, Encoding.UTF8, "application/json"),
+            Content = method == "GET" ? null : new StringContent("", Encoding.UTF8, "application/json"),
         };
         request.Headers.Authorization = token is null ? null : new AuthenticationHeaderValue("Bearer", token);
         using var response = await http.SendAsync(

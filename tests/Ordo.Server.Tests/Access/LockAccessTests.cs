@@ -57,12 +57,18 @@ public sealed class LockAccessTests : IAsyncLifetime
     [Fact]
     public async Task Permissions_apply_to_the_name_of_the_lock()
     {
-        AssertOk(await _api.PutAsync("/v1/access/alice", """{"write":["own."],"read":["shared."]}""", _admin));
+        AssertOk(
+            await _api.PatchAsync(
+                "/v1/users/alice",
+                """{"permissions":{"write":["own."],"read":["shared."]}}""",
+                _admin
+            )
+        );
 
         var (lease, _) = await _api.HoldLockAsync("own.job", _alice);
         await _api.GetLockAsync("shared.job", _alice);
 
-        AssertError(403, "forbidden", await _api.PostAsync($"/v1/locks/shared.job?lease={lease}", _alice));
+        AssertError(403, "forbidden", await _api.PostAsync($"/v1/locks/shared.job/acquire?leaseId={lease}", _alice));
         AssertError(403, "forbidden", await _api.SendAsync("GET", "/v1/locks/other.job", headers: _alice));
     }
 
@@ -72,25 +78,25 @@ public sealed class LockAccessTests : IAsyncLifetime
         var holder = await _api.HoldLockAsync("job", _alice);
         var waiter = await _api.JoinQueueAsync("job", _bob);
 
-        AssertNoContent(await _api.DeleteAsync("/v1/access/bob", _admin));
+        AssertNoContent(await _api.DeleteAsync("/v1/users/bob", _admin));
         await _api.DeleteAsync($"/v1/leases/{holder.Lease}", _alice);
 
         Assert.Equal(HttpStatusCode.Unauthorized, (await waiter.Response).Status);
-        Assert.Null((await _api.GetLockAsync("job", _admin))["holder"]);
+        Assert.Empty((await _api.GetLockAsync("job", _admin))["holders"]!.AsArray());
     }
 
     [Fact]
-    public async Task A_user_over_its_quotas_gets_429_until_it_ends_a_lease()
+    public async Task A_user_over_its_quotas_gets_409_until_it_ends_a_lease()
     {
-        AssertOk(await _api.PutAsync("/v1/access/alice", """{"write":[""],"quotaPercent":1}""", _admin));
+        AssertOk(await _api.PatchAsync("/v1/users/alice", """{"quotaPercent":1}""", _admin));
         var lease = await _api.GrantLeaseAsync(_alice);
         for (var i = 0; i < 10; i++)
         {
-            AssertOk(await _api.PostAsync($"/v1/locks/job-{i}?lease={lease}", _alice));
+            AssertOk(await _api.PostAsync($"/v1/locks/job-{i}/acquire?leaseId={lease}", _alice));
         }
 
         var leaseCount = 0;
-        while ((await _api.RequestLeaseAsync(3600, _alice)).Status != HttpStatusCode.TooManyRequests)
+        while ((await _api.RequestLeaseAsync(3600, _alice)).Status == HttpStatusCode.Created)
         {
             Assert.True(++leaseCount < 1000, "The user's memory quota was never reached.");
         }
@@ -98,12 +104,12 @@ public sealed class LockAccessTests : IAsyncLifetime
         // A lock may be smaller than a lease, and fit into the remaining space.
         for (var i = 10; i < 20; i++)
         {
-            await _api.PostAsync($"/v1/locks/job-{i}?lease={lease}", _alice);
+            await _api.PostAsync($"/v1/locks/job-{i}/acquire?leaseId={lease}", _alice);
         }
 
-        AssertError(429, "quota-exceeded", await _api.RequestLeaseAsync(3600, _alice));
-        AssertError(429, "quota-exceeded", await _api.PostAsync($"/v1/locks/extra?lease={lease}", _alice));
-        AssertOk(await _api.PostAsync($"/v1/leases/{lease}/keepalive", _alice));
+        AssertError(409, "quota-exceeded", await _api.RequestLeaseAsync(3600, _alice));
+        AssertError(409, "quota-exceeded", await _api.PostAsync($"/v1/locks/extra/acquire?leaseId={lease}", _alice));
+        AssertOk(await _api.PostAsync($"/v1/leases/{lease}/keep-alive", _alice));
         await _api.HoldLockAsync("extra", _bob);
 
         await _api.DeleteAsync($"/v1/leases/{lease}", _alice);

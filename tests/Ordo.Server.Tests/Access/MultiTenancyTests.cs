@@ -11,7 +11,7 @@ namespace Ordo.Server.Tests.Access;
 public sealed class MultiTenancyTests
 {
     [Fact]
-    public async Task A_user_over_its_quota_gets_429_and_the_usage_is_listed()
+    public async Task A_user_over_its_quota_gets_409_and_the_usage_is_listed()
     {
         await using var cluster = new TestCluster(1)
         {
@@ -22,12 +22,13 @@ public sealed class MultiTenancyTests
         var admin = await CreateUserAndGetAuthHeaderAsync(api, "root", "admin");
         var heavyUser = await CreateUserAndGetAuthHeaderAsync(api, "greedy", "write", admin);
         var lightUser = await CreateUserAndGetAuthHeaderAsync(api, "modest", "write", admin);
-        await api.PutAsync("/v1/access/greedy", """{"write":[""],"quotaPercent":4}""", admin);
+        await api.PatchAsync("/v1/users/greedy", """{"quotaPercent":4}""", admin);
         Assert.Equal(HttpStatusCode.OK, (await PublishAsync(heavyUser)).Status);
 
         var rejected = await PublishAsync(heavyUser);
 
-        Assert.Equal((HttpStatusCode.TooManyRequests, "quota-exceeded"), (rejected.Status, rejected.ErrorCode));
+        Assert.Equal((HttpStatusCode.Conflict, "quota-exceeded"), (rejected.Status, rejected.ErrorCode));
+        Assert.Equal(("rejected", null), ((string?)rejected.BodyJson["kind"], rejected.GetHeader("Retry-After")));
         Assert.Equal(HttpStatusCode.OK, (await PublishAsync(lightUser)).Status);
         var quotas = (await api.SendAsync("GET", "/v1/cluster/quotas", headers: admin)).BodyJson["quotas"]!.AsArray();
         var rows = quotas
@@ -36,7 +37,7 @@ public sealed class MultiTenancyTests
         Assert.InRange((long)rows["low-priority-memory"]!["maxBytes"]!, 250_000, 300_000);
         Assert.InRange((long)rows["messages"]!["bytes"]!, 200_000, 200_100);
 
-        await api.PutAsync("/v1/access/greedy", """{"write":[""],"quotaPercent":50}""", admin);
+        await api.PatchAsync("/v1/users/greedy", """{"quotaPercent":50}""", admin);
         Assert.Equal(HttpStatusCode.OK, (await PublishAsync(heavyUser)).Status);
 
         Task<TestHttpResponse> PublishAsync((string, string) user) =>
@@ -45,7 +46,7 @@ public sealed class MultiTenancyTests
 
     [Theory]
     [InlineData("/v1/sequences/ids", """{"start":100}""")]
-    [InlineData("/v1/topics/events", """{"maxMessages":5}""")]
+    [InlineData("/v1/topics/events", """{"retention":{"maxMessages":5}}""")]
     public async Task A_writer_can_redeclare_a_resource_that_an_admin_created(string path, string settings)
     {
         await using var cluster = new TestCluster(1);
@@ -141,7 +142,7 @@ public sealed class MultiTenancyTests
 
         var users = await cluster
             .CreateApiClient(1)
-            .SendAsync("GET", "/v1/access", headers: ("Authorization", $"Bearer {token}"));
+            .SendAsync("GET", "/v1/users", headers: ("Authorization", $"Bearer {token}"));
         Assert.Equal("admin", (string?)users.BodyJson["users"]![0]!["name"]);
     }
 

@@ -41,13 +41,19 @@ public sealed class QuotaWarningTests : IAsyncLifetime
     [Fact]
     public async Task A_user_near_its_own_limit_is_reported_although_the_cluster_is_almost_empty()
     {
-        AssertOk(await _api.PutAsync("/v1/access/shop", """{"write":["events"],"quotaPercent":10}""", _admin));
+        AssertOk(
+            await _api.PatchAsync(
+                "/v1/users/shop",
+                """{"permissions":{"write":["events"]},"quotaPercent":10}""",
+                _admin
+            )
+        );
         await PublishAsync(_shop, count: 1);
 
         var warning = Assert.Single(await WaitForWarningsAsync(_admin, count: 1));
 
         Assert.Matches(
-            "^The quota 'low-priority-memory' of user 'shop' is 8.% used.* messages.*grant shop --quota",
+            "^The quota 'low-priority-memory' of user 'shop' is 8.% used.* messages.*update shop --quota",
             warning
         );
         Assert.Equal([warning], await GetWarningsAsync(_shop));
@@ -62,7 +68,7 @@ public sealed class QuotaWarningTests : IAsyncLifetime
     public async Task A_user_with_few_permissions_does_not_learn_the_names_of_other_users()
     {
         var guest = await CreateUserAndGetAuthHeaderAsync(_api, "guest", "write", _admin);
-        AssertOk(await _api.PutAsync("/v1/access/guest", """{"write":["guest."]}""", _admin));
+        AssertOk(await _api.PatchAsync("/v1/users/guest", """{"permissions":{"write":["guest."]}}""", _admin));
         await PublishAsync(_shop, count: 11);
         for (var i = 0; i < 60; i++)
         {
@@ -96,17 +102,17 @@ public sealed class QuotaWarningTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_data_of_a_revoked_user_stays_listed_but_its_time_series_end()
+    public async Task The_data_of_a_deleted_user_stays_listed_but_its_time_series_end()
     {
         await PublishAsync(_shop, count: 10);
         await WaitForMetricsAsync(metrics => metrics.Contains("user=\"shop\"", StringComparison.Ordinal));
 
-        await _api.DeleteAsync("/v1/access/shop", _admin);
+        await _api.DeleteAsync("/v1/users/shop", _admin);
 
         await WaitForMetricsAsync(metrics => !metrics.Contains("user=\"shop\"", StringComparison.Ordinal));
         var quotas = AssertOk(await _api.SendAsync("GET", "/v1/cluster/quotas", headers: _admin))["quotas"]!.AsArray();
-        var revoked = quotas.Single(quota => (string?)quota!["user"] == "(revoked)")!;
-        Assert.Equal((long)quotas[0]!["bytes"]!, (long)revoked["bytes"]!);
+        var deleted = quotas.Single(quota => (string?)quota!["user"] == "(deleted)")!;
+        Assert.Equal((long)quotas[0]!["bytes"]!, (long)deleted["bytes"]!);
     }
 
     [Fact]

@@ -20,9 +20,9 @@ internal static class TestUsers
         var token = $"token-of-{user}";
         var header = ("Authorization", $"Bearer {token}");
         var hash = Convert.ToHexString(Authenticator.HashToken(token));
-        var body = $$"""{"tokenSha256":"{{hash}}","{{permission}}":[""]}""";
-        var response = await api.PutAsync($"/v1/access/{user}", body, headers.Length > 0 ? headers : [header]);
-        Assert.True(response.Status == HttpStatusCode.OK, response.BodyText);
+        var body = $$"""{"tokenSha256":"{{hash}}","permissions":{ "{{permission}}":[""] } }""";
+        var response = await api.PutAsync($"/v1/users/{user}", body, headers.Length > 0 ? headers : [header]);
+        Assert.True(response.Status == HttpStatusCode.Created, response.BodyText);
         return header;
     }
 }

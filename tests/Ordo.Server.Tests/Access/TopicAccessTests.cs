@@ -1,11 +1,9 @@
-using System.Globalization;
-using Grpc.Core;
-using Grpc.Net.Client;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Ordo.Client;
 using Ordo.Server.Access;
+using Ordo.Server.Features;
 using Ordo.Server.Operations;
 using Ordo.Server.Tests.Hosting;
 using static Ordo.Server.Tests.Access.TestUsers;
@@ -43,7 +41,7 @@ public sealed class TopicAccessTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Theory]
-    [InlineData("PATCH", "topics/orders/consumers/billing2", """{"last":0}""", "on 'orders/billing2'")]
+    [InlineData("PATCH", "topics/orders/consumers/billing2", """{"start":{"last":0}}""", "on 'orders/billing2'")]
     [InlineData("DELETE", "topics/orders/consumers/billing2", null, "'write' permission on 'orders/billing2'")]
     [InlineData("GET", "topics/orders/consumers/billing2/messages", null, "on 'orders/billing2'")]
     [InlineData("POST", "topics/orders/consumers/billing2/replay", "{}", "on 'orders/billing2'")]
@@ -96,7 +94,7 @@ public sealed class TopicAccessTests : IAsyncLifetime
         const string Billing = "/v1/topics/orders/consumers/billing";
         await _api.PutAsync(Billing, "{}", _app);
         AssertOk(await _api.SendAsync("GET", $"{Billing}/messages", headers: _app));
-        AssertOk(await _api.SendAsync("PATCH", Billing, """{"from":"2"}""", headers: _app));
+        AssertOk(await _api.SendAsync("PATCH", Billing, """{"start":{"offset":2}}""", headers: _app));
         AssertNoContent(await _api.DeleteAsync(Billing, _app));
 
         await _api.PutAsync("/v1/topics/own.events", "{}", _admin);
@@ -108,7 +106,7 @@ public sealed class TopicAccessTests : IAsyncLifetime
     {
         var billing = _cluster.CreateClient(1, "token-of-app").GetTopic("orders").GetConsumer("billing");
         await billing.CreateAsync(cancellationToken: TestToken);
-        var ackId = (await billing.FetchAsync(cancellationToken: TestToken)).Messages[0].AckId;
+        var ackId = (await billing.FetchAsync(cancellationToken: TestToken)).Messages[0].AckId!;
 
         var rejection = await Assert.ThrowsAsync<OrdoRejectedException>(() =>
             billing.DeadLetterAsync(ackId, "foreign", 1, "Failed.", TestToken)
@@ -124,7 +122,7 @@ public sealed class TopicAccessTests : IAsyncLifetime
         var topic = _cluster.CreateClient(1, "token-of-app").GetTopic("orders");
 
         var rejection = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
-            await topic.GetConsumer("billing2").ReadAsync(TestToken).Take(2).CountAsync(TestToken)
+            await topic.GetConsumer("billing2").ConsumeAsync(TestToken).Take(2).CountAsync(TestToken)
         );
 
         Assert.Equal(OrdoErrorCode.Forbidden, rejection.ErrorCode);
@@ -143,7 +141,7 @@ public sealed class TopicAccessTests : IAsyncLifetime
             RetryDelay = TimeSpan.FromMilliseconds(5),
         };
         builder.Services.AddSingleton<IOrdoClient>(client).AddSingleton(handler);
-        builder.Services.AddTopicConsumer<RecordingHandler>("orders", "billing", options);
+        builder.Services.AddOrdoConsumer<RecordingHandler>("orders", "billing", options);
         using var host = builder.Build();
         await host.StartAsync(TestToken);
         var health = host.Services.GetRequiredService<HealthCheckService>();
@@ -163,21 +161,8 @@ public sealed class TopicAccessTests : IAsyncLifetime
     public async Task Waiting_for_a_lock_does_not_reveal_the_leases_of_other_users()
     {
         var (lease, _) = await _api.HoldLockAsync("secret", _admin);
-        using var channel = GrpcChannel.ForAddress(_api.BaseAddress);
-
-        var failure = await Assert.ThrowsAsync<RpcException>(async () =>
-            await new V1.Locks.LocksClient(channel).WaitAsync(
-                new V1.WaitForLockRequest
-                {
-                    Name = "own.job",
-                    Lease = ulong.Parse(lease, CultureInfo.InvariantCulture),
-                },
-                [new("authorization", "Bearer token-of-app")],
-                cancellationToken: TestToken
-            )
-        );
-
-        Assert.Equal(CommandErrors.LeaseNotFound.Message, failure.Status.Detail);
+        var response = await _api.SendAsync("GET", $"/v1/locks/own.job/grant?leaseId={lease}", headers: _app);
+        AssertError(404, "lease-not-found", response);
     }
 
     [Fact]
@@ -185,29 +170,26 @@ public sealed class TopicAccessTests : IAsyncLifetime
     {
         var topic = _cluster.CreateClient(1, "token-of-root").GetTopic("orders");
         var threeParts = new byte[(2 * StateMachine.TopicRules.MaxCheckpointPartBytes) + 1];
-        await topic.SaveCheckpointAsync(new TopicCheckpoint(1, threeParts, TopicId: 0), TestToken);
+        await topic.SaveCheckpointAsync(new TopicCheckpoint { Offset = 1, Data = threeParts }, TestToken);
         var host = new OperationHost(_cluster.GetHost(1), Eventually.DefaultTimeout, TestToken);
         var call = new OperationCall(host, Caller.System, DateTime.MaxValue);
         await using var parts = CheckpointOperations
-            .DownloadCheckpoint.ExecuteAsync(new V1.GetTopicRequest { Name = "orders" }, call, TestToken)
+            .Get.ExecuteAsync(new V1.GetCheckpointRequest { Name = "orders" }, call, TestToken)
             .GetAsyncEnumerator(TestToken);
         Assert.True(await parts.MoveNextAsync());
 
         // A topic keeps two checkpoints, so the download survives one newer checkpoint.
-        await topic.SaveCheckpointAsync(new TopicCheckpoint(2, new byte[1], TopicId: 0), TestToken);
+        await topic.SaveCheckpointAsync(new TopicCheckpoint { Offset = 2, Data = new byte[1] }, TestToken);
         Assert.True(await parts.MoveNextAsync());
         Assert.Equal(threeParts.Length, parts.Current.Value?.TotalBytes);
 
-        await topic.SaveCheckpointAsync(new TopicCheckpoint(3, new byte[1], TopicId: 0), TestToken);
+        await topic.SaveCheckpointAsync(new TopicCheckpoint { Offset = 3, Data = new byte[1] }, TestToken);
         Assert.True(await parts.MoveNextAsync());
         Assert.Equal(OrdoErrorCode.NotFound, parts.Current.Error?.Code);
     }
 
-    private async Task GrantWriteAsync(string name)
-    {
-        var permissions = $$"""{"read":["orders"],"write":["own.","{{name}}"]}""";
-        AssertOk(await _api.PutAsync("/v1/access/app", permissions, _admin));
-    }
+    private async Task GrantWriteAsync(string name) =>
+        AssertOk(await _api.PatchAsync($"/v1/users/app?read=orders&write=own.&write={name}", "", _admin));
 
     private async Task<ulong> GetPositionAsync() =>
         (await _cluster.GetHost(1).ReadAsync(state => state.Position, local: false, Eventually.DefaultTimeout)).Value;

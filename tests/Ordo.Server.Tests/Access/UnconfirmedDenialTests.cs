@@ -33,21 +33,22 @@ public sealed class UnconfirmedDenialTests : IAsyncLifetime
         var cancellation = TestContext.Current.CancellationToken;
         await _cluster.StopMemberAsync(2);
         using var channel = GrpcChannel.ForAddress(_cluster.CreateApiClient(1).BaseAddress);
-        using var call = new Sequences.SequencesClient(channel).NextStream(
+        using var call = new SessionService.SessionServiceClient(channel).Execute(
             [new("authorization", "Bearer token-of-reader")],
             cancellationToken: cancellation
         );
 
-        NextItem[] items = [new() { Number = 1, Name = "ids" }, new() { Number = 2, Name = "ids" }];
-        await call.RequestStream.WriteAsync(new NextFrame { Items = { items } }, cancellation);
+        var next = new NextRequest { Name = "ids" };
+        RequestItem[] items = [new() { RequestNumber = 1, Next = next }, new() { RequestNumber = 2, Next = next }];
+        await call.RequestStream.WriteAsync(new ExecuteRequest { Items = { items } }, cancellation);
         await call.RequestStream.CompleteAsync();
 
         var frames = await _cluster.Clock.RunUntilAsync(
             call.ResponseStream.ReadAllAsync(cancellation).ToListAsync(cancellation).AsTask()
         );
         Assert.Equal(
-            [StatusCode.Unavailable, StatusCode.Unavailable],
-            frames.SelectMany(frame => frame.Items).Select(item => (StatusCode)item.Code)
+            ["unavailable", "unavailable"],
+            frames.SelectMany(frame => frame.Items).Select(item => item.Problem.Code)
         );
     }
 

@@ -22,9 +22,9 @@ public sealed class UserRevocationTests
         await api.SendAsync("POST", TopicMessagesUrlPath, "before", "text/plain", admin);
 
         // The poll starts its timer only after it has passed authorization.
-        var poll = api.SendAsync("GET", $"{TopicMessagesUrlPath}?from=2&wait=217s", headers: reader);
+        var poll = api.SendAsync("GET", $"{TopicMessagesUrlPath}?offset=2&wait=217s", headers: reader);
         await cluster.Clock.WaitForTimerAsync(TimeSpan.FromSeconds(217));
-        await api.DeleteAsync("/v1/access/reader", admin);
+        await api.DeleteAsync("/v1/users/reader", admin);
         await api.SendAsync("POST", TopicMessagesUrlPath, "after", "text/plain", admin);
 
         Assert.Equal(HttpStatusCode.Unauthorized, (await poll).Status);
@@ -37,7 +37,7 @@ public sealed class UserRevocationTests
         var (admin, revoked) = await StartClusterWithTwoAdminsAsync(cluster);
         await cluster.StopMemberAsync(3);
         await cluster.WaitForLeaderAsync();
-        var revocation = await cluster.CreateApiClient(1).DeleteAsync("/v1/access/fired", admin);
+        var revocation = await cluster.CreateApiClient(1).DeleteAsync("/v1/users/fired", admin);
         Assert.Equal(HttpStatusCode.NoContent, revocation.Status);
         await cluster.StopMemberAsync(1);
         await cluster.StopMemberAsync(2);
@@ -58,9 +58,9 @@ public sealed class UserRevocationTests
 
         (string Method, string Path)[] requests =
         [
-            ("GET", "/v1/sequences/ids?read=local"),
-            ("GET", "/v1/access?read=local"),
-            ("GET", "/v1/cluster/backup?read=local"),
+            ("GET", "/v1/sequences/ids?readLevel=local"),
+            ("GET", "/v1/users"),
+            ("GET", "/v1/cluster/backup?readLevel=local"),
             ("POST", "/v1/cluster/transfer-leader"),
             ("POST", "/v1/sequences/ids/next"),
         ];
@@ -95,7 +95,7 @@ public sealed class UserRevocationTests
             Task.WhenAll(
                 Enumerable
                     .Range(0, 70)
-                    .Select(_ => api.SendAsync("GET", "/v1/sequences/ids?read=local", headers: hired))
+                    .Select(_ => api.SendAsync("GET", "/v1/sequences/ids?readLevel=local", headers: hired))
             )
         );
 
@@ -103,10 +103,10 @@ public sealed class UserRevocationTests
     }
 
     [Theory]
-    [InlineData("PUT /v1/access/backdoor", """{"admin":[""]}""")]
+    [InlineData("PUT /v1/users/backdoor", """{"permissions":{"admin":[""]}}""")]
     [InlineData("PUT /v1/topics/news/checkpoint?offset=1", "state")]
-    [InlineData("POST /v1/cluster/members", """{"remove":1}""")]
-    [InlineData("POST /v1/cluster/transfer-leader", """{"to":1}""")]
+    [InlineData("DELETE /v1/cluster/members/1", "{}")]
+    [InlineData("POST /v1/cluster/transfer-leader", """{"memberId":1}""")]
     public async Task A_request_whose_body_arrives_after_the_revocation_is_rejected(string request, string body)
     {
         await using var cluster = new TestCluster(1);
@@ -126,7 +126,7 @@ public sealed class UserRevocationTests
         await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(head), cancellation);
         Assert.Equal("HTTP/1.1 100 Continue", await response.ReadLineAsync(cancellation));
         await response.ReadLineAsync(cancellation);
-        await api.DeleteAsync("/v1/access/fired", admin);
+        await api.DeleteAsync("/v1/users/fired", admin);
         await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(body), cancellation);
 
         Assert.Equal("HTTP/1.1 401 Unauthorized", await response.ReadLineAsync(cancellation));
@@ -137,15 +137,15 @@ public sealed class UserRevocationTests
     {
         await using var cluster = new TestCluster(1);
         var (admin, _) = await StartClusterWithTwoAdminsAsync(cluster);
-        var body = $$"""{"tokenSha256":"{{new string('0', 64)}}","admin":[""]}""";
+        var body = $$"""{"tokenSha256":"{{new string('0', 64)}}"}""";
 
         Assert.Equal(
             HttpStatusCode.OK,
-            (await cluster.CreateApiClient(1).PutAsync("/v1/access/root", body, admin)).Status
+            (await cluster.CreateApiClient(1).PatchAsync("/v1/users/root", body, admin)).Status
         );
         Assert.Equal(
             HttpStatusCode.Unauthorized,
-            (await cluster.CreateApiClient(1).PutAsync("/v1/access/root", body, admin)).Status
+            (await cluster.CreateApiClient(1).PatchAsync("/v1/users/root", body, admin)).Status
         );
     }
 
@@ -157,7 +157,7 @@ public sealed class UserRevocationTests
         var admin = await CreateUserAndGetAuthHeaderAsync(cluster.CreateApiClient(1), "root", "admin");
         var revoked = await CreateUserAndGetAuthHeaderAsync(cluster.CreateApiClient(1), "fired", "admin", admin);
         var lastMember = cluster.CreateApiClient(cluster.MemberConfigEntries.Count);
-        Assert.Equal(HttpStatusCode.OK, (await lastMember.SendAsync("GET", "/v1/access", headers: revoked)).Status);
+        Assert.Equal(HttpStatusCode.OK, (await lastMember.SendAsync("GET", "/v1/users", headers: revoked)).Status);
         Assert.Equal(HttpStatusCode.OK, (await lastMember.PostAsync("/v1/sequences/ids/next", revoked)).Status);
         return (admin, revoked);
     }

@@ -2,9 +2,11 @@ using System.Buffers.Binary;
 using System.Globalization;
 using System.IO.Compression;
 using System.Net;
+using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Grpc.Core;
 using Ordo.Protocol.V1;
+using Ordo.Server.Json;
 using Ordo.Server.Tests.Hosting;
 using static Ordo.Server.Tests.Access.TestUsers;
 
@@ -44,29 +46,44 @@ public sealed class CallAdmissionTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(HealthWatch, "1314", 1000, StatusCode.InvalidArgument)] // Unknown groups
-    [InlineData(HealthWatch, "1000", 8000, StatusCode.ResourceExhausted)] // Unknown numbers
-    [InlineData("/ordo.v1.Sequences/NextStream", "1a00", 500_000, StatusCode.InvalidArgument)] // Empty items
-    [InlineData("/ordo.v1.Cluster/Describe", "7800", 500_000, StatusCode.InvalidArgument)] // Unknown numbers
-    public async Task A_message_that_expands_when_parsed_is_rejected(
-        string path,
-        string field,
-        int count,
-        StatusCode code
-    )
+    [InlineData(HealthWatch, "1314", 1000)] // Unknown groups
+    [InlineData(HealthWatch, "1000", 8000)] // Unknown numbers
+    [InlineData("/ordo.v1.SessionService/Execute", "1a00", 500_000)] // Empty items
+    [InlineData("/ordo.v1.ClusterService/GetCluster", "7800", 500_000)] // Unknown numbers
+    public async Task A_message_that_expands_when_parsed_is_rejected(string path, string field, int count)
     {
         var message = Convert.FromHexString(string.Concat(Enumerable.Repeat(field, count)));
 
-        Assert.Equal(code, await CallAsync(path, message));
-        Assert.Equal(code, await CallAsync(path, message, isCompressed: true));
+        Assert.Equal(StatusCode.InvalidArgument, await CallAsync(path, message));
+        Assert.Equal(StatusCode.InvalidArgument, await CallAsync(path, message, isCompressed: true));
+    }
+
+    [Theory]
+    [InlineData("/v1/tree/commit", "operations", "{}")]
+    [InlineData("/v1/tree/commit", "operations", "0")]
+    [InlineData("/v1/topics/events/publish", "messages", "{}")]
+    [InlineData("/v1/nodes/a", "acl", "[]")]
+    public async Task A_JSON_body_that_expands_when_parsed_is_rejected(string path, string field, string value)
+    {
+        var body = $$"""{"{{field}}":[{{string.Join(',', Enumerable.Repeat(value, 450_000))}}]}""";
+
+        var response = await _api.SendAsync("POST", path, body, headers: _admin);
+
+        Assert.Contains("too many values", response.BodyText, StringComparison.Ordinal);
+        await WaitUntilLittleIsHeldAsync();
     }
 
     [Fact]
-    public async Task A_compressed_message_has_the_same_size_limit() =>
-        Assert.Equal(
-            StatusCode.ResourceExhausted,
-            await CallAsync("/ordo.v1.Sequences/Next", new byte[2_000_000], isCompressed: true)
+    public async Task A_compressed_message_has_the_same_size_limit()
+    {
+        var status = await CallAsync("/ordo.v1.SequenceService/Next", new byte[2_000_000], isCompressed: true);
+        Assert.Equal(StatusCode.InvalidArgument, status);
+        Assert.Contains(
+            "compression",
+            _openCalls[0].Headers.GetValues("grpc-message").Single(),
+            StringComparison.Ordinal
         );
+    }
 
     [Fact]
     public async Task Anonymous_streams_evict_each_other_and_leave_health_checks_alone()
@@ -84,24 +101,19 @@ public sealed class CallAdmissionTests : IAsyncLifetime
     [Fact]
     public async Task A_user_who_has_filled_the_pool_blocks_neither_other_users_nor_its_own_renewals()
     {
-        var lease = (await _api.SendAsync("POST", "/v1/leases", """{"ttlSeconds":600}""", headers: _attacker)).BodyJson[
+        var lease = (await _api.SendAsync("POST", "/v1/leases", """{"ttl":"10m"}""", headers: _attacker)).BodyJson[
             "id"
         ];
-        var subscribe = new SubscribeRequest
-        {
-            Topic = "quiet",
-            WaitForTopic = true,
-            ConfirmStart = true,
-        }.ToByteArray();
+        var subscribe = new WatchTopicRequest { Name = "quiet", ConfirmStart = true }.ToByteArray();
 
         StatusCode? status = null;
         while (status is null && _openCalls.Count < 3000)
         {
-            status = await CallAsync("/ordo.v1.Topics/Subscribe", subscribe);
+            status = await CallAsync("/ordo.v1.TopicService/WatchTopic", subscribe);
         }
 
         Assert.Equal(StatusCode.Unavailable, status);
-        Assert.Equal(HttpStatusCode.OK, (await _api.PostAsync($"/v1/leases/{lease}/keepalive", _attacker)).Status);
+        Assert.Equal(HttpStatusCode.OK, (await _api.PostAsync($"/v1/leases/{lease}/keep-alive", _attacker)).Status);
         await PublishLargeMessageAsync();
 
         _openCalls.ForEach(call => call.Dispose());
@@ -112,12 +124,12 @@ public sealed class CallAdmissionTests : IAsyncLifetime
     public async Task Unread_replies_count_against_their_user()
     {
         await PublishLargeMessageAsync();
-        var read = new ReadMessagesRequest { Topic = "events" }.ToByteArray();
+        var read = new ReadMessagesRequest { Name = "events" }.ToByteArray();
 
         StatusCode? status = null;
         while (status is null && _openCalls.Count < 30)
         {
-            status = await CallAsync("/ordo.v1.Topics/Read", read);
+            status = await CallAsync("/ordo.v1.TopicService/ReadMessages", read);
         }
 
         Assert.Equal(StatusCode.Unavailable, status);
@@ -127,15 +139,10 @@ public sealed class CallAdmissionTests : IAsyncLifetime
     [Fact]
     public async Task Subscribers_take_turns_with_a_large_message_and_then_release_it()
     {
-        var subscribe = new SubscribeRequest
-        {
-            Topic = "events",
-            WaitForTopic = true,
-            ConfirmStart = true,
-        }.ToByteArray();
+        var subscribe = new WatchTopicRequest { Name = "events", ConfirmStart = true }.ToByteArray();
         for (var i = 0; i < 30; i++)
         {
-            await CallAsync("/ordo.v1.Topics/Subscribe", subscribe);
+            await CallAsync("/ordo.v1.TopicService/WatchTopic", subscribe);
         }
 
         await PublishLargeMessageAsync();
@@ -159,17 +166,23 @@ public sealed class CallAdmissionTests : IAsyncLifetime
         await PublishLargeMessageAsync();
         for (var i = 0; i < 10; i++)
         {
-            await CallAsync("/ordo.v1.Topics/Read", new ReadMessagesRequest { Topic = "events" }.ToByteArray());
+            await CallAsync(
+                "/ordo.v1.TopicService/ReadMessages",
+                new ReadMessagesRequest { Name = "events" }.ToByteArray()
+            );
         }
 
         var unreadCalls = _openCalls.ToList();
         var rejections = await GetMetricAsync("rejected_total", "ordinary");
-        var item = new NextItem
+        var message = new NewMessage { Data = ByteString.CopyFrom(new byte[1_000_000]) };
+        var item = new RequestItem
         {
-            Name = "events",
-            Message = new() { Data = ByteString.CopyFrom(new byte[1_000_000]) },
+            Publish = new() { Name = "events", Messages = { message } },
         };
-        var stream = CallAsync("/ordo.v1.Topics/PublishStream", new NextFrame { Items = { item } }.ToByteArray());
+        var stream = CallAsync(
+            "/ordo.v1.SessionService/Execute",
+            new ExecuteRequest { Items = { item } }.ToByteArray()
+        );
         await Eventually.TrueAsync("the stream lacks memory", async () =>
             await GetMetricAsync("rejected_total", "ordinary") > rejections
         );
@@ -184,9 +197,9 @@ public sealed class CallAdmissionTests : IAsyncLifetime
         var text = string.Concat(Enumerable.Repeat("\u0001😀", 100_000));
         var output = new System.Buffers.ArrayBufferWriter<byte>();
 
-        Server.Http.RestJson.Write(output, text);
+        ApiJsonWriter.Write(output, new Problem { Detail = text }, int64AsString: false);
 
-        Assert.Equal(text, System.Text.Json.JsonSerializer.Deserialize<string>(output.WrittenSpan));
+        Assert.Equal(text, (string?)JsonNode.Parse(output.WrittenSpan)!["detail"]);
         Assert.InRange(output.Capacity, 0, 2 * output.WrittenCount);
     }
 

@@ -21,7 +21,7 @@ public sealed class AdminContractTests(ClientContractFixture clients) : IClassFi
         var size = await client.Admin.BackupAsync(backup, cancellationToken: Token);
         Assert.Equal(backup.Length, size);
         Assert.True(size > before + 300_000);
-        Assert.Equal((await client.DescribeClusterAsync(Token)).Id, BackupFile.ReadVerifiedClusterId(backup));
+        Assert.Equal((await client.GetClusterAsync(Token)).Id, BackupFile.ReadVerifiedClusterId(backup));
     }
 
     [Theory]
@@ -34,8 +34,8 @@ public sealed class AdminContractTests(ClientContractFixture clients) : IClassFi
         Assert.Equal(before + 1, await CountSequencesAsync());
 
         async Task<long> CountSequencesAsync() =>
-            (await client.Admin.ListQuotasAsync(Token))
-                .Single(quota => quota is { User: null, Resource: "sequences" })
+            (await client.Admin.GetQuotasAsync(cancellationToken: Token))
+                .Single(quota => quota is { User: null, Resource: QuotaKind.Sequences })
                 .Count;
     }
 
@@ -46,12 +46,12 @@ public sealed class AdminContractTests(ClientContractFixture clients) : IClassFi
         var admin = clients.GetClient(transport).Admin;
         await AssertRejectedAsync(OrdoErrorCode.Rejected, admin.RemoveMemberAsync(1, Token));
         await AssertRejectedAsync(OrdoErrorCode.Invalid, admin.TransferLeaderAsync(7, Token));
-        await AssertRejectedAsync(OrdoErrorCode.NotFound, admin.RevokeAsync("nobody", Token));
+        Assert.False(await admin.DeleteUserAsync("nobody", Token));
         await AssertRejectedAsync(
             OrdoErrorCode.Rejected,
-            admin.GrantAsync("reader", new UserPermissions { Read = [""] }, cancellationToken: Token)
+            admin.CreateUserAsync("reader", new() { Permissions = new UserPermissions { Read = [""] } }, Token)
         );
-        Assert.Empty(await admin.ListUsersAsync(Token));
+        Assert.Empty(await admin.ListUsersAsync(Token).ToListAsync(Token));
 
         static async Task AssertRejectedAsync(OrdoErrorCode expected, Task call) =>
             Assert.Equal(expected, (await Assert.ThrowsAsync<OrdoRejectedException>(() => call)).ErrorCode);

@@ -41,7 +41,7 @@ public sealed class FailureContractTests : IAsyncLifetime
         Assert.False(canceled.Outcome.IsCompleted);
 
         _unblockMember.SetResult();
-        Assert.Equal(new IdRange(2, 2), await canceled.Outcome);
+        Assert.Equal(2, await canceled.Outcome);
         Assert.Equal(3, await orders.NextAsync(TestCancellationToken));
     }
 
@@ -63,7 +63,7 @@ public sealed class FailureContractTests : IAsyncLifetime
         await client.GetTopic("news").PublishAsync("one", cancellationToken: TestCancellationToken);
         await using var messages = client
             .GetTopic("news")
-            .ReadAsync(cancellationToken: TestCancellationToken)
+            .WatchAsync(cancellationToken: TestCancellationToken)
             .GetAsyncEnumerator(TestCancellationToken);
         Assert.True(await messages.MoveNextAsync());
         var waiting = messages.MoveNextAsync().AsTask();
@@ -72,7 +72,7 @@ public sealed class FailureContractTests : IAsyncLifetime
         await Assert.ThrowsAsync<ObjectDisposedException>(() => waiting);
         var orders = client.GetSequence("orders");
         await Assert.ThrowsAsync<ObjectDisposedException>(async () => await orders.NextAsync(TestCancellationToken));
-        await Assert.ThrowsAsync<ObjectDisposedException>(() => orders.RemoveAsync(TestCancellationToken));
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => orders.DeleteAsync(TestCancellationToken));
         var unaffected = _clients.GetOtherClient(transport).GetSequence("orders");
         Assert.Null(await unaffected.GetAsync(cancellationToken: TestCancellationToken));
     }
@@ -92,13 +92,13 @@ public sealed class FailureContractTests : IAsyncLifetime
             Assert.ThrowsAsync<OrdoUnavailableException>(async () => await orders.NextAsync(TestCancellationToken))
         );
         await clock.SkipUntilAsync(
-            Assert.ThrowsAsync<OrdoUnavailableException>(() => orders.RemoveAsync(TestCancellationToken))
+            Assert.ThrowsAsync<OrdoUnavailableException>(() => orders.DeleteAsync(TestCancellationToken))
         );
         await clock.SkipUntilAsync(
             Assert.ThrowsAsync<OrdoUnavailableException>(() => orders.GetAsync(ReadLevel.Local, TestCancellationToken))
         );
         await clock.SkipUntilAsync(
-            Assert.ThrowsAsync<OrdoUnavailableException>(() => client.DescribeClusterAsync(TestCancellationToken))
+            Assert.ThrowsAsync<OrdoUnavailableException>(() => client.GetClusterAsync(TestCancellationToken))
         );
     }
 
@@ -107,21 +107,22 @@ public sealed class FailureContractTests : IAsyncLifetime
     public async Task IDs_and_idempotency_keys_survive_a_restart(Transport transport)
     {
         var before = _clients.GetClient(transport).GetSequence("orders");
-        await before.CreateAsync(start: 10, cancellationToken: TestCancellationToken);
-        var keyed = await before.NextAsync(2, "k", TestCancellationToken);
+        await before.CreateAsync(new() { Start = 10 }, TestCancellationToken);
+        var keyed = await before.NextRangeAsync(2, "k", TestCancellationToken);
 
         await _clients.RestartMemberAsync();
         var after = _clients.GetClient(transport).GetSequence("orders");
-        Assert.Equal(keyed with { IsReplayed = true }, await after.NextAsync(2, "k", TestCancellationToken));
+        var retried = await after.NextRangeAsync(2, "k", TestCancellationToken);
+        Assert.Equal((keyed, true, keyed.KeyExpiresAt), (retried, retried.Replayed, retried.KeyExpiresAt));
         Assert.Equal(12, await after.NextAsync(TestCancellationToken));
-        Assert.True(await after.RemoveAsync(TestCancellationToken));
+        Assert.True(await after.DeleteAsync(TestCancellationToken));
     }
 
     /// <summary>
     /// Gets ID 1 and then blocks the member's event loop. Sends a second request and cancels it before the member can
     /// respond.
     /// </summary>
-    private async Task<OrdoCanceledException> CancelInFlightAsync(IOrdoClient client)
+    private async Task<OrdoCanceledException<long>> CancelInFlightAsync(IOrdoClient client)
     {
         var sequence = client.GetSequence("orders");
         Assert.Equal(1, await sequence.NextAsync(TestCancellationToken));
@@ -143,6 +144,6 @@ public sealed class FailureContractTests : IAsyncLifetime
             ((OrdoClient)client).SessionStream.HasRequestsInFlight()
         );
         await cancellation.CancelAsync();
-        return await Assert.ThrowsAsync<OrdoCanceledException>(() => call);
+        return await Assert.ThrowsAsync<OrdoCanceledException<long>>(() => call);
     }
 }

@@ -50,7 +50,11 @@ public sealed class SessionlessFenceContractTests(ClientContractFixture clients)
 public abstract class FenceContractTests : IClassFixture<ClientContractFixture>
 {
     private static readonly DateOnly Date = new(2026, 12, 31);
-    private static readonly NumberFormat Format = new("INV-{yyyy}-{id:00000}", NumberPeriod.Year);
+    private static readonly SequenceOptions Format = new()
+    {
+        Format = "INV-{yyyy}-{id:00000}",
+        Period = NumberPeriod.Year,
+    };
 
     protected static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
@@ -68,18 +72,19 @@ public abstract class FenceContractTests : IClassFixture<ClientContractFixture>
         await using var successor = await AcquireAsync("ids");
 
         await AssertStaleAsync(fenced.NextAsync(cancellationToken: Cancellation).AsTask());
-        await AssertStaleAsync(fenced.NextAsync(5, "new-key", Cancellation).AsTask());
-        await AssertStaleAsync(fenced.NextAsync(Date, cancellationToken: Cancellation).AsTask());
+        await AssertStaleAsync(fenced.NextRangeAsync(5, "new-key", Cancellation).AsTask());
+        await AssertStaleAsync(fenced.NextNumberAsync(Date, cancellationToken: Cancellation).AsTask());
         await AssertStaleAsync(fenced.CreateAsync(cancellationToken: Cancellation));
         await AssertStaleAsync(fenced.CreateAsync(Format, Cancellation));
-        await AssertStaleAsync(fenced.SetKeyRetentionAsync(TimeSpan.FromDays(1), Cancellation));
+        await AssertStaleAsync(fenced.UpdateAsync(new() { KeyRetention = TimeSpan.FromDays(1) }, Cancellation));
         await AssertStaleAsync(fenced.AdvanceAsync("41", Cancellation));
-        await AssertStaleAsync(fenced.SetFormatAsync(Format.Format, Cancellation));
+        await AssertStaleAsync(fenced.UpdateAsync(new() { Format = Format.Format }, Cancellation));
         await AssertStaleAsync(fenced.VoidNumberAsync("INV-2026-00001", "mistake", Cancellation));
         await AssertStaleAsync(fenced.ClosePeriodAsync("2026", Cancellation));
         await AssertStaleAsync(fenced.ReopenPeriodAsync("2026", Cancellation));
-        await AssertStaleAsync(fenced.ArchiveAsync(1, "2026", Cancellation));
-        await AssertStaleAsync(fenced.RemoveAsync(Cancellation));
+        await AssertStaleAsync(fenced.ArchiveAllEntriesAsync(1, Cancellation));
+        await AssertStaleAsync(fenced.ArchiveEntriesAsync(1, "2026", Cancellation));
+        await AssertStaleAsync(fenced.DeleteAsync(Cancellation));
 
         Assert.NotNull(await fenced.GetAsync(cancellationToken: Cancellation));
         Assert.Equal(2, await sequence.NextAsync(cancellationToken: Cancellation));
@@ -102,22 +107,22 @@ public abstract class FenceContractTests : IClassFixture<ClientContractFixture>
             fenced.PublishAsync([new NewMessage(message.Data)], cancellationToken: Cancellation).AsTask()
         );
         await AssertStaleAsync(fenced.CreateAsync(cancellationToken: Cancellation));
-        await AssertStaleAsync(fenced.SetRetentionAsync(new TopicRetention(), Cancellation));
-        await AssertStaleAsync(fenced.UpdateRetentionAsync(new() { MaxMessages = 5 }, Cancellation));
+        await AssertStaleAsync(fenced.UpdateAsync(new() { Clear = [RetentionLimit.MaxAge] }, Cancellation));
+        await AssertStaleAsync(fenced.UpdateAsync(new() { Retention = new() { MaxMessages = 5 } }, Cancellation));
         await AssertStaleAsync(fenced.TrimAsync(message.NextCursor, Cancellation));
         await AssertStaleAsync(fenced.SkipAsync(1, Cancellation));
         await AssertStaleAsync(fenced.SaveCheckpointAsync(message, message.Data, Cancellation));
         await AssertStaleAsync(audit.CreateAsync(cancellationToken: Cancellation));
         await AssertStaleAsync(audit.UpdateAsync(message.NextCursor, Cancellation));
-        await AssertStaleAsync(audit.AcknowledgeAsync(message.AckId, Cancellation));
-        await AssertStaleAsync(audit.RecordAttemptsAsync(message.AckId, 1, "Failed.", Cancellation));
-        await AssertStaleAsync(audit.DeadLetterAsync(message.AckId, "dead", 1, "Failed.", Cancellation));
+        await AssertStaleAsync(audit.AcknowledgeAsync(message.AckId!, Cancellation));
+        await AssertStaleAsync(audit.RecordAttemptsAsync(message.AckId!, 1, "Failed.", Cancellation));
+        await AssertStaleAsync(audit.DeadLetterAsync(message.AckId!, "dead", 1, "Failed.", Cancellation));
         await AssertStaleAsync(audit.ReplayAsync(cancellationToken: Cancellation));
-        await AssertStaleAsync(audit.ReadAsync(Cancellation).ToListAsync(Cancellation).AsTask());
+        await AssertStaleAsync(audit.ConsumeAsync(Cancellation).ToListAsync(Cancellation).AsTask());
         await AssertStaleAsync(audit.DeleteAsync(Cancellation));
-        await AssertStaleAsync(fenced.RemoveAsync(Cancellation));
+        await AssertStaleAsync(fenced.DeleteAsync(Cancellation));
 
-        Assert.Single((await fenced.ReadPageAsync(cancellationToken: Cancellation)).Messages);
+        Assert.Single((await fenced.ReadAsync(cancellationToken: Cancellation)).Messages);
         Assert.Equal(1, (await audit.GetAsync(Cancellation))!.NextOffset);
     }
 
@@ -128,25 +133,27 @@ public abstract class FenceContractTests : IClassFixture<ClientContractFixture>
         var sequence = Client.GetSequence("retried-ids").WithFence(held.Fence);
         var register = Client.GetSequence("retried-numbers").WithFence(held.Fence);
         var topic = Client.GetTopic("retried-messages").WithFence(held.Fence);
-        await sequence.CreateAsync(start: 10, step: 5, cancellationToken: Cancellation);
+        await sequence.CreateAsync(new() { Start = 10, Step = 5 }, Cancellation);
         await register.CreateAsync(Format, Cancellation);
         NewMessage[] messages = [new("a"u8.ToArray()), new("b"u8.ToArray())];
         var originals = await WriteAllAsync();
         await held.DisposeAsync();
 
-        Assert.Equal(originals.Select(original => original with { IsReplayed = true }), await WriteAllAsync());
+        var retries = await WriteAllAsync();
+        Assert.Equal(originals, retries);
+        Assert.True(retries is { Ids.Replayed: true, Number.Replayed: true, Offsets.Replayed: true });
 
         // A different request with the same idempotency key is not a retry.
-        await AssertStaleAsync(sequence.NextAsync(4, "key", Cancellation).AsTask());
-        await AssertStaleAsync(register.NextAsync(2, "key", Cancellation).AsTask());
+        await AssertStaleAsync(sequence.NextRangeAsync(4, "key", Cancellation).AsTask());
+        await AssertStaleAsync(register.NextRangeAsync(2, "key", Cancellation).AsTask());
         await AssertStaleAsync(topic.PublishAsync("other", "key", cancellationToken: Cancellation).AsTask());
 
-        async Task<IdRange[]> WriteAllAsync() =>
-            [
-                await sequence.NextAsync(3, "key", Cancellation),
-                await register.NextAsync(Date, "key", count: 2, Cancellation),
-                await topic.PublishAsync(messages, "key", expectedOffset: 1, Cancellation),
-            ];
+        async Task<(IdRange Ids, DocumentNumber Number, OffsetRange Offsets)> WriteAllAsync() =>
+            (
+                await sequence.NextRangeAsync(3, "key", Cancellation),
+                (await register.NextNumbersAsync(Date, 2, "key", Cancellation))[1],
+                await topic.PublishAsync(messages, "key", expectedOffset: 1, Cancellation)
+            );
     }
 
     [Fact]
@@ -155,7 +162,7 @@ public abstract class FenceContractTests : IClassFixture<ClientContractFixture>
         var held = await AcquireAsync("voided");
         var register = Client.GetSequence("voided").WithFence(held.Fence);
         await register.CreateAsync(Format, Cancellation);
-        await register.VoidNumberAsync((await IssueAsync()).FormattedNumbers[0], "mistake", Cancellation);
+        await register.VoidNumberAsync((await IssueAsync()).Number, "mistake", Cancellation);
         var whileHeld = await Assert.ThrowsAsync<OrdoRejectedException>(IssueAsync);
         await held.DisposeAsync();
 
@@ -163,7 +170,8 @@ public abstract class FenceContractTests : IClassFixture<ClientContractFixture>
 
         Assert.Equal((OrdoErrorCode.NumberVoided, whileHeld.Message), (afterLoss.ErrorCode, afterLoss.Message));
 
-        Task<IdRange> IssueAsync() => register.NextAsync(Date, "key", cancellationToken: Cancellation).AsTask();
+        Task<DocumentNumber> IssueAsync() =>
+            register.NextNumberAsync(Date, "key", cancellationToken: Cancellation).AsTask();
     }
 
     [Fact]
@@ -192,7 +200,7 @@ public abstract class FenceContractTests : IClassFixture<ClientContractFixture>
     }
 
     protected Task<IHeldLock> AcquireAsync(string name) =>
-        Client.Lock(name, new LockOptions { Ttl = TimeSpan.FromHours(1) }).AcquireAsync(Cancellation);
+        Client.GetLock(name, new LockOptions { Ttl = TimeSpan.FromHours(1) }).AcquireAsync(Cancellation);
 
     private static async Task AssertStaleAsync(Task write)
     {

@@ -25,7 +25,7 @@ public sealed class HeaderContractTests(ClientContractFixture clients) : IClassF
             await topic.PublishAsync(WithHeader("other"), "key", cancellationToken: TestToken)
         );
         Assert.Equal(OrdoErrorCode.KeyReused, rejection.ErrorCode);
-        var message = await topic.ReadAsync(1, TestToken).FirstAsync(TestToken);
+        var message = await topic.WatchAsync(1, TestToken).FirstAsync(TestToken);
         Assert.Equal(
             ("é", original.TraceId, "a=b"),
             (message.Headers["H"], message.TraceContext.TraceId, message.TraceContext.TraceState)
@@ -48,7 +48,7 @@ public sealed class HeaderContractTests(ClientContractFixture clients) : IClassF
         {
             var batch = Enumerable.Repeat(new NewMessage(new byte[messageBytes]), 1000).ToList();
             var offsets = await topic.PublishAsync(batch, cancellationToken: TestToken);
-            return await topic.ReadAsync(offsets.Last, TestToken).FirstAsync(TestToken);
+            return await topic.WatchAsync(offsets.Last, TestToken).FirstAsync(TestToken);
         }
     }
 
@@ -64,12 +64,12 @@ public sealed class HeaderContractTests(ClientContractFixture clients) : IClassF
         );
         await topic.PublishAsync(WithHeader(value) with { Data = new byte[1_000_000] }, cancellationToken: TestToken);
         var consumer = topic.GetConsumer("c");
-        var message = await consumer.ReadAsync(TestToken).FirstAsync(TestToken);
+        var message = await consumer.ConsumeAsync(TestToken).FirstAsync(TestToken);
 
-        await consumer.DeadLetterAsync(message.AckId, "dead", 1, new string('é', 100_000), TestToken);
+        await consumer.DeadLetterAsync(message.AckId!, "dead", 1, new string('é', 100_000), TestToken);
         await consumer.ReplayAsync(cancellationToken: TestToken);
 
-        var replayed = await consumer.ReadAsync(TestToken).FirstAsync(TestToken);
+        var replayed = await consumer.ConsumeAsync(TestToken).FirstAsync(TestToken);
         Assert.Equal(value, Assert.Single(replayed.Headers).Value);
     }
 

@@ -16,10 +16,10 @@ public abstract class LockContractTests(IOrdoClient rivalClient, OrdoClient clie
 
     private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
-    private ILock Lock => client.Lock(_name, LongTtl);
+    private ILock Lock => client.GetLock(_name, LongTtl);
 
     /// <summary>The same lock, as another process sees it.</summary>
-    private ILock RivalLock => rivalClient.Lock(_name, LongTtl);
+    private ILock RivalLock => rivalClient.GetLock(_name, LongTtl);
 
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
@@ -47,7 +47,7 @@ public abstract class LockContractTests(IOrdoClient rivalClient, OrdoClient clie
                 lastToken = held.Token;
                 Assert.Equal(
                     held.Token,
-                    Assert.Single((await contended.GetAsync(TestCancellationToken)).Holders).Token
+                    Assert.Single((await contended.GetAsync(cancellationToken: TestCancellationToken)).Holders).Token
                 );
                 Interlocked.Decrement(ref holderCount);
             }
@@ -73,7 +73,7 @@ public abstract class LockContractTests(IOrdoClient rivalClient, OrdoClient clie
     [Fact]
     public async Task Semaphore_admits_as_many_holders_as_its_limit()
     {
-        var semaphore = client.Lock(_name, LongTtl with { Limit = 2 });
+        var semaphore = client.GetLock(_name, LongTtl with { MaxHolders = 2 });
         var first = await AcquireAsync(semaphore);
         await using var second = await AcquireAsync(semaphore);
         var waiter = AcquireAsync(semaphore);
@@ -83,7 +83,7 @@ public abstract class LockContractTests(IOrdoClient rivalClient, OrdoClient clie
 
         await first.DisposeAsync();
         await using var third = await waiter;
-        var info = await semaphore.GetAsync(TestCancellationToken);
+        var info = await semaphore.GetAsync(cancellationToken: TestCancellationToken);
         Assert.Equal([second.Token, third.Token], info.Holders.Select(holder => holder.Token));
     }
 
@@ -116,7 +116,7 @@ public abstract class LockContractTests(IOrdoClient rivalClient, OrdoClient clie
         using var cancellation = new CancellationTokenSource();
         var waiter = Lock.AcquireAsync(cancellation.Token);
         await WaitForWaitersAsync(1);
-        var leaseId = (await Lock.GetAsync(TestCancellationToken)).Waiters[0].LeaseId;
+        var leaseId = (await Lock.GetAsync(cancellationToken: TestCancellationToken)).Waiters[0].LeaseId;
 
         await cancellation.CancelAsync();
         var canceled = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiter);
@@ -128,12 +128,13 @@ public abstract class LockContractTests(IOrdoClient rivalClient, OrdoClient clie
     [Fact]
     public async Task Observer_sees_the_holder_and_its_value_come_and_go()
     {
-        await using var states = Lock.ObserveAsync(TestCancellationToken).GetAsyncEnumerator(TestCancellationToken);
+        await using var states = Lock.WatchAsync(TestCancellationToken).GetAsyncEnumerator(TestCancellationToken);
         Assert.Empty(await ReadHoldersAsync());
 
         var change = ReadHoldersAsync();
-        var held = await AcquireAsync(client.Lock(_name, LongTtl with { Value = "host-1" }));
-        Assert.Equal([new LockParticipantInfo(held.LeaseId, held.Token, "host-1")], await change);
+        var held = await AcquireAsync(client.GetLock(_name, LongTtl with { Value = "host-1" }));
+        var holder = Assert.Single(await change);
+        Assert.Equal((held.LeaseId, held.Token, "host-1"), (holder.LeaseId, holder.Token, holder.Value));
 
         await held.DisposeAsync();
         Assert.Empty(await ReadHoldersAsync());
@@ -152,7 +153,7 @@ public abstract class LockContractTests(IOrdoClient rivalClient, OrdoClient clie
         await client.Admin.RevokeLeaseAsync(held.LeaseId, TestCancellationToken);
 
         var info = await client
-            .ListLocksAsync(TestCancellationToken)
+            .ListLocksAsync(cancellationToken: TestCancellationToken)
             .SingleAsync(item => item.Name == _name, TestCancellationToken);
         Assert.Equal((0, 1), (info.HolderCount, info.RevokedHolderCount));
         Assert.Null(await RivalLock.TryAcquireAsync(TimeSpan.Zero, TestCancellationToken));
@@ -164,7 +165,7 @@ public abstract class LockContractTests(IOrdoClient rivalClient, OrdoClient clie
         var rival = await AcquireAsync(RivalLock);
         var waiter = AcquireAsync(Lock);
         await WaitForWaitersAsync(1);
-        var leaseId = (await Lock.GetAsync(TestCancellationToken)).Waiters[0].LeaseId;
+        var leaseId = (await Lock.GetAsync(cancellationToken: TestCancellationToken)).Waiters[0].LeaseId;
         await client.Admin.RevokeLeaseAsync(leaseId, TestCancellationToken);
         await rival.DisposeAsync();
 
@@ -210,7 +211,10 @@ public abstract class LockContractTests(IOrdoClient rivalClient, OrdoClient clie
         Assert.True(await Record.ExceptionAsync(() => waiter) is OrdoUnavailableException or ObjectDisposedException);
         await Assert.ThrowsAsync<ObjectDisposedException>(() => AcquireAsync(Lock));
         await held.DisposeAsync();
-        Assert.Equal(held.Token, Assert.Single((await RivalLock.GetAsync(TestCancellationToken)).Holders).Token);
+        Assert.Equal(
+            held.Token,
+            Assert.Single((await RivalLock.GetAsync(cancellationToken: TestCancellationToken)).Holders).Token
+        );
     }
 
     private static Task<IHeldLock> AcquireAsync(ILock target) =>
@@ -224,7 +228,7 @@ public abstract class LockContractTests(IOrdoClient rivalClient, OrdoClient clie
 
     private async Task<(int Holders, int Waiters)> CountAsync()
     {
-        var info = await RivalLock.GetAsync(TestCancellationToken);
+        var info = await RivalLock.GetAsync(cancellationToken: TestCancellationToken);
         return (info.HolderCount, info.WaiterCount);
     }
 

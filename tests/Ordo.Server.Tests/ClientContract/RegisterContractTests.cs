@@ -2,7 +2,7 @@ using Ordo.Client;
 
 namespace Ordo.Server.Tests.ClientContract;
 
-/// <summary>Tests issuing and voiding formatted numbers over both transports.</summary>
+/// <summary>Tests issuing and voiding document numbers over both transports.</summary>
 [Kind(TestKind.RealTime)]
 public sealed class RegisterContractTests(ClientContractFixture clients) : IClassFixture<ClientContractFixture>
 {
@@ -15,26 +15,26 @@ public sealed class RegisterContractTests(ClientContractFixture clients) : IClas
     public async Task Issues_formatted_numbers_once_per_idempotency_key(Transport transport)
     {
         var invoices = await CreateFormattedSequenceAsync(transport, "keys");
-        var first = await invoices.NextAsync(LastDayOfYear, "order-1", cancellationToken: TestCancellationToken);
-        Assert.Equal(
-            ("INV-2026-01236", LastDayOfYear, 1236),
-            (first.FormattedNumbers.Single(), first.DocumentDate, first.First)
-        );
-        var retry = await invoices.NextAsync(
+        var first = await invoices.NextNumberAsync(LastDayOfYear, "order-1", cancellationToken: TestCancellationToken);
+        Assert.Equal(("INV-2026-01236", LastDayOfYear, 1236), (first.Number, first.Date, first.Id));
+        var retry = await invoices.NextNumberAsync(
             LastDayOfYear.AddDays(1),
             "order-1",
             cancellationToken: TestCancellationToken
         );
-        Assert.Equal(first with { IsReplayed = true }, retry);
-        Assert.Equal(
-            retry,
-            await invoices.GetByIdempotencyKeyAsync("order-1", cancellationToken: TestCancellationToken)
-        );
+        Assert.Equal((first, first.GetHashCode()), (retry, retry.GetHashCode()));
+        Assert.Equal((false, true, first.KeyExpiresAt), (first.Replayed, retry.Replayed, retry.KeyExpiresAt));
+        var key = await invoices.GetIdempotencyKeyAsync("order-1", cancellationToken: TestCancellationToken);
+        Assert.Equal((first, false), (Assert.Single(key!.Numbers), key.Voided));
         Assert.Equal(
             ["INV-2027-00001", "INV-2027-00002"],
             (
-                await invoices.NextAsync(LastDayOfYear.AddDays(1), count: 2, cancellationToken: TestCancellationToken)
-            ).FormattedNumbers
+                await invoices.NextNumbersAsync(
+                    LastDayOfYear.AddDays(1),
+                    count: 2,
+                    cancellationToken: TestCancellationToken
+                )
+            ).Select(number => number.Number)
         );
     }
 
@@ -44,8 +44,8 @@ public sealed class RegisterContractTests(ClientContractFixture clients) : IClas
     {
         var invoices = await CreateFormattedSequenceAsync(transport, "voids");
         var number = (
-            await invoices.NextAsync(LastDayOfYear, "order-1", cancellationToken: TestCancellationToken)
-        ).FormattedNumbers[0];
+            await invoices.NextNumberAsync(LastDayOfYear, "order-1", cancellationToken: TestCancellationToken)
+        ).Number;
         await invoices.VoidNumberAsync(number, "paid elsewhere", TestCancellationToken);
         Assert.Equal(
             OrdoErrorCode.NumberVoided,
@@ -54,14 +54,11 @@ public sealed class RegisterContractTests(ClientContractFixture clients) : IClas
         Assert.Equal(
             OrdoErrorCode.NumberVoided,
             await GetRejectionCodeAsync(() =>
-                invoices.NextAsync(LastDayOfYear, "order-1", cancellationToken: TestCancellationToken).AsTask()
+                invoices.NextNumberAsync(LastDayOfYear, "order-1", cancellationToken: TestCancellationToken).AsTask()
             )
         );
-        Assert.Equal(
-            OrdoErrorCode.NumberVoided,
-            await GetRejectionCodeAsync(() =>
-                invoices.GetByIdempotencyKeyAsync("order-1", cancellationToken: TestCancellationToken)
-            )
+        Assert.True(
+            (await invoices.GetIdempotencyKeyAsync("order-1", cancellationToken: TestCancellationToken))!.Voided
         );
         Assert.Equal(
             OrdoErrorCode.NotFound,
@@ -80,21 +77,25 @@ public sealed class RegisterContractTests(ClientContractFixture clients) : IClas
         var invoices = await CreateFormattedSequenceAsync(transport, "refusals");
         Assert.Equal(
             OrdoErrorCode.Invalid,
-            await GetRejectionCodeAsync(() => invoices.CreateAsync(new NumberFormat("INV"), TestCancellationToken))
+            await GetRejectionCodeAsync(() =>
+                invoices.CreateAsync(new SequenceOptions { Format = "INV" }, TestCancellationToken)
+            )
         );
         Assert.Equal(
             OrdoErrorCode.ConfigurationMismatch,
-            await GetRejectionCodeAsync(() => invoices.CreateAsync(new NumberFormat("INV-{id}"), TestCancellationToken))
+            await GetRejectionCodeAsync(() =>
+                invoices.CreateAsync(new SequenceOptions { Format = "INV-{id}" }, TestCancellationToken)
+            )
         );
         Assert.Equal(
             OrdoErrorCode.FormatMismatch,
             await GetRejectionCodeAsync(() => invoices.NextAsync(cancellationToken: TestCancellationToken).AsTask())
         );
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() =>
-            invoices.NextAsync(new DateOnly(1999, 12, 31), cancellationToken: TestCancellationToken).AsTask()
+            invoices.NextNumberAsync(new DateOnly(1999, 12, 31), cancellationToken: TestCancellationToken).AsTask()
         );
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() =>
-            invoices.NextAsync(LastDayOfYear, count: 1001, cancellationToken: TestCancellationToken).AsTask()
+            invoices.NextNumbersAsync(LastDayOfYear, count: 1001, cancellationToken: TestCancellationToken).AsTask()
         );
     }
 
@@ -104,35 +105,51 @@ public sealed class RegisterContractTests(ClientContractFixture clients) : IClas
     {
         var token = TestCancellationToken;
         var invoices = await CreateFormattedSequenceAsync(transport, "archive");
-        await invoices.NextAsync(LastDayOfYear, "batch", count: 700, token);
-        var outdated = await invoices.ReadRegisterAsync(cancellationToken: token).FirstAsync(token);
+        await invoices.NextNumbersAsync(LastDayOfYear, 700, "batch", token);
+        var outdated = await invoices.ListEntriesAsync(cancellationToken: token).FirstAsync(token);
         Assert.Equal(
-            new VoidedNumberInfo("INV-2026-01237", 1237),
-            await invoices.VoidNumberByIdAsync(1237, "jam", token)
+            new VoidedNumberInfo
+            {
+                Name = invoices.Name,
+                Number = "INV-2026-01237",
+                Id = 1237,
+            },
+            await invoices.VoidNumberAsync(1237, "jam", token)
         );
-        Assert.True((await invoices.DescribeIdempotencyKeyAsync("batch", cancellationToken: token))!.IsVoided);
-        Assert.Null(await invoices.DescribeIdempotencyKeyAsync("unused", cancellationToken: token));
+        Assert.True((await invoices.GetIdempotencyKeyAsync("batch", cancellationToken: token))!.Voided);
+        Assert.Null(await invoices.GetIdempotencyKeyAsync("unused", cancellationToken: token));
         var rejection = await Assert.ThrowsAsync<OrdoRejectedException>(() =>
-            invoices.ArchiveAsync(outdated.Position, cancellationToken: token)
+            invoices.ArchiveAllEntriesAsync(outdated.Position!.Value, cancellationToken: token)
         );
         Assert.Equal(OrdoErrorCode.RegisterChanged, rejection.ErrorCode);
 
-        var pages = await invoices.ReadRegisterAsync(cancellationToken: token).ToListAsync(token);
+        var pages = await invoices.ListEntriesAsync(cancellationToken: token).ToListAsync(token);
         Assert.True(pages.Count > 1);
         Assert.Equal(700, pages.Sum(page => page.Entries.Count));
         var filtered = await invoices
-            .ReadRegisterAsync(new RegisterFilter { FromId = 1237, ToId = 1237 }, cancellationToken: token)
+            .ListEntriesAsync(new RegisterFilter { FromId = 1237, ToId = 1237 }, cancellationToken: token)
             .ToListAsync(token);
         var entry = Assert.Single(filtered.SelectMany(page => page.Entries));
         Assert.Equal(
             ("INV-2026-01237", LastDayOfYear, "batch", "jam"),
-            (entry.Number, entry.DocumentDate, entry.IdempotencyKey, entry.VoidReason)
+            (entry.Number, entry.Date, entry.IdempotencyKey, entry.VoidReason)
         );
 
-        await invoices.NextAsync(LastDayOfYear, cancellationToken: token);
-        Assert.Equal(700, await invoices.ArchiveAsync(pages[0].Position, "2026", token));
+        await invoices.NextNumberAsync(LastDayOfYear, cancellationToken: token);
+        Assert.Equal(700, await invoices.ArchiveEntriesAsync(pages[0].Position!.Value, "2026", token));
         var period = Assert.Single((await invoices.GetAsync(cancellationToken: token))!.Register!.Periods);
-        Assert.Equal(new RegisterPeriodInfo("2026", 1236, 1936, "INV-2026-01936", 1936, 0, ClosedAt: null), period);
+        Assert.Equal(
+            new RegisterPeriodInfo
+            {
+                Name = "2026",
+                Start = 1236,
+                LastId = 1936,
+                LastNumber = "INV-2026-01936",
+                FirstRetainedId = 1936,
+                VoidedCount = 0,
+            },
+            period
+        );
     }
 
     [Theory]
@@ -143,18 +160,23 @@ public sealed class RegisterContractTests(ClientContractFixture clients) : IClas
         var invoices = await CreateFormattedSequenceAsync(transport, "periods");
         await invoices.ClosePeriodAsync("2026", token);
         var rejection = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
-            await invoices.NextAsync(LastDayOfYear, cancellationToken: token)
+            await invoices.NextNumberAsync(LastDayOfYear, cancellationToken: token)
         );
         Assert.Equal(OrdoErrorCode.PeriodClosed, rejection.ErrorCode);
         await invoices.ReopenPeriodAsync("2026", token);
-        await invoices.NextAsync(LastDayOfYear, cancellationToken: token);
+        await invoices.NextNumberAsync(LastDayOfYear, cancellationToken: token);
 
-        var register = (await invoices.SetFormatAsync("RE-{yyyy}-{id}", token)).Register!;
+        var register = (await invoices.UpdateAsync(new() { Format = "RE-{yyyy}-{id}" }, token)).Register!;
         Assert.Equal(
-            [new(null, "INV-{yyyy}-{id:00000}"), new RegisterFormatInfo("2027", "RE-{yyyy}-{id}")],
-            register.Formats
+            [(null, "INV-{yyyy}-{id:00000}"), ("2027", "RE-{yyyy}-{id}")],
+            register.Formats.Select(format => (format.FromPeriod, format.Format))
         );
-        Assert.Equal("2030", (await invoices.SetFormatAsync("X-{yyyy}-{id}", "2030", token)).FormatFromPeriod);
+        Assert.Equal(
+            "2030",
+            (
+                await invoices.UpdateAsync(new() { Format = "X-{yyyy}-{id}", FromPeriod = "2030" }, token)
+            ).FormatFromPeriod
+        );
     }
 
     [Theory]
@@ -163,29 +185,34 @@ public sealed class RegisterContractTests(ClientContractFixture clients) : IClas
     {
         var token = TestCancellationToken;
         var receipts = clients.GetClient(transport).GetSequence($"series-{transport}");
-        await receipts.CreateAsync(new NumberFormat("{series}-{yy}Q{q}-{id}", NumberPeriod.Quarter), token);
+        await receipts.CreateAsync(
+            new SequenceOptions { Format = "{series}-{yy}Q{q}-{id}", Period = NumberPeriod.Quarter },
+            token
+        );
         var (north, south) = (receipts.WithSeries("N"), receipts.WithSeries("S"));
-        var first = await north.NextAsync(LastDayOfYear, "order", cancellationToken: token);
+        var first = await north.NextNumberAsync(LastDayOfYear, "order", cancellationToken: token);
         Assert.Equal(
             OrdoErrorCode.KeyReused,
             await GetRejectionCodeAsync(() =>
-                south.NextAsync(LastDayOfYear, "order", cancellationToken: token).AsTask()
+                south.NextNumberAsync(LastDayOfYear, "order", cancellationToken: token).AsTask()
             )
         );
         var fenced = south.WithFence(new LockFence("not-held", 1));
         Assert.Equal(
             OrdoErrorCode.StaleFencingToken,
             await GetRejectionCodeAsync(() =>
-                fenced.NextAsync(LastDayOfYear, "order", cancellationToken: token).AsTask()
+                fenced.NextNumberAsync(LastDayOfYear, "order", cancellationToken: token).AsTask()
             )
         );
-        var retry = await north.NextAsync(LastDayOfYear.AddDays(1), "order", cancellationToken: token);
-        Assert.Equal(("N-26Q4-1", "N"), (first.FormattedNumbers.Single(), first.Series));
-        Assert.Equal(first with { IsReplayed = true }, retry);
-        Assert.Equal(retry, await receipts.GetByIdempotencyKeyAsync("order", cancellationToken: token));
+        var retry = await north.NextNumberAsync(LastDayOfYear.AddDays(1), "order", cancellationToken: token);
+        Assert.Equal(("N-26Q4-1", "N"), (first.Number, first.Series));
+        Assert.Equal((first, first.GetHashCode()), (retry, retry.GetHashCode()));
+        Assert.Equal((false, true, first.KeyExpiresAt), (first.Replayed, retry.Replayed, retry.KeyExpiresAt));
+        var key = await receipts.GetIdempotencyKeyAsync("order", cancellationToken: token);
+        Assert.Equal((first, false), (Assert.Single(key!.Numbers), key.Voided));
 
-        var preview = await south.PreviewAsync(LastDayOfYear, cancellationToken: token);
-        Assert.Equal(preview, await south.NextAsync(LastDayOfYear, cancellationToken: token));
+        var preview = await south.PreviewNumberAsync(LastDayOfYear, cancellationToken: token);
+        Assert.Equal(preview, await south.NextNumberAsync(LastDayOfYear, cancellationToken: token));
         await receipts.VoidNumberAsync("S-26Q4-1", "unused", token);
         var all = await ReadAsync(receipts);
         Assert.Equal([("N", null), ("S", "unused")], all.Entries.Select(entry => (entry.Series, entry.VoidReason)));
@@ -193,10 +220,10 @@ public sealed class RegisterContractTests(ClientContractFixture clients) : IClas
 
         // The position of a partial read must not allow archiving the other series.
         var onlyNorth = await ReadAsync(north);
-        Assert.Equal((all.Entries[0], 0UL), (onlyNorth.Entries.Single(), onlyNorth.Position));
+        Assert.Equal((all.Entries[0], null), (onlyNorth.Entries.Single(), onlyNorth.Position));
 
         ValueTask<RegisterEntryPage> ReadAsync(ISequence sequence, RegisterFilter? filter = null) =>
-            sequence.ReadRegisterAsync(filter, cancellationToken: token).SingleAsync(token);
+            sequence.ListEntriesAsync(filter, cancellationToken: token).SingleAsync(token);
     }
 
     [Theory]
@@ -205,7 +232,7 @@ public sealed class RegisterContractTests(ClientContractFixture clients) : IClas
     {
         var token = TestCancellationToken;
         var receipts = clients.GetClient(transport).GetSequence($"bad-series-{transport}");
-        var format = new NumberFormat("{series}-{id}") { MaxLength = 5 };
+        var format = new SequenceOptions { Format = "{series}-{id}", MaxLength = 5 };
         await receipts.CreateAsync(format, token);
         Assert.Equal(5, (await receipts.CreateAsync(format, token)).Register!.MaxLength);
         Assert.Equal(
@@ -214,9 +241,9 @@ public sealed class RegisterContractTests(ClientContractFixture clients) : IClas
         );
         Assert.Equal(
             OrdoErrorCode.FormatMismatch,
-            await GetRejectionCodeAsync(() => receipts.SetFormatAsync("{id}", token))
+            await GetRejectionCodeAsync(() => receipts.UpdateAsync(new() { Format = "{id}" }, token))
         );
-        await receipts.WithSeries("BER").NextAsync(LastDayOfYear, cancellationToken: token);
+        await receipts.WithSeries("BER").NextNumberAsync(LastDayOfYear, cancellationToken: token);
 
         await AssertRejectedAsync(OrdoErrorCode.FormatMismatch, receipts);
         await AssertRejectedAsync(OrdoErrorCode.FormatMismatch, receipts.WithSeries("ber"));
@@ -232,12 +259,12 @@ public sealed class RegisterContractTests(ClientContractFixture clients) : IClas
         {
             Assert.Equal(
                 code,
-                await GetRejectionCodeAsync(() => sequence.PreviewAsync(LastDayOfYear, cancellationToken: token))
+                await GetRejectionCodeAsync(() => sequence.PreviewNumberAsync(LastDayOfYear, cancellationToken: token))
             );
             Assert.Equal(
                 code,
                 await GetRejectionCodeAsync(async () =>
-                    await sequence.NextAsync(LastDayOfYear, cancellationToken: token)
+                    await sequence.NextNumberAsync(LastDayOfYear, cancellationToken: token)
                 )
             );
         }
@@ -247,8 +274,10 @@ public sealed class RegisterContractTests(ClientContractFixture clients) : IClas
     {
         var invoices = clients.GetClient(transport).GetSequence($"{name}-{transport}");
         await invoices.CreateAsync(
-            new NumberFormat("INV-{yyyy}-{id:00000}", NumberPeriod.Year)
+            new SequenceOptions
             {
+                Format = "INV-{yyyy}-{id:00000}",
+                Period = NumberPeriod.Year,
                 PeriodStartIds = new Dictionary<string, long> { ["2026"] = 1236 },
             },
             TestCancellationToken

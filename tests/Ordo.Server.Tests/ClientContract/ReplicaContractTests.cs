@@ -49,7 +49,7 @@ public sealed class ReplicaContractTests(ClientContractFixture clients) : IClass
         await replica.SubmitAsync(new IncrementCommand("a", 1), TestCancellationToken);
         await replica.SubmitAsync(new IncrementCommand("a", 1), "key", TestCancellationToken);
 
-        var page = await topic.ReadPageAsync(cancellationToken: TestCancellationToken);
+        var page = await topic.ReadAsync(cancellationToken: TestCancellationToken);
         Assert.Equal(["application/json", "application/json"], page.Messages.Select(message => message.ContentType));
     }
 
@@ -172,7 +172,7 @@ public sealed class ReplicaContractTests(ClientContractFixture clients) : IClass
         }
 
         var topicInfo = await topic.GetAsync(cancellationToken: TestCancellationToken);
-        Assert.Equal((1, 0), (topicInfo!.FirstOffset, topicInfo.CheckpointOffset));
+        Assert.Equal((1, null), (topicInfo!.FirstOffset, topicInfo.CheckpointOffset));
     }
 
     [Theory]
@@ -234,7 +234,7 @@ public sealed class ReplicaContractTests(ClientContractFixture clients) : IClass
             Assert.Equal(count, await replica.SubmitAsync(new IncrementCommand("a", 1), TestCancellationToken));
         }
 
-        Assert.True(await topic.RemoveAsync(TestCancellationToken));
+        Assert.True(await topic.DeleteAsync(TestCancellationToken));
         await Eventually.TrueAsync("the replica has reset its state", () => replica.AppliedOffset == 0);
         Assert.Equal(1, await replica.SubmitAsync(new IncrementCommand("a", 1), TestCancellationToken));
         await replica.SyncAsync(TestCancellationToken);
@@ -265,7 +265,10 @@ public sealed class ReplicaContractTests(ClientContractFixture clients) : IClass
     public async Task Join_is_rejected_for_a_trimmed_topic_without_a_checkpoint(Transport transport)
     {
         var topic = clients.GetClient(transport).GetTopic($"trimmed-{transport}");
-        await topic.CreateAsync(new TopicRetention(MaxMessages: 1), TestCancellationToken);
+        await topic.CreateAsync(
+            new TopicOptions { Retention = new TopicRetention { MaxMessages = 1 } },
+            TestCancellationToken
+        );
         await topic.PublishAsync(
             [new("1"u8.ToArray()), new("2"u8.ToArray())],
             cancellationToken: TestCancellationToken
@@ -300,7 +303,7 @@ public sealed class ReplicaContractTests(ClientContractFixture clients) : IClass
         {
             var result = targetMethod?.Invoke(Inner, args);
             return result is IAsyncEnumerable<TopicMessage> messages
-                ? messages.Select(message => message with { IsSkipped = true })
+                ? messages.Select(message => message with { Skipped = true })
                 : result;
         }
     }

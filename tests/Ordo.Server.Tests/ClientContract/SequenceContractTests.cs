@@ -18,7 +18,7 @@ public sealed class SequenceContractTests : IAsyncLifetime
 
     [Theory]
     [ClassData(typeof(AllTransports))]
-    public async Task Sequence_can_be_created_used_changed_listed_and_removed(Transport transport)
+    public async Task Sequence_can_be_created_used_updated_listed_and_deleted(Transport transport)
     {
         var client = _clients.GetClient(transport);
         var tickets = client.GetSequence("tickets", mustExist: true);
@@ -31,14 +31,28 @@ public sealed class SequenceContractTests : IAsyncLifetime
             ).ErrorCode
         );
         Assert.Null(await tickets.GetAsync(cancellationToken: TestCancellationToken));
-        var created = await tickets.CreateAsync(100, 10, TimeSpan.FromHours(1), TestCancellationToken);
-        Assert.Equal(new SequenceInfo("tickets", 100, 10, 90, TimeSpan.FromHours(1)), created);
+        var options = new SequenceOptions
+        {
+            Start = 100,
+            Step = 10,
+            KeyRetention = TimeSpan.FromHours(1),
+        };
+        var created = await tickets.CreateAsync(options, TestCancellationToken);
+        var expected = new SequenceInfo
+        {
+            Name = "tickets",
+            Start = 100,
+            Step = 10,
+            LastId = 90,
+            KeyRetention = TimeSpan.FromHours(1),
+        };
+        Assert.Equal(expected with { AlreadyExisted = false }, created);
         Assert.Equal(
-            created with
+            expected with
             {
                 AlreadyExisted = true,
             },
-            await tickets.CreateAsync(100, 10, TimeSpan.FromHours(1), TestCancellationToken)
+            await tickets.CreateAsync(options, TestCancellationToken)
         );
         Assert.Equal(
             OrdoErrorCode.ConfigurationMismatch,
@@ -49,41 +63,40 @@ public sealed class SequenceContractTests : IAsyncLifetime
             ).ErrorCode
         );
 
-        var ids = await tickets.NextAsync(3, "k", TestCancellationToken);
+        var ids = await tickets.NextRangeAsync(3, "k", TestCancellationToken);
         Assert.Equal([100L, 110, 120], ids);
         Assert.Equal(
             OrdoErrorCode.KeyReused,
             (
                 await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
-                    await tickets.NextAsync(2, "k", TestCancellationToken)
+                    await tickets.NextRangeAsync(2, "k", TestCancellationToken)
                 )
             ).ErrorCode
         );
-        Assert.Equal(
-            ids with
-            {
-                IsReplayed = true,
-            },
-            await tickets.GetByIdempotencyKeyAsync("k", cancellationToken: TestCancellationToken)
-        );
-        Assert.Null(await tickets.GetByIdempotencyKeyAsync("other", cancellationToken: TestCancellationToken));
-        Assert.Equal(created with { LastId = 120 }, await tickets.GetAsync(ReadLevel.Local, TestCancellationToken));
+        Assert.Equal(ids, (await tickets.GetIdempotencyKeyAsync("k", cancellationToken: TestCancellationToken))!.Ids);
+        Assert.Null(await tickets.GetIdempotencyKeyAsync("other", cancellationToken: TestCancellationToken));
+        Assert.Equal(expected with { LastId = 120 }, await tickets.GetAsync(ReadLevel.Local, TestCancellationToken));
 
-        var changed = created with { LastId = 120, KeyRetention = TimeSpan.FromDays(30) };
-        Assert.Equal(changed, await tickets.SetKeyRetentionAsync(TimeSpan.FromDays(30), TestCancellationToken));
+        var changed = expected with { LastId = 120, KeyRetention = TimeSpan.FromDays(30) };
+        Assert.Equal(
+            changed,
+            await tickets.UpdateAsync(new() { KeyRetention = TimeSpan.FromDays(30) }, TestCancellationToken)
+        );
         Assert.Equal(
             OrdoErrorCode.SequenceNotFound,
             (
                 await Assert.ThrowsAsync<OrdoRejectedException>(() =>
-                    client.GetSequence("none").SetKeyRetentionAsync(TimeSpan.FromDays(1), TestCancellationToken)
+                    client
+                        .GetSequence("none")
+                        .UpdateAsync(new() { KeyRetention = TimeSpan.FromDays(1) }, TestCancellationToken)
                 )
             ).ErrorCode
         );
 
         await client.GetSequence("a").NextAsync(TestCancellationToken);
         Assert.Equal(["a", "tickets"], await ListSequenceNamesAsync(client));
-        Assert.True(await tickets.RemoveAsync(TestCancellationToken));
-        Assert.False(await tickets.RemoveAsync(TestCancellationToken));
+        Assert.True(await tickets.DeleteAsync(TestCancellationToken));
+        Assert.False(await tickets.DeleteAsync(TestCancellationToken));
         Assert.Equal(
             OrdoErrorCode.SequenceDeleted,
             (
@@ -94,8 +107,8 @@ public sealed class SequenceContractTests : IAsyncLifetime
         );
         Assert.Equal(["a"], await ListSequenceNamesAsync(client));
 
-        var cluster = await client.DescribeClusterAsync(TestCancellationToken);
-        Assert.Equal((1, 1), (cluster.LeaderId, cluster.RespondingMemberId));
+        var cluster = await client.GetClusterAsync(TestCancellationToken);
+        Assert.Equal((1, 1), (cluster.Leader, cluster.Responder));
         Assert.NotNull(cluster.Id);
         Assert.Single(cluster.Members);
     }
@@ -126,9 +139,9 @@ public sealed class SequenceContractTests : IAsyncLifetime
     public async Task Exhausted_sequence_rejects_requests(Transport transport)
     {
         var orders = _clients.GetClient(transport).GetSequence("orders");
-        await orders.CreateAsync(start: long.MaxValue - 1, cancellationToken: TestCancellationToken);
+        await orders.CreateAsync(new() { Start = long.MaxValue - 1 }, TestCancellationToken);
         var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
-            await orders.NextAsync(3, TestCancellationToken)
+            await orders.NextRangeAsync(3, TestCancellationToken)
         );
         Assert.Equal(OrdoErrorCode.Exhausted, rejected.ErrorCode);
     }
@@ -142,25 +155,27 @@ public sealed class SequenceContractTests : IAsyncLifetime
         var orders = client.GetSequence("orders");
         var token = TestCancellationToken;
         await Assert.ThrowsAsync<ArgumentException>("idempotencyKey", async () => await orders.NextAsync("", token));
-        await Assert.ThrowsAsync<ArgumentOutOfRangeException>("count", async () => await orders.NextAsync(0, token));
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>("count", async () =>
-            await orders.NextAsync(100_001, token)
+            await orders.NextRangeAsync(0, token)
+        );
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>("count", async () =>
+            await orders.NextRangeAsync(100_001, token)
         );
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>("start", () =>
-            orders.CreateAsync(start: -1, cancellationToken: token)
+            orders.CreateAsync(new() { Start = -1 }, token)
         );
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>("step", () =>
-            orders.CreateAsync(step: 0, cancellationToken: token)
+            orders.CreateAsync(new() { Step = 0 }, token)
         );
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>("keyRetention", () =>
-            orders.CreateAsync(keyRetention: TimeSpan.Zero, cancellationToken: token)
+            orders.CreateAsync(new() { KeyRetention = TimeSpan.Zero }, token)
         );
         await Assert.ThrowsAsync<ArgumentException>("idempotencyKey", () =>
-            orders.GetByIdempotencyKeyAsync("two words", cancellationToken: token)
+            orders.GetIdempotencyKeyAsync("two words", cancellationToken: token)
         );
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>("readLevel", () => orders.GetAsync((ReadLevel)7, token));
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>("readLevel", () =>
-            orders.DescribeIdempotencyKeyAsync("key", (ReadLevel)7, token)
+            orders.GetIdempotencyKeyAsync("key", (ReadLevel)7, token)
         );
         Assert.Empty(await ListSequenceNamesAsync(client));
     }
@@ -180,7 +195,7 @@ public sealed class SequenceContractTests : IAsyncLifetime
         var sequence = _clients.GetClient(transport).GetSequence($"traced-{transport}");
         Assert.Equal(1, await sequence.NextAsync("k", TestCancellationToken));
         await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
-            await sequence.NextAsync(3, "k", TestCancellationToken)
+            await sequence.NextRangeAsync(3, "k", TestCancellationToken)
         );
 
         var own = activities.Where(activity => sequence.Name.Equals(activity.GetTagItem("ordo.sequence"))).ToList();

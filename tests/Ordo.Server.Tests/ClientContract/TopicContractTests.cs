@@ -16,14 +16,14 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
         var topic = clients.GetClient(transport).GetTopic($"order-{transport}");
         Assert.Equal(1, await topic.PublishAsync("one", cancellationToken: TestCancellationToken));
         Assert.Equal(
-            new IdRange(2, 3),
+            new OffsetRange(2, 3),
             await topic.PublishAsync(
                 [new(new byte[] { 1 }), new(new byte[] { 2 }, "x/y")],
                 cancellationToken: TestCancellationToken
             )
         );
         var messages = topic
-            .ReadAsync(cancellationToken: TestCancellationToken)
+            .WatchAsync(cancellationToken: TestCancellationToken)
             .GetAsyncEnumerator(TestCancellationToken);
         await using var enumeratorScope = messages;
         Assert.Equal(("one", "text/plain", 1L), GetTextContentTypeAndOffset(await ReadNextMessageAsync(messages)));
@@ -35,7 +35,7 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
         var fourth = await pendingRead;
         Assert.Equal(("four", "text/plain", 4L), GetTextContentTypeAndOffset(fourth));
         Assert.Equal(new TopicCursor(5, fourth.TopicId), fourth.NextCursor);
-        Assert.InRange(fourth.Timestamp, DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow.AddHours(1));
+        Assert.InRange(fourth.PublishedAt, DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow.AddHours(1));
     }
 
     [Theory]
@@ -45,7 +45,7 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
         var topic = clients.GetClient(transport).GetTopic($"keys-{transport}");
         var first = await topic.PublishAsync([new("a"u8.ToArray())], "k", cancellationToken: TestCancellationToken);
         var retry = await topic.PublishAsync([new("a"u8.ToArray())], "k", cancellationToken: TestCancellationToken);
-        Assert.Equal((1, 1, true), (first.First, retry.First, retry.IsReplayed));
+        Assert.Equal((1, 1, true), (first.First, retry.First, retry.Replayed));
         var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
             await topic.PublishAsync([new("b"u8.ToArray())], "k", cancellationToken: TestCancellationToken)
         );
@@ -69,13 +69,21 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
         );
         Assert.Equal(OrdoErrorCode.TopicNotFound, rejected.ErrorCode);
 
-        await topic.SaveCheckpointAsync(new TopicCheckpoint(3, new byte[] { 1 }, trimmed.Id), TestCancellationToken);
+        await topic.SaveCheckpointAsync(
+            new TopicCheckpoint
+            {
+                Offset = 3,
+                Data = new byte[] { 1 },
+                TopicId = trimmed.Id,
+            },
+            TestCancellationToken
+        );
         Assert.Equal(4, (await topic.TrimAsync(6, TestCancellationToken)).FirstOffset);
     }
 
     [Theory]
     [ClassData(typeof(AllTransports))]
-    public async Task Topic_can_be_created_updated_listed_and_removed(Transport transport)
+    public async Task Topic_can_be_created_updated_listed_and_deleted(Transport transport)
     {
         var client = clients.GetClient(transport);
         var topic = client.GetTopic($"admin-{transport}", mustExist: true);
@@ -94,19 +102,19 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
                 await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
                     await ReadNextMessageAsync(
                         topic
-                            .ReadAsync(cancellationToken: TestCancellationToken)
+                            .WatchAsync(cancellationToken: TestCancellationToken)
                             .GetAsyncEnumerator(TestCancellationToken)
                     )
                 )
             ).ErrorCode
         );
-        var retention = new TopicRetention(MaxMessages: 2, MaxAge: TimeSpan.FromDays(1));
-        var created = await topic.CreateAsync(retention, TestCancellationToken);
+        var retention = new TopicRetention { MaxMessages = 2, MaxAge = TimeSpan.FromDays(1) };
+        var created = await topic.CreateAsync(new() { Retention = retention }, TestCancellationToken);
         Assert.Equal(
-            (topic.Name, 1, 0, retention),
+            (topic.Name, 1, 0, retention with { RequireCheckpoint = false }),
             (created.Name, created.FirstOffset, created.LastOffset, created.Retention)
         );
-        Assert.Equal(created.Id, (await topic.CreateAsync(retention, TestCancellationToken)).Id);
+        Assert.Equal(created.Id, (await topic.CreateAsync(new() { Retention = retention }, TestCancellationToken)).Id);
         Assert.Equal(
             OrdoErrorCode.ConfigurationMismatch,
             (
@@ -116,8 +124,17 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
             ).ErrorCode
         );
         Assert.Equal(
-            new TopicRetention(MaxMessages: 3),
-            (await topic.SetRetentionAsync(new TopicRetention(MaxMessages: 3), TestCancellationToken)).Retention
+            new TopicRetention { MaxMessages = 3, RequireCheckpoint = false },
+            (
+                await topic.UpdateAsync(
+                    new()
+                    {
+                        Retention = new TopicRetention { MaxMessages = 3 },
+                        Clear = [RetentionLimit.MaxAge],
+                    },
+                    TestCancellationToken
+                )
+            ).Retention
         );
 
         for (var i = 0; i < 5; i++)
@@ -127,21 +144,21 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
 
         var outOfRange = await Assert.ThrowsAsync<OrdoOffsetOutOfRangeException>(async () =>
             await ReadNextMessageAsync(
-                topic.ReadAsync(1, TestCancellationToken).GetAsyncEnumerator(TestCancellationToken)
+                topic.WatchAsync(1, TestCancellationToken).GetAsyncEnumerator(TestCancellationToken)
             )
         );
-        Assert.Equal((0, new TopicCursor(3, created.Id)), (outOfRange.CheckpointOffset, outOfRange.ResumeCursor));
+        Assert.Equal((null, new TopicCursor(3, created.Id)), (outOfRange.CheckpointOffset, outOfRange.ResumeCursor));
         Assert.Contains(
             await client.ListTopicsAsync(cancellationToken: TestCancellationToken).ToListAsync(TestCancellationToken),
             info => info.Name == topic.Name && info is { FirstOffset: 3, LastOffset: 5 }
         );
-        Assert.True(await topic.RemoveAsync(TestCancellationToken));
-        Assert.False(await topic.RemoveAsync(TestCancellationToken));
+        Assert.True(await topic.DeleteAsync(TestCancellationToken));
+        Assert.False(await topic.DeleteAsync(TestCancellationToken));
         Assert.NotEqual(created.Id, (await topic.CreateAsync(cancellationToken: TestCancellationToken)).Id);
         await Assert.ThrowsAsync<OrdoOffsetOutOfRangeException>(async () =>
             await ReadNextMessageAsync(
                 topic
-                    .ReadAsync(outOfRange.ResumeCursor, TestCancellationToken)
+                    .WatchAsync(outOfRange.ResumeCursor, TestCancellationToken)
                     .GetAsyncEnumerator(TestCancellationToken)
             )
         );
@@ -181,12 +198,15 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
         );
         var state = new byte[1_300_000];
         new Random(1).NextBytes(state);
-        await topic.SaveCheckpointAsync(new TopicCheckpoint(1, new byte[] { 7 }, TopicId: 0), TestCancellationToken);
-        var last = await topic.ReadAsync(2, TestCancellationToken).FirstAsync(TestCancellationToken);
+        await topic.SaveCheckpointAsync(
+            new TopicCheckpoint { Offset = 1, Data = new byte[] { 7 } },
+            TestCancellationToken
+        );
+        var last = await topic.WatchAsync(2, TestCancellationToken).FirstAsync(TestCancellationToken);
         await topic.SaveCheckpointAsync(last, state, TestCancellationToken);
         var checkpoint = await topic.GetCheckpointAsync(TestCancellationToken);
         Assert.Equal((2, 3), (checkpoint!.Offset, checkpoint.NextCursor.Offset));
-        Assert.True(state.AsSpan().SequenceEqual(checkpoint.State.Span));
+        Assert.True(state.AsSpan().SequenceEqual(checkpoint.Data.Span));
         Assert.Equal(
             OrdoErrorCode.CheckpointOutdated,
             (
@@ -216,7 +236,7 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
         );
         Assert.Equal(Enumerable.Range(1, 40).Select(offset => (long)offset), offsets.Order());
         var read = await topic
-            .ReadAsync(cancellationToken: TestCancellationToken)
+            .WatchAsync(cancellationToken: TestCancellationToken)
             .Take(40)
             .ToListAsync(TestCancellationToken);
         Assert.Equal(
@@ -237,8 +257,8 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
     {
         var topic = clients.GetClient(transport).GetTopic($"later-{transport}-{isConsumer}");
         var messages = isConsumer
-            ? topic.GetConsumer("billing").ReadAsync(TestCancellationToken)
-            : topic.ReadAsync(1, TestCancellationToken);
+            ? topic.GetConsumer("billing").ConsumeAsync(TestCancellationToken)
+            : topic.WatchAsync(1, TestCancellationToken);
         var first = messages.FirstAsync(TestCancellationToken).AsTask();
         for (var roundTrip = 0; roundTrip < 20; roundTrip++)
         {
@@ -256,12 +276,12 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
     {
         var topic = clients.GetClient(transport).GetTopic($"beyond-{transport}");
         var missing = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
-            await topic.ReadAsync(3, TestCancellationToken).FirstAsync(TestCancellationToken)
+            await topic.WatchAsync(3, TestCancellationToken).FirstAsync(TestCancellationToken)
         );
         Assert.Equal(OrdoErrorCode.TopicNotFound, missing.ErrorCode);
         await topic.PublishAsync("one", cancellationToken: TestCancellationToken);
         var outOfRange = await Assert.ThrowsAsync<OrdoOffsetOutOfRangeException>(async () =>
-            await topic.ReadAsync(3, TestCancellationToken).FirstAsync(TestCancellationToken)
+            await topic.WatchAsync(3, TestCancellationToken).FirstAsync(TestCancellationToken)
         );
         Assert.Contains("beyond the end", outOfRange.Message, StringComparison.Ordinal);
         Assert.Equal(1, outOfRange.ResumeCursor.Offset);
@@ -277,10 +297,18 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
     {
         var topic = clients.GetClient(transport).GetTopic($"successor-{transport}");
         var removed = await topic.CreateAsync(cancellationToken: TestCancellationToken);
-        await topic.RemoveAsync(TestCancellationToken);
+        await topic.DeleteAsync(TestCancellationToken);
         await topic.PublishAsync("new", cancellationToken: TestCancellationToken);
         await Assert.ThrowsAsync<OrdoRejectedException>(() =>
-            topic.SaveCheckpointAsync(new TopicCheckpoint(1, new byte[1], removed.Id), TestCancellationToken)
+            topic.SaveCheckpointAsync(
+                new TopicCheckpoint
+                {
+                    Offset = 1,
+                    Data = new byte[1],
+                    TopicId = removed.Id,
+                },
+                TestCancellationToken
+            )
         );
         Assert.Null(await topic.GetCheckpointAsync(TestCancellationToken));
     }
@@ -291,20 +319,28 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
     {
         var token = TestCancellationToken;
         var topic = clients.GetClient(transport).GetTopic($"pages-{transport}");
-        await topic.CreateAsync(new TopicRetention(MaxBytes: 1_000_000), token);
+        await topic.CreateAsync(new TopicOptions { Retention = new TopicRetention { MaxBytes = 1_000_000 } }, token);
         await topic.PublishAsync([new("a"u8.ToArray()), new("b"u8.ToArray())], cancellationToken: token);
-        var first = await topic.ReadPageAsync(maxCount: 1, cancellationToken: token);
-        var second = await topic.ReadPageAsync(first.NextCursor, cancellationToken: token);
+        var first = await topic.ReadAsync(limit: 1, cancellationToken: token);
+        var second = await topic.ReadAsync(first.NextCursor, cancellationToken: token);
         Assert.Equal(("a", "b"), (first.Messages.Single().Text, second.Messages.Single().Text));
 
-        var waiting = topic.ReadPageAsync(second.NextCursor, wait: TimeSpan.FromMinutes(1), cancellationToken: token);
+        var waiting = topic.ReadAsync(second.NextCursor, wait: TimeSpan.FromMinutes(1), cancellationToken: token);
         await topic.PublishAsync("c", cancellationToken: token);
         Assert.Equal("c", (await waiting).Messages.Single().Text);
 
-        var updated = await topic.UpdateRetentionAsync(new TopicRetentionUpdate { MaxMessages = 1 }, token);
-        Assert.Equal(new TopicRetention(1, 1_000_000), updated.Retention);
+        var updated = await topic.UpdateAsync(new() { Retention = new() { MaxMessages = 1 } }, token);
+        Assert.Equal(
+            new TopicRetention
+            {
+                MaxMessages = 1,
+                MaxBytes = 1_000_000,
+                RequireCheckpoint = false,
+            },
+            updated.Retention
+        );
         var trimmed = await Assert.ThrowsAsync<OrdoOffsetOutOfRangeException>(() =>
-            topic.ReadPageAsync(first.NextCursor, cancellationToken: token)
+            topic.ReadAsync(first.NextCursor, cancellationToken: token)
         );
         Assert.Equal(second.NextCursor, trimmed.ResumeCursor);
     }
@@ -325,7 +361,7 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
 
         NewMessage[] batch = [new("2"u8.ToArray()), new("3"u8.ToArray())];
         Assert.Equal(
-            new IdRange(2, 3),
+            new OffsetRange(2, 3),
             await topic.PublishAsync(batch, expectedOffset: 2, cancellationToken: TestCancellationToken)
         );
         Assert.Equal(4, await topic.PublishAsync("unconditional", cancellationToken: TestCancellationToken));
@@ -343,7 +379,7 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
             ' ',
             await topic
                 .GetConsumer("billing")
-                .ReadAsync(TestCancellationToken)
+                .ConsumeAsync(TestCancellationToken)
                 .Take(count)
                 .Select(message => BitConverter.ToInt32(message.Data.Span))
                 .ToListAsync(TestCancellationToken)

@@ -12,7 +12,7 @@ public sealed class ConsoleFilesTests(SingleMemberFixture member) : IClassFixtur
         long bytes = MetricsHistoryTests.MaxResponseBytes;
         var names = typeof(ConsoleFiles).Assembly.GetManifestResourceNames();
         Assert.Contains("console/views/tree.js", names);
-        foreach (var name in names)
+        foreach (var name in names.Where(name => name.StartsWith("console/", StringComparison.Ordinal)))
         {
             var file = await member.Api.GetAsync(name == "console/index.html" ? "/" : name);
             Assert.Equal(HttpStatusCode.OK, file.Status);

@@ -1,7 +1,6 @@
 using System.Diagnostics.Metrics;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Ordo.Server.Http;
 using Ordo.Server.WebConsole;
 
 namespace Ordo.Server.Tests.WebConsole;
@@ -83,5 +82,9 @@ public sealed class MetricsHistoryTests : IDisposable
 
     private IEnumerable<Measurement<long>> CreateMeasurements(long value) => _isMemberRunning ? [new(value)] : [];
 
-    private JsonNode GetHistoryJson() => JsonSerializer.SerializeToNode(_history.GetHistory(), RestJson.Options)!;
+    private JsonNode GetHistoryJson() =>
+        JsonSerializer.SerializeToNode(
+            _history.GetHistory(),
+            MetricsHistoryJsonContext.Default.MetricsHistoryResponse
+        )!;
 }

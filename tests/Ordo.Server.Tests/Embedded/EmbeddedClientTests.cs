@@ -68,7 +68,7 @@ public sealed class EmbeddedClientTests : IAsyncDisposable
         var topic = EmbeddedHostHarness.GetOrdoClient(host).GetTopic("news");
         await topic.PublishAsync("one", cancellationToken: TestCancellationToken);
         await using var messages = topic
-            .ReadAsync(cancellationToken: TestCancellationToken)
+            .WatchAsync(cancellationToken: TestCancellationToken)
             .GetAsyncEnumerator(TestCancellationToken);
         Assert.True(await messages.MoveNextAsync());
         var waiting = messages.MoveNextAsync().AsTask();
@@ -82,9 +82,11 @@ public sealed class EmbeddedClientTests : IAsyncDisposable
     private static async Task<long> CountSessionsAsync(IHost host)
     {
         var member = host.Services.GetRequiredService<EmbeddedMember>().MemberHost!;
-        var cluster = new Cluster.ClusterClient(new InProcessCallInvoker(member, Eventually.DefaultTimeout));
-        var reply = await cluster.ListQuotasAsync(new ListQuotasRequest(), cancellationToken: TestCancellationToken);
-        return (long)reply.Quotas.Single(quota => quota.Resource == "sessions").Count;
+        var cluster = new ClusterService.ClusterServiceClient(
+            new InProcessCallInvoker(member, Eventually.DefaultTimeout)
+        );
+        var reply = await cluster.GetQuotasAsync(new GetQuotasRequest(), cancellationToken: TestCancellationToken);
+        return reply.Quotas.Single(quota => quota.Resource == Protocol.V1.QuotaKind.Sessions).Count;
     }
 
     /// <summary>Starts a host with a very long call timeout, so that no call times out during the test.</summary>

@@ -25,9 +25,9 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         var host = await _embeddedHostHarness.StartHostAsync();
         var orders = EmbeddedHostHarness.GetOrdoClient(host).GetSequence("orders");
         Assert.Equal(1, await orders.NextAsync(TestCancellationToken));
-        Assert.Equal(new IdRange(2, 4), await orders.NextAsync(3, TestCancellationToken));
-        var keyedIds = await orders.NextAsync(2, "order-1", TestCancellationToken);
-        Assert.Equal((5, 6, false), (keyedIds.First, keyedIds.Last, keyedIds.IsReplayed));
+        Assert.Equal(new IdRange(2, 4), await orders.NextRangeAsync(3, TestCancellationToken));
+        var keyedIds = await orders.NextRangeAsync(2, "order-1", TestCancellationToken);
+        Assert.Equal((5, 6, false), (keyedIds.First, keyedIds.Last, keyedIds.Replayed));
         Assert.NotNull(keyedIds.KeyExpiresAt);
         await host.StopAsync(TestCancellationToken);
         Assert.Contains(
@@ -43,16 +43,11 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
 
         var restartedHost = await _embeddedHostHarness.StartHostAsync();
         var restartedOrders = EmbeddedHostHarness.GetOrdoClient(restartedHost).GetSequence("orders");
-        Assert.Equal(
-            keyedIds with
-            {
-                IsReplayed = true,
-            },
-            await restartedOrders.NextAsync(2, "order-1", TestCancellationToken)
-        );
+        var retried = await restartedOrders.NextRangeAsync(2, "order-1", TestCancellationToken);
+        Assert.Equal((keyedIds, true, keyedIds.KeyExpiresAt), (retried, retried.Replayed, retried.KeyExpiresAt));
         Assert.Equal(7, await restartedOrders.NextAsync(TestCancellationToken));
         var client = EmbeddedHostHarness.GetOrdoClient(restartedHost);
-        Assert.Equal("", Assert.Single((await client.DescribeClusterAsync(TestCancellationToken)).Members).Address);
+        Assert.Equal("", Assert.Single((await client.GetClusterAsync(TestCancellationToken)).Members).Address);
         Assert.True(Directory.Exists(Path.Combine(_embeddedHostHarness.GetContentRoot(), "ordo-data", "member-1")));
     }
 
@@ -79,7 +74,7 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         Assert.Equal(2, await client.GetSequence("orders").NextAsync(TestCancellationToken));
         Assert.Equal(
             $"127.0.0.1:{port}",
-            Assert.Single((await client.DescribeClusterAsync(TestCancellationToken)).Members).Address
+            Assert.Single((await client.GetClusterAsync(TestCancellationToken)).Members).Address
         );
         await host.StopAsync(TestCancellationToken);
         Assert.DoesNotContain(IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners(), listener =>
@@ -110,8 +105,8 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
             );
         }
 
-        var leader = (await EmbeddedHostHarness.GetOrdoClient(hosts[0]).DescribeClusterAsync(TestCancellationToken))
-            .LeaderId!
+        var leader = (await EmbeddedHostHarness.GetOrdoClient(hosts[0]).GetClusterAsync(TestCancellationToken))
+            .Leader!
             .Value;
         await hosts[leader - 1].StopAsync(TestCancellationToken);
         var survivors = hosts.Where((_, index) => index != leader - 1).ToList();
@@ -135,14 +130,14 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         );
         var client = EmbeddedHostHarness.GetOrdoClient(host);
         var orders = client.GetSequence("orders");
-        Task[] calls = [orders.NextAsync(TestCancellationToken).AsTask(), orders.RemoveAsync(TestCancellationToken)];
+        Task[] calls = [orders.NextAsync(TestCancellationToken).AsTask(), orders.DeleteAsync(TestCancellationToken)];
         foreach (var call in calls)
         {
             var failure = await Assert.ThrowsAsync<OrdoUnavailableException>(() => clock.RunUntilAsync(call));
             Assert.Contains("cluster", failure.Message, StringComparison.Ordinal);
         }
 
-        Assert.Null((await client.DescribeClusterAsync(TestCancellationToken)).LeaderId);
+        Assert.Null((await client.GetClusterAsync(TestCancellationToken)).Leader);
     }
 
     [Fact]
@@ -159,7 +154,7 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         Assert.Equal(1, await client.GetSequence("orders").NextAsync(TestCancellationToken));
         Assert.Equal(
             ["", "", $"127.0.0.1:{port}"],
-            (await client.DescribeClusterAsync(TestCancellationToken)).Members.Select(member => member.Address)
+            (await client.GetClusterAsync(TestCancellationToken)).Members.Select(member => member.Address)
         );
     }
 
@@ -404,7 +399,7 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         var unstartedHost = _embeddedHostHarness.BuildHost(configure: options => options.Clock = clock, hostNumber: 2);
         await Assert.ThrowsAsync<OrdoUnavailableException>(() =>
             clock.SkipUntilAsync(
-                EmbeddedHostHarness.GetOrdoClient(unstartedHost).DescribeClusterAsync(TestCancellationToken)
+                EmbeddedHostHarness.GetOrdoClient(unstartedHost).GetClusterAsync(TestCancellationToken)
             )
         );
 

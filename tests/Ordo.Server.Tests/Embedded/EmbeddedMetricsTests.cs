@@ -26,7 +26,7 @@ public sealed class EmbeddedMetricsTests : IAsyncDisposable
         using var reader = new BaseExportingMetricReader(exporter);
         using var meterProvider = Sdk.CreateMeterProviderBuilder().AddMeter("Ordo").AddReader(reader).Build();
         var host = await _embeddedHostHarness.StartHostAsync(configure: options => options.MemberId = UniqueMemberId);
-        await EmbeddedHostHarness.GetOrdoClient(host).GetSequence("orders").NextAsync(3, TestCancellationToken);
+        await EmbeddedHostHarness.GetOrdoClient(host).GetSequence("orders").NextRangeAsync(3, TestCancellationToken);
         meterProvider.ForceFlush();
         Assert.Equal(3, exporter.LastValues["ordo.ids"]);
         Assert.Equal(1, exporter.LastValues["ordo.running"]);

@@ -21,7 +21,7 @@ public sealed class ResumeTests : IAsyncDisposable
     {
         var client = await StartRestoredMemberAsync();
         var invoices = client.GetSequence("invoices");
-        await invoices.CreateAsync(new NumberFormat("{series}/{id}", NumberPeriod.Never), Token);
+        await invoices.CreateAsync(new() { Format = "{series}/{id}" }, Token);
         var numbers = Enumerable.Range(0, 2000).Select(series => $"S{series}/41").ToArray();
 
         var rejection = await Assert.ThrowsAsync<OrdoRejectedException>(() =>
@@ -35,7 +35,7 @@ public sealed class ResumeTests : IAsyncDisposable
         Assert.Equal((42, 42, 1), (await NextAsync("S0"), await NextAsync("S1999"), await NextAsync("new")));
 
         async Task<long> NextAsync(string series) =>
-            (await invoices.WithSeries(series).NextAsync(new DateOnly(2026, 1, 1), cancellationToken: Token)).First;
+            (await invoices.WithSeries(series).NextNumberAsync(new DateOnly(2026, 1, 1), cancellationToken: Token)).Id;
     }
 
     [Fact]
@@ -43,10 +43,10 @@ public sealed class ResumeTests : IAsyncDisposable
     {
         var client = await StartRestoredMemberAsync();
         var tickets = client.GetSequence("tickets");
-        Assert.True((await tickets.CreateAsync(cancellationToken: Token)).IsSuspended);
+        Assert.True((await tickets.CreateAsync(cancellationToken: Token)).Suspended);
 
-        Assert.True(await tickets.AdvanceAsync("41", Token) is { PreviousNext: "1", Next: "42", IsChanged: true });
-        Assert.True(await tickets.AdvanceAsync("7", Token) is { Next: "42", IsChanged: false });
+        Assert.True(await tickets.AdvanceAsync("41", Token) is { PreviousNext: "1", Next: "42", Changed: true });
+        Assert.True(await tickets.AdvanceAsync("7", Token) is { Next: "42", Changed: false });
         await AssertSuspendedAsync(client.Admin.ResumeUnusedSequenceAsync("tickets", Token));
         await AssertSuspendedAsync(client.Admin.ResumeOmittedSequenceAsync("tickets", skip: null, Token));
 
@@ -61,7 +61,7 @@ public sealed class ResumeTests : IAsyncDisposable
         var client = await StartRestoredMemberAsync();
         var tickets = client.GetSequence("tickets");
         await tickets.CreateAsync(cancellationToken: Token);
-        await tickets.RemoveAsync(Token);
+        await tickets.DeleteAsync(Token);
         Assert.True((await tickets.CreateAsync(cancellationToken: Token)).MustBeNamed);
 
         await AssertSuspendedAsync(client.Admin.ResumeOmittedSequenceAsync("tickets", skip: 0, Token));

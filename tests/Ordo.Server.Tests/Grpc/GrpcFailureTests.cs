@@ -31,35 +31,45 @@ public sealed class GrpcFailureTests
                     .ResponseAsync
             )
         );
-        Assert.Equal((StatusCode.Unavailable, "unavailable"), GetStatusAndReason(unavailable));
+        Assert.Equal((StatusCode.Unavailable, "unavailable"), GetStatusAndCode(unavailable));
         Assert.Equal(
             (StatusCode.Unavailable, "unavailable"),
-            GetStatusAndReason(
+            GetStatusAndCode(
                 await cluster.Clock.RunUntilAsync(
                     AssertThrowsRpcExceptionAsync(
                         CreateSequencesClient(channel)
-                            .GetAsync(new GetRequest { Name = "a" }, cancellationToken: TestCancellationToken)
+                            .GetSequenceAsync(
+                                new GetSequenceRequest { Name = "a" },
+                                cancellationToken: TestCancellationToken
+                            )
                             .ResponseAsync
                     )
                 )
             )
         );
-        var localRead = new GetRequest { Name = "a", Level = ReadLevel.Local };
+        var localRead = new GetSequenceRequest { Name = "a", ReadLevel = ReadLevel.Local };
         Assert.Equal(
             (StatusCode.NotFound, "sequence-not-found"),
-            GetStatusAndReason(
+            GetStatusAndCode(
                 await AssertThrowsRpcExceptionAsync(
                     CreateSequencesClient(channel)
-                        .GetAsync(localRead, cancellationToken: TestCancellationToken)
+                        .GetSequenceAsync(localRead, cancellationToken: TestCancellationToken)
                         .ResponseAsync
                 )
             )
         );
         Assert.Equal(
-            (StatusCode.Unavailable, "unavailable"),
-            GetStatusAndReason(
+            (FailureKind.Unavailable, "unavailable"),
+            GetKindAndCode(
                 await cluster.Clock.RunUntilAsync(
-                    SendStreamItemAndReadReplyAsync(channel, new NextItem { Number = 1, Name = "a" })
+                    SendStreamItemAndReadReplyAsync(
+                        channel,
+                        new RequestItem
+                        {
+                            RequestNumber = 1,
+                            Next = new() { Name = "a" },
+                        }
+                    )
                 )
             )
         );
@@ -89,7 +99,7 @@ public sealed class GrpcFailureTests
             .ToList();
         var first = await Task.WhenAny(calls);
         var unavailable = await AssertThrowsRpcExceptionAsync(first);
-        Assert.Equal((StatusCode.Unavailable, "unavailable"), GetStatusAndReason(unavailable));
+        Assert.Equal((StatusCode.Unavailable, "unavailable"), GetStatusAndCode(unavailable));
         await cluster.StartAllAsync();
         var responses = await cluster.Clock.RunUntilAsync(Task.WhenAll(calls.Where(task => task != first)));
         Assert.Equal([1, 2, 3, 4, 5], responses.Select(response => response.First).Order());
@@ -107,25 +117,24 @@ public sealed class GrpcFailureTests
         var call = AssertThrowsRpcExceptionAsync(NextAsync("a"));
         var item = SendStreamItemAndReadReplyAsync(
             channel,
-            new NextItem
+            new RequestItem
             {
-                Number = 1,
-                Name = "b",
-                Key = "k",
+                RequestNumber = 1,
+                Next = new() { Name = "b", IdempotencyKey = "k" },
             }
         );
         await Eventually.TrueAsync("both commands are pending", () => cluster.CountPendingCommands(leader) == 2);
 
         await cluster.Clock.RunUntilAsync(Task.WhenAll(call, item));
 
-        Assert.Equal((StatusCode.DeadlineExceeded, "outcome-unknown"), GetStatusAndReason(await call));
-        Assert.Equal((StatusCode.DeadlineExceeded, "outcome-unknown"), GetStatusAndReason(await item));
+        Assert.Equal((StatusCode.DeadlineExceeded, "outcome-unknown"), GetStatusAndCode(await call));
+        Assert.Equal((FailureKind.OutcomeUnknown, "outcome-unknown"), GetKindAndCode(await item));
         await cluster.StartAllAsync();
         Assert.Equal((1, 1), (await NextAsync("a"), await NextAsync("b")));
 
         async Task<long> NextAsync(string name)
         {
-            var request = new NextRequest { Name = name, Key = "k" };
+            var request = new NextRequest { Name = name, IdempotencyKey = "k" };
             var reply = await CreateSequencesClient(channel)
                 .NextAsync(request, cancellationToken: TestCancellationToken);
             return reply.Last;
@@ -144,7 +153,9 @@ public sealed class GrpcFailureTests
         await using var cluster = new TestCluster(1);
         await cluster.StartMemberAsync(1);
         using var channel = CreateChannel(cluster, 1);
-        using var call = CreateSequencesClient(channel).NextStream(cancellationToken: TestCancellationToken);
+        using var call = new SessionService.SessionServiceClient(channel).Execute(
+            cancellationToken: TestCancellationToken
+        );
         var writeTask = WriteAsync();
         for (var i = 0; i < 300; i++)
         {
@@ -156,9 +167,9 @@ public sealed class GrpcFailureTests
         Assert.InRange(
             (
                 await CreateSequencesClient(channel)
-                    .GetAsync(new GetRequest { Name = "a" }, cancellationToken: TestCancellationToken)
+                    .GetSequenceAsync(new GetSequenceRequest { Name = "a" }, cancellationToken: TestCancellationToken)
                     .ResponseAsync
-            ).Last,
+            ).LastId,
             1,
             MaxBufferedItems
         );
@@ -167,7 +178,7 @@ public sealed class GrpcFailureTests
         await foreach (var frame in call.ResponseStream.ReadAllAsync(TestCancellationToken))
         {
             Assert.All(frame.Items, item =>
-                Assert.True(item.Code == 0 && completedNumbers.Add(item.Number), $"{item}")
+                Assert.True(item.Next is not null && completedNumbers.Add(item.RequestNumber), $"{item}")
             );
         }
 
@@ -180,13 +191,17 @@ public sealed class GrpcFailureTests
             {
                 var firstNumber = (ulong)(frame * ItemsPerFrame) + 1;
                 await call.RequestStream.WriteAsync(
-                    new NextFrame
+                    new ExecuteRequest
                     {
                         Items =
                         {
                             Enumerable
                                 .Range(0, ItemsPerFrame)
-                                .Select(item => new NextItem { Number = firstNumber + (ulong)item, Name = "a" }),
+                                .Select(item => new RequestItem
+                                {
+                                    RequestNumber = firstNumber + (ulong)item,
+                                    Next = new() { Name = "a" },
+                                }),
                         },
                     },
                     TestCancellationToken
@@ -207,25 +222,33 @@ public sealed class GrpcFailureTests
         };
         var leader = await IsolateLeaderAsync(cluster);
         using var channel = CreateChannel(cluster, leader);
-        using (var call = CreateSequencesClient(channel).NextStream(cancellationToken: TestCancellationToken))
+        using (
+            var call = new SessionService.SessionServiceClient(channel).Execute(
+                cancellationToken: TestCancellationToken
+            )
+        )
         {
             // Send one item more than the limit on pending requests. When the member rejects that item, the test knows
             // that all earlier items are pending.
             await call.RequestStream.WriteAsync(
-                new NextFrame
+                new ExecuteRequest
                 {
                     Items =
                     {
                         Enumerable
                             .Range(1, MaxPending + 1)
-                            .Select(item => new NextItem { Number = (ulong)item, Name = "a" }),
+                            .Select(item => new RequestItem
+                            {
+                                RequestNumber = (ulong)item,
+                                Next = new() { Name = "a" },
+                            }),
                     },
                 },
                 TestCancellationToken
             );
             Assert.True(
                 await call.ResponseStream.MoveNext(TestCancellationToken)
-                    && call.ResponseStream.Current.Items.Any(item => item.Reason == "unavailable")
+                    && call.ResponseStream.Current.Items.Any(item => item.Problem?.Code == "unavailable")
             );
         }
 
@@ -250,7 +273,7 @@ public sealed class GrpcFailureTests
             $"http://{cluster.MemberConfigEntries[id - 1].Address}:{cluster.MemberConfigEntries[id - 1].ApiPort}"
         );
 
-    private static Sequences.SequencesClient CreateSequencesClient(GrpcChannel channel) => new(channel);
+    private static SequenceService.SequenceServiceClient CreateSequencesClient(GrpcChannel channel) => new(channel);
 
     /// <summary>Leaves the leader of two members without a quorum, and returns its ID.</summary>
     private static async Task<int> IsolateLeaderAsync(TestCluster cluster)
@@ -264,16 +287,17 @@ public sealed class GrpcFailureTests
     private static async Task<RpcException> AssertThrowsRpcExceptionAsync(Task call) =>
         await Assert.ThrowsAsync<RpcException>(() => call);
 
-    private static (StatusCode, string?) GetStatusAndReason(RpcException failure) =>
-        (failure.StatusCode, failure.Trailers.GetValue("ordo-reason"));
+    private static (StatusCode, string?) GetStatusAndCode(RpcException failure) =>
+        (failure.StatusCode, failure.Trailers.GetValue("ordo-error-code"));
 
-    private static (StatusCode, string?) GetStatusAndReason(NextItemReply reply) =>
-        ((StatusCode)reply.Code, reply.Reason);
+    private static (FailureKind, string) GetKindAndCode(ResponseItem item) => (item.Problem.Kind, item.Problem.Code);
 
-    private static async Task<NextItemReply> SendStreamItemAndReadReplyAsync(GrpcChannel channel, NextItem item)
+    private static async Task<ResponseItem> SendStreamItemAndReadReplyAsync(GrpcChannel channel, RequestItem item)
     {
-        using var call = CreateSequencesClient(channel).NextStream(cancellationToken: TestCancellationToken);
-        await call.RequestStream.WriteAsync(new NextFrame { Items = { item } }, TestCancellationToken);
+        using var call = new SessionService.SessionServiceClient(channel).Execute(
+            cancellationToken: TestCancellationToken
+        );
+        await call.RequestStream.WriteAsync(new ExecuteRequest { Items = { item } }, TestCancellationToken);
         Assert.True(await call.ResponseStream.MoveNext(TestCancellationToken));
         return Assert.Single(call.ResponseStream.Current.Items);
     }

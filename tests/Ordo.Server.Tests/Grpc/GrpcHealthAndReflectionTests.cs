@@ -43,9 +43,9 @@ public sealed class GrpcHealthAndReflectionTests(ListeningMemberFixture member) 
 
     [Theory]
     [InlineData("")]
-    [InlineData("ordo.v1.Sequences")]
-    [InlineData("ordo.v1.Registers")]
-    [InlineData("ordo.v1.Cluster")]
+    [InlineData("ordo.v1.SequenceService")]
+    [InlineData("ordo.v1.RegisterService")]
+    [InlineData("ordo.v1.ClusterService")]
     public async Task Health_status_matches_the_REST_readiness_endpoint(string service)
     {
         using var channel = GrpcChannel.ForAddress(member.Api.BaseAddress);
@@ -91,12 +91,12 @@ public sealed class GrpcHealthAndReflectionTests(ListeningMemberFixture member) 
             {
                 "grpc.health.v1.Health",
                 "grpc.reflection.v1alpha.ServerReflection",
-                "ordo.v1.Cluster",
-                "ordo.v1.Sequences",
+                "ordo.v1.ClusterService",
+                "ordo.v1.SequenceService",
             }
         );
         await call.RequestStream.WriteAsync(
-            new ServerReflectionRequest { FileContainingSymbol = "ordo.v1.Sequences.NextStream" },
+            new ServerReflectionRequest { FileContainingSymbol = "ordo.v1.SessionService.Execute" },
             TestCancellationToken
         );
         Assert.NotEmpty(

@@ -1,21 +1,22 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Google.Protobuf.Reflection;
 using Grpc.Core;
 using Ordo.Protocol.V1;
-using Ordo.Server.Operations;
+using Ordo.Server.Features;
 using Ordo.Server.Tests.Hosting;
 
 namespace Ordo.Server.Tests.Grpc;
 
 /// <summary>
-/// Tests the status codes, reasons, deadlines and limits of the gRPC API with Python and Node.js clients.
+/// Tests the status codes, error codes, deadlines and limits of the gRPC API with Python and Node.js clients.
 /// </summary>
 [Tier(TestTier.Integration)]
 [Kind(TestKind.RealTime)]
 public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clients)
     : IClassFixture<GrpcInteropTests.InteropClientsFixture>
 {
-    private const string SequencesServicePath = "ordo.v1.Sequences/";
+    private const string SequenceServicePath = "ordo.v1.SequenceService/";
 
     public static TheoryData<string> ClientLanguages => ["python", "node"];
 
@@ -34,7 +35,7 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
                     {
                         name,
                         count = 3,
-                        key = "k",
+                        idempotency_key = "k",
                     }
                 )
             )
@@ -46,7 +47,7 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
             {
                 name,
                 count = 3,
-                key = "k",
+                idempotency_key = "k",
             }
         );
         Assert.Equal((0, "", "", "2"), GetStatusAndFirstId(retried));
@@ -55,27 +56,27 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
 
     [Theory]
     [MemberData(nameof(ClientLanguages))]
-    public async Task Errors_carry_a_status_code_and_a_reason(string language)
+    public async Task Errors_carry_a_status_code_and_an_error_code(string language)
     {
         var name = $"{language}:errors";
-        await CallNextRpcAsync(language, new { name, key = "k" });
+        await CallNextRpcAsync(language, new { name, idempotency_key = "k" });
         Assert.Equal(
             (StatusCode.InvalidArgument, "invalid"),
-            GetStatusAndReason(await CallNextRpcAsync(language, new { name = "ä" }))
+            GetStatusAndCode(await CallNextRpcAsync(language, new { name = "ä" }))
         );
         Assert.Equal(
             (StatusCode.NotFound, "sequence-not-found"),
-            GetStatusAndReason(await CallNextRpcAsync(language, new { name = $"{name}:no", must_exist = true }))
+            GetStatusAndCode(await CallNextRpcAsync(language, new { name = $"{name}:no", must_exist = true }))
         );
         Assert.Equal(
             (StatusCode.FailedPrecondition, "key-reused"),
-            GetStatusAndReason(
+            GetStatusAndCode(
                 await CallNextRpcAsync(
                     language,
                     new
                     {
                         name,
-                        key = "k",
+                        idempotency_key = "k",
                         count = 2,
                     }
                 )
@@ -83,18 +84,18 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
         );
         Assert.Equal(
             (StatusCode.AlreadyExists, "configuration-mismatch"),
-            GetStatusAndReason(
+            GetStatusAndCode(
                 await clients.CallRpcFromLanguageAsync(
                     language,
-                    $"{SequencesServicePath}Create",
+                    $"{SequenceServicePath}CreateSequence",
                     [new { name, start = 7 }]
                 )
             )
         );
-        await clients.CallRpcFromLanguageAsync(language, $"{SequencesServicePath}Remove", [new { name }]);
+        await clients.CallRpcFromLanguageAsync(language, $"{SequenceServicePath}DeleteSequence", [new { name }]);
         Assert.Equal(
             (StatusCode.FailedPrecondition, "sequence-deleted"),
-            GetStatusAndReason(await CallNextRpcAsync(language, new { name }))
+            GetStatusAndCode(await CallNextRpcAsync(language, new { name }))
         );
     }
 
@@ -104,21 +105,29 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
     {
         var items = Enumerable
             .Range(1, 300)
-            .Select(number => new { number, name = number % 3 == 0 ? "ä" : $"{language}:stream" })
+            .Select(number => new
+            {
+                request_number = number,
+                next = new { name = number % 3 == 0 ? "ä" : $"{language}:stream" },
+            })
             .ToList();
         var result = await clients.CallRpcFromLanguageAsync(
             language,
-            $"{SequencesServicePath}NextStream",
+            "ordo.v1.SessionService/Execute",
             [.. items.Chunk(50).Select(chunk => new { items = chunk })],
             "stream_stream"
         );
-        Assert.Equal((StatusCode.OK, ""), GetStatusAndReason(result));
+        Assert.Equal((StatusCode.OK, ""), GetStatusAndCode(result));
         var replyItems = result["replies"]!.AsArray().SelectMany(frame => frame!["items"]!.AsArray()).ToList();
-        Assert.Equal(items.Count, replyItems.DistinctBy(item => (string)item!["number"]!).Count());
-        Assert.Equal(items.Count / 3, replyItems.Count(item => (string?)item!["reason"] == "invalid"));
+        Assert.Equal(items.Count, replyItems.DistinctBy(item => (string)item!["request_number"]!).Count());
+        Assert.Equal(items.Count / 3, replyItems.Count(item => (string?)item!["problem"]?["code"] == "invalid"));
         Assert.Equal(
             items.Count * 2 / 3,
-            replyItems.Select(item => (string?)item!["last"]).Where(last => last is not null).Distinct().Count()
+            replyItems
+                .Select(item => (string?)item!["next"]?["last"])
+                .Where(last => last is not null)
+                .Distinct()
+                .Count()
         );
     }
 
@@ -127,28 +136,25 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
     public async Task Message_size_limit_applies_after_decompression(string language)
     {
         var tooLong = new { name = new string('n', RequestStream.MaxRequestFrameBytes) };
-        Assert.Equal(
-            (StatusCode.ResourceExhausted, "invalid"),
-            GetStatusAndReason(await CallNextRpcAsync(language, tooLong))
-        );
-        Assert.Equal(
-            (StatusCode.ResourceExhausted, "invalid"),
-            GetStatusAndReason(
-                await clients.CallRpcFromLanguageAsync(
-                    language,
-                    $"{SequencesServicePath}Next",
-                    [tooLong],
-                    compress: true
-                )
-            )
-        );
-        var withinLimit = new { name = $"{language}:packed", key = new string('k', 200) };
+        foreach (var compress in new[] { false, true })
+        {
+            var result = await clients.CallRpcFromLanguageAsync(
+                language,
+                $"{SequenceServicePath}Next",
+                [tooLong],
+                compress: compress
+            );
+            Assert.Equal((StatusCode.InvalidArgument, "invalid"), GetStatusAndCode(result));
+            Assert.StartsWith("The message must be at most", (string?)result["detail"], StringComparison.Ordinal);
+        }
+
+        var withinLimit = new { name = $"{language}:packed", idempotency_key = new string('k', 200) };
         Assert.Equal(
             (StatusCode.OK, ""),
-            GetStatusAndReason(
+            GetStatusAndCode(
                 await clients.CallRpcFromLanguageAsync(
                     language,
-                    $"{SequencesServicePath}Next",
+                    $"{SequenceServicePath}Next",
                     [withinLimit],
                     compress: true
                 )
@@ -158,7 +164,7 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
 
     [Theory]
     [MemberData(nameof(ClientLanguages))]
-    public async Task Call_without_a_quorum_returns_Unavailable_with_a_reason(string language)
+    public async Task Call_without_a_quorum_returns_Unavailable_with_an_error_code(string language)
     {
         await using var cluster = new TestCluster(3)
         {
@@ -168,14 +174,9 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
         var requests = new object[] { new { name = "a" } };
         Assert.Equal(
             (StatusCode.Unavailable, "unavailable"),
-            GetStatusAndReason(
+            GetStatusAndCode(
                 await cluster.Clock.RunUntilAsync(
-                    clients.CallRpcFromLanguageAsync(
-                        language,
-                        $"{SequencesServicePath}Next",
-                        requests,
-                        cluster: cluster
-                    )
+                    clients.CallRpcFromLanguageAsync(language, $"{SequenceServicePath}Next", requests, cluster: cluster)
                 )
             )
         );
@@ -191,10 +192,10 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
         };
         await cluster.StartMemberAsync(1);
         var requests = new object[] { new { name = "a" } };
-        var status = GetStatusAndReason(
+        var status = GetStatusAndCode(
             await clients.CallRpcFromLanguageAsync(
                 language,
-                $"{SequencesServicePath}Next",
+                $"{SequenceServicePath}Next",
                 requests,
                 timeout: 0.5,
                 cluster: cluster
@@ -204,18 +205,18 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
     }
 
     private Task<JsonNode> CallNextRpcAsync(string language, object request) =>
-        clients.CallRpcFromLanguageAsync(language, $"{SequencesServicePath}Next", [request]);
+        clients.CallRpcFromLanguageAsync(language, $"{SequenceServicePath}Next", [request]);
 
     private static (int, string, string, string) GetStatusAndFirstId(JsonNode result) =>
         (
             (int)result["code"]!,
             (string)result["detail"]!,
-            (string)result["reason"]!,
+            (string)result["errorCode"]!,
             (string)result["replies"]![0]!["first"]!
         );
 
-    private static (StatusCode, string) GetStatusAndReason(JsonNode result) =>
-        ((StatusCode)(int)result["code"]!, (string)result["reason"]!);
+    private static (StatusCode, string) GetStatusAndCode(JsonNode result) =>
+        ((StatusCode)(int)result["code"]!, (string)result["errorCode"]!);
 
     /// <summary>
     /// Runs a member on a real port and one client process for each language. A test is skipped if its gRPC library is
@@ -226,7 +227,7 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
         private static readonly string[] RequiredPythonModules = ["grpc", "google.protobuf"];
         private static readonly string[] Base64ProtoDescriptors =
         [
-            SequencesReflection.Descriptor.SerializedData.ToBase64(),
+            .. WithImports(SessionsReflection.Descriptor).Distinct().Select(file => file.SerializedData.ToBase64()),
         ];
 
         private readonly TestCluster _cluster = new(1);
@@ -280,5 +281,9 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
             );
             return JsonNode.Parse(await process.WaitForNextOutputLineAsync(_ => true))!;
         }
+
+        /// <summary>Lists each file after the files that it imports.</summary>
+        private static IEnumerable<FileDescriptor> WithImports(FileDescriptor file) =>
+            file.Dependencies.SelectMany(WithImports).Append(file);
     }
 }

@@ -2,7 +2,7 @@ using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Ordo.Protocol.V1;
-using Ordo.Server.Operations;
+using Ordo.Server.Features;
 using Ordo.Server.Tests.Hosting;
 
 namespace Ordo.Server.Tests.Grpc;
@@ -10,63 +10,66 @@ namespace Ordo.Server.Tests.Grpc;
 /// <summary>The gRPC API accepts the largest requests that Ordo's clients send, and rejects oversized ones.</summary>
 public sealed class GrpcLimitTests(SingleMemberFixture member) : IClassFixture<SingleMemberFixture>
 {
-    private const string SequencesServicePath = "/ordo.v1.Sequences/";
+    private const string SequenceServicePath = "/ordo.v1.SequenceService/";
+    private const string SessionServicePath = "/ordo.v1.SessionService/";
 
     private readonly RawGrpcClient _rawGrpcClient = new(member);
 
     [Theory]
-    [InlineData("ordo.v1.Sequences/Next")]
-    [InlineData("ordo.v1.Sequences/NextStream")]
-    [InlineData("ordo.v1.Cluster/Describe")]
+    [InlineData("ordo.v1.SequenceService/Next")]
+    [InlineData("ordo.v1.SessionService/Execute")]
+    [InlineData("ordo.v1.ClusterService/GetCluster")]
     [InlineData("grpc.health.v1.Health/Check")]
     [InlineData("grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo")]
-    public async Task Rejects_a_message_larger_than_the_maximum_frame_size(string method) =>
-        Assert.Equal(
-            (int)StatusCode.ResourceExhausted,
-            (
-                await _rawGrpcClient.CallAsync(
-                    $"/{method}",
-                    CreatePaddedRequest(RequestStream.MaxRequestFrameBytes + 1)
-                )
-            ).StatusCode
+    public async Task Rejects_a_message_larger_than_the_maximum_frame_size(string method)
+    {
+        var result = await _rawGrpcClient.CallAsync(
+            $"/{method}",
+            CreatePaddedRequest(RequestStream.MaxRequestFrameBytes + 1)
         );
+        Assert.Equal(((int)StatusCode.InvalidArgument, "invalid"), (result.StatusCode, result.ErrorCode));
+        Assert.StartsWith("The message must be at most", result.StatusDetail, StringComparison.Ordinal);
+    }
 
     [Theory]
     [InlineData("Next")]
-    [InlineData("Create")]
+    [InlineData("CreateSequence")]
     public async Task Malformed_message_returns_InvalidArgument(string method)
     {
         // Field 1 of each request is a string or a message, and these bytes are invalid as either.
         var invalidUtf8 = new BytesValue { Value = ByteString.CopyFrom(0xFF, 0xFE) };
-        var result = await _rawGrpcClient.CallAsync(SequencesServicePath + method, invalidUtf8);
-        Assert.Equal(((int)StatusCode.InvalidArgument, "invalid"), (result.StatusCode, result.OrdoReasonTrailer));
+        var result = await _rawGrpcClient.CallAsync(SequenceServicePath + method, invalidUtf8);
+        Assert.Equal(((int)StatusCode.InvalidArgument, "invalid"), (result.StatusCode, result.ErrorCode));
     }
 
     [Fact]
     public async Task Unknown_method_returns_Unimplemented() =>
         Assert.Equal(
             (int)StatusCode.Unimplemented,
-            (await _rawGrpcClient.CallAsync(SequencesServicePath + "Nothing", new NextRequest())).StatusCode
+            (await _rawGrpcClient.CallAsync(SequenceServicePath + "Nothing", new NextRequest())).StatusCode
         );
 
     [Fact]
     public async Task Accepts_the_largest_frame_that_clients_send()
     {
-        var frame = CreateNextRequestFrame(RequestStream.MaxItemsPerRequestFrame, index => new NextItem
+        var frame = CreateNextRequestFrame(RequestStream.MaxItemsPerRequestFrame, index => new RequestItem
         {
-            Number = ulong.MaxValue - (ulong)index,
-            Name = new string('n', 200),
-            Count = uint.MaxValue,
-            MustExist = true,
-            Key = new string('k', 200),
+            RequestNumber = ulong.MaxValue - (ulong)index,
+            Next = new()
+            {
+                Name = new string('n', 200),
+                Count = uint.MaxValue,
+                MustExist = true,
+                IdempotencyKey = new string('k', 200),
+            },
         });
         Assert.InRange(frame.CalculateSize(), 400 * 1024, RequestStream.MaxRequestFrameBytes);
-        var result = await _rawGrpcClient.CallAsync(SequencesServicePath + "NextStream", frame);
+        var result = await _rawGrpcClient.CallAsync(SessionServicePath + "Execute", frame);
         Assert.Equal(
             (0, RequestStream.MaxItemsPerRequestFrame),
             (
                 result.StatusCode,
-                result.ResponseMessages.Sum(message => NextReplyFrame.Parser.ParseFrom(message).Items.Count)
+                result.ResponseMessages.Sum(message => ExecuteResponse.Parser.ParseFrom(message).Items.Count)
             )
         );
     }
@@ -75,19 +78,22 @@ public sealed class GrpcLimitTests(SingleMemberFixture member) : IClassFixture<S
     public async Task Rejects_a_frame_with_too_many_items_without_applying_any()
     {
         var result = await _rawGrpcClient.CallAsync(
-            SequencesServicePath + "NextStream",
-            CreateNextRequestFrame(RequestStream.MaxItemsPerRequestFrame + 1, index => new NextItem
+            SessionServicePath + "Execute",
+            CreateNextRequestFrame(RequestStream.MaxItemsPerRequestFrame + 1, index => new RequestItem
             {
-                Number = (ulong)index + 1,
-                Name = "limit:items",
+                RequestNumber = (ulong)index + 1,
+                Next = new() { Name = "limit:items" },
             })
         );
         Assert.Equal((int)StatusCode.InvalidArgument, result.StatusCode);
-        Assert.Equal("A frame has 1025 items. Send at most 1024 in each NextFrame message.", result.StatusDetail);
+        Assert.Equal("A frame has 1025 items. Send at most 1024 in each ExecuteRequest message.", result.StatusDetail);
         Assert.Equal(
             (int)StatusCode.NotFound,
             (
-                await _rawGrpcClient.CallAsync(SequencesServicePath + "Get", new GetRequest { Name = "limit:items" })
+                await _rawGrpcClient.CallAsync(
+                    SequenceServicePath + "GetSequence",
+                    new GetSequenceRequest { Name = "limit:items" }
+                )
             ).StatusCode
         );
     }
@@ -119,6 +125,6 @@ public sealed class GrpcLimitTests(SingleMemberFixture member) : IClassFixture<S
         return message;
     }
 
-    private static NextFrame CreateNextRequestFrame(int itemCount, Func<int, NextItem> createItem) =>
+    private static ExecuteRequest CreateNextRequestFrame(int itemCount, Func<int, RequestItem> createItem) =>
         new() { Items = { Enumerable.Range(0, itemCount).Select(createItem) } };
 }

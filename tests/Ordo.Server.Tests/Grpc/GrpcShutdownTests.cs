@@ -29,27 +29,29 @@ public sealed class GrpcShutdownTests
             server.BaseAddress,
             new GrpcChannelOptions { HttpHandler = server.CreateHandler() }
         );
-        var sequences = new Sequences.SequencesClient(channel);
-        using var usedStream = sequences.NextStream(cancellationToken: TestCancellationToken);
-        Assert.Equal(
-            1,
-            (await SendStreamItemAndReadReplyAsync(usedStream, new NextItem { Number = 1, Name = "a" })).First
-        );
-        using var idleStream = sequences.NextStream(cancellationToken: TestCancellationToken);
-        Assert.Equal(
-            (int)StatusCode.NotFound,
-            (
+        var sessions = new SessionService.SessionServiceClient(channel);
+        using var usedStream = sessions.Execute(cancellationToken: TestCancellationToken);
+        Assert.Equal(1, (
                 await SendStreamItemAndReadReplyAsync(
-                    idleStream,
-                    new NextItem
+                    usedStream,
+                    new RequestItem
                     {
-                        Number = 1,
-                        Name = "b",
-                        MustExist = true,
+                        RequestNumber = 1,
+                        Next = new() { Name = "a" },
                     }
                 )
-            ).Code
-        );
+            ).Next.First);
+        using var idleStream = sessions.Execute(cancellationToken: TestCancellationToken);
+        Assert.Equal("sequence-not-found", (
+                await SendStreamItemAndReadReplyAsync(
+                    idleStream,
+                    new RequestItem
+                    {
+                        RequestNumber = 1,
+                        Next = new() { Name = "b", MustExist = true },
+                    }
+                )
+            ).Problem.Code);
 
         var finalStatuses = Task.WhenAll(ReadFinalStatusAsync(usedStream), ReadFinalStatusAsync(idleStream));
         await member.Server.StopAsync();
@@ -67,53 +69,52 @@ public sealed class GrpcShutdownTests
             server.BaseAddress,
             new GrpcChannelOptions { HttpHandler = server.CreateHandler() }
         );
-        var topics = new Protocol.V1.Topics.TopicsClient(channel);
+        var topics = new TopicService.TopicServiceClient(channel);
         var message = new NewMessage { Data = ByteString.CopyFrom(new byte[200_000]) };
-        var request = new PublishRequest
-        {
-            Topic = "a",
-            Publication = new Publication { Messages = { message } },
-        };
+        var request = new PublishRequest { Name = "a", Messages = { message } };
         await topics.PublishAsync(request, cancellationToken: TestCancellationToken);
 
         // The member sends the response headers when it starts to write the message. The write then blocks, because the
         // message is larger than the response buffer.
-        using var call = topics.Subscribe(
-            new SubscribeRequest
+        using var call = topics.WatchTopic(
+            new WatchTopicRequest
             {
-                Topic = "a",
+                Name = "a",
                 Start = new() { Offset = 1 },
             },
             cancellationToken: TestCancellationToken
         );
         await call.ResponseHeadersAsync;
-        await log.WaitForMessageAsync(LogLevel.Trace, "Serialized 'Ordo.Protocol.V1.MessageFrame'");
+        await log.WaitForMessageAsync(LogLevel.Trace, "Serialized 'Ordo.Protocol.V1.MessagePage'");
         await member.Server.StopAsync();
 
-        await log.WaitForMessageAsync(LogLevel.Information, "Executed endpoint 'gRPC - /ordo.v1.Topics/Subscribe'");
+        await log.WaitForMessageAsync(
+            LogLevel.Information,
+            "Executed endpoint 'gRPC - /ordo.v1.TopicService/WatchTopic'"
+        );
         Assert.Empty(log.GetMessages(LogLevel.Error));
         Assert.Contains(log.GetMessages(LogLevel.Information), line =>
             line.Contains("'Unavailable'", StringComparison.Ordinal)
         );
     }
 
-    private static async Task<NextItemReply> SendStreamItemAndReadReplyAsync(
-        AsyncDuplexStreamingCall<NextFrame, NextReplyFrame> call,
-        NextItem item
+    private static async Task<ResponseItem> SendStreamItemAndReadReplyAsync(
+        AsyncDuplexStreamingCall<ExecuteRequest, ExecuteResponse> call,
+        RequestItem item
     )
     {
-        await call.RequestStream.WriteAsync(new NextFrame { Items = { item } }, TestCancellationToken);
+        await call.RequestStream.WriteAsync(new ExecuteRequest { Items = { item } }, TestCancellationToken);
         Assert.True(await call.ResponseStream.MoveNext(TestCancellationToken));
         return Assert.Single(call.ResponseStream.Current.Items);
     }
 
     private static async Task<(StatusCode, string?)> ReadFinalStatusAsync(
-        AsyncDuplexStreamingCall<NextFrame, NextReplyFrame> call
+        AsyncDuplexStreamingCall<ExecuteRequest, ExecuteResponse> call
     )
     {
         var exception = await Assert.ThrowsAsync<RpcException>(() =>
             call.ResponseStream.MoveNext(TestCancellationToken)
         );
-        return (exception.StatusCode, exception.Trailers.GetValue("ordo-reason") ?? throw exception);
+        return (exception.StatusCode, exception.Trailers.GetValue("ordo-error-code") ?? throw exception);
     }
 }

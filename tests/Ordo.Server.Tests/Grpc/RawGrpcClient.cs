@@ -12,7 +12,7 @@ namespace Ordo.Server.Tests.Grpc;
 internal sealed record GrpcCallResult(
     int StatusCode,
     string StatusDetail,
-    string OrdoReasonTrailer,
+    string ErrorCode,
     IReadOnlyList<byte[]> ResponseMessages
 );
 
@@ -60,11 +60,11 @@ internal sealed class RawGrpcClient(SingleMemberFixture member)
         var detail = trailers.TryGetValues("grpc-message", out var messageValues)
             ? Uri.UnescapeDataString(messageValues.Single())
             : "";
-        var reason = trailers.TryGetValues("ordo-reason", out var reasonValues) ? reasonValues.Single() : "";
+        var errorCode = trailers.TryGetValues("ordo-error-code", out var codes) ? codes.Single() : "";
         return new GrpcCallResult(
             int.Parse(trailers.GetValues("grpc-status").Single(), System.Globalization.CultureInfo.InvariantCulture),
             detail,
-            reason,
+            errorCode,
             SplitLengthPrefixedMessages(received)
         );
     }

@@ -11,7 +11,7 @@ namespace Ordo.Server.Tests.Grpc;
 public sealed class UnmatchedRequestTests(ListeningMemberFixture member) : IClassFixture<ListeningMemberFixture>
 {
     [Theory]
-    [InlineData("ordo.v1.Sequences", "Nothing")]
+    [InlineData("ordo.v1.SequenceService", "Nothing")]
     [InlineData("ordo.v1.Nothing", "Next")]
     public async Task Unknown_gRPC_service_or_method_returns_Unimplemented(string service, string method)
     {
@@ -33,9 +33,9 @@ public sealed class UnmatchedRequestTests(ListeningMemberFixture member) : IClas
 
     [Theory]
     [InlineData("POST", "/v1/nothing", HttpStatusCode.NotFound)]
-    [InlineData("POST", "/ordo.v1.Sequences/Nothing", HttpStatusCode.NotFound)]
+    [InlineData("POST", "/ordo.v1.SequenceService/Nothing", HttpStatusCode.NotFound)]
     [InlineData("POST", "/v1/cluster", HttpStatusCode.MethodNotAllowed)]
-    [InlineData("POST", "/ordo.v1.Sequences/Next", HttpStatusCode.UnsupportedMediaType)]
+    [InlineData("POST", "/ordo.v1.SequenceService/Next", HttpStatusCode.UnsupportedMediaType)]
     public async Task Unmatched_HTTP_request_gets_the_standard_status_code(
         string method,
         string path,

@@ -39,7 +39,9 @@ function call({ address, method, kind, messages, timeout, compress }) {
     }
     rpc.on('error', () => {}); // The status event also reports the error.
     rpc.on('status', ({ code, details, metadata: trailers }) =>
-      setImmediate(() => resolve({ code, detail: details, reason: trailers.get('ordo-reason')[0] ?? '', replies })),
+      setImmediate(() =>
+        resolve({ code, detail: details, errorCode: trailers.get('ordo-error-code')[0] ?? '', replies }),
+      ),
     );
   });
 }

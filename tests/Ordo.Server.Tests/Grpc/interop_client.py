@@ -1,7 +1,7 @@
 """Calls a member with python3-grpcio: python3 interop_client.py <file descriptor in Base64>….
 
 Each input line is a JSON object with the fields address, method, kind, messages, timeout and compress.
-Each output line is a JSON object with the fields code, detail, reason and replies.
+Each output line is a JSON object with the fields code, detail, errorCode and replies.
 """
 import base64
 import json
@@ -36,9 +36,13 @@ def call(address, method, kind, messages, timeout, compress):
             replies.append(reply)
     except grpc.RpcError as error:
         rpc = error
-    reason = dict(rpc.trailing_metadata() or ()).get("ordo-reason", "")
+    error_code = dict(rpc.trailing_metadata() or ()).get("ordo-error-code", "")
     reply_dicts = [json_format.MessageToDict(message, preserving_proto_field_name=True) for message in replies]
-    return {"code": rpc.code().value[0], "detail": rpc.details() or "", "reason": reason, "replies": reply_dicts}
+    return {
+        "code": rpc.code().value[0],
+        "detail": rpc.details() or "",
+        "errorCode": error_code, "replies": reply_dicts,
+    }
 
 
 for line in sys.stdin:

@@ -17,7 +17,7 @@ public sealed class AdminClientTests
         await cluster.StartAllAsync();
         await using var observer = cluster.CreateClient(1);
         await observer.GetSequence("a").NextAsync(Token);
-        var leader = (await observer.DescribeClusterAsync(Token)).LeaderId!.Value;
+        var leader = (await observer.GetClusterAsync(Token)).Leader!.Value;
         var follower = (leader % 3) + 1;
 
         await using var first = cluster.CreateClient(follower);
@@ -27,7 +27,7 @@ public sealed class AdminClientTests
         var removed = (follower % 3) + 1;
         await using var second = cluster.CreateClient(leader);
         await cluster.Clock.RunUntilAsync(second.Admin.RemoveMemberAsync(removed, Token));
-        Assert.DoesNotContain((await cluster.Clock.RunUntilAsync(second.DescribeClusterAsync(Token))).Members, member =>
+        Assert.DoesNotContain((await cluster.Clock.RunUntilAsync(second.GetClusterAsync(Token))).Members, member =>
             member.Id == removed
         );
 
@@ -36,18 +36,30 @@ public sealed class AdminClientTests
     }
 
     [Fact]
-    public async Task Token_works_from_grant_until_revocation()
+    public async Task Token_works_until_its_user_is_deleted()
     {
         await using var cluster = new TestCluster(1);
         await cluster.StartMemberAsync(1);
-        var (bossToken, shopToken) = (OrdoAdmin.GenerateToken(), OrdoAdmin.GenerateToken());
+        var (bossToken, shopToken) = (OrdoToken.Generate(), OrdoToken.Generate());
         await using var anonymous = cluster.CreateClient(1);
-        await anonymous.Admin.GrantAsync("boss", ClusterAdmin, bossToken, cancellationToken: Token);
+        await anonymous.Admin.CreateUserAsync("boss", new() { Permissions = ClusterAdmin, Token = bossToken }, Token);
 
         await using var boss = cluster.CreateClient(1, bossToken);
-        var user = await boss.Admin.GrantAsync("shop", new UserPermissions { Write = ["shop."] }, shopToken, 10, Token);
+        var user = await boss.Admin.CreateUserAsync(
+            "shop",
+            new()
+            {
+                Permissions = new UserPermissions { Write = ["shop."] },
+                Token = shopToken,
+                QuotaPercent = 10,
+            },
+            Token
+        );
         Assert.Equal((true, "shop.", 10), (user.HasToken, user.Permissions.Write.Single(), user.QuotaPercent));
-        Assert.Equal(["boss", "shop"], (await boss.Admin.ListUsersAsync(Token)).Select(listed => listed.Name));
+        Assert.Equal(
+            ["boss", "shop"],
+            (await boss.Admin.ListUsersAsync(Token).ToListAsync(Token)).Select(listed => listed.Name)
+        );
 
         await using var shop = cluster.CreateClient(1, shopToken);
         Assert.Equal(1, await shop.GetSequence("shop.orders").NextAsync(Token));
@@ -56,7 +68,7 @@ public sealed class AdminClientTests
         );
         Assert.Equal(OrdoErrorCode.Forbidden, denial.ErrorCode);
 
-        await boss.Admin.RevokeAsync("shop", Token);
+        await boss.Admin.DeleteUserAsync("shop", Token);
         denial = await Assert.ThrowsAsync<OrdoRejectedException>(() =>
             shop.GetSequence("shop.orders").GetAsync(cancellationToken: Token)
         );
@@ -70,15 +82,17 @@ public sealed class AdminClientTests
         await cluster.StartMemberAsync(1);
         await using var client = cluster.CreateClient(1, useSessions: false);
         var invoices = client.GetSequence("invoices");
-        await invoices.CreateAsync(new NumberFormat("I-{id}"), Token);
+        await invoices.CreateAsync(new SequenceOptions { Format = "I-{id}" }, Token);
 
-        var numbers = await invoices.NextAsync(new DateOnly(2026, 12, 31), "key", count: 2, Token);
-        Assert.Equal(["I-1", "I-2"], numbers.FormattedNumbers);
-        Assert.Equal(new IdRange(1, 3), await client.GetSequence("a").NextAsync(3, Token));
+        var numbers = await invoices.NextNumbersAsync(new DateOnly(2026, 12, 31), 2, "key", Token);
+        Assert.Equal(["I-1", "I-2"], numbers.Select(number => number.Number));
+        Assert.Equal(new IdRange(1, 3), await client.GetSequence("a").NextRangeAsync(3, Token));
         Assert.Equal(1, await client.GetTopic("news").PublishAsync("text", cancellationToken: Token));
         Assert.Equal(
             0,
-            (await client.Admin.ListQuotasAsync(Token)).Single(quota => quota.Resource == "sessions").Count
+            (await client.Admin.GetQuotasAsync(cancellationToken: Token))
+                .Single(quota => quota.Resource == QuotaKind.Sessions)
+                .Count
         );
     }
 }

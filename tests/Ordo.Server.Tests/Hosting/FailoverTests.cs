@@ -20,22 +20,23 @@ public sealed class FailoverTests : IAsyncLifetime
         ["sessionless write"] = client =>
             Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => client.GetSequence("ids").NextAsync().AsTask()),
         ["backup"] = client => client.Admin.BackupAsync(Stream.Null),
-        ["register listing"] = client => client.GetSequence("invoices").ReadRegisterAsync().ToListAsync().AsTask(),
+        ["register listing"] = client => client.GetSequence("invoices").ListEntriesAsync().ToListAsync().AsTask(),
         ["checkpoint download"] = client => client.GetTopic("news").GetCheckpointAsync(),
         ["checkpoint upload"] = client =>
-            client.GetTopic("news").SaveCheckpointAsync(new TopicCheckpoint(1, new byte[1], 0)),
+            client.GetTopic("news").SaveCheckpointAsync(new TopicCheckpoint { Offset = 1, Data = new byte[1] }),
     };
 
     private static readonly Dictionary<string, Func<OrdoClient, Task>> Watches = new()
     {
-        ["subscription"] = client => client.GetTopic("news").ReadAsync(new TopicCursor(2, 0)).FirstAsync().AsTask(),
+        ["subscription"] = client => client.GetTopic("news").WatchAsync(new TopicCursor(2)).FirstAsync().AsTask(),
         ["subscription with a backlog"] = async client =>
-            Assert.Equal(2, (await client.GetTopic("news").ReadAsync().ElementAtAsync(1)).Offset),
-        ["consumer"] = client => client.GetTopic("empty").GetConsumer("billing").ReadAsync().FirstAsync().AsTask(),
-        ["page"] = client => client.GetTopic("empty").ReadPageAsync(wait: TimeSpan.FromMinutes(5)),
-        ["lock"] = client => client.Lock("job", LongLease).AcquireAsync(),
-        ["lock observer"] = client => client.Lock("job").ObserveAsync().ElementAtAsync(1).AsTask(),
-        ["tree watch"] = client => client.Tree.WatchAsync("/node").FirstAsync(set => set.Changes.Count > 0).AsTask(),
+            Assert.Equal(2, (await client.GetTopic("news").WatchAsync().ElementAtAsync(1)).Offset),
+        ["consumer"] = client => client.GetTopic("empty").GetConsumer("billing").ConsumeAsync().FirstAsync().AsTask(),
+        ["page"] = client => client.GetTopic("empty").ReadAsync(wait: TimeSpan.FromMinutes(5)),
+        ["lock"] = client => client.GetLock("job", LongLease).AcquireAsync(),
+        ["lock observer"] = client => client.GetLock("job").WatchAsync().ElementAtAsync(1).AsTask(),
+        ["tree watch"] = client =>
+            client.GetNode("/node").WatchAsync().FirstAsync(set => set.Changes.Count > 0).AsTask(),
     };
 
     private readonly TestCluster _cluster = new(1);
@@ -55,10 +56,13 @@ public sealed class FailoverTests : IAsyncLifetime
         await using var other = _cluster.CreateClient(1);
         await other
             .GetSequence("invoices")
-            .CreateAsync(new NumberFormat("{yyyy}-{id}", NumberPeriod.Year), cancellationToken: cancellation);
+            .CreateAsync(
+                new SequenceOptions { Format = "{yyyy}-{id}", Period = NumberPeriod.Year },
+                cancellationToken: cancellation
+            );
         await other.GetTopic("empty").CreateAsync(cancellationToken: cancellation);
         await other.GetTopic("news").PublishAsync("first", cancellationToken: cancellation);
-        var held = await other.Lock("job", LongLease).AcquireAsync(cancellationToken: cancellation);
+        var held = await other.GetLock("job", LongLease).AcquireAsync(cancellationToken: cancellation);
         await using var proxy = new ResponseDroppingProxy(_cluster.MemberConfigEntries[0].ApiPort);
         await using var client = CreateClient(proxy, !kind.StartsWith("sessionless", StringComparison.Ordinal));
         await client.GetSequence("ids").CreateAsync(cancellationToken: cancellation);
@@ -73,7 +77,7 @@ public sealed class FailoverTests : IAsyncLifetime
         call ??= Requests[kind](client);
         await other.GetTopic("news").PublishAsync("second", cancellationToken: cancellation);
         await other.GetTopic("empty").PublishAsync("first", cancellationToken: cancellation);
-        await other.Tree.CreateAsync("/node", cancellationToken: cancellation);
+        await other.GetNode("/node").CreateAsync(cancellationToken: cancellation);
         await held.DisposeAsync();
         if (kind == "sessionless write")
         {
@@ -101,8 +105,10 @@ public sealed class FailoverTests : IAsyncLifetime
         using var abandon = new CancellationTokenSource();
 
         proxy.FreezeOpenConnections();
-        var upload = client.Tree.CreateAsync("/large", new byte[100_000], cancellationToken: abandon.Token);
-        await Eventually.TrueAsync("the write arrives", async () => await other.Tree.GetAsync("/large") is not null);
+        var upload = client.GetNode("/large").CreateAsync(new byte[100_000], cancellationToken: abandon.Token);
+        await Eventually.TrueAsync("the write arrives", async () =>
+            await other.GetNode("/large").GetAsync() is not null
+        );
         AdvanceUntilClientLeaves(client, connection);
         Assert.Same(connection, client.ConnectionManager.CurrentConnection);
 

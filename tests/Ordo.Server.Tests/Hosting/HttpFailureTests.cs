@@ -26,7 +26,7 @@ public sealed class HttpFailureTests
             HttpStatusCode.ServiceUnavailable,
             (await cluster.Clock.RunUntilAsync(api.GetAsync("/v1/sequences"))).Status
         );
-        Assert.Equal("""{"sequences":[]}""", (await api.GetAsync("/v1/sequences?read=local")).BodyText);
+        Assert.Equal("""{"sequences":[]}""", (await api.GetAsync("/v1/sequences?readLevel=local")).BodyText);
         var readiness = await cluster.Clock.RunUntilAsync(api.GetAsync("/health/ready"));
         Assert.Equal((HttpStatusCode.ServiceUnavailable, "unavailable"), (readiness.Status, readiness.ErrorCode));
         Assert.Equal(HttpStatusCode.OK, (await api.GetAsync("/health/live")).Status);
@@ -126,7 +126,7 @@ public sealed class HttpFailureTests
             );
             Assert.Equal(
                 id,
-                (int)(await cluster.CreateApiClient(4 - id).GetAsync("/v1/sequences/a")).BodyJson["last"]!
+                (int)(await cluster.CreateApiClient(4 - id).GetAsync("/v1/sequences/a")).BodyJson["lastId"]!
             );
             Assert.Equal(HttpStatusCode.OK, (await cluster.CreateApiClient(id).GetAsync("/health/ready")).Status);
         }
@@ -148,7 +148,7 @@ public sealed class HttpFailureTests
                     )
             );
             Assert.Equal([round, round, round], responses.Select(response => (int)response.BodyJson["first"]!));
-            Assert.Equal(2, responses.Count(response => response.GetHeader("Ordo-Repeated") == "true"));
+            Assert.Equal(2, responses.Count(response => (bool)response.BodyJson["replayed"]!));
         }
     }
 }

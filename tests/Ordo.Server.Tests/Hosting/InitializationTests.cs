@@ -23,13 +23,13 @@ public sealed class InitializationTests
         var api = cluster.CreateApiClient(1);
         Assert.Equal(HttpStatusCode.OK, (await api.GetAsync("/health/live")).Status);
         Assert.Equal("unavailable", (await api.GetAsync("/health/ready")).ErrorCode);
-        Assert.Null((await api.GetAsync("/v1/cluster")).BodyJson["clusterId"]);
+        Assert.Null((await api.GetAsync("/v1/cluster")).BodyJson["id"]);
         var early = await api.PostAsync("/v1/sequences/orders/next");
         Assert.Equal("unavailable", early.ErrorCode);
         Assert.Matches("path.*replace.*restore.*cluster init", early.BodyText);
 
         var created = await cluster.Clock.RunUntilAsync(api.PostAsync(InitPath));
-        Assert.Equal(cluster.GetHost(1).ClusterId, (Guid)created.BodyJson["clusterId"]!);
+        Assert.Equal(cluster.GetHost(1).ClusterId, (Guid)created.BodyJson["id"]!);
         Assert.Equal(1, (long)(await api.PostAsync("/v1/sequences/orders/next")).BodyJson["first"]!);
 
         var repeated = await api.PostAsync(InitPath);
@@ -61,7 +61,7 @@ public sealed class InitializationTests
         await InitializeAsync(cluster, 1, AdminToken);
         Assert.Equal("admin", Assert.Single(host.Users).Name);
         Assert.Contains(logger.GetMessages(LogLevel.Information), message =>
-            message.Contains("Cluster.Initialize", StringComparison.Ordinal)
+            message.Contains("InitializeCluster", StringComparison.Ordinal)
         );
         Assert.Equal(OrdoErrorCode.Unauthenticated, await GetRejectionAsync(cluster, 1));
         Assert.Equal(OrdoErrorCode.AlreadyInitialized, await GetRejectionAsync(cluster, 1, AdminToken));

@@ -50,12 +50,15 @@ public sealed class JobLockTests : IAsyncLifetime
     [Fact]
     public async Task Release_ends_the_token_but_reserves_the_lock_until_the_reservation_is_deleted()
     {
-        var job = _client.Lock("job", Job);
+        var job = _client.GetLock("job", Job);
         var held = await job.AcquireAsync(TestToken);
         await held.DisposeAsync();
 
         Assert.Null(await job.TryAcquireAsync(cancellationToken: TestToken));
-        Assert.True(await job.GetAsync(TestToken) is { HolderCount: 0, ReservationCount: 1, ReservedUntil: not null });
+        Assert.True(
+            await job.GetAsync(cancellationToken: TestToken)
+                is { HolderCount: 0, ReservationCount: 1, ReservedUntil: not null }
+        );
         await AssertStaleAsync(held.Token);
 
         var waiter = job.AcquireAsync(TestToken);
@@ -80,7 +83,7 @@ public sealed class JobLockTests : IAsyncLifetime
     public async Task Reservation_outlasts_its_lease_and_can_be_deleted_over_HTTP()
     {
         await AssertStaleAsync(await ReserveAsync("30d"));
-        var acquire = $"/v1/locks/job?lease={await _api.GrantLeaseAsync()}";
+        var acquire = $"/v1/locks/job/acquire?leaseId={await _api.GrantLeaseAsync()}";
         AssertError(409, "lock-held", await _api.PostAsync(acquire));
         AssertError(400, "invalid", await _api.PostAsync($"{acquire}&holdAtLeast=31d"));
         Assert.NotNull((await _api.GetLockAsync("job"))["reservedUntil"]);
@@ -95,7 +98,7 @@ public sealed class JobLockTests : IAsyncLifetime
     {
         var wait = TimeSpan.FromSeconds(10);
         var holder = await _api.HoldLockAsync("job");
-        var attempt = _client.Lock("job", Job).TryAcquireAsync(wait, TestToken);
+        var attempt = _client.GetLock("job", Job).TryAcquireAsync(wait, TestToken);
         await WaitUntilClientPollsAsync();
 
         _clientClock.AdvanceWithoutFiringTimers(wait + Job.HoldAtLeast);
@@ -103,16 +106,18 @@ public sealed class JobLockTests : IAsyncLifetime
 
         var failure = await Assert.ThrowsAsync<OrdoUnavailableException>(() => attempt);
         Assert.Contains("may have run the job", failure.Message, StringComparison.Ordinal);
-        Assert.Null((await _api.GetLockAsync("job"))["holder"]);
+        Assert.Empty((await _api.GetLockAsync("job"))["holders"]!.AsArray());
     }
 
     [Fact]
     public async Task Queued_acquisition_survives_an_outage_that_outlasts_its_lease_and_the_timeout()
     {
         var holder = await _api.HoldLockAsync("job");
-        var waiter = _client.Lock("job", new LockOptions { Ttl = CallTimeout }).AcquireAsync(TestToken);
+        var waiter = _client.GetLock("job", new LockOptions { Ttl = CallTimeout }).AcquireAsync(TestToken);
         await WaitUntilClientPollsAsync();
-        var lostLease = Assert.Single((await _client.Lock("job").GetAsync(TestToken)).Waiters).LeaseId;
+        var lostLease = Assert
+            .Single((await _client.GetLock("job").GetAsync(cancellationToken: TestToken)).Waiters)
+            .LeaseId;
 
         await _cluster.StopMemberAsync(1);
         await _clientClock.AdvanceUntilAsync(
@@ -132,7 +137,9 @@ public sealed class JobLockTests : IAsyncLifetime
     private async Task<long> ReserveAsync(string holdAtLeast)
     {
         var lease = await _api.GrantLeaseAsync();
-        var token = AssertGranted(await _api.PostAsync($"/v1/locks/job?lease={lease}&holdAtLeast={holdAtLeast}"));
+        var token = AssertGranted(
+            await _api.PostAsync($"/v1/locks/job/acquire?leaseId={lease}&holdAtLeast={holdAtLeast}")
+        );
         await _api.DeleteAsync($"/v1/leases/{lease}");
         return token;
     }

@@ -30,7 +30,7 @@ public sealed class LockTimingTests : IAsyncLifetime
     )
     {
         await using var client = CreateClient(transport, useSessions);
-        var job = client.Lock("job", LongTtl);
+        var job = client.GetLock("job", LongTtl);
         var wait = TimeSpan.FromSeconds(2);
         await using var held = await job.TryAcquireAsync(wait, Cancellation);
         Assert.NotNull(held);
@@ -41,7 +41,7 @@ public sealed class LockTimingTests : IAsyncLifetime
         Assert.False(attempt.IsCompleted);
 
         Assert.Null(await _cluster.Clock.RunUntilAsync(attempt));
-        Assert.Equal(0, (await job.GetAsync(Cancellation)).WaiterCount);
+        Assert.Equal(0, (await job.GetAsync(cancellationToken: Cancellation)).WaiterCount);
     }
 
     [Theory]
@@ -49,11 +49,11 @@ public sealed class LockTimingTests : IAsyncLifetime
     public async Task Lock_outlives_a_longer_lease_that_nobody_renews(Transport transport, bool useSessions)
     {
         await using var client = CreateClient(transport, useSessions);
-        var job = client.Lock("job", new LockOptions { Ttl = TimeSpan.FromSeconds(10) });
+        var job = client.GetLock("job", new LockOptions { Ttl = TimeSpan.FromSeconds(10) });
         await using var held = await job.AcquireAsync(Cancellation);
         var api = _cluster.CreateApiClient(1);
         var abandoned = (await api.RequestLeaseAsync(12)).BodyJson["id"];
-        LockRequests.AssertGranted(await api.PostAsync($"/v1/locks/abandoned?lease={abandoned}"));
+        LockRequests.AssertGranted(await api.PostAsync($"/v1/locks/abandoned/acquire?leaseId={abandoned}"));
 
         // The client renews its lease four times per TTL.
         for (var renewal = 0; renewal < 6; renewal++)
@@ -63,8 +63,8 @@ public sealed class LockTimingTests : IAsyncLifetime
             await Eventually.TrueAsync("a renewal", async () => await GetRenewalPositionAsync() > previous);
         }
 
-        Assert.Null((await api.GetLockAsync("abandoned"))["holder"]);
-        Assert.Equal(held.Token, Assert.Single((await job.GetAsync(Cancellation)).Holders).Token);
+        Assert.Empty((await api.GetLockAsync("abandoned"))["holders"]!.AsArray());
+        Assert.Equal(held.Token, Assert.Single((await job.GetAsync(cancellationToken: Cancellation)).Holders).Token);
         Assert.True(held.IsHeld);
 
         async Task<ulong> GetRenewalPositionAsync()
@@ -84,7 +84,7 @@ public sealed class LockTimingTests : IAsyncLifetime
     )
     {
         await using var client = CreateClient(transport, useSessions);
-        await using var held = await client.Lock("job").AcquireAsync(Cancellation);
+        await using var held = await client.GetLock("job").AcquireAsync(Cancellation);
         var rival = await _cluster.CreateApiClient(1).JoinQueueAsync("job");
         await client.Admin.RevokeLeaseAsync(held.LeaseId, Cancellation);
 
@@ -105,7 +105,7 @@ public sealed class LockTimingTests : IAsyncLifetime
     {
         const int WaiterCount = 1100;
         await using var client = CreateClient(transport, useSessions);
-        var job = client.Lock("job", LongTtl);
+        var job = client.GetLock("job", LongTtl);
         var held = await job.AcquireAsync(Cancellation);
         var waiters = Enumerable.Range(0, WaiterCount).Select(_ => AcquireAndReleaseAsync()).ToList();
         await _cluster.CreateApiClient(1).WaitForWaitersAsync("job", WaiterCount);
@@ -114,7 +114,7 @@ public sealed class LockTimingTests : IAsyncLifetime
         await held.DisposeAsync();
 
         Assert.Distinct(await _cluster.Clock.RunUntilAsync(Task.WhenAll(waiters)));
-        Assert.True(await job.GetAsync(Cancellation) is { HolderCount: 0, WaiterCount: 0 });
+        Assert.True(await job.GetAsync(cancellationToken: Cancellation) is { HolderCount: 0, WaiterCount: 0 });
 
         async Task<long> AcquireAndReleaseAsync()
         {
@@ -130,7 +130,7 @@ public sealed class LockTimingTests : IAsyncLifetime
         while (_cluster.Clock.Elapsed < end)
         {
             _cluster.Clock.Advance(TestClockExtensions.LongStep);
-            await client.Lock("job").GetAsync(Cancellation);
+            await client.GetLock("job").GetAsync(cancellationToken: Cancellation);
             await Eventually.TrueAsync("no command is pending", () => _cluster.CountPendingCommands(1) == 0);
         }
     }

@@ -2,7 +2,6 @@ using System.Globalization;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Ordo.Protocol.V1;
-using Ordo.Server.Operations;
 using static Ordo.Server.Tests.Http.LockRequests;
 
 namespace Ordo.Server.Tests.Hosting;
@@ -32,7 +31,7 @@ public sealed class LockWaiterTests(ListeningMemberFixture member) : IClassFixtu
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiter.Response);
         await _api.WaitForWaitersAsync(name, 0);
         await _api.DeleteAsync($"/v1/leases/{holder.Lease}");
-        Assert.Null((await _api.GetLockAsync(name))["holder"]);
+        Assert.Empty((await _api.GetLockAsync(name))["holders"]!.AsArray());
     }
 
     [Fact]
@@ -41,18 +40,18 @@ public sealed class LockWaiterTests(ListeningMemberFixture member) : IClassFixtu
     {
         await _api.HoldLockAsync("deadline");
         using var channel = GrpcChannel.ForAddress(_api.BaseAddress);
-        var client = new Locks.LocksClient(channel);
+        var client = new LockService.LockServiceClient(channel);
 
         // The short deadlines pass while the command is being committed, and the long ones while the lease is queued.
         for (var timeoutMs = 512; timeoutMs > 0; timeoutMs /= 2)
         {
             var lease = ulong.Parse(await _api.GrantLeaseAsync(), CultureInfo.InvariantCulture);
-            using var call = client.AcquireAsync(
+            using var call = client.AcquireLockAsync(
                 new AcquireLockRequest
                 {
                     Name = "deadline",
-                    Acquisition = new LockAcquisition { Lease = lease },
-                    WaitMs = LockOperations.MaxWaitMs,
+                    LeaseId = lease,
+                    Wait = new() { Seconds = 3600 },
                 },
                 deadline: DateTime.UtcNow.AddMilliseconds(timeoutMs),
                 cancellationToken: TestContext.Current.CancellationToken
@@ -75,7 +74,11 @@ public sealed class LockWaiterTests(ListeningMemberFixture member) : IClassFixtu
         var holder = await api.HoldLockAsync("long");
         var waiter = await api.JoinQueueAsync("long");
 
-        AssertOk(await cluster.Clock.SkipUntilAsync(api.GetAsync($"/v1/locks/long?tokens={holder.Token}&wait=11s")));
+        AssertOk(
+            await cluster.Clock.SkipUntilAsync(
+                api.GetAsync($"/v1/locks/long/watch?knownTokens={holder.Token}&wait=11s")
+            )
+        );
         await api.DeleteAsync($"/v1/leases/{holder.Lease}");
 
         AssertGranted(await waiter.Response);

@@ -27,8 +27,8 @@ public sealed class LostResponseTests
         Assert.Equal(1, await invoices.NextAsync(TestCancellationToken));
 
         proxy.StartDroppingResponses();
-        var pending = invoices.NextAsync(1, "order-1", TestCancellationToken).AsTask();
-        while ((long)(await api.GetAsync("/v1/sequences/invoices")).BodyJson["last"]! < 2)
+        var pending = invoices.NextRangeAsync(1, "order-1", TestCancellationToken).AsTask();
+        while ((long)(await api.GetAsync("/v1/sequences/invoices")).BodyJson["lastId"]! < 2)
         {
             // Keep polling until the member has issued ID 2, so that only the response is lost when the connection
             // breaks.
@@ -36,7 +36,8 @@ public sealed class LostResponseTests
 
         proxy.BreakConnections();
         var issued = await pending;
-        Assert.Equal((2, false), (issued.First, issued.IsReplayed));
-        Assert.Equal(issued with { IsReplayed = true }, await invoices.NextAsync(1, "order-1", TestCancellationToken));
+        Assert.Equal((2, false), (issued.First, issued.Replayed));
+        var retried = await invoices.NextRangeAsync(1, "order-1", TestCancellationToken);
+        Assert.Equal((issued, true, issued.KeyExpiresAt), (retried, retried.Replayed, retried.KeyExpiresAt));
     }
 }

@@ -66,7 +66,7 @@ public sealed class RawHttpTests(ListeningMemberFixture member) : IClassFixture<
             + $"10001\r\n{new string(' ', 0x10001)}\r\n0\r\n\r\n";
         var response = await SendRawAndReadUntilClosedAsync(member.ApiPort, request);
         Assert.StartsWith("HTTP/1.1 413 ", response, StringComparison.Ordinal);
-        Assert.Contains("\"body-too-large\"", response, StringComparison.Ordinal);
+        Assert.Contains("\"invalid\"", response, StringComparison.Ordinal);
         Assert.Contains("65536", response, StringComparison.Ordinal);
     }
 

@@ -5,6 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Microsoft.Extensions.Logging.Abstractions;
+using Ordo.Client;
 using Ordo.Protocol.V1;
 using Ordo.Server.Options;
 
@@ -66,7 +67,7 @@ public sealed class ServerTlsTests : IDisposable
         Assert.Equal(
             3,
             (
-                await new Sequences.SequencesClient(channel).NextAsync(
+                await new SequenceService.SequenceServiceClient(channel).NextAsync(
                     new NextRequest { Name = "a" },
                     cancellationToken: TestCancellationToken
                 )
@@ -74,7 +75,7 @@ public sealed class ServerTlsTests : IDisposable
         );
         using var cleartextChannel = GrpcChannel.ForAddress($"http://127.0.0.1:{address.Port}");
         var failure = await Assert.ThrowsAsync<RpcException>(async () =>
-            await new Sequences.SequencesClient(cleartextChannel).NextAsync(
+            await new SequenceService.SequenceServiceClient(cleartextChannel).NextAsync(
                 new NextRequest { Name = "a" },
                 cancellationToken: TestCancellationToken
             )
@@ -83,11 +84,62 @@ public sealed class ServerTlsTests : IDisposable
         // In both cases the cause is a transport error, and the call has not consumed an ID.
         // The gRPC client sets DebugException for its own errors, but not for a status that the server sent.
         Assert.NotNull(failure.Status.DebugException);
-        var next = await new Sequences.SequencesClient(channel).NextAsync(
+        var next = await new SequenceService.SequenceServiceClient(channel).NextAsync(
             new NextRequest { Name = "a" },
             cancellationToken: TestCancellationToken
         );
         Assert.Equal(4, next.First);
+    }
+
+    [Fact]
+    [Kind(TestKind.RealTime)]
+    public async Task Client_uses_certificate_objects_without_disposing_of_them()
+    {
+        using var root = CreateCa();
+        using var otherRoot = CreateCa();
+        using var certificate = IssueServerCertificate(root);
+        using var appCertificate = IssueClientCertificate(root, "app");
+        var files = WriteTlsFiles(certificate.ExportCertificatePem(), _serverPrivateKey.ExportPkcs8PrivateKeyPem());
+        files = files with { CaPath = _temporaryFolder["ca.pem"] };
+        await File.WriteAllTextAsync(files.CaPath, root.ExportCertificatePem(), TestCancellationToken);
+        await using var cluster = new TestCluster(1, isInitialized: false);
+        var adminToken = OrdoToken.Generate();
+        cluster.ConfigureOptions = options => options with { TlsFiles = files, FirstAdminToken = adminToken };
+        await cluster.OpenPortsAsync(1);
+        await using var admin = CreateClient(root, token: adminToken);
+        await cluster.Clock.RunUntilAsync(admin.Admin.InitializeClusterAsync(cancellationToken: TestCancellationToken));
+        await admin.Admin.CreateUserAsync("app", new() { Permissions = new() { Write = [""] } }, TestCancellationToken);
+
+        for (var round = 0; round < 2; round++)
+        {
+            await using var app = CreateClient(root, appCertificate);
+            Assert.Equal("app", (await app.Admin.GetCurrentUserAsync(TestCancellationToken))?.Name);
+
+            // Leases have a connection of their own.
+            await using var held = await app.GetLock("job").AcquireAsync(TestCancellationToken);
+            Assert.Equal("app", (await admin.Admin.GetLeaseAsync(held.LeaseId, TestCancellationToken))?.User);
+        }
+
+        await using var distrustful = CreateClient(otherRoot, appCertificate);
+        var failure = await Assert.ThrowsAnyAsync<OrdoException>(() =>
+            cluster.Clock.SkipUntilAsync(distrustful.GetClusterAsync(TestCancellationToken))
+        );
+        Assert.Contains("certificate", failure.Message, StringComparison.Ordinal);
+
+        OrdoClient CreateClient(X509Certificate2 trusted, X509Certificate2? own = null, string? token = null)
+        {
+            var options = new OrdoClientOptions
+            {
+                Endpoints = [$"https://127.0.0.1:{cluster.MemberConfigEntries[0].ApiPort}"],
+                TrustedCertificates = [trusted],
+                ClientCertificate = own,
+                Token = token,
+                Timeout = TimeSpan.FromMinutes(1),
+                ConnectTimeout = TimeSpan.FromMinutes(1),
+                StallTimeout = TimeSpan.FromMinutes(1),
+            };
+            return new OrdoClient(ClientSettings.FromOptions(options, cluster.Clock, Random.Shared));
+        }
     }
 
     [Fact]
@@ -252,12 +304,25 @@ public sealed class ServerTlsTests : IDisposable
         var names = new SubjectAlternativeNameBuilder();
         names.AddIpAddress(IPAddress.Loopback);
         request.CertificateExtensions.Add(names.Build());
+        OidCollection serverAndClient = [new Oid("1.3.6.1.5.5.7.3.1"), new Oid("1.3.6.1.5.5.7.3.2")];
+        request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension(serverAndClient, critical: false));
         return request.Create(
             issuer,
             DateTimeOffset.UtcNow.AddHours(-1),
             DateTimeOffset.UtcNow.AddHours(1),
             [1, 2, 3, 4]
         );
+    }
+
+    private static X509Certificate2 IssueClientCertificate(X509Certificate2 issuer, string user)
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest($"CN={user}", key, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(
+            new X509EnhancedKeyUsageExtension([new Oid("1.3.6.1.5.5.7.3.2")], critical: false)
+        );
+        using var certificate = request.Create(issuer, issuer.NotBefore, issuer.NotAfter, serialNumber: [5]);
+        return certificate.CopyWithPrivateKey(key);
     }
 
     private static X509Certificate2 CreateCa()

@@ -1,4 +1,3 @@
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.DependencyInjection;
@@ -53,18 +52,12 @@ public sealed class SingleMemberFixture : IAsyncLifetime
                 RequestDeadline = TimeSpan.FromMinutes(1),
             },
             LoggerFactory,
-            web =>
-                web.UseTestServer()
-                    .ConfigureServices(services =>
-                        services.AddSingleton<IStartupFilter, DocumentedErrorHandler.ServerSide>()
-                    )
+            web => web.UseTestServer()
         );
         await _server.StartAsync();
         await _server.MemberStartedTask;
         var server = (TestServer)_server.Services.GetRequiredService<IServer>();
-        Api = new TestApiClient(
-            new HttpClient(new DocumentedErrorHandler(server.CreateHandler())) { BaseAddress = server.BaseAddress }
-        );
+        Api = new TestApiClient(server.CreateClient());
         await TestCluster.WaitUntilReadyAsync(_server);
     }
 

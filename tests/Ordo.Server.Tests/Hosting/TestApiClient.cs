@@ -32,6 +32,15 @@ internal sealed class TestApiClient(HttpClient client)
     public Task<TestHttpResponse> PutAsync(string path, string json, params (string Name, string Value)[] headers) =>
         SendAsync("PUT", path, json, headers: headers);
 
+    public Task<TestHttpResponse> PatchAsync(string path, string json, params (string Name, string Value)[] headers) =>
+        SendAsync("PATCH", path, json, headers: headers);
+
+    public Task<TestHttpResponse> PublishBatchAsync(string topicPath, params IEnumerable<string> texts)
+    {
+        var messages = new JsonArray([.. texts.Select(text => new JsonObject { ["data"] = text })]);
+        return SendAsync("POST", $"{topicPath}/publish", new JsonObject { ["messages"] = messages }.ToJsonString());
+    }
+
     public Task<TestHttpResponse> DeleteAsync(string path, params (string Name, string Value)[] headers) =>
         SendAsync("DELETE", path, headers: headers);
 

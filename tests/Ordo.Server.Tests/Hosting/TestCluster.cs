@@ -218,7 +218,7 @@ internal sealed class TestCluster : IAsyncDisposable
         var areConnected = statuses
             .SelectMany(status => status.Members)
             .Where(member => running.Contains(member.Id))
-            .All(member => member.Role is "leader" or "follower");
+            .All(member => member.Role is Protocol.V1.MemberRole.Leader or Protocol.V1.MemberRole.Follower);
         return agree && areConnected && running.Contains(leader) ? leader : null;
     }
 }

@@ -18,15 +18,15 @@ public sealed class TreeClientTests
         await cluster.StartAllAsync();
         await using var watcher = new OrdoClient(CreateOptions(cluster));
         await using var writer = new OrdoClient(CreateOptions(cluster));
-        await using var watch = watcher.Tree.StartWatch("/app", await writer.Tree.CreateAllAsync("/app"));
-        await writer.Tree.CreateAllAsync("/app/before");
+        await using var watch = watcher.StartWatch("/app", await writer.CreateAllAsync("/app"));
+        await writer.CreateAllAsync("/app/before");
         Assert.Equal("Created /app/before", await watch.NextAsync());
 
         var waiting = watch.NextAsync();
-        await cluster.StopMemberAsync((await watcher.DescribeClusterAsync(Cancellation)).RespondingMemberId);
+        await cluster.StopMemberAsync((await watcher.GetClusterAsync(Cancellation)).Responder);
         await cluster.WaitForLeaderAsync();
-        await writer.Tree.CreateAllAsync("/app/during");
-        await writer.Tree.CreateAllAsync("/app/after");
+        await writer.CreateAllAsync("/app/during");
+        await writer.CreateAllAsync("/app/after");
         Assert.Equal("Created /app/during", await waiting);
         Assert.Equal("Created /app/after", await watch.NextAsync());
     }
@@ -39,24 +39,24 @@ public sealed class TreeClientTests
         await using var cluster = new TestCluster(1);
         await cluster.StartMemberAsync(1);
         await using var observer = new OrdoClient(CreateOptions(cluster));
-        await observer.Tree.CreateAllAsync("/queue");
+        await observer.CreateAllAsync("/queue");
         await using var proxy = new ResponseDroppingProxy(cluster.MemberConfigEntries[0].ApiPort);
         var options = CreateOptions(cluster);
         options.Endpoints[0] = proxy.ListenAddress;
         options.UseSessions = useSessions;
         await using var client = new OrdoClient(options);
-        await client.Tree.CreateAllAsync("/connected");
+        await client.CreateAllAsync("/connected");
 
         proxy.StartDroppingResponses();
-        var creation = client.Tree.CreateAsync("/queue/", default, new() { IsSequential = true }, Cancellation);
+        var creation = client.GetNode("/queue/").CreateAsync(default, new() { Sequential = true }, Cancellation);
         await Eventually.TrueAsync("the node exists", async () =>
-            await observer.Tree.GetAsync("/queue/0000000000", Cancellation) is not null
+            await observer.GetNode("/queue/0000000000").GetAsync(Cancellation) is not null
         );
         proxy.BreakConnections();
 
         var failure = await Record.ExceptionAsync(() => creation);
         Assert.Equal(useSessions ? null : typeof(OrdoOutcomeUnknownException), failure?.GetType());
-        Assert.Single((await observer.Tree.GetChildrenAsync("/queue", Cancellation)).Names);
+        Assert.Single((await observer.GetNode("/queue").ListChildrenAsync(Cancellation)).Children);
     }
 
     [Fact]
@@ -68,31 +68,36 @@ public sealed class TreeClientTests
         };
         await cluster.StartMemberAsync(1);
         await using var admin = new OrdoClient(CreateOptions(cluster, AdminToken));
-        await admin.Tree.CreateAllAsync("/apps", "/apps/shop2", "/shared");
-        await admin.Admin.GrantAsync(
+        await admin.CreateAllAsync("/apps", "/apps/shop2", "/shared");
+        await admin.Admin.CreateUserAsync(
             "shop",
-            new() { Write = ["/apps/shop"], Read = ["/shared"] },
-            UserToken,
-            cancellationToken: Cancellation
+            new()
+            {
+                Permissions = new() { Write = ["/apps/shop"], Read = ["/shared"] },
+                Token = UserToken,
+            },
+            Cancellation
         );
         await using var user = new OrdoClient(CreateOptions(cluster, UserToken));
-        var tree = user.Tree;
 
-        await tree.CreateAsync("/apps/shop/a/b", default, WithParents, Cancellation);
-        await AssertRejectedAsync(NodeAccessDenied, tree.CreateAllAsync("/shared/a"));
+        await user.GetNode("/apps/shop/a/b").CreateAsync(default, WithParents, Cancellation);
+        await AssertRejectedAsync(NodeAccessDenied, user.CreateAllAsync("/shared/a"));
         foreach (var path in new[] { "/apps/shop2", "/missing" })
         {
-            await AssertRejectedAsync(NodeAccessDenied, tree.GetAsync(path, Cancellation));
-            await AssertRejectedAsync(NodeAccessDenied, tree.GetMetadataAsync(path, Cancellation));
-            await AssertRejectedAsync(NodeAccessDenied, tree.GetChildrenAsync(path, Cancellation));
-            await AssertRejectedAsync(NodeAccessDenied, tree.GetSubtreeAsync(path, Cancellation));
-            await AssertRejectedAsync(NodeAccessDenied, tree.StartWatch(path, after: null).NextAsync());
+            await AssertRejectedAsync(NodeAccessDenied, user.GetNode(path).GetAsync(Cancellation));
+            await AssertRejectedAsync(NodeAccessDenied, user.GetNode(path).GetMetadataAsync(Cancellation));
+            await AssertRejectedAsync(NodeAccessDenied, user.GetNode(path).ListChildrenAsync(Cancellation));
+            await AssertRejectedAsync(NodeAccessDenied, user.GetNode(path).GetSubtreeAsync(Cancellation));
+            await AssertRejectedAsync(NodeAccessDenied, user.StartWatch(path, after: null).NextAsync());
         }
 
-        await using var watch = tree.StartWatch("/shared", (await tree.GetAsync("/shared", Cancellation))!.Position);
+        await using var watch = user.StartWatch(
+            "/shared",
+            (await user.GetNode("/shared").GetAsync(Cancellation))!.Position
+        );
         var waiting = watch.NextAsync();
-        await admin.Admin.RevokeAsync("shop", Cancellation);
-        await admin.Tree.CreateAllAsync("/shared/secret");
+        await admin.Admin.DeleteUserAsync("shop", Cancellation);
+        await admin.CreateAllAsync("/shared/secret");
         await AssertRejectedAsync(Unauthenticated, waiting);
     }
 

@@ -23,8 +23,8 @@ public sealed class CheckpointEndpointsTests
             BaseAddress = cluster.CreateApiClient(1).BaseAddress,
         };
         var api = new TestApiClient(client);
-        await api.PutAsync("/v1/topics/state", """{"maxMessages":2}""");
-        await api.SendAsync("POST", "/v1/topics/state/messages?lines=true", "1\n2\n3");
+        await api.PutAsync("/v1/topics/state", """{"retention":{"maxMessages":2}}""");
+        await api.PublishBatchAsync("/v1/topics/state", "1", "2", "3");
         Assert.Equal("not-found", (await api.GetAsync("/v1/topics/state/checkpoint")).ErrorCode);
 
         var saved = RandomNumberGenerator.GetBytes(CheckpointSizeInBytes);
@@ -36,7 +36,7 @@ public sealed class CheckpointEndpointsTests
         Assert.Equal(HttpStatusCode.NotFound, await SaveCheckpointAsync(client, "state", 4, []));
         Assert.Equal(HttpStatusCode.NoContent, await SaveCheckpointAsync(client, "state", 3, []));
 
-        var outOfRange = await api.GetAsync("/v1/topics/state/messages?from=1");
+        var outOfRange = await api.GetAsync("/v1/topics/state/messages?offset=1");
         Assert.Equal("offset-out-of-range", outOfRange.ErrorCode);
         Assert.Equal(
             "The topic 'state' no longer has the messages at the requested offset. Load the checkpoint at offset "

@@ -1,4 +1,3 @@
-using System.Net;
 using System.Text.Json.Nodes;
 using Ordo.Server.Tests.Hosting;
 using static Ordo.Server.Tests.Http.LockRequests;
@@ -17,9 +16,8 @@ public sealed class ConsumerEndpointsTests(SingleMemberFixture member)
 
     public async ValueTask InitializeAsync()
     {
-        await _api.SendAsync("POST", $"{Topic}/messages?lines=true", "1\n2\n3");
-        var created = await _api.SendAsync("PUT", Mailer);
-        Assert.Equal((HttpStatusCode.Created, Mailer), (created.Status, created.GetHeader("Location")));
+        await _api.PublishBatchAsync(Topic, "1", "2", "3");
+        AssertCreated(await _api.SendAsync("PUT", Mailer));
     }
 
     public async ValueTask DisposeAsync() => await _api.DeleteAsync(Topic);
@@ -27,8 +25,8 @@ public sealed class ConsumerEndpointsTests(SingleMemberFixture member)
     [Fact]
     public async Task Consumers_can_be_confirmed_listed_and_deleted()
     {
-        Assert.Equal(1, (int)AssertOk(await _api.PutAsync(Mailer, """{"from":"end"}"""))["nextOffset"]!);
-        await _api.PutAsync($"{Topic}/consumers/printer", """{"last":1}""");
+        Assert.Equal(1, (int)AssertOk(await _api.PutAsync(Mailer, """{"start":{"last":0}}"""))["nextOffset"]!);
+        await _api.PutAsync($"{Topic}/consumers/printer", """{"start":{"last":1}}""");
 
         var list = AssertOk(await _api.GetAsync($"{Topic}/consumers?after=mailer"));
         var printer = Assert.Single(list["consumers"]!.AsArray())!;
@@ -57,8 +55,8 @@ public sealed class ConsumerEndpointsTests(SingleMemberFixture member)
     public async Task A_late_acknowledgment_does_not_move_the_consumer_back()
     {
         var page = await FetchAsync("?limit=2");
-        AssertNoContent(await ReportAsync("ack", page));
-        AssertNoContent(await ReportAsync("ack", page["messages"]![0]!));
+        AssertNoContent(await ReportAsync("acknowledge", page));
+        AssertNoContent(await ReportAsync("acknowledge", page["messages"]![0]!));
         Assert.Equal([3], GetOffsets(await FetchAsync()));
     }
 
@@ -66,14 +64,14 @@ public sealed class ConsumerEndpointsTests(SingleMemberFixture member)
     public async Task A_move_wakes_a_long_poll_and_invalidates_ack_IDs()
     {
         var page = await FetchAsync();
-        await ReportAsync("ack", page);
+        await ReportAsync("acknowledge", page);
         var poll = FetchAsync("?wait=217s");
         await member.Clock.WaitForTimerAsync(TimeSpan.FromSeconds(217));
 
-        AssertOk(await _api.SendAsync("PATCH", Mailer, """{"from":"2"}"""));
+        AssertOk(await _api.SendAsync("PATCH", Mailer, """{"start":{"offset":2}}"""));
 
         Assert.Equal([2, 3], GetOffsets(await poll));
-        AssertError(409, "consumer-moved", await ReportAsync("ack", page));
+        AssertError(409, "consumer-moved", await ReportAsync("acknowledge", page));
     }
 
     [Fact]
@@ -82,7 +80,7 @@ public sealed class ConsumerEndpointsTests(SingleMemberFixture member)
         var page = await FetchAsync();
         await _api.DeleteAsync(Topic);
         await InitializeAsync();
-        AssertError(409, "consumer-moved", await ReportAsync("ack", page));
+        AssertError(409, "consumer-moved", await ReportAsync("acknowledge", page));
     }
 
     [Fact]
@@ -90,8 +88,8 @@ public sealed class ConsumerEndpointsTests(SingleMemberFixture member)
     {
         await _api.PostAsync($"{Topic}/trim?before=3");
         AssertError(410, "offset-out-of-range", await _api.GetAsync($"{Mailer}/messages"));
-        AssertError(404, "not-found", await _api.SendAsync("PATCH", Mailer, """{"from":"2"}"""));
-        AssertOk(await _api.SendAsync("PATCH", Mailer, """{"from":"oldest"}"""));
+        AssertError(404, "not-found", await _api.SendAsync("PATCH", Mailer, """{"start":{"offset":2}}"""));
+        AssertOk(await _api.SendAsync("PATCH", Mailer, """{"start":{"oldest":true}}"""));
         Assert.Equal([3], GetOffsets(await FetchAsync()));
     }
 
@@ -99,10 +97,10 @@ public sealed class ConsumerEndpointsTests(SingleMemberFixture member)
     public async Task A_failed_message_is_recorded_dead_lettered_once_and_replayed()
     {
         var message = (await FetchAsync())["messages"]![0]!;
-        var failure = new JsonObject { ["attempts"] = 2, ["error"] = "Failed." };
+        var failure = new JsonObject { ["attempts"] = 2, ["errorMessage"] = "Failed." };
         AssertNoContent(await ReportAsync("attempts", message, failure));
         var consumer = AssertOk(await _api.GetAsync(Mailer));
-        Assert.Equal((2, "Failed."), ((int)consumer["attempts"]!, (string?)consumer["error"]));
+        Assert.Equal((2, "Failed."), ((int)consumer["attempts"]!, (string?)consumer["errorMessage"]));
 
         failure["deadLetterTopic"] = "dead";
         AssertNoContent(await ReportAsync("dead-letter", message, failure));
@@ -112,20 +110,21 @@ public sealed class ConsumerEndpointsTests(SingleMemberFixture member)
         Assert.True((bool)AssertOk(await _api.PostAsync($"{Mailer}/replay"))["replaying"]!);
         var replayed = await FetchAsync();
         Assert.Equal([1], GetOffsets(replayed));
-        await ReportAsync("ack", replayed);
+        await ReportAsync("acknowledge", replayed);
         Assert.Equal([2, 3], GetOffsets(await FetchAsync()));
         AssertError(404, "not-found", await _api.PostAsync($"{Mailer}/replay"));
     }
 
     [Theory]
-    [InlineData("PATCH", "", "{}")]
-    [InlineData("PATCH", "", """{"from":"0"}""")]
-    [InlineData("PATCH", "", """{"last":-1}""")]
-    [InlineData("PUT", "", """{"from":"end","last":1}""")]
+    [InlineData("PATCH", "", """{"start":{}}""")]
+    [InlineData("PATCH", "", """{"start":{"oldest":false}}""")]
+    [InlineData("PATCH", "", """{"start":{"offset":0}}""")]
+    [InlineData("PATCH", "", """{"start":{"last":-1}}""")]
+    [InlineData("PUT", "", """{"start":{"offset":1,"last":1}}""")]
     [InlineData("GET", "/messages?after=x", null)]
-    [InlineData("POST", "/ack", null)]
-    [InlineData("POST", "/ack", """{"ackId":null}""")]
-    [InlineData("POST", "/ack", """{"ackId":"x"}""")]
+    [InlineData("POST", "/acknowledge", null)]
+    [InlineData("POST", "/acknowledge", """{"ackId":null}""")]
+    [InlineData("POST", "/acknowledge", """{"ackId":"x"}""")]
     [InlineData("POST", "/attempts", "{}")]
     [InlineData("POST", "/dead-letter", "{}")]
     [InlineData("POST", "/replay", """{"fromOffset":0}""")]

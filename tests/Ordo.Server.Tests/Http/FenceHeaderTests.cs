@@ -24,44 +24,36 @@ public sealed class FenceHeaderTests(ListeningMemberFixture member) : IClassFixt
         await using var client = new OrdoClient(
             new OrdoClientOptions { Endpoints = { _api.BaseAddress.Authority }, Timeout = Eventually.DefaultTimeout }
         );
-        var held = await client.Lock("job", new LockOptions { Ttl = TimeSpan.FromHours(1) }).AcquireAsync(Cancellation);
+        var held = await client
+            .GetLock("job", new LockOptions { Ttl = TimeSpan.FromHours(1) })
+            .AcquireAsync(Cancellation);
         var fence = ("Ordo-Fence", $"job={held.Token}");
         var original = await _api.PostAsync(Next, fence, ("Idempotency-Key", "key"));
-        var transfer = await _api.SendAsync("POST", "/v1/cluster/transfer-leader", """{"to":1}""", headers: fence);
-        Assert.Equal((HttpStatusCode.OK, HttpStatusCode.OK), (original.Status, transfer.Status));
+        Assert.Equal(HttpStatusCode.OK, original.Status);
         await held.DisposeAsync();
 
         var retry = await _api.PostAsync(Next, fence, ("Idempotency-Key", "key"));
 
-        Assert.Equal((original.BodyText, "true"), (retry.BodyText, retry.GetHeader("Ordo-Repeated")));
+        Assert.Equal((1, true), ((int)retry.BodyJson["first"]!, (bool)retry.BodyJson["replayed"]!));
         Assert.Equal(HttpStatusCode.PreconditionFailed, (await _api.PostAsync(Next, fence)).Status);
         Assert.Equal(2, (long)(await _api.PostAsync(Next)).BodyJson["first"]!);
     }
 
     [Theory]
-    [InlineData("POST", "/v1/sequences/{name}/next", null)]
-    [InlineData("PUT", "/v1/sequences/{name}", "{}")]
-    [InlineData("POST", "/v1/topics/{name}/messages", "{}")]
-    [InlineData("PUT", "/v1/topics/{name}/consumers/{consumer}", "{}")]
-    [InlineData("PUT", "/v1/topics/{name}/checkpoint?offset=1", "{}")]
-    [InlineData("DELETE", "/v1/topics/{name}", null)]
-    [InlineData("POST", "/v1/sessions", null)]
-    [InlineData("POST", "/v1/cluster/transfer-leader", "{}")]
-    [InlineData("POST", "/v1/cluster/members", """{"remove":2}""")]
-    public async Task A_stale_token_gets_the_412_that_OpenAPI_declares(string method, string route, string? body)
+    [InlineData("POST", "/v1/sequences/stale/next", null)]
+    [InlineData("PUT", "/v1/sequences/stale", "{}")]
+    [InlineData("POST", "/v1/topics/stale/messages", "{}")]
+    [InlineData("PUT", "/v1/topics/stale/consumers/audit", "{}")]
+    [InlineData("PUT", "/v1/topics/stale/checkpoint?offset=1", "{}")]
+    [InlineData("DELETE", "/v1/topics/stale", null)]
+    [InlineData("PUT", "/v1/nodes/stale", null)]
+    public async Task A_stale_token_gets_412(string method, string path, string? body)
     {
         await _api.PutAsync("/v1/topics/stale", "{}");
-        var path = route
-            .Replace("{name}", "stale", StringComparison.Ordinal)
-            .Replace("{consumer}", "audit", StringComparison.Ordinal);
 
         var response = await _api.SendAsync(method, path, body, headers: ("Ordo-Fence", "free=1"));
 
         Assert.Equal((HttpStatusCode.PreconditionFailed, "stale-fencing-token"), (response.Status, response.ErrorCode));
-        var document = (await _api.GetAsync("/openapi/v1.json")).BodyJson;
-        var operation = document["paths"]![route.Split('?')[0]]![method.ToLowerInvariant()]!;
-        Assert.Contains(operation["parameters"]!.AsArray(), parameter => (string?)parameter!["name"] == "Ordo-Fence");
-        Assert.NotNull(operation["responses"]!["412"]);
     }
 
     [Theory]
@@ -90,17 +82,16 @@ public sealed class FenceHeaderTests(ListeningMemberFixture member) : IClassFixt
         var response = await reader.ReadToEndAsync(Cancellation);
 
         Assert.StartsWith("HTTP/1.1 400", response, StringComparison.Ordinal);
-        Assert.Contains("fence", response, StringComparison.Ordinal);
+        Assert.Matches("[Ff]ence|lock name", response);
         Assert.Equal(HttpStatusCode.NotFound, (await _api.GetAsync("/v1/sequences/malformed")).Status);
     }
 
     [Fact]
-    public async Task Empty_gRPC_metadata_is_rejected()
+    public async Task Empty_gRPC_fence_is_rejected()
     {
         using var channel = GrpcChannel.ForAddress(_api.BaseAddress);
-        using var call = new Sequences.SequencesClient(channel).NextAsync(
-            new NextRequest { Name = "empty" },
-            new Metadata { { "ordo-fence", "" } },
+        using var call = new SequenceService.SequenceServiceClient(channel).NextAsync(
+            new NextRequest { Name = "empty", Fence = new() },
             cancellationToken: Cancellation
         );
 

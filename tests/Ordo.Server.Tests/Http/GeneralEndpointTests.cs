@@ -18,10 +18,10 @@ public sealed class GeneralEndpointTests(SingleMemberFixture member) : IClassFix
         Assert.Equal(Primitives.ProductVersion.InformationalVersion, (string?)clusterMember["version"]);
         clusterMember.AsObject().Remove("version");
         Assert.Equal(
-            """{"id":1,"role":"leader","voter":true,"address":"127.0.0.1:7410","flushMs":null,"lag":0}""",
-            SerializeWithoutProperty(clusterMember, "applied")
+            """{"id":1,"role":"leader","voter":true,"address":"127.0.0.1:7410","lag":0}""",
+            SerializeWithoutProperty(clusterMember, "appliedIndex")
         );
-        Assert.True((long)clusterMember["applied"]! > 0);
+        Assert.True((long)clusterMember["appliedIndex"]! > 0);
     }
 
     [Fact]
@@ -34,7 +34,7 @@ public sealed class GeneralEndpointTests(SingleMemberFixture member) : IClassFix
         };
         await cluster.StartMemberAsync(1);
         var status = await cluster.CreateApiClient(1).GetAsync("/v1/cluster");
-        Assert.True((double)status.BodyJson["members"]![0]!["flushMs"]! > 0);
+        Assert.Matches(@"^\d+\.\d+s$", (string?)status.BodyJson["members"]![0]!["flushTime"]);
     }
 
     [Theory]

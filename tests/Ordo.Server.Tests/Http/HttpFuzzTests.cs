@@ -1,8 +1,11 @@
-using System.Buffers;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using Google.Protobuf.Reflection;
+using Microsoft.AspNetCore.Http;
+using Ordo.Protocol.V1;
 using Ordo.Server.Http;
+using Ordo.Server.Json;
 using Ordo.Server.Tests.Hosting;
 
 namespace Ordo.Server.Tests.Http;
@@ -15,47 +18,47 @@ public sealed class HttpFuzzTests
 
     private static readonly string[] ValidBodies =
     [
-        """{"start":10,"step":5,"keyRetentionMs":60000}""",
+        """{"start":10,"step":5,"keyRetention":"1m"}""",
         """{"start":9223372036854775807}""",
+        """{"format":"{yyyy}-{id}","period":"year","periodStartIds":{"2026":5}}""",
         "{}",
     ];
 
     private static readonly string[] ValidTransactions =
     [
-        """{"operations":[{"op":"create","path":"/a","base64":"AAEC","mode":"ephemeral"}],"lease":"1"}""",
-        """{"operations":[{"op":"set","path":"/a","data":"b"},{"op":"check","path":"/a","expectVersion":1}]}""",
+        """{"operations":[{"create":{"path":"/a","dataBase64":"AAEC","mode":"ephemeral","leaseId":"1"}}]}""",
+        """{"operations":[{"update":{"path":"/a","data":"b"}},{"check":{"path":"/a","expectedVersion":1}}]}""",
     ];
 
     private static readonly string[] ValidRawHttpRequests =
     [
-        "POST /v1/sequences/fuzz/next?count=2&create=true HTTP/1.1\r\nHost: localhost\r\nIdempotency-Key: key-1\r\nContent-Length: 0\r\n\r\n",
-        "POST /v1/sequences/fuzz/next HTTP/1.1\r\nHost: localhost\r\nOrdo-Session: 1\r\nOrdo-Request: 1\r\nOrdo-Lowest-Awaited: 1\r\nContent-Length: 0\r\n\r\n",
+        "POST /v1/sequences/fuzz/next?count=2&mustExist=false HTTP/1.1\r\nHost: localhost\r\nIdempotency-Key: key-1\r\nContent-Length: 0\r\n\r\n",
+        "POST /v1/sequences/fuzz/next HTTP/1.1\r\nHost: localhost\r\nOrdo-Session-Id: 1\r\nOrdo-Request-Number: 1\r\nOrdo-Lowest-Pending: 1\r\nContent-Length: 0\r\n\r\n",
         "PUT /v1/sequences/fuzzed HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 21\r\n\r\n{\"start\":10,\"step\":5}",
-        "POST /v1/topics/fuzz/messages?lines=true&create=true HTTP/1.1\r\nHost: localhost\r\nContent-Type: text/plain\r\nContent-Length: 7\r\n\r\none\ntwo",
-        "GET /v1/topics/fuzz/messages?from=1&limit=2 HTTP/1.1\r\nHost: localhost\r\nLast-Event-ID: 1-1\r\n\r\n",
-        "PUT /v1/topics/fuzz/consumers/c HTTP/1.1\r\nHost: localhost\r\nContent-Length: 10\r\n\r\n{\"last\":1}",
+        "POST /v1/topics/fuzz/messages?mustExist=false HTTP/1.1\r\nHost: localhost\r\nContent-Type: text/plain\r\nContent-Length: 7\r\n\r\none\ntwo",
+        "GET /v1/topics/fuzz/messages?since=2026-01-01T00:00:00Z&limit=2 HTTP/1.1\r\nHost: localhost\r\n\r\n",
+        "GET /v1/topics/fuzz/watch?offset=1 HTTP/1.1\r\nHost: localhost\r\nLast-Event-ID: 1-1\r\n\r\n",
+        "PUT /v1/topics/fuzz/consumers/c?last=1 HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n",
         "GET /v1/topics/fuzz/consumers/c/messages?limit=2 HTTP/1.1\r\nHost: localhost\r\n\r\n",
         "PUT /v1/topics/fuzz/checkpoint?offset=1 HTTP/1.1\r\nHost: localhost\r\nContent-Length: 3\r\n\r\nall",
-        "POST /v1/leases HTTP/1.1\r\nHost: localhost\r\nContent-Length: 17\r\n\r\n{\"ttlSeconds\":60}",
-        "POST /v1/leases/1/keepalive HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n",
-        "POST /v1/locks/fuzz?lease=1&limit=2&value=a HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n",
-        "GET /v1/locks/fuzz?tokens=1,2&wait=0s HTTP/1.1\r\nHost: localhost\r\n\r\n",
-        "POST /v1/tree/nodes/a%252Fb?sequential=true HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\n\r\na",
-        "DELETE /v1/tree/nodes/a/%C3%BC?expectVersion=1 HTTP/1.1\r\nHost: localhost\r\n\r\n",
+        "POST /v1/leases?ttl=1.5m HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n",
+        "POST /v1/leases/1/keep-alive HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n",
+        "POST /v1/locks/fuzz/acquire?leaseId=1&maxHolders=2&value=a HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n",
+        "GET /v1/locks/fuzz/watch?knownTokens=1&knownTokens=2&wait=0s HTTP/1.1\r\nHost: localhost\r\n\r\n",
+        "POST /v1/nodes/a%252Fb?data=a HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n",
+        "DELETE /v1/nodes/a/%C3%BC?expectedVersion=1 HTTP/1.1\r\nHost: localhost\r\n\r\n",
         "GET /v1/tree/children/?after=a&limit=2 HTTP/1.1\r\nHost: localhost\r\n\r\n",
-        "GET /v1/tree/changes/a?after=1&recursive=true HTTP/1.1\r\nHost: localhost\r\n\r\n",
-        "GET /v1/sequences/fuzz/keys/key-1?read=local HTTP/1.1\r\nHost: localhost\r\n\r\n",
+        "GET /v1/tree/watch/a?afterPosition=1&wait=0s&recursive=true HTTP/1.1\r\nHost: localhost\r\n\r\n",
+        "GET /v1/sequences/fuzz/keys/key-1?readLevel=local HTTP/1.1\r\nHost: localhost\r\n\r\n",
     ];
 
     [Fact]
     public void Mutated_body_is_parsed_or_rejected() =>
-        AssertMutationsAreParsedOrRejected(ValidBodies, JsonBody<CreateSequenceBody>.Parse);
+        AssertMutationsAreParsedOrRejected(ValidBodies, CreateSequenceRequest.Descriptor);
 
     [Fact]
     public void Mutated_transaction_is_parsed_or_rejected() =>
-        AssertMutationsAreParsedOrRejected(ValidTransactions, json =>
-            JsonBody<TreeTransactionBody>.Parse(json).Operations.Select(operation => operation.ToUpdate()).ToList()
-        );
+        AssertMutationsAreParsedOrRejected(ValidTransactions, CommitRequest.Descriptor);
 
     [Fact]
     public async Task Mutated_requests_never_cause_a_500_or_break_the_server()
@@ -85,14 +88,21 @@ public sealed class HttpFuzzTests
         );
     }
 
-    private static void AssertMutationsAreParsedOrRejected(string[] bodies, Func<ReadOnlySequence<byte>, object> parse)
+    private static void AssertMutationsAreParsedOrRejected(string[] bodies, MessageDescriptor type)
     {
         var seed = TestSeed.Get();
         var random = new Random(seed);
         for (var i = 0; i < BodyIterations; i++)
         {
             var body = MutateRandomBytes(random, bodies[random.Next(bodies.Length)]);
-            var failure = Record.Exception(() => parse(new ReadOnlySequence<byte>(body)));
+            var failure = Record.Exception(() =>
+                JsonBinder.Bind(
+                    new DefaultHttpContext().Request,
+                    body,
+                    FieldBinder.CreateMessage(type),
+                    ApiJson.GetFields(type)
+                )
+            );
             Assert.True(
                 failure is null or BindingException { Error.Code: Client.OrdoErrorCode.Invalid },
                 $"Seed {seed}: {Encoding.Latin1.GetString(body)}\n{failure}"

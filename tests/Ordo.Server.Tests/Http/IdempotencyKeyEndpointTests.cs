@@ -22,8 +22,8 @@ public sealed class IdempotencyKeyEndpointTests(ListeningMemberFixture member) :
     {
         var issued = await _api.PostAsync("/v1/sequences/keys/next?count=2", ("Idempotency-Key", key));
         var found = await _api.GetAsync($"/v1/sequences/keys/keys/{encodedKey}");
-        Assert.Equal((HttpStatusCode.OK, key), (found.Status, (string?)found.BodyJson["key"]));
-        foreach (var field in new[] { "name", "first", "last", "keyExpires" })
+        Assert.Equal(HttpStatusCode.OK, found.Status);
+        foreach (var field in new[] { "name", "first", "last", "keyExpiresAt" })
         {
             Assert.Equal(issued.BodyJson[field]!.ToJsonString(), found.BodyJson[field]!.ToJsonString());
         }
@@ -33,7 +33,7 @@ public sealed class IdempotencyKeyEndpointTests(ListeningMemberFixture member) :
     public async Task Returns_404_for_an_unknown_key_or_sequence()
     {
         await _api.PostAsync("/v1/sequences/keys/next");
-        var response = await _api.GetAsync("/v1/sequences/keys/keys/nobody?read=local");
+        var response = await _api.GetAsync("/v1/sequences/keys/keys/nobody?readLevel=local");
         Assert.Equal((HttpStatusCode.NotFound, "not-found"), (response.Status, response.ErrorCode));
         var missingSequence = await _api.GetAsync("/v1/sequences/nos/keys/k");
         Assert.Equal(

@@ -16,7 +16,7 @@ public sealed class IdempotencyKeyHeaderTests(SingleMemberFixture member) : ICla
         {
             await member.Api.PostAsync(route, ("Idempotency-Key", quoted));
             var retry = await member.Api.PostAsync(route, ("Idempotency-Key", bare));
-            Assert.Equal("true", retry.GetHeader("Ordo-Repeated"));
+            Assert.True((bool?)retry.BodyJson["replayed"]);
         }
     }
 

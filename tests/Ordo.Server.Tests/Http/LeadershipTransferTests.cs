@@ -24,7 +24,7 @@ public sealed class LeadershipTransferTests(SingleMemberFixture member) : IClass
 
         await cluster.CreateApiClient(third).PostAsync("/v1/sequences/a/next");
         var transferred = await cluster.Clock.RunUntilAsync(
-            cluster.CreateApiClient(third).SendAsync("POST", TransferLeaderUrlPath, $$"""{"to":{{other}}}""")
+            cluster.CreateApiClient(third).SendAsync("POST", TransferLeaderUrlPath, $$"""{"memberId":{{other}}}""")
         );
         Assert.Equal((HttpStatusCode.OK, $$"""{"leader":{{other}}}"""), (transferred.Status, transferred.BodyText));
         Assert.Equal(other, await cluster.WaitForLeaderAsync());
@@ -34,14 +34,14 @@ public sealed class LeadershipTransferTests(SingleMemberFixture member) : IClass
         );
 
         using var channel = GrpcChannel.ForAddress(cluster.CreateApiClient(other).BaseAddress);
-        var client = new Protocol.V1.Cluster.ClusterClient(channel);
+        var client = new ClusterService.ClusterServiceClient(channel);
         Assert.Equal(
             (uint)third,
             (
                 await cluster.Clock.RunUntilAsync(
                     client
                         .TransferLeaderAsync(
-                            new TransferLeaderRequest { To = (uint)third },
+                            new TransferLeaderRequest { MemberId = (uint)third },
                             cancellationToken: TestCancellationToken
                         )
                         .ResponseAsync
@@ -71,12 +71,12 @@ public sealed class LeadershipTransferTests(SingleMemberFixture member) : IClass
         var ownRemoval = await RemoveAsync(follower);
         Assert.Equal("unavailable", ownRemoval.ErrorCode);
         Assert.Contains("its own removal", ownRemoval.BodyText, StringComparison.Ordinal);
-        Assert.Equal($$"""{"member":{{removed}}}""", (await RemoveAsync(removed)).BodyText);
+        Assert.Equal(HttpStatusCode.NoContent, (await RemoveAsync(removed)).Status);
         var members = (await api.GetAsync("/v1/cluster")).BodyJson["members"]!.AsArray();
         Assert.Equal(Enumerable.Range(1, 3).Except([removed]), members.Select(entry => (int)entry!["id"]!));
 
         Task<TestHttpResponse> RemoveAsync(int id) =>
-            cluster.Clock.RunUntilAsync(api.SendAsync("POST", "/v1/cluster/members", $$"""{"remove":{{id}}}"""));
+            cluster.Clock.RunUntilAsync(api.DeleteAsync($"/v1/cluster/members/{id}"));
     }
 
     [Fact]
@@ -86,11 +86,11 @@ public sealed class LeadershipTransferTests(SingleMemberFixture member) : IClass
         await cluster.StartAllAsync();
         await cluster.StopMemberAsync(3);
         Directory.Delete(cluster.MemberConfigEntries[2].Data, recursive: true);
-        await PostToLeaderAsync("/v1/cluster/members", """{"replace":3}""");
+        await PostToLeaderAsync("/v1/cluster/members/3/replace", "");
         await cluster.StartAllAsync();
 
-        await PostToLeaderAsync(TransferLeaderUrlPath, """{"to":3}""");
-        await PostToLeaderAsync(TransferLeaderUrlPath, """{"to":1}""");
+        await PostToLeaderAsync(TransferLeaderUrlPath, """{"memberId":3}""");
+        await PostToLeaderAsync(TransferLeaderUrlPath, """{"memberId":1}""");
 
         async Task PostToLeaderAsync(string path, string body)
         {
@@ -99,7 +99,7 @@ public sealed class LeadershipTransferTests(SingleMemberFixture member) : IClass
             // A new leader accepts membership changes once it accepts commands.
             await cluster.Clock.RunUntilAsync(leader.PostAsync("/v1/sequences/ready/next"));
             var response = await cluster.Clock.RunUntilAsync(leader.SendAsync("POST", path, body));
-            Assert.True(response.Status == HttpStatusCode.OK, response.BodyText);
+            Assert.True(response.RawResponse.IsSuccessStatusCode, response.BodyText);
         }
     }
 
@@ -110,15 +110,25 @@ public sealed class LeadershipTransferTests(SingleMemberFixture member) : IClass
     public async Task Adding_a_member_at_an_impossible_address_is_rejected(string hostPart, int repetitions, int status)
     {
         var host = string.Concat(Enumerable.Repeat(hostPart, repetitions));
-        var response = await member.Api.SendAsync("POST", "/v1/cluster/members", $$"""{"add":"{{host}}:7412"}""");
+        var response = await member.Api.SendAsync(
+            "POST",
+            "/v1/cluster/members",
+            $$"""{"peerAddress":"{{host}}:7412"}"""
+        );
         Assert.Equal(status, (int)response.Status);
     }
 
     [Theory]
     [InlineData("{}", HttpStatusCode.Conflict, "rejected")]
-    [InlineData("""{"to":1}""", HttpStatusCode.OK, null, """{"leader":1}""")]
-    [InlineData("""{"to":2}""", HttpStatusCode.BadRequest, "invalid", "no member 2. Use one of these member IDs: 1.")]
-    [InlineData("""{"to":"one"}""", HttpStatusCode.BadRequest, "invalid", "from 1 to 255")]
+    [InlineData("""{"memberId":1}""", HttpStatusCode.OK, null, """{"leader":1}""")]
+    [InlineData(
+        """{"memberId":2}""",
+        HttpStatusCode.BadRequest,
+        "invalid",
+        "no member 2. Use one of these member IDs: 1."
+    )]
+    [InlineData("""{"memberId":"one"}""", HttpStatusCode.BadRequest, "invalid", "a whole number")]
+    [InlineData("""{"memberId":0}""", HttpStatusCode.BadRequest, "invalid", "no member 0")]
     public async Task Single_member_cluster_accepts_only_a_transfer_to_itself(
         string body,
         HttpStatusCode status,

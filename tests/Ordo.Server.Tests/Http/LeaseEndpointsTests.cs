@@ -1,4 +1,3 @@
-using System.Net;
 using Ordo.Server.Tests.Hosting;
 using static Ordo.Server.Tests.Http.LockRequests;
 
@@ -9,42 +8,40 @@ public sealed class LeaseEndpointsTests(SingleMemberFixture member) : IClassFixt
     private readonly TestApiClient _api = member.Api;
 
     [Fact]
-    public async Task Grant_and_keep_alive_return_the_ID_as_a_string_and_the_TTL()
+    public async Task Create_get_and_keep_alive_return_the_ID_and_the_TTL()
     {
-        var granted = await _api.RequestLeaseAsync(600);
-        var id = (string)AssertOk(granted)["id"]!;
-        Assert.Equal($$"""{"id":"{{id}}","ttlSeconds":600}""", granted.BodyText);
+        var created = await _api.RequestLeaseAsync(600);
+        var id = AssertCreated(created)["id"];
+        Assert.Equal($$"""{"id":{{id}},"ttl":"600s","lockCount":0}""", created.BodyText);
+        Assert.Equal(created.BodyText, (await _api.GetAsync($"/v1/leases/{id}")).BodyText);
 
-        var renewed = await _api.PostAsync($"/v1/leases/{id}/keepalive");
-        Assert.Equal((HttpStatusCode.OK, granted.BodyText), (renewed.Status, renewed.BodyText));
+        var renewed = await _api.PostAsync($"/v1/leases/{id}/keep-alive");
+        Assert.Equal($$"""{"id":{{id}},"ttl":"600s"}""", renewed.BodyText);
+        var batch = await _api.PostAsync($"/v1/leases/keep-alive?ids=123456789&ids={id}");
+        Assert.Equal($$"""{"renewedIds":[{{id}}]}""", batch.BodyText);
     }
 
     [Theory]
     [InlineData("")]
-    [InlineData("""{"ttlSeconds":0}""")]
-    [InlineData("""{"ttlSeconds":-1}""")]
-    [InlineData("""{"ttlSeconds":3601}""")]
-    [InlineData("""{"ttlSeconds":9223372036854775807}""")]
-    [InlineData("""{"ttlSeconds":0.5}""")]
-    [InlineData("""{"ttlSeconds":"10"}""")]
+    [InlineData("""{"ttl":"0s"}""")]
+    [InlineData("""{"ttl":"999ms"}""")]
+    [InlineData("""{"ttl":"3601s"}""")]
+    [InlineData("""{"ttl":"3000000d"}""")]
     public async Task An_invalid_TTL_is_rejected_with_the_allowed_range(string body)
     {
         var response = await _api.SendAsync("POST", "/v1/leases", body);
         AssertError(400, "invalid", response);
-        Assert.Contains("from 1 to 3600", response.BodyText, StringComparison.Ordinal);
+        Assert.Matches("from 1(s| second) to 1(h| hour)", response.BodyText);
     }
 
     [Theory]
-    [InlineData("0")]
-    [InlineData("-1")]
     [InlineData("123456789")]
-    [InlineData("99999999999999999999999")]
-    [InlineData("not-a-number")]
+    [InlineData("9223372036854775807")]
     public async Task An_unknown_lease_is_not_found_and_gets_no_lock(string lease)
     {
         await _api.AssertLeaseNotFoundAsync(lease, "unknown");
         AssertError(404, "lease-not-found", await _api.PostAsync($"/v1/leases/{lease}/revoke"));
-        Assert.Null((await _api.GetLockAsync("unknown"))["holder"]);
+        Assert.Empty((await _api.GetLockAsync("unknown"))["holders"]!.AsArray());
     }
 
     [Fact]
@@ -66,9 +63,13 @@ public sealed class LeaseEndpointsTests(SingleMemberFixture member) : IClassFixt
         AssertNoContent(await _api.PostAsync($"/v1/leases/{holder.Lease}/revoke"));
 
         await _api.AssertLeaseNotFoundAsync(holder.Lease, "revoked");
-        AssertError(409, "lock-held", await _api.PostAsync($"/v1/locks/revoked?lease={await _api.GrantLeaseAsync()}"));
+        AssertError(
+            409,
+            "lock-held",
+            await _api.PostAsync($"/v1/locks/revoked/acquire?leaseId={await _api.GrantLeaseAsync()}")
+        );
         var status = await _api.GetLockAsync("revoked");
-        Assert.Null(status["holder"]);
+        Assert.Empty(status["holders"]!.AsArray());
         Assert.Equal(1, (int)status["revokedHolderCount"]!);
     }
 
@@ -76,10 +77,10 @@ public sealed class LeaseEndpointsTests(SingleMemberFixture member) : IClassFixt
     public async Task A_lease_expires_on_an_idle_cluster_and_its_lock_passes_to_the_waiter()
     {
         var successor = await _api.GrantLeaseAsync();
-        var lease = (string)AssertOk(await _api.RequestLeaseAsync(1))["id"]!;
-        AssertGranted(await _api.PostAsync($"/v1/locks/idle?lease={lease}"));
+        var lease = AssertCreated(await _api.RequestLeaseAsync(1))["id"]!.ToString();
+        AssertGranted(await _api.PostAsync($"/v1/locks/idle/acquire?leaseId={lease}"));
         var grantedAt = member.Clock.Elapsed;
-        var wait = _api.PostAsync($"/v1/locks/idle?lease={successor}&wait=1h");
+        var wait = _api.PostAsync($"/v1/locks/idle/acquire?leaseId={successor}&wait=1h");
         await _api.WaitForWaitersAsync("idle", 1);
 
         // The member receives no other request during this wait.
@@ -97,7 +98,7 @@ public sealed class LeaseEndpointsTests(SingleMemberFixture member) : IClassFixt
         await _api.PostAsync($"/v1/leases/{await _api.GrantLeaseAsync()}/revoke");
 
         Assert.Equal(
-            $$"""{"leases":[{"id":"{{holder.Lease}}","ttlSeconds":3600,"user":null,"lockCount":1}]}""",
+            $$"""{"leases":[{"id":{{holder.Lease}},"ttl":"3600s","lockCount":1}]}""",
             (await _api.GetAsync($"/v1/leases?after={previous}")).BodyText
         );
         AssertError(400, "invalid", await _api.GetAsync("/v1/leases?after=x"));

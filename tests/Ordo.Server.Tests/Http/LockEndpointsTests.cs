@@ -1,3 +1,4 @@
+using Ordo.Server.Json;
 using Ordo.Server.Tests.Hosting;
 using Ordo.StateMachine;
 using static Ordo.Server.Tests.Http.LockRequests;
@@ -12,7 +13,7 @@ public sealed class LockEndpointsTests(SingleMemberFixture member) : IClassFixtu
     public async Task A_repeated_acquire_returns_the_name_and_the_same_token()
     {
         var (lease, token) = await _api.HoldLockAsync("repeated");
-        var response = await _api.PostAsync($"/v1/locks/repeated?lease={lease}");
+        var response = await _api.PostAsync($"/v1/locks/repeated/acquire?leaseId={lease}");
         Assert.Equal($$"""{"name":"repeated","token":{{token}}}""", response.BodyText);
     }
 
@@ -20,14 +21,18 @@ public sealed class LockEndpointsTests(SingleMemberFixture member) : IClassFixtu
     public async Task Remaining_time_counts_down_and_rises_with_a_renewal()
     {
         var (lease, _) = await _api.HoldLockAsync("countdown");
-        var start = await GetRemainingMsAsync();
-        member.Clock.Advance(TimeSpan.FromMilliseconds(200));
-        Assert.Equal(start - 200, await GetRemainingMsAsync());
-        await _api.PostAsync($"/v1/leases/{lease}/keepalive");
-        Assert.Equal(start, await GetRemainingMsAsync());
+        var start = await GetRemainingAsync();
+        var elapsed = TimeSpan.FromMilliseconds(200);
+        member.Clock.Advance(elapsed);
+        Assert.Equal(start - elapsed, await GetRemainingAsync());
+        await _api.PostAsync($"/v1/leases/{lease}/keep-alive");
+        Assert.Equal(start, await GetRemainingAsync());
 
-        async Task<long> GetRemainingMsAsync() =>
-            (long)(await _api.GetLockAsync("countdown"))["holder"]!["remainingMs"]!;
+        async Task<TimeSpan> GetRemainingAsync()
+        {
+            var holder = (await _api.GetLockAsync("countdown"))["holders"]![0]!;
+            return TimeText.ParseDuration((string)holder["remainingTtl"]!)!.ToTimeSpan();
+        }
     }
 
     [Theory]
@@ -40,7 +45,7 @@ public sealed class LockEndpointsTests(SingleMemberFixture member) : IClassFixtu
         AssertError(
             409,
             "lock-held",
-            await member.Clock.RunUntilAsync(_api.PostAsync($"/v1/locks/{name}?lease={lease}{wait}"))
+            await member.Clock.RunUntilAsync(_api.PostAsync($"/v1/locks/{name}/acquire?leaseId={lease}{wait}"))
         );
         Assert.Equal(0, await _api.CountWaitersAsync(name));
     }
@@ -49,12 +54,12 @@ public sealed class LockEndpointsTests(SingleMemberFixture member) : IClassFixtu
     public async Task A_second_release_is_rejected_and_does_not_affect_the_next_holder()
     {
         var first = await _api.HoldLockAsync("twice");
-        AssertNoContent(await _api.DeleteAsync($"/v1/locks/twice?lease={first.Lease}"));
+        AssertNoContent(await _api.PostAsync($"/v1/locks/twice/release?leaseId={first.Lease}"));
         var second = await _api.HoldLockAsync("twice");
 
-        AssertError(409, "lock-not-held", await _api.DeleteAsync($"/v1/locks/twice?lease={first.Lease}"));
+        AssertError(409, "lock-not-held", await _api.PostAsync($"/v1/locks/twice/release?leaseId={first.Lease}"));
 
-        Assert.Equal(second.Lease, (string?)(await _api.GetLockAsync("twice"))["holder"]!["lease"]);
+        Assert.Equal(second.Lease, (await _api.GetLockAsync("twice"))["holders"]![0]!["leaseId"]!.ToString());
     }
 
     [Fact]
@@ -64,15 +69,15 @@ public sealed class LockEndpointsTests(SingleMemberFixture member) : IClassFixtu
         var first = await _api.JoinQueueAsync("queue");
         var second = await _api.JoinQueueAsync("queue");
 
-        await _api.DeleteAsync($"/v1/locks/queue?lease={holder.Lease}");
+        await _api.PostAsync($"/v1/locks/queue/release?leaseId={holder.Lease}");
         var firstToken = AssertGranted(await first.Response);
         Assert.True(firstToken > holder.Token);
         Assert.Equal(
             second.Lease,
-            (string?)Assert.Single((await _api.GetLockAsync("queue"))["waiters"]!.AsArray())!["lease"]
+            Assert.Single((await _api.GetLockAsync("queue"))["waiters"]!.AsArray())!["leaseId"]!.ToString()
         );
 
-        await _api.DeleteAsync($"/v1/locks/queue?lease={first.Lease}");
+        await _api.PostAsync($"/v1/locks/queue/release?leaseId={first.Lease}");
         Assert.True(AssertGranted(await second.Response) > firstToken);
     }
 
@@ -83,7 +88,7 @@ public sealed class LockEndpointsTests(SingleMemberFixture member) : IClassFixtu
         var first = await _api.JoinQueueAsync("replaced");
         var second = await _api.JoinQueueAsync("replaced");
 
-        var repeated = _api.PostAsync($"/v1/locks/replaced?lease={first.Lease}&wait=1h");
+        var repeated = _api.PostAsync($"/v1/locks/replaced/acquire?leaseId={first.Lease}&wait=1h");
 
         AssertError(409, "lock-held", await first.Response);
         await _api.DeleteAsync($"/v1/leases/{holder.Lease}");
@@ -98,7 +103,7 @@ public sealed class LockEndpointsTests(SingleMemberFixture member) : IClassFixtu
         await _api.HoldLockAsync("canceled");
         var waiter = await _api.JoinQueueAsync("canceled");
 
-        AssertNoContent(await _api.DeleteAsync($"/v1/locks/canceled?lease={waiter.Lease}"));
+        AssertNoContent(await _api.PostAsync($"/v1/locks/canceled/release?leaseId={waiter.Lease}"));
 
         AssertError(409, "lock-held", await waiter.Response);
         Assert.Equal(0, await _api.CountWaitersAsync("canceled"));
@@ -108,8 +113,8 @@ public sealed class LockEndpointsTests(SingleMemberFixture member) : IClassFixtu
     public async Task A_wait_ends_when_the_lease_of_the_waiter_expires()
     {
         await _api.HoldLockAsync("expired");
-        var lease = (string)AssertOk(await _api.RequestLeaseAsync(1))["id"]!;
-        var wait = _api.PostAsync($"/v1/locks/expired?lease={lease}&wait=1h");
+        var lease = AssertCreated(await _api.RequestLeaseAsync(1))["id"]!.ToString();
+        var wait = _api.PostAsync($"/v1/locks/expired/acquire?leaseId={lease}&wait=1h");
         await _api.WaitForWaitersAsync("expired", 1);
         AssertError(404, "lease-not-found", await member.Clock.SkipUntilAsync(wait));
         Assert.Equal(0, await _api.CountWaitersAsync("expired"));
@@ -118,43 +123,39 @@ public sealed class LockEndpointsTests(SingleMemberFixture member) : IClassFixtu
     [Fact]
     public async Task A_semaphore_admits_its_limit_and_shows_the_values_of_its_holders()
     {
-        AssertGranted(await AcquireAsync("limit=2&value=host-a%3A80"));
-        AssertError(409, "configuration-mismatch", await AcquireAsync("limit=3"));
-        AssertGranted(await AcquireAsync("limit=2&value=host-b"));
-        AssertError(409, "lock-held", await AcquireAsync("limit=2"));
+        AssertGranted(await AcquireAsync("maxHolders=2&value=host-a%3A80"));
+        AssertError(409, "configuration-mismatch", await AcquireAsync("maxHolders=3"));
+        AssertGranted(await AcquireAsync("maxHolders=2&value=host-b"));
+        AssertError(409, "lock-held", await AcquireAsync("maxHolders=2"));
 
         var status = await _api.GetLockAsync("pool");
-        Assert.Equal((2, 2), ((int)status["limit"]!, (int)status["holderCount"]!));
-        Assert.Equal("host-a:80", (string?)status["holder"]!["value"]);
+        Assert.Equal((2, 2), ((int)status["maxHolders"]!, (int)status["holderCount"]!));
         Assert.Equal(["host-a:80", "host-b"], status["holders"]!.AsArray().Select(holder => (string)holder!["value"]!));
 
         async Task<TestHttpResponse> AcquireAsync(string query) =>
-            await _api.PostAsync($"/v1/locks/pool?lease={await _api.GrantLeaseAsync()}&{query}");
+            await _api.PostAsync($"/v1/locks/pool/acquire?leaseId={await _api.GrantLeaseAsync()}&{query}");
     }
 
     [Fact]
     public async Task An_unused_lock_has_no_holder() =>
         Assert.Equal(
-            """{"name":"unused","limit":0,"holder":null,"holderCount":0,"waiterCount":0,"revokedHolderCount":0,"""
-                + "\"reservationCount\":0,\"holders\":[],\"waiters\":[]}",
+            """{"name":"unused","holders":[],"waiters":[],"holderCount":0,"waiterCount":0,"revokedHolderCount":0,"""
+                + "\"reservationCount\":0}",
             (await _api.GetAsync("/v1/locks/unused")).BodyText
         );
 
     [Fact]
     public async Task A_long_poll_returns_when_the_holders_change_or_the_wait_ends()
     {
-        var untilHeld = _api.GetAsync("/v1/locks/observed?wait=1h");
+        var untilHeld = _api.GetAsync("/v1/locks/observed/watch?wait=1h");
         var (lease, token) = await _api.HoldLockAsync("observed");
-        Assert.Equal(token, (long)AssertOk(await untilHeld)["holder"]!["token"]!);
+        Assert.Equal(token, (long)AssertOk(await untilHeld)["holders"]![0]!["token"]!);
 
-        var untilChanged = _api.GetAsync($"/v1/locks/observed?wait=1h&tokens={token}");
-        Assert.NotNull(
-            AssertOk(await member.Clock.SkipUntilAsync(_api.GetAsync($"/v1/locks/observed?wait=20ms&tokens={token}")))[
-                "holder"
-            ]
-        );
-        await _api.DeleteAsync($"/v1/locks/observed?lease={lease}");
-        Assert.Null(AssertOk(await untilChanged)["holder"]);
+        var untilChanged = _api.GetAsync($"/v1/locks/observed/watch?wait=1h&knownTokens={token}");
+        var unchanged = _api.GetAsync($"/v1/locks/observed/watch?wait=20ms&knownTokens={token}");
+        Assert.Single(AssertOk(await member.Clock.SkipUntilAsync(unchanged))["holders"]!.AsArray());
+        await _api.PostAsync($"/v1/locks/observed/release?leaseId={lease}");
+        Assert.Empty(AssertOk(await untilChanged)["holders"]!.AsArray());
     }
 
     [Fact]
@@ -167,33 +168,36 @@ public sealed class LockEndpointsTests(SingleMemberFixture member) : IClassFixtu
         var page = AssertOk(await _api.GetAsync("/v1/locks?after=list.a&limit=1"));
 
         var listed = Assert.Single(page["locks"]!.AsArray())!;
-        Assert.Equal(("list.b", holder.Lease), ((string)listed["name"]!, (string)listed["holder"]!["lease"]!));
+        Assert.Equal(
+            ("list.b", holder.Lease),
+            ((string)listed["name"]!, listed["holders"]![0]!["leaseId"]!.ToString())
+        );
     }
 
     [Theory]
-    [InlineData("POST", "bad")]
-    [InlineData("POST", "bad?lease=LEASE&wait=30")]
-    [InlineData("POST", "bad?lease=LEASE&wait=-1s")]
-    [InlineData("POST", "bad?lease=LEASE&wait=61m")]
-    [InlineData("POST", "bad?lease=LEASE&limit=0")]
-    [InlineData("POST", "bad?lease=LEASE&limit=1001")]
-    [InlineData("POST", "bad%20name?lease=LEASE")]
-    [InlineData("DELETE", "bad")]
+    [InlineData("POST", "bad/acquire")]
+    [InlineData("POST", "bad/acquire?leaseId=LEASE&wait=30")]
+    [InlineData("POST", "bad/acquire?leaseId=LEASE&wait=-1s")]
+    [InlineData("POST", "bad/acquire?leaseId=LEASE&wait=61m")]
+    [InlineData("POST", "bad/acquire?leaseId=LEASE&maxHolders=0")]
+    [InlineData("POST", "bad/acquire?leaseId=LEASE&maxHolders=1001")]
+    [InlineData("POST", "bad%20name/acquire?leaseId=LEASE")]
+    [InlineData("POST", "bad/release")]
     [InlineData("GET", "bad%20name")]
-    [InlineData("GET", "bad?wait=2h")]
-    [InlineData("GET", "bad?tokens=1,x")]
+    [InlineData("GET", "bad/watch?wait=2h")]
+    [InlineData("GET", "bad/watch?knownTokens=x")]
     public async Task An_invalid_request_is_rejected_and_leaves_no_lock(string method, string target)
     {
         var path = $"/v1/locks/{target}".Replace("LEASE", await _api.GrantLeaseAsync(), StringComparison.Ordinal);
         AssertError(400, "invalid", await _api.SendAsync(method, path));
-        Assert.Null((await _api.GetLockAsync("bad"))["holder"]);
+        Assert.Empty((await _api.GetLockAsync("bad"))["holders"]!.AsArray());
     }
 
     [Fact]
     public async Task The_size_of_a_value_is_limited_in_bytes()
     {
         var longestValue = new string('é', LockRules.MaxValueBytes / 2);
-        var path = $"/v1/locks/large?lease={await _api.GrantLeaseAsync()}&value={longestValue}";
+        var path = $"/v1/locks/large/acquire?leaseId={await _api.GrantLeaseAsync()}&value={longestValue}";
         AssertError(400, "invalid", await _api.PostAsync($"{path}x"));
         AssertGranted(await _api.PostAsync(path));
     }

@@ -11,11 +11,11 @@ internal static class LockRequests
         this TestApiClient api,
         int ttlSeconds,
         params (string, string)[] headers
-    ) => api.SendAsync("POST", "/v1/leases", $$"""{"ttlSeconds":{{ttlSeconds}}}""", headers: headers);
+    ) => api.SendAsync("POST", "/v1/leases", $$"""{"ttl":"{{ttlSeconds}}s"}""", headers: headers);
 
     /// <summary>Returns the ID of a new lease that outlasts the test.</summary>
     public static async Task<string> GrantLeaseAsync(this TestApiClient api, params (string, string)[] headers) =>
-        (string)AssertOk(await api.RequestLeaseAsync(3600, headers))["id"]!;
+        AssertCreated(await api.RequestLeaseAsync(3600, headers))["id"]!.ToString();
 
     /// <summary>Acquires a free lock with a new lease.</summary>
     public static async Task<(string Lease, long Token)> HoldLockAsync(
@@ -25,7 +25,7 @@ internal static class LockRequests
     )
     {
         var lease = await api.GrantLeaseAsync(headers);
-        return (lease, AssertGranted(await api.PostAsync($"/v1/locks/{name}?lease={lease}", headers)));
+        return (lease, AssertGranted(await api.PostAsync($"/v1/locks/{name}/acquire?leaseId={lease}", headers)));
     }
 
     /// <summary>Starts to wait for a lock with a new lease, and returns once the lease is in the queue.</summary>
@@ -37,7 +37,7 @@ internal static class LockRequests
     {
         var waiterCount = await api.CountWaitersAsync(name, headers);
         var lease = await api.GrantLeaseAsync(headers);
-        var response = api.PostAsync($"/v1/locks/{name}?lease={lease}&wait=1h", headers);
+        var response = api.PostAsync($"/v1/locks/{name}/acquire?leaseId={lease}&wait=1h", headers);
         await api.WaitForWaitersAsync(name, waiterCount + 1, headers);
         return (lease, response);
     }
@@ -70,6 +70,12 @@ internal static class LockRequests
         return response.BodyJson;
     }
 
+    public static JsonNode AssertCreated(TestHttpResponse response)
+    {
+        Assert.True(response.Status == HttpStatusCode.Created, response.BodyText);
+        return response.BodyJson;
+    }
+
     /// <summary>Returns the fencing token.</summary>
     public static long AssertGranted(TestHttpResponse response) => (long)AssertOk(response)["token"]!;
 
@@ -89,10 +95,10 @@ internal static class LockRequests
     {
         TestHttpResponse[] responses =
         [
-            await api.PostAsync($"/v1/leases/{lease}/keepalive", headers),
-            await api.PostAsync($"/v1/locks/{name}?lease={lease}", headers),
-            await api.PostAsync($"/v1/locks/{name}?lease={lease}&wait=1h", headers),
-            await api.DeleteAsync($"/v1/locks/{name}?lease={lease}", headers),
+            await api.PostAsync($"/v1/leases/{lease}/keep-alive", headers),
+            await api.PostAsync($"/v1/locks/{name}/acquire?leaseId={lease}", headers),
+            await api.PostAsync($"/v1/locks/{name}/acquire?leaseId={lease}&wait=1h", headers),
+            await api.PostAsync($"/v1/locks/{name}/release?leaseId={lease}", headers),
             await api.DeleteAsync($"/v1/leases/{lease}", headers),
         ];
         Assert.All(responses, response => AssertError(404, "lease-not-found", response));

@@ -13,20 +13,23 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
     public async Task Published_messages_get_consecutive_offsets_and_read_back_unchanged()
     {
         Assert.Equal(
-            """{"name":"letters","offset":1}""",
+            """{"name":"letters","first":1,"last":1}""",
             (await PublishAsync("letters", "a \"quoted\"\nword", "text/plain")).BodyText
         );
-        Assert.Equal("""{"name":"letters","offset":2}""", (await PublishAsync("letters", """{"a":1}""")).BodyText);
-        Assert.Equal("""{"name":"letters","offset":3}""", (await PublishAsync("letters", "", "")).BodyText);
+        Assert.Equal(
+            """{"name":"letters","first":2,"last":2}""",
+            (await PublishAsync("letters", """{"a":1}""")).BodyText
+        );
+        Assert.Equal("""{"name":"letters","first":3,"last":3}""", (await PublishAsync("letters", "", "")).BodyText);
         var page = (await _api.GetAsync("/v1/topics/letters/messages")).BodyJson;
         Assert.Equal(["a \"quoted\"\nword", """{"a":1}""", ""], GetMessageTexts(page));
         Assert.Equal(
             ["text/plain", "application/json", ""],
-            page["messages"]!.AsArray().Select(message => (string)message!["type"]!)
+            page["messages"]!.AsArray().Select(message => (string)message!["contentType"]!)
         );
-        Assert.Equal((3, 4), ((int)page["messages"]![2]!["offset"]!, (int)page["next"]!));
+        Assert.Equal((3, 4), ((int)page["messages"]![2]!["offset"]!, (int)page["nextOffset"]!));
         var time = DateTime.Parse(
-            (string)page["messages"]![0]!["time"]!,
+            (string)page["messages"]![0]!["publishedAt"]!,
             CultureInfo.InvariantCulture,
             DateTimeStyles.AdjustToUniversal
         );
@@ -37,27 +40,27 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
     [InlineData("text/plain", "é", "data", "é")]
     [InlineData("application/problem+json; charset=utf-8", "é", "data", "é")]
     [InlineData("application/x-www-form-urlencoded", "a=1", "data", "a=1")]
-    [InlineData("image/png", "é", "base64", "w6k=")]
-    public async Task Data_is_text_or_base64_depending_on_the_content_type(
+    [InlineData("image/png", "\0", "dataBase64", "AA==")]
+    public async Task Data_is_text_or_base64_depending_on_its_bytes(
         string contentType,
         string text,
         string property,
         string value
     )
     {
-        var offset = (int)(await PublishAsync("typed", text, contentType)).BodyJson["offset"]!;
-        var message = (await _api.GetAsync($"/v1/topics/typed/messages?from={offset}")).BodyJson["messages"]![0]!;
-        Assert.Equal((contentType, value), ((string?)message["type"], (string?)message[property]));
+        var offset = (int)(await PublishAsync("typed", text, contentType)).BodyJson["first"]!;
+        var message = (await _api.GetAsync($"/v1/topics/typed/messages?offset={offset}")).BodyJson["messages"]![0]!;
+        Assert.Equal((contentType, value), ((string?)message["contentType"], (string?)message[property]));
     }
 
     [Fact]
     public async Task Retry_with_the_same_idempotency_key_publishes_once()
     {
         var first = await PublishAsync("keyed", "x", "", ("Idempotency-Key", "k"));
-        Assert.Equal((1, null), ((int)first.BodyJson["offset"]!, first.GetHeader("Ordo-Repeated")));
+        Assert.Equal((1, false), ((int)first.BodyJson["first"]!, (bool)first.BodyJson["replayed"]!));
         var retry = await PublishAsync("keyed", "x", "", ("Idempotency-Key", "k"));
-        Assert.Equal((first.BodyText, "true"), (retry.BodyText, retry.GetHeader("Ordo-Repeated")));
-        Assert.NotNull(first.BodyJson["keyExpires"]);
+        Assert.Equal((1, true), ((int)retry.BodyJson["first"]!, (bool)retry.BodyJson["replayed"]!));
+        Assert.NotNull(first.BodyJson["keyExpiresAt"]);
         Assert.Equal(
             (HttpStatusCode.UnprocessableEntity, "key-reused"),
             (
@@ -71,50 +74,35 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
     [Fact]
     public async Task Retry_in_a_session_publishes_once()
     {
-        var session = (string)(await _api.PostAsync("/v1/sessions")).BodyJson["session"]!.ToJsonString();
-        (string, string)[] headers = [("Ordo-Session", session), ("Ordo-Request", "1"), ("Ordo-Lowest-Awaited", "1")];
-        Assert.Equal(1, (int)(await PublishAsync("numbered", "x", "", headers)).BodyJson["offset"]!);
-        Assert.Equal(1, (int)(await PublishAsync("numbered", "x", "", headers)).BodyJson["offset"]!);
-        Assert.Equal(2, (int)(await PublishAsync("numbered", "x")).BodyJson["offset"]!);
+        var session = (string)(await _api.PostAsync("/v1/sessions")).BodyJson["id"]!.ToJsonString();
+        (string, string)[] headers =
+        [
+            ("Ordo-Session-Id", session),
+            ("Ordo-Request-Number", "1"),
+            ("Ordo-Lowest-Pending", "1"),
+        ];
+        Assert.Equal(1, (int)(await PublishAsync("numbered", "x", "", headers)).BodyJson["first"]!);
+        Assert.Equal(1, (int)(await PublishAsync("numbered", "x", "", headers)).BodyJson["first"]!);
+        Assert.Equal(2, (int)(await PublishAsync("numbered", "x")).BodyJson["first"]!);
     }
 
     [Fact]
-    public async Task Lines_option_publishes_each_line_as_a_message()
+    public async Task A_batch_has_1_to_1000_messages()
     {
-        var response = await _api.SendAsync(
-            "POST",
-            "/v1/topics/lines/messages?lines=true",
-            "one\r\n\nthree\nfour",
-            "text/plain"
-        );
-        Assert.Equal("""{"name":"lines","offset":1}""", response.BodyText);
+        var response = await _api.PublishBatchAsync("/v1/topics/batch", "one", "", "three");
+        Assert.Equal("""{"name":"batch","first":1,"last":3}""", response.BodyText);
+        Assert.Equal("invalid", (await PublishNumberedMessagesAsync("batch", 1001)).ErrorCode);
+        Assert.Equal("invalid", (await PublishNumberedMessagesAsync("batch", 0)).ErrorCode);
         Assert.Equal(
-            ["one", "", "three", "four"],
-            GetMessageTexts((await _api.GetAsync("/v1/topics/lines/messages")).BodyJson)
-        );
-        Assert.Equal(
-            HttpStatusCode.BadRequest,
-            (await _api.SendAsync("POST", "/v1/topics/lines/messages?lines=true", new string('\n', 1001))).Status
-        );
-        Assert.Equal(
-            HttpStatusCode.BadRequest,
-            (await _api.SendAsync("POST", "/v1/topics/lines/messages?lines=true", "")).Status
+            ["one", "", "three"],
+            GetMessageTexts((await _api.GetAsync("/v1/topics/batch/messages")).BodyJson)
         );
     }
 
-    [Theory]
-    [InlineData("create=no", "Invalid create 'no'. Use true or false.")]
-    [InlineData("lines=1", "Invalid lines '1'. Use true or false.")]
-    public async Task Publish_rejects_invalid_boolean_parameters(string query, string detail) =>
-        Assert.Equal(
-            detail,
-            (string?)(await _api.SendAsync("POST", $"/v1/topics/any/messages?{query}", "x")).BodyJson["detail"]
-        );
-
     [Fact]
-    public async Task Publish_with_create_false_does_not_create_the_topic()
+    public async Task Publish_with_must_exist_does_not_create_the_topic()
     {
-        var rejected = await _api.SendAsync("POST", "/v1/topics/mistyped/messages?create=false", "x");
+        var rejected = await _api.SendAsync("POST", "/v1/topics/mistyped/messages?mustExist=true", "x");
         Assert.Equal((HttpStatusCode.NotFound, "topic-not-found"), (rejected.Status, rejected.ErrorCode));
         var read = await _api.GetAsync("/v1/topics/mistyped/messages?wait=5m");
         Assert.Equal((HttpStatusCode.NotFound, "topic-not-found"), (read.Status, read.ErrorCode));
@@ -156,21 +144,20 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
         await PublishNumberedMessagesAsync("paged", 5);
         Assert.Equal(
             ["2", "3"],
-            GetMessageTexts((await _api.GetAsync("/v1/topics/paged/messages?from=2&limit=2")).BodyJson)
+            GetMessageTexts((await _api.GetAsync("/v1/topics/paged/messages?offset=2&limit=2")).BodyJson)
         );
         var topicId = (await _api.GetAsync("/v1/topics/paged")).BodyJson["id"];
         Assert.Equal(
-            $$"""{"messages":[],"next":6,"cursor":"{{topicId}}-5"}""",
-            (await member.Clock.SkipUntilAsync(_api.GetAsync("/v1/topics/paged/messages?from=6&wait=1ms"))).BodyText
+            $$"""{"messages":[],"nextOffset":6,"topicId":{{topicId}}}""",
+            (await member.Clock.SkipUntilAsync(_api.GetAsync("/v1/topics/paged/messages?offset=6&wait=1ms"))).BodyText
         );
-        Assert.Equal("local", (await _api.GetAsync("/v1/topics/paged/messages?read=local")).GetHeader("Ordo-Read"));
     }
 
     [Fact]
     public async Task Long_poll_returns_when_a_message_is_published()
     {
         await PublishNumberedMessagesAsync("awaited", 1);
-        var readTask = _api.GetAsync("/v1/topics/awaited/messages?from=2&wait=5m");
+        var readTask = _api.GetAsync("/v1/topics/awaited/messages?offset=2&wait=5m");
         await PublishAsync("awaited", "two");
         Assert.Equal(["two"], GetMessageTexts((await readTask).BodyJson));
     }
@@ -192,37 +179,39 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
     }
 
     [Fact]
-    public async Task Headers_keep_their_case_and_are_copied_to_each_line()
+    public async Task Headers_keep_their_case()
     {
-        const string Path = "/v1/topics/headers/messages";
-        await _api.SendAsync("POST", $"{Path}?lines=true", "1\n2", headers: ("Ordo-Headers", "Why=a%2C%20b, c="));
-        await PublishAsync("headers", "3");
+        const string Batch = """{"messages":[{"headers":{"Why":"a, b","c":""}},{}]}""";
+        await _api.SendAsync("POST", "/v1/topics/headers/publish", Batch);
 
-        var messages = (await _api.GetAsync(Path)).BodyJson["messages"]!.AsArray();
-        Assert.Equal(["a, b", "a, b", null], messages.Select(message => (string?)message!["headers"]?["Why"]));
+        var messages = (await _api.GetAsync("/v1/topics/headers/messages")).BodyJson["messages"]!.AsArray();
+        Assert.Equal(["a, b", null], messages.Select(message => (string?)message!["headers"]!["Why"]));
     }
 
     [Theory]
-    [InlineData("a")]
-    [InlineData("a=1,a=2")]
-    [InlineData("a b=1")]
-    [InlineData("ordo-dead-letter-consumer=forged")]
-    public async Task Rejects_invalid_headers(string headers) =>
-        Assert.Equal("invalid", (await PublishAsync("any", "x", "", ("Ordo-Headers", headers))).ErrorCode);
+    [InlineData("""{"a":1}""")]
+    [InlineData("""{"a":"1","a":"2"}""")]
+    [InlineData("""{"a b":"1"}""")]
+    [InlineData("""{"ordo-dead-letter-consumer":"forged"}""")]
+    public async Task Rejects_invalid_headers(string headers)
+    {
+        var batch = $$"""{"messages":[{"headers":{{headers}}}]}""";
+        Assert.Equal("invalid", (await _api.SendAsync("POST", "/v1/topics/any/publish", batch)).ErrorCode);
+    }
 
     [Fact]
     public async Task Reading_trimmed_messages_returns_410_with_the_resume_offset()
     {
-        await _api.PutAsync("/v1/topics/short", """{"maxMessages":2}""");
+        await _api.PutAsync("/v1/topics/short", """{"retention":{"maxMessages":2}}""");
         await PublishNumberedMessagesAsync("short", 5);
-        var response = await _api.GetAsync("/v1/topics/short/messages?from=2");
+        var response = await _api.GetAsync("/v1/topics/short/messages?offset=2");
         Assert.Equal(
-            (HttpStatusCode.Gone, "offset-out-of-range", 0, 4),
+            (HttpStatusCode.Gone, "offset-out-of-range", null, 4),
             (
                 response.Status,
                 response.ErrorCode,
-                (int)response.BodyJson["checkpoint"]!,
-                (int)response.BodyJson["next"]!
+                (int?)response.BodyJson["checkpointOffset"],
+                (int)response.BodyJson["nextOffset"]!
             )
         );
         Assert.Equal(
@@ -232,46 +221,23 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
     }
 
     [Fact]
-    public async Task Rejects_an_event_ID_from_before_the_topic_was_recreated()
-    {
-        await PublishNumberedMessagesAsync("anew", 2);
-        var topicId = (await _api.GetAsync("/v1/topics/anew")).BodyJson["id"]!.ToJsonString();
-        Assert.Equal(
-            ["2"],
-            GetMessageTexts(
-                (
-                    await _api.SendAsync("GET", "/v1/topics/anew/messages", headers: ("Last-Event-ID", $"{topicId}-1"))
-                ).BodyJson
-            )
-        );
-        await _api.DeleteAsync("/v1/topics/anew");
-        await PublishNumberedMessagesAsync("anew", 2);
-        Assert.Equal(
-            "offset-out-of-range",
-            (
-                await _api.SendAsync("GET", "/v1/topics/anew/messages", headers: ("Last-Event-ID", $"{topicId}-1"))
-            ).ErrorCode
-        );
-    }
-
-    [Fact]
     public async Task Publish_at_an_expected_offset_succeeds_only_at_that_offset()
     {
         const string Path = "/v1/topics/expected/messages";
-        var first = await _api.SendAsync("POST", $"{Path}?expectOffset=1", "a", headers: ("Idempotency-Key", "k"));
-        Assert.Equal(1, (int)first.BodyJson["offset"]!);
+        var first = await _api.SendAsync("POST", $"{Path}?expectedOffset=1", "a", headers: ("Idempotency-Key", "k"));
+        Assert.Equal(1, (int)first.BodyJson["first"]!);
 
-        var stale = await _api.SendAsync("POST", $"{Path}?expectOffset=1", "b");
+        var stale = await _api.SendAsync("POST", $"{Path}?expectedOffset=1", "b");
         Assert.Equal((HttpStatusCode.PreconditionFailed, "offset-mismatch"), (stale.Status, stale.ErrorCode));
 
         // The first attempt has already used offset 1. The retry still gets the original result, because it has the
         // same idempotency key.
-        var retry = await _api.SendAsync("POST", $"{Path}?expectOffset=1", "a", headers: ("Idempotency-Key", "k"));
-        Assert.Equal(first.BodyText, retry.BodyText);
+        var retry = await _api.SendAsync("POST", $"{Path}?expectedOffset=1", "a", headers: ("Idempotency-Key", "k"));
+        Assert.Equal(1, (int)retry.BodyJson["first"]!);
 
-        await _api.SendAsync("POST", $"{Path}?expectOffset=2&lines=true", "c\nd");
-        Assert.Equal(["a", "c", "d"], GetMessageTexts((await _api.GetAsync(Path)).BodyJson));
-        Assert.Equal("invalid", (await _api.SendAsync("POST", $"{Path}?expectOffset=0", "e")).ErrorCode);
+        await _api.SendAsync("POST", $"{Path}?expectedOffset=2", "c");
+        Assert.Equal(["a", "c"], GetMessageTexts((await _api.GetAsync(Path)).BodyJson));
+        Assert.Equal("invalid", (await _api.SendAsync("POST", $"{Path}?expectedOffset=0", "e")).ErrorCode);
     }
 
     [Fact]
@@ -283,7 +249,10 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
         Assert.Equal("invalid", (await _api.PostAsync($"{Path}?before=0")).ErrorCode);
         Assert.Equal("not-found", (await _api.PostAsync($"{Path}?before=5")).ErrorCode);
         Assert.Equal(HttpStatusCode.OK, (await _api.PostAsync($"{Path}?before=4")).Status);
-        Assert.Equal("offset-out-of-range", (await _api.GetAsync("/v1/topics/trim-by-hand/messages?from=3")).ErrorCode);
+        Assert.Equal(
+            "offset-out-of-range",
+            (await _api.GetAsync("/v1/topics/trim-by-hand/messages?offset=3")).ErrorCode
+        );
     }
 
     [Fact]
@@ -295,19 +264,18 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
     }
 
     [Theory]
-    [InlineData("from=0", "Invalid from '0'. Use the cursor of an earlier response, or an offset of at least 1.")]
-    [InlineData("limit=0", "Invalid limit '0'. Use a whole number from 1 to 9223372036854775807.")]
-    [InlineData("wait=30", "Invalid wait '30'. Use a time such as 500ms, 30s or 2m, up to 5m.")]
-    [InlineData("wait=6m", "Invalid wait '6m'. Use a time such as 500ms, 30s or 2m, up to 5m.")]
-    [InlineData("wait=s", "Invalid wait 's'. Use a time such as 500ms, 30s or 2m, up to 5m.")]
-    [InlineData("from=1&last=1", "Send only one of 'from', 'last' and 'since'.")]
+    [InlineData("offset=0", "An offset must be 1 to 9223372036854775807.")]
+    [InlineData("limit=0", "Invalid limit 0. Use 1 to 1000.")]
+    [InlineData("wait=30", "Invalid wait '30'. Use a duration such as 500ms, 30s, 5m, 2h or 7d.")]
+    [InlineData("wait=6m", "Invalid wait 360s. Use 0s to 300s.")]
+    [InlineData("offset=1&last=1", "Send either 'offset' or 'last', but not both.")]
     [InlineData("since=2030-01-01", "Invalid since '2030-01-01'. Use a time such as 2026-12-31T08:00:00Z.")]
-    [InlineData("from=1", "Invalid Last-Event-ID 'x-1'. Use the cursor of an earlier response.", "x-1")]
+    [InlineData("offset=1", "Invalid Last-Event-ID 'x-1'. Use the ID of an earlier event.", "x-1")]
     public async Task Rejects_invalid_read_parameters(string query, string detail, string? lastEventId = null)
     {
         var response = await _api.SendAsync(
             "GET",
-            $"/v1/topics/any/messages?{query}",
+            $"/v1/topics/any/{(lastEventId is null ? "messages" : "watch")}?{query}",
             headers: lastEventId is null ? [] : [("Last-Event-ID", lastEventId)]
         );
         Assert.Equal("invalid", response.ErrorCode);
@@ -323,12 +291,7 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
 
     /// <summary>Publishes the numbers from 1 to <paramref name="count"/> as separate messages.</summary>
     private Task<TestHttpResponse> PublishNumberedMessagesAsync(string topic, int count) =>
-        _api.SendAsync(
-            "POST",
-            $"/v1/topics/{topic}/messages?lines=true",
-            string.Join('\n', Enumerable.Range(1, count)),
-            "text/plain"
-        );
+        _api.PublishBatchAsync($"/v1/topics/{topic}", Enumerable.Range(1, count).Select(number => $"{number}"));
 
     private static IReadOnlyList<string> GetMessageTexts(System.Text.Json.Nodes.JsonNode page) =>
         [.. page["messages"]!.AsArray().Select(message => (string)message!["data"]!)];

@@ -1,12 +1,4 @@
-using System.IO.Pipelines;
 using System.Net;
-using System.Runtime.CompilerServices;
-using System.Text;
-using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
-using Ordo.Protocol.V1;
-using Ordo.Server.Http;
-using Ordo.Server.Operations;
 using Ordo.Server.Tests.Hosting;
 
 namespace Ordo.Server.Tests.Http;
@@ -23,22 +15,22 @@ public sealed class MessageSseStreamerTests
         await api.SendAsync("POST", "/v1/topics/live/messages", "one\ntwo", "text/plain");
         var topicId = (await api.GetAsync("/v1/topics/live")).BodyJson["id"]!.ToJsonString();
 
-        using var stream = await ServerSentEventReader.OpenAsync(api, "/v1/topics/live/messages");
+        using var stream = await ServerSentEventReader.OpenAsync(api, "/v1/topics/live/watch");
         var first = await stream.ReadNextEventLinesAsync();
         Assert.Equal($"id: {topicId}-1", first[0]);
-        Assert.Contains("""{"offset":1,"time":""", first[1], StringComparison.Ordinal);
+        Assert.Contains($$"""{"offset":1,"topicId":{{topicId}},"publishedAt":""", first[1], StringComparison.Ordinal);
         Assert.EndsWith(
-            $$""","type":"text/plain","data":"one\ntwo","cursor":"{{topicId}}-1"}""",
+            ""","contentType":"text/plain","data":"one\ntwo","headers":{},"skipped":false}""",
             first[1],
             StringComparison.Ordinal
         );
         var next = stream.ReadNextEventLinesAsync();
-        await api.SendAsync("POST", "/v1/topics/live/messages?lines=true", "2\n3", "text/plain");
+        await api.PublishBatchAsync("/v1/topics/live", "2", "3");
         Assert.Equal($"id: {topicId}-2", (await next)[0]);
 
         using var resumed = await ServerSentEventReader.OpenAsync(
             api,
-            "/v1/topics/live/messages?from=1",
+            "/v1/topics/live/watch?offset=1",
             $"{topicId}-2"
         );
         Assert.Equal($"id: {topicId}-3", (await resumed.ReadNextEventLinesAsync())[0]);
@@ -49,8 +41,8 @@ public sealed class MessageSseStreamerTests
     }
 
     [Theory]
-    [InlineData("from=oldest", 1)]
-    [InlineData("from=end", 4)]
+    [InlineData("oldest=true", 1)]
+    [InlineData("last=0", 4)]
     [InlineData("last=1", 3)]
     [InlineData("last=99", 1)]
     [InlineData("since=NOW", 2)]
@@ -63,21 +55,17 @@ public sealed class MessageSseStreamerTests
         var api = cluster.CreateApiClient(1);
         await api.SendAsync("POST", Path, "1");
         cluster.Clock.Advance(TestClockExtensions.ShortStep);
-        await api.SendAsync("POST", $"{Path}?lines=true", "2\n3");
-        var url = $"{Path}?{query}".Replace(
-            "NOW",
-            $"{cluster.Clock.GetUtcNow().UtcDateTime:O}",
-            StringComparison.Ordinal
-        );
+        await api.PublishBatchAsync("/v1/topics/live", "2", "3");
+        var start = query.Replace("NOW", $"{cluster.Clock.GetUtcNow().UtcDateTime:O}", StringComparison.Ordinal);
 
-        var page = (await api.GetAsync(url)).BodyJson;
-        Assert.Equal((4 - first, 4), (page["messages"]!.AsArray().Count, (int)page["next"]!));
+        var page = (await api.GetAsync($"{Path}?{start}")).BodyJson;
+        Assert.Equal((4 - first, 4), (page["messages"]!.AsArray().Count, (int)page["nextOffset"]!));
 
-        using var stream = await ServerSentEventReader.OpenAsync(api, url);
+        using var stream = await ServerSentEventReader.OpenAsync(api, $"/v1/topics/live/watch?{start}");
         await api.SendAsync("POST", Path, "4");
         if (first == 4)
         {
-            Assert.Equal([$"id: {page["cursor"]}"], await stream.ReadNextEventLinesAsync());
+            Assert.Equal([$"id: {page["topicId"]}-3"], await stream.ReadNextEventLinesAsync());
         }
 
         Assert.EndsWith($"-{first}", (await stream.ReadNextEventLinesAsync())[0], StringComparison.Ordinal);
@@ -89,34 +77,24 @@ public sealed class MessageSseStreamerTests
         await using var cluster = new TestCluster(1);
         await cluster.StartMemberAsync(1);
         var api = cluster.CreateApiClient(1);
-        await api.PutAsync("/v1/topics/short", """{"maxMessages":1}""");
-        await api.SendAsync("POST", "/v1/topics/short/messages?lines=true", "1\n2\n3", "text/plain");
-        using var stream = await ServerSentEventReader.OpenAsync(api, "/v1/topics/short/messages?from=1");
+        await api.PutAsync("/v1/topics/short", """{"retention":{"maxMessages":1}}""");
+        await api.PublishBatchAsync("/v1/topics/short", "1", "2", "3");
+        using var stream = await ServerSentEventReader.OpenAsync(api, "/v1/topics/short/watch?offset=1");
         var outOfRangeEvent = await stream.ReadNextEventLinesAsync();
         var topicId = (await api.GetAsync("/v1/topics/short")).BodyJson["id"];
-        Assert.Equal(
-            [
-                "event: offset-out-of-range",
-                $"id: {topicId}-2",
-                $$"""data: {"checkpoint":0,"next":3,"cursor":"{{topicId}}-2"}""",
-            ],
-            outOfRangeEvent
-        );
+        Assert.Equal(["event: offset-out-of-range", $"id: {topicId}-2"], outOfRangeEvent[..2]);
+        Assert.EndsWith($$""","nextOffset":3,"topicId":{{topicId}}}""", outOfRangeEvent[2], StringComparison.Ordinal);
         Assert.Empty(await stream.ReadNextEventLinesAsync());
 
         using var resumed = await ServerSentEventReader.OpenAsync(
             api,
-            "/v1/topics/short/messages?from=1",
+            "/v1/topics/short/watch?offset=1",
             outOfRangeEvent[1]["id: ".Length..]
         );
         Assert.Contains("\"data\":\"3\"", (await resumed.ReadNextEventLinesAsync())[1], StringComparison.Ordinal);
         await api.DeleteAsync("/v1/topics/short");
         Assert.Empty(await resumed.ReadNextEventLinesAsync());
-        var notFound = await api.SendAsync(
-            "GET",
-            "/v1/topics/short/messages",
-            headers: [("Accept", "text/event-stream"), ("Last-Event-ID", $"{topicId}-3")]
-        );
+        var notFound = await api.SendAsync("GET", "/v1/topics/short/watch", headers: ("Last-Event-ID", $"{topicId}-3"));
         Assert.Equal((HttpStatusCode.NotFound, "topic-not-found"), (notFound.Status, notFound.ErrorCode));
     }
 
@@ -126,7 +104,7 @@ public sealed class MessageSseStreamerTests
         await using var cluster = new TestCluster(1);
         await cluster.StartMemberAsync(1);
         var api = cluster.CreateApiClient(1);
-        using var stream = await ServerSentEventReader.OpenAsync(api, "/v1/topics/later/messages");
+        using var stream = await ServerSentEventReader.OpenAsync(api, "/v1/topics/later/watch");
         await api.SendAsync("POST", "/v1/topics/later/messages", "one", "text/plain");
         Assert.Contains("\"data\":\"one\"", (await stream.ReadNextEventLinesAsync())[1], StringComparison.Ordinal);
     }
@@ -138,12 +116,12 @@ public sealed class MessageSseStreamerTests
         await cluster.StartMemberAsync(1);
         var api = cluster.CreateApiClient(1);
         await api.SendAsync("POST", "/v1/topics/t/messages", "old", "text/plain");
-        using var stream = await ServerSentEventReader.OpenAsync(api, "/v1/topics/t/messages?from=2");
+        using var stream = await ServerSentEventReader.OpenAsync(api, "/v1/topics/t/watch?offset=2");
         var eventId = Assert.Single(await stream.ReadNextEventLinesAsync())["id: ".Length..];
 
         await api.DeleteAsync("/v1/topics/t");
-        await api.SendAsync("POST", "/v1/topics/t/messages?lines=true", "1\n2", "text/plain");
-        using var resumed = await ServerSentEventReader.OpenAsync(api, "/v1/topics/t/messages?from=2", eventId);
+        await api.PublishBatchAsync("/v1/topics/t", "1", "2");
+        using var resumed = await ServerSentEventReader.OpenAsync(api, "/v1/topics/t/watch?offset=2", eventId);
         Assert.Equal("event: offset-out-of-range", (await resumed.ReadNextEventLinesAsync())[0]);
     }
 
@@ -167,14 +145,13 @@ public sealed class MessageSseStreamerTests
         var api = cluster.CreateApiClient(1);
         (string, string)[] headers = [("Authorization", $"Bearer {firstAdminToken}"), ("Last-Event-ID", "1-1")];
 
-        var stream = await cluster.Clock.RunUntilAsync(
-            api.SendAsync("GET", "/v1/topics/t/messages", headers: [.. headers, ("Accept", "text/event-stream")])
-        );
+        var stream = await cluster.Clock.RunUntilAsync(api.SendAsync("GET", "/v1/topics/t/watch", headers: headers));
         Assert.Equal((HttpStatusCode.OK, "text/event-stream"), (stream.Status, stream.MediaType));
         Assert.StartsWith("retry: 1000\n", stream.BodyText, StringComparison.Ordinal);
 
         var page = await cluster.Clock.RunUntilAsync(api.SendAsync("GET", "/v1/topics/t/messages", headers: headers));
         Assert.Equal(HttpStatusCode.ServiceUnavailable, page.Status);
+        Assert.Equal(("unavailable", "1"), ((string?)page.BodyJson["kind"], page.GetHeader("Retry-After")));
         var ready = await cluster.Clock.RunUntilAsync(
             api.SendAsync("GET", "/health/ready", headers: ("Accept", "text/event-stream"))
         );
@@ -184,34 +161,12 @@ public sealed class MessageSseStreamerTests
     [Fact]
     public async Task Idle_stream_sends_a_keep_alive_after_15_seconds()
     {
-        var (clock, responsePipe) = (new TestClock(), new Pipe());
-        using var disconnect = new CancellationTokenSource();
-        var context = new DefaultHttpContext { RequestAborted = disconnect.Token };
-        context.Features.Set<IHttpResponseBodyFeature>(new StreamResponseBodyFeature(responsePipe.Writer.AsStream()));
-        var sendTask = new MessageEventStream(
-            IdleTopicAsync(CancellationToken.None),
-            start: new(),
-            onStarted: _ => { },
-            clock
-        ).ExecuteAsync(context);
-        await clock.AdvanceToTimerAsync(TimeSpan.FromSeconds(15));
+        await using var cluster = new TestCluster(1);
+        await cluster.StartMemberAsync(1);
+        using var stream = await ServerSentEventReader.OpenAsync(cluster.CreateApiClient(1), "/v1/topics/idle/watch");
+        await cluster.Clock.WaitForTimerAsync(TimeSpan.FromSeconds(15));
 
-        Assert.Equal(
-            ":\n\n",
-            Encoding.UTF8.GetString(
-                (await responsePipe.Reader.ReadAtLeastAsync(3, TestContext.Current.CancellationToken)).Buffer
-            )
-        );
-        await disconnect.CancelAsync();
-        await sendTask;
-
-        static async IAsyncEnumerable<OperationResult<MessageFrame>> IdleTopicAsync(
-            [EnumeratorCancellation] CancellationToken cancellation
-        )
-        {
-            yield return new MessageFrame();
-            await Task.Delay(Timeout.Infinite, cancellation);
-        }
+        Assert.Equal([":"], await cluster.Clock.SkipUntilAsync(stream.ReadNextEventLinesAsync()));
     }
 
     [Fact]
@@ -220,9 +175,7 @@ public sealed class MessageSseStreamerTests
         await using var cluster = new TestCluster(1);
         await cluster.StartMemberAsync(1);
         await cluster.CreateApiClient(1).PutAsync("/v1/topics/quiet", "{}");
-        var response = await cluster
-            .CreateApiClient(1)
-            .SendAsync("HEAD", "/v1/topics/quiet/messages", headers: ("Accept", "text/event-stream"));
+        var response = await cluster.CreateApiClient(1).SendAsync("HEAD", "/v1/topics/quiet/watch");
         Assert.Equal((HttpStatusCode.OK, "text/event-stream"), (response.Status, response.MediaType));
     }
 

@@ -6,8 +6,9 @@ namespace Ordo.Server.Tests.Http;
 public sealed class NextIdEndpointTests(SingleMemberFixture member) : IClassFixture<SingleMemberFixture>
 {
     private const string IdempotencyKeyHeaderName = "Idempotency-Key";
+    private const string AllowedFields = "Allowed fields: name, count, mustExist, idempotencyKey, date, series.";
     private const string InvalidBodyMessage =
-        "The body is not a valid JSON object. Send an object with the fields count, create, key, date, series.";
+        $"The body is not a valid JSON object, or it repeats a field. {AllowedFields}";
 
     private readonly TestApiClient _api = member.Api;
 
@@ -31,7 +32,7 @@ public sealed class NextIdEndpointTests(SingleMemberFixture member) : IClassFixt
     [Theory]
     [InlineData("?count=1", 1)]
     [InlineData("?count=100000", 100_000)]
-    [InlineData("?count=2&create=true", 2)]
+    [InlineData("?count=2&mustExist=false", 2)]
     public async Task Accepts_the_minimum_and_maximum_count(string query, long last)
     {
         var response = await _api.PostAsync($"/v1/sequences/limits{last}/next{query}");
@@ -39,8 +40,7 @@ public sealed class NextIdEndpointTests(SingleMemberFixture member) : IClassFixt
     }
 
     [Theory]
-    [InlineData("0")]
-    [InlineData("100001")]
+    [InlineData("4294967297")]
     [InlineData("-1")]
     [InlineData("abc")]
     [InlineData("")]
@@ -53,18 +53,18 @@ public sealed class NextIdEndpointTests(SingleMemberFixture member) : IClassFixt
             response,
             HttpStatusCode.BadRequest,
             "invalid",
-            $"Invalid count '{count}'. Use a whole number from 1 to 100000."
+            $"Invalid count '{count}'. Use a whole number without a sign, below 2^31."
         );
     }
 
     [Fact]
-    public async Task Rejects_a_non_boolean_create_parameter()
+    public async Task Rejects_a_flag_that_is_not_true_or_false()
     {
         AssertProblemDetails(
-            await _api.PostAsync("/v1/sequences/unsure/next?create=maybe"),
+            await _api.PostAsync("/v1/sequences/unsure/next?mustExist=maybe"),
             HttpStatusCode.BadRequest,
             "invalid",
-            "Invalid create 'maybe'. Use true or false."
+            "Invalid mustExist 'maybe'. Use true or false."
         );
     }
 
@@ -76,7 +76,7 @@ public sealed class NextIdEndpointTests(SingleMemberFixture member) : IClassFixt
             response,
             HttpStatusCode.BadRequest,
             "invalid",
-            $"Invalid count '{new string('1', 60)}…'. Use a whole number from 1 to 100000."
+            $"Invalid count '{new string('1', 60)}…'. Use a whole number without a sign, below 2^31."
         );
     }
 
@@ -122,10 +122,10 @@ public sealed class NextIdEndpointTests(SingleMemberFixture member) : IClassFixt
     }
 
     [Fact]
-    public async Task Does_not_create_the_sequence_when_create_is_false()
+    public async Task Does_not_create_the_sequence_if_it_must_exist()
     {
         AssertProblemDetails(
-            await _api.PostAsync("/v1/sequences/nobody/next?create=false"),
+            await _api.PostAsync("/v1/sequences/nobody/next?mustExist=true"),
             HttpStatusCode.NotFound,
             "sequence-not-found",
             "There is no sequence 'nobody'."
@@ -160,31 +160,28 @@ public sealed class NextIdEndpointTests(SingleMemberFixture member) : IClassFixt
     }
 
     [Fact]
-    public async Task Retry_with_the_same_key_returns_the_same_IDs_marked_as_repeated()
+    public async Task Retry_with_the_same_key_returns_the_same_IDs_marked_as_replayed()
     {
         var first = await _api.PostAsync("/v1/sequences/keyed/next?count=3", (IdempotencyKeyHeaderName, "order-17"));
         var retry = await _api.PostAsync("/v1/sequences/keyed/next?count=3", (IdempotencyKeyHeaderName, "order-17"));
-        Assert.Equal(first.BodyText, retry.BodyText);
-        Assert.Equal((null, "true"), (first.GetHeader("Ordo-Repeated"), retry.GetHeader("Ordo-Repeated")));
+        Assert.False((bool?)first.BodyJson["replayed"]);
+        Assert.Equal(MarkAsReplayed(first), retry.BodyText);
         Assert.Equal(4, (long)(await _api.PostAsync("/v1/sequences/keyed/next")).BodyJson["first"]!);
     }
 
     [Fact]
     public async Task Response_includes_the_expiry_of_the_idempotency_key()
     {
-        await _api.PutAsync("/v1/sequences/short", """{"keyRetentionMs":60000}""");
+        await _api.PutAsync("/v1/sequences/short", """{"keyRetention":"1m"}""");
         var response = await _api.PostAsync("/v1/sequences/short/next", (IdempotencyKeyHeaderName, "k"));
-        var expires = DateTimeOffset.Parse((string)response.BodyJson["keyExpires"]!);
+        var expires = DateTimeOffset.Parse((string)response.BodyJson["keyExpiresAt"]!);
         Assert.Equal(member.Clock.GetUtcNow().AddMinutes(1), expires);
-        Assert.Matches(
-            """^\{"name":"short","first":1,"last":1,"keyExpires":"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z"\}$""",
-            response.BodyText
-        );
+        Assert.Matches(@"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$", (string?)response.BodyJson["keyExpiresAt"]);
     }
 
     [Theory]
     [InlineData("?count=2")]
-    [InlineData("?create=false")]
+    [InlineData("?mustExist=true")]
     public async Task Rejects_an_idempotency_key_reused_for_a_different_request(string query)
     {
         await _api.PostAsync("/v1/sequences/reused/next", (IdempotencyKeyHeaderName, "k"));
@@ -325,64 +322,60 @@ public sealed class NextIdEndpointTests(SingleMemberFixture member) : IClassFixt
         );
         Assert.Equal(
             """{"name":"said","first":2,"last":4}""",
-            (await _api.SendAsync("POST", "/v1/sequences/said/next", """{"count":3,"key":null}""")).BodyText
+            (await _api.SendAsync("POST", "/v1/sequences/said/next", """{"count":3,"idempotencyKey":null}""")).BodyText
         );
         var first = await _api.SendAsync(
             "POST",
             "/v1/sequences/said/next",
-            """{"count":3,"create":true,"key":"order-17"}"""
+            """{"count":3,"mustExist":false,"idempotencyKey":"order-17"}"""
         );
         Assert.StartsWith(
-            """{"name":"said","first":5,"last":7,"keyExpires":""",
+            """{"name":"said","first":5,"last":7,"keyExpiresAt":""",
             first.BodyText,
             StringComparison.Ordinal
         );
         Assert.Equal(
-            first.BodyText,
+            MarkAsReplayed(first),
             (await _api.PostAsync("/v1/sequences/said/next?count=3", (IdempotencyKeyHeaderName, "order-17"))).BodyText
         );
         Assert.Equal(
-            first.BodyText,
+            MarkAsReplayed(first),
             (
                 await _api.SendAsync(
                     "POST",
                     "/v1/sequences/said/next?count=3",
-                    """{"count":3,"key":"order-17"}""",
+                    """{"count":3,"idempotencyKey":"order-17"}""",
                     headers: (IdempotencyKeyHeaderName, "order-17")
                 )
             ).BodyText
         );
         Assert.Equal(
             "sequence-not-found",
-            (await _api.SendAsync("POST", "/v1/sequences/unsaid/next", """{"create":false}""")).ErrorCode
+            (await _api.SendAsync("POST", "/v1/sequences/unsaid/next", """{"mustExist":true}""")).ErrorCode
         );
     }
 
     [Theory]
-    [InlineData("""{"count":0}""", "Invalid count '0'. Use a whole number from 1 to 100000.")]
-    [InlineData("""{"count":1e2}""", "Invalid count '1e2'. Use a whole number from 1 to 100000.")]
-    [InlineData("""{"key":""}""", "Invalid key '\"\"'. Use a string that is not empty.")]
+    [InlineData("""{"count":0}""", "A count must be 1 to 100000.")]
+    [InlineData("""{"count":100001}""", "A count must be 1 to 100000.")]
+    [InlineData("""{"count":1e2}""", "Invalid count '1e2'. Use a whole number without a sign, below 2^31.")]
+    [InlineData("""{"idempotencyKey":""}""", "Invalid idempotencyKey ''. Use a string that is not empty.")]
+    [InlineData("""{"count":3}""", "The request has different values for 'count'. Send it once.", "?count=2")]
     [InlineData(
-        """{"count":3}""",
-        "The body and the parameters have different values for 'count'. Send it once.",
-        "?count=2"
+        """{"mustExist":true}""",
+        "The request has different values for 'mustExist'. Send it once.",
+        "?mustExist=false"
     )]
     [InlineData(
-        """{"create":true}""",
-        "The body and the parameters have different values for 'create'. Send it once.",
-        "?create=false"
-    )]
-    [InlineData(
-        """{"key":"a"}""",
-        "The body and the parameters have different values for 'key'. Send it once.",
+        """{"idempotencyKey":"a"}""",
+        "The request has different values for 'idempotencyKey'. Send it once.",
         "",
         "b"
     )]
-    [InlineData("""{"count":"3"}""", "Invalid count '\"3\"'. Use a whole number from 1 to 100000.")]
-    [InlineData("""{"count":[3]}""", "Invalid count '[3]'. Use a whole number from 1 to 100000.")]
-    [InlineData("""{"count":3,"count":3}""", "The field 'count' is repeated. Send it once.")]
-    [InlineData("""{"number":3}""", "Unknown field 'number'. Allowed fields: count, create, key, date, series.")]
-    [InlineData("""{"key":"\ud800"}""", InvalidBodyMessage)]
+    [InlineData("""{"count":[3]}""", "Invalid count '[3]'. Use a whole number without a sign, below 2^31.")]
+    [InlineData("""{"count":3,"count":3}""", InvalidBodyMessage)]
+    [InlineData("""{"number":3}""", $"Unknown field 'number'. {AllowedFields}")]
+    [InlineData("""{"idempotencyKey":"\ud800"}""", InvalidBodyMessage)]
     [InlineData("3", InvalidBodyMessage)]
     [InlineData("{", InvalidBodyMessage)]
     public async Task Rejects_an_invalid_or_conflicting_body(
@@ -431,6 +424,9 @@ public sealed class NextIdEndpointTests(SingleMemberFixture member) : IClassFixt
         );
     }
 
+    private static string MarkAsReplayed(TestHttpResponse original) =>
+        original.BodyText.Replace("\"replayed\":false", "\"replayed\":true", StringComparison.Ordinal);
+
     private static void AssertProblemDetails(
         TestHttpResponse response,
         HttpStatusCode status,
@@ -439,7 +435,10 @@ public sealed class NextIdEndpointTests(SingleMemberFixture member) : IClassFixt
     )
     {
         Assert.Equal((status, "application/problem+json"), (response.Status, response.MediaType));
-        Assert.Equal((int)status, (int)response.BodyJson["status"]!);
+        Assert.Equal(
+            ((int)status, "rejected"),
+            ((int)response.BodyJson["status"]!, (string?)response.BodyJson["kind"])
+        );
         Assert.Equal((code, detail), (response.ErrorCode, (string?)response.BodyJson["detail"]));
     }
 }

@@ -3,7 +3,7 @@ using Ordo.Server.Tests.Hosting;
 
 namespace Ordo.Server.Tests.Http;
 
-/// <summary>Tests the HTTP endpoints for formatted numbers and their registers.</summary>
+/// <summary>Tests the HTTP endpoints for document numbers and their registers.</summary>
 public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : IClassFixture<SingleMemberFixture>
 {
     private readonly TestApiClient _api = member.Api;
@@ -13,29 +13,27 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
     {
         var created = await _api.PutAsync(
             "/v1/sequences/invoices",
-            """{"format":"INV-{yyyy}-{id:00000}","period":"year","yearBegins":"07-01"}"""
+            """{"format":"INV-{yyyy}-{id:00000}","period":"year","yearStart":"07-01"}"""
+        );
+        Assert.Equal(HttpStatusCode.Created, created.Status);
+        Assert.Equal(
+            """{"period":"year","yearStart":"07-01","chronological":false,"formats":[{"format":"INV-{yyyy}-{id:00000}"}],"periods":[],"omittedPeriodCount":0,"unarchivedPeriods":[]}""",
+            created.BodyJson["register"]!.ToJsonString()
         );
         Assert.Equal(
-            (
-                HttpStatusCode.Created,
-                """{"name":"invoices","last":0,"step":1,"keyRetentionMs":604800000,"start":1,"suspended":false,"format":"INV-{yyyy}-{id:00000}","period":"year","yearBegins":"07-01","chronological":false,"formats":[{"from":null,"format":"INV-{yyyy}-{id:00000}"}],"periods":[],"unarchivedPeriods":[]}"""
-            ),
-            (created.Status, created.BodyText)
-        );
-        Assert.Equal(
-            """{"name":"invoices","first":1,"last":1,"text":"INV-2026-00001","date":"2026-12-31"}""",
+            """{"name":"invoices","first":1,"last":1,"number":"INV-2026-00001","numbers":["INV-2026-00001"],"date":"2026-12-31"}""",
             (await _api.PostAsync("/v1/sequences/invoices/next?date=2026-12-31")).BodyText
         );
         Assert.Equal(
-            """{"name":"invoices","first":2,"last":3,"text":"INV-2026-00002","texts":["INV-2026-00002","INV-2026-00003"],"date":"2027-06-30"}""",
+            """{"name":"invoices","first":2,"last":3,"number":"INV-2026-00002","numbers":["INV-2026-00002","INV-2026-00003"],"date":"2027-06-30"}""",
             (await PostNextNumberAsync("""{"date":"2027-06-30","count":2}""")).BodyText
         );
-        var sequence = (await _api.GetAsync("/v1/sequences/invoices")).BodyJson;
+        var register = (await _api.GetAsync("/v1/sequences/invoices")).BodyJson["register"]!;
         Assert.Equal(
-            """[{"period":"2026","start":1,"last":3,"lastText":"INV-2026-00003","keptFrom":1,"voids":0,"closed":null}]""",
-            sequence["periods"]!.ToJsonString()
+            """[{"name":"2026","start":1,"lastId":3,"lastNumber":"INV-2026-00003","firstRetainedId":1,"voidedCount":0}]""",
+            register["periods"]!.ToJsonString()
         );
-        Assert.Equal("""[{"period":"2026","isClosed":false}]""", sequence["unarchivedPeriods"]!.ToJsonString());
+        Assert.Equal("""[{"name":"2026","closed":false}]""", register["unarchivedPeriods"]!.ToJsonString());
     }
 
     [Theory]
@@ -59,7 +57,7 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
     public async Task Voided_number_is_listed_with_its_reason_and_its_key_is_rejected()
     {
         await CreateFormattedSequenceAsync("voided");
-        await PostNextNumberAsync("""{"date":"2026-12-31","key":"order-1"}""", "voided");
+        await PostNextNumberAsync("""{"date":"2026-12-31","idempotencyKey":"order-1"}""", "voided");
         Assert.Equal(
             """{"name":"voided","number":"V-2026-1","id":1}""",
             (await VoidNumberAsync("\"V-2026-1\"")).BodyText
@@ -74,10 +72,12 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
         );
         Assert.Equal(
             (HttpStatusCode.Conflict, "number-voided"),
-            GetStatusAndErrorCode(await PostNextNumberAsync("""{"date":"2026-12-31","key":"order-1"}""", "voided"))
+            GetStatusAndErrorCode(
+                await PostNextNumberAsync("""{"date":"2026-12-31","idempotencyKey":"order-1"}""", "voided")
+            )
         );
-        var number = (await _api.GetAsync("/v1/sequences/voided/register?number=V-2026-1")).BodyJson["numbers"]![0]!;
-        Assert.Equal(("order-1", "no, \"paid\""), ((string?)number["key"], (string?)number["reason"]));
+        var number = (await _api.GetAsync("/v1/sequences/voided/register?number=V-2026-1")).BodyJson["entries"]![0]!;
+        Assert.Equal(("order-1", "no, \"paid\""), ((string?)number["idempotencyKey"], (string?)number["voidReason"]));
         var csv = await _api.SendAsync(
             "GET",
             "/v1/sequences/voided/register?fromDate=2026-12-01&toId=1",
@@ -92,12 +92,12 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
     {
         const string path = "/v1/sequences/weekly";
         const string expected =
-            """{"name":"weekly","first":1,"last":1,"text":"A-2653-1","date":"2027-01-01","series":"A"}""";
+            """{"name":"weekly","first":1,"last":1,"number":"A-2653-1","numbers":["A-2653-1"],"date":"2027-01-01","series":"A"}""";
         var created = await _api.PutAsync(
             path,
             """{"format":"{series}-{yy}{ww}-{id}","period":"week","maxLength":8}"""
         );
-        Assert.Equal(8, (int?)created.BodyJson["maxLength"]);
+        Assert.Equal(8, (int?)created.BodyJson["register"]!["maxLength"]);
         Assert.Equal(expected, (await _api.GetAsync($"{path}/preview?date=2027-01-01&series=A")).BodyText);
         Assert.Equal(
             expected,
@@ -111,7 +111,7 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
         var csv = await _api.GetAsync($"{path}/register?series=A&bom=true&semicolons=true");
         var bytes = await csv.RawResponse.Content.ReadAsByteArrayAsync(TestContext.Current.CancellationToken);
         Assert.Equal("\uFEFFnumber;"u8.ToArray(), bytes[..10]);
-        Assert.Matches("reason\nA-2653-1;2026-W53;1;2027-01-01;.*;\"a;b,'=1\"\n$", csv.BodyText);
+        Assert.Matches("voidReason\nA-2653-1;2026-W53;1;2027-01-01;.*;\"a;b,'=1\"\n$", csv.BodyText);
     }
 
     [Theory]
@@ -123,7 +123,7 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
     public async Task The_CSV_export_escapes_formulas_reversibly(string name, string text)
     {
         await CreateFormattedSequenceAsync(name);
-        await PostNextNumberAsync($$"""{"date":"2026-12-31","key":"{{text}}"}""", name);
+        await PostNextNumberAsync($$"""{"date":"2026-12-31","idempotencyKey":"{{text}}"}""", name);
         await _api.SendAsync("POST", $"/v1/sequences/{name}/void", $$"""{"id":1,"reason":"{{text}}"}""");
 
         var csv = await _api.SendAsync("GET", $"/v1/sequences/{name}/register", headers: ("Accept", "text/csv"));
@@ -172,7 +172,7 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
         var register = await _api.GetAsync("/v1/sequences/archived/register");
         Assert.Equal(
             1300,
-            register.BodyJson["numbers"]!.AsArray().Select(number => (string?)number!["number"]).Distinct().Count()
+            register.BodyJson["entries"]!.AsArray().Select(number => (string?)number!["number"]).Distinct().Count()
         );
         await PostNextNumberAsync("""{"date":"2026-12-31"}""", "archived");
         Assert.Equal(
@@ -180,19 +180,19 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
             GetStatusAndErrorCode(await _api.DeleteAsync("/v1/sequences/archived"))
         );
         Assert.Equal(
-            """{"removed":1300}""",
+            """{"archivedCount":1300}""",
             (
                 await _api.SendAsync(
                     "POST",
                     "/v1/sequences/archived/archive",
-                    $$"""{"position":{{register.GetHeader("Ordo-Position")}}}"""
+                    $$"""{"position":{{register.BodyJson["position"]}},"allPeriods":true}"""
                 )
             ).BodyText
         );
         Assert.Equal(
             1001,
             (int)
-                (await _api.GetAsync("/v1/sequences/archived/register")).BodyJson["numbers"]!.AsArray().Single()!["id"]!
+                (await _api.GetAsync("/v1/sequences/archived/register")).BodyJson["entries"]!.AsArray().Single()!["id"]!
         );
     }
 
@@ -202,7 +202,7 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
         await CreateFormattedSequenceAsync("closed");
         Assert.Equal(
             HttpStatusCode.NoContent,
-            (await _api.PutAsync("/v1/sequences/closed/periods/2026", """{"closed":true}""")).Status
+            (await _api.PostAsync("/v1/sequences/closed/periods/2026/close")).Status
         );
         var rejected = await PostNextNumberAsync("""{"date":"2026-12-31"}""", "closed");
         Assert.Equal((HttpStatusCode.Conflict, "period-closed"), GetStatusAndErrorCode(rejected));
@@ -213,7 +213,7 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
         );
         Assert.Equal(
             (HttpStatusCode.NotFound, "not-found"),
-            GetStatusAndErrorCode(await _api.PutAsync("/v1/sequences/closed/periods/never", """{"closed":true}"""))
+            GetStatusAndErrorCode(await _api.PostAsync("/v1/sequences/closed/periods/never/close"))
         );
     }
 
@@ -231,9 +231,12 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
     [Theory]
     [InlineData("""{"format":"INV-{yyyy}"}""", "needs {id}")]
     [InlineData("""{"format":"INV-{id}","period":"year"}""", "needs {yyyy}")]
-    [InlineData("""{"format":"INV-{id}","period":"hour"}""", "year, quarter, month, week or day")]
-    [InlineData("""{"format":"{yyyy}-{id}","period":"year","yearBegins":"02-29"}""", "29th of February")]
-    [InlineData("""{"format":"{yyyy}-{id}","period":"year","starts":{"2026-12":5}}""", "Invalid period '2026-12'")]
+    [InlineData("""{"format":"INV-{id}","period":"hour"}""", "year, quarter, month, week, day")]
+    [InlineData("""{"format":"{yyyy}-{id}","period":"year","yearStart":"02-29"}""", "29th of February")]
+    [InlineData(
+        """{"format":"{yyyy}-{id}","period":"year","periodStartIds":{"2026-12":5}}""",
+        "Invalid period '2026-12'"
+    )]
     [InlineData("""{"format":"{id}","step":10}""", "leave out step")]
     [InlineData("""{"period":"year"}""", "need a format")]
     public async Task Rejects_an_invalid_format_with_the_reason(string body, string expectedDetail)
@@ -245,11 +248,13 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
 
     [Theory]
     [InlineData("POST", "/void", """{"number":261,"reason":"jam"}""")]
-    [InlineData("POST", "/void", """{"id":"261","reason":"jam"}""")]
+    [InlineData("POST", "/archive", """{"position":1}""")]
+    [InlineData("POST", "/archive", """{"position":1,"period":""}""")]
+    [InlineData("POST", "/archive", """{"position":1,"allPeriods":false}""")]
     [InlineData("POST", "/void", """{"number":"261","id":261,"reason":"jam"}""")]
     [InlineData("POST", "/void", """{"reason":"jam"}""")]
     [InlineData("POST", "/advance", """{"after":261}""")]
-    [InlineData("PATCH", "", """{"keyRetentionMs":1000,"fromPeriod":"2027"}""")]
+    [InlineData("PATCH", "", """{"keyRetention":"1s","fromPeriod":"2027"}""")]
     public async Task Unclear_request_is_rejected(string method, string route, string body) =>
         Assert.Equal("invalid", (await _api.SendAsync(method, $"/v1/sequences/unclear{route}", body)).ErrorCode);
 

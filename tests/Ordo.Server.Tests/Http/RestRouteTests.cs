@@ -1,77 +1,85 @@
 using System.Net;
-using Microsoft.AspNetCore.Routing;
-using Microsoft.Extensions.DependencyInjection;
+using System.Text.RegularExpressions;
+using Ordo.Server.Features;
 using Ordo.Server.Http;
-using Ordo.Server.Operations;
 using Ordo.Server.Tests.Hosting;
 
 namespace Ordo.Server.Tests.Http;
 
-/// <summary>
-/// Tests the rules that apply to every route. The routes and their parameters come from the OpenAPI document.
-/// </summary>
-public sealed class RestRouteTests(SingleMemberFixture member) : IClassFixture<SingleMemberFixture>
+/// <summary>Tests the rules that apply to every route.</summary>
+public sealed partial class RestRouteTests(ListeningMemberFixture member) : IClassFixture<ListeningMemberFixture>
 {
     private readonly TestApiClient _api = member.Api;
 
     [Fact]
-    public void Every_route_calls_an_operation() =>
-        Assert.All(GetApiEndpoints(), endpoint =>
-            Assert.NotEmpty(endpoint.Metadata.GetRequiredMetadata<RestRoute>().Operations)
+    public void Every_operation_except_the_duplex_stream_has_a_route() =>
+        Assert.Equal(
+            [SessionOperations.Execute],
+            OperationCatalog.All.Except(RouteCatalog.All.Select(route => route.Operation))
         );
 
-    [Fact]
-    public void Every_operation_has_a_route()
+    /// <summary>A write without fields is invalid, unless its URL says everything or it changes nothing.</summary>
+    [Theory]
+    [InlineData("")]
+    [InlineData("{}")]
+    [InlineData("null")]
+    public async Task Empty_request_never_does_the_dangerous_thing(string body)
     {
-        // Some operations have no REST route. This dictionary maps each of them to an equivalent operation that has
-        // one.
-        var equivalents = new Dictionary<Operation, Operation>
+        string[] harmless =
+        [
+            "Next",
+            "CreateSequence",
+            "CreateSession",
+            "CreateTopic",
+            "CreateConsumer",
+            "CreateNode",
+            "CreateSequentialNode",
+            "UpdateTopic",
+            "UpdateUser",
+            "KeepAlive",
+        ];
+        string[] statedByUrl =
+        [
+            "ClosePeriod",
+            "ReopenPeriod",
+            "SkipMessage",
+            "Replay",
+            "RevokeLease",
+            "InitializeCluster",
+            "TransferLeader",
+            "PromoteMember",
+            "ReplaceMember",
+        ];
+        await _api.PutAsync("/v1/nodes/1", "");
+        var writes = RouteCatalog.All.Where(route => route is { Method: not ("GET" or "DELETE"), HasRawBody: false });
+
+        foreach (var route in writes.ExceptBy([.. harmless, .. statedByUrl], route => route.Name))
         {
-            // NextStream and PublishStream only batch requests on a duplex stream, so the unary operations are
-            // equivalent.
-            [SequenceOperations.NextStream] = SequenceOperations.Next,
-            [MessageOperations.PublishStream] = MessageOperations.Publish,
-            // Both operations look up an idempotency key, but GetKey fails if the number was voided.
-            [SequenceOperations.GetKey] = SequenceOperations.DescribeKey,
-            // LoadCheckpoint returns one part of a checkpoint, whereas DownloadCheckpoint returns all parts.
-            [CheckpointOperations.LoadCheckpoint] = CheckpointOperations.DownloadCheckpoint,
-            // Wait is for clients that join a lock's queue on a duplex stream. Acquire joins and waits in one request.
-            [LockOperations.Wait] = LockOperations.Acquire,
-        };
-        var routed = GetApiEndpoints()
-            .SelectMany(endpoint => endpoint.Metadata.GetRequiredMetadata<RestRoute>().Operations);
-        Assert.Equal(
-            OperationCatalog
-                .All.Select(operation => equivalents.GetValueOrDefault(operation, operation).Path)
-                .Distinct()
-                .Order(),
-            routed.Select(operation => operation.Path).Distinct().Order()
-        );
+            var response = await _api.SendAsync(route.Method, GetSamplePath(route), body);
+            Assert.True(response.Status == HttpStatusCode.BadRequest, $"{route.Name}: {response.BodyText}");
+        }
     }
 
     [Theory]
-    [InlineData("sequences/a/resume", "")]
-    [InlineData("sequences/a/resume", "{}")]
-    [InlineData("sequences/a/resume", """{"usedNumbers":[]}""")]
-    [InlineData("sequences/a/resume", """{"noNumbers":false}""")]
-    [InlineData("sequences/a/resume", """{"omitted":false,"skip":0}""")]
+    [InlineData("sequences/a/resume", """{"used":{}}""")]
+    [InlineData("sequences/a/resume", """{"used":{"numbers":[]}}""")]
+    [InlineData("sequences/a/resume", """{"unused":false}""")]
+    [InlineData("sequences/a/resume", """{"omitted":false}""")]
     [InlineData("sequences/a/resume", """{"skip":0}""")]
-    [InlineData("sequences/a/resume", """{"usedNumbers":["1"],"skip":5}""")]
-    [InlineData("sequences/a/resume", """{"usedNumbers":["1"],"noNumbers":true}""")]
-    [InlineData("sequences/a/resume", """{"noNumbers":true,"hasMore":true}""")]
-    [InlineData("sequences/a/resume", """{"usedNumbers":["1"],"more":true}""")]
-    [InlineData("sequences/a/advance", "")]
-    [InlineData("cluster/resume-new-names", "")]
+    [InlineData("sequences/a/resume", """{"used":{"numbers":["1"]},"unused":true}""")]
+    [InlineData("sequences/a/resume", """{"used":{"numbers":["1"],"more":true}}""")]
+    [InlineData("sequences/a/resume?numbers=1&skip=5", "")]
+    [InlineData("sequences/a/resume?unused=true&hasMore=true", "")]
     [InlineData("cluster/resume-new-names", """{"allSequencesCreated":false}""")]
     public async Task Request_without_one_clear_statement_is_rejected(string route, string body) =>
         Assert.Equal("invalid", (await _api.SendAsync("POST", $"/v1/{route}", body)).ErrorCode);
 
     [Theory]
-    [InlineData("resume", """{"usedNumbers":["41"]}""", true)]
-    [InlineData("resume", """{"usedNumbers":["41"],"hasMore":true}""", true)]
+    [InlineData("resume", """{"used":{"numbers":["41"]}}""", true)]
+    [InlineData("resume", """{"used":{"numbers":["41"],"hasMore":true}}""", true)]
     [InlineData("advance", """{"after":"41"}""", true)]
-    [InlineData("resume", """{"noNumbers":true}""", false)]
-    [InlineData("resume", """{"omitted":true,"skip":41}""", false)]
+    [InlineData("resume", """{"unused":true}""", false)]
+    [InlineData("resume", """{"omitted":{"skip":41}}""", false)]
     public async Task Response_says_whether_an_active_sequence_changed(string route, string body, bool raises)
     {
         var path = $"/v1/sequences/{Guid.NewGuid()}";
@@ -79,65 +87,53 @@ public sealed class RestRouteTests(SingleMemberFixture member) : IClassFixture<S
 
         Assert.Equal(raises, (bool?)(await _api.SendAsync("POST", $"{path}/{route}", body)).BodyJson["changed"]);
         Assert.False((bool?)(await _api.SendAsync("POST", $"{path}/{route}", body)).BodyJson["changed"]);
-        Assert.Equal(raises ? 41 : 0, (long?)(await _api.GetAsync(path)).BodyJson["last"]);
+        Assert.Equal(raises ? 41 : 0, (long?)(await _api.GetAsync(path)).BodyJson["lastId"]);
     }
 
     [Fact]
-    public async Task Operations_reject_an_undeclared_query_parameter()
+    public async Task Routes_reject_an_undeclared_query_parameter()
     {
-        await foreach (var (method, path, queryParameters, _) in GetOpenApiOperationsAsync())
+        foreach (var route in RouteCatalog.All.Where(route => route.Pattern != "/v1/cluster"))
         {
-            var response = await _api.SendAsync(method, $"{path}?cuont=5");
-            if (path == "/v1/cluster")
-            {
-                Assert.Equal(HttpStatusCode.OK, response.Status); // The cluster status ignores unknown parameters.
-                continue;
-            }
-
-            var allowed = queryParameters.Count == 0 ? "none" : string.Join(", ", queryParameters);
-            AssertBadRequest(response, $"Unknown query parameter 'cuont'. Allowed parameters: {allowed}.");
+            var response = await _api.SendAsync(route.Method, $"{GetSamplePath(route)}?cuont=5");
+            AssertBadRequest(response, "Unknown query parameter 'cuont'.");
         }
     }
 
     [Fact]
-    public async Task Operations_reject_a_duplicate_query_parameter()
+    public async Task Routes_reject_a_duplicate_query_parameter()
     {
-        await foreach (var (method, path, queryParameters, _) in GetOpenApiOperationsAsync())
+        foreach (var route in RouteCatalog.All)
         {
-            foreach (var name in queryParameters)
+            var parameters = new RequestBinder(route, maxJsonBytes: 0).QueryFields;
+            foreach (var (name, _) in parameters.Where(parameter => !parameter.Value.Field.IsRepeated))
             {
-                var response = await _api.SendAsync(method, $"{path}?{name}=2&{name}=3");
+                var response = await _api.SendAsync(route.Method, $"{GetSamplePath(route)}?{name}=2&{name}=3");
                 AssertBadRequest(response, $"The query parameter '{name}' is repeated. Send it once.");
             }
         }
     }
 
-    [Fact]
-    public async Task Writes_without_idempotency_key_support_reject_the_header()
+    [Theory]
+    [InlineData("Idempotency-Key", "idempotency_key")]
+    [InlineData("Ordo-Fence", "fence")]
+    [InlineData("Ordo-Session-Id", "session")]
+    public async Task Writes_reject_a_header_that_would_have_no_effect(string header, string field)
     {
-        await foreach (var (method, path, _, acceptsIdempotencyKey) in GetOpenApiOperationsAsync())
+        var writes = RouteCatalog.All.Where(route => route.IsWrite);
+        foreach (var route in writes.Where(route => route.Operation.Rpc.InputType.FindFieldByName(field) is null))
         {
-            var response = await _api.SendAsync(method, path, headers: ("Idempotency-Key", "k"));
-            if (acceptsIdempotencyKey || method == "GET")
-            {
-                Assert.DoesNotContain("Idempotency-Key", response.BodyText, StringComparison.Ordinal);
-            }
-            else
-            {
-                AssertBadRequest(response, "This request does not support an Idempotency-Key. Send it without one.");
-            }
+            var response = await _api.SendAsync(route.Method, GetSamplePath(route), headers: (header, "1"));
+            AssertBadRequest(response, $"This request does not support the header {header}.");
         }
     }
 
     [Theory]
-    [InlineData("?cuont=5", "Unknown query parameter 'cuont'. Allowed parameters: count, create, date, series.")]
-    [InlineData(
-        "?count=2&Creat=false",
-        "Unknown query parameter 'Creat'. Allowed parameters: count, create, date, series."
-    )]
+    [InlineData("?count=2&MustExit=true", "Unknown query parameter 'MustExit'. Allowed parameters: count, mustExist,")]
     [InlineData("?count=2&COUNT=3", "The query parameter 'COUNT' is repeated. Send it once.")]
-    [InlineData("?=1", "Unknown query parameter ''. Allowed parameters: count, create, date, series.")]
-    [InlineData("?%01%22", "Unknown query parameter '\u0001\"'. Allowed parameters: count, create, date, series.")]
+    [InlineData("?=1", "Unknown query parameter ''.")]
+    [InlineData("?%01%22", "Unknown query parameter '\u0001\"'.")]
+    [InlineData("?int64=text", "Invalid int64 'text'. Use number or string.")]
     public async Task Rejected_request_has_no_effect(string query, string detail)
     {
         AssertBadRequest(await _api.PostAsync($"/v1/sequences/untouched/next{query}"), detail);
@@ -148,7 +144,7 @@ public sealed class RestRouteTests(SingleMemberFixture member) : IClassFixture<S
     [InlineData("?")]
     [InlineData("?count=1")]
     [InlineData("?&count=1&")]
-    [InlineData("?%63ount=1&create=true")]
+    [InlineData("?%63ount=1&mustExist=false")]
     public async Task Accepts_declared_query_parameters(string query)
     {
         Assert.Equal(HttpStatusCode.OK, (await _api.PostAsync($"/v1/sequences/declared/next{query}")).Status);
@@ -158,55 +154,18 @@ public sealed class RestRouteTests(SingleMemberFixture member) : IClassFixture<S
     [InlineData("/health/live?x=1")]
     [InlineData("/metrics?x=1")]
     [InlineData("/?x=1")]
+    [InlineData("/v1/cluster?x=1")]
     public async Task Monitoring_endpoints_ignore_unknown_query_parameters(string path) =>
         Assert.Equal(HttpStatusCode.OK, (await _api.GetAsync(path)).Status);
 
-    /// <summary>Lists the operations under /v1. In each path, sample values replace the placeholders.</summary>
-    private async IAsyncEnumerable<(
-        string Method,
-        string Path,
-        IReadOnlyList<string> QueryParameters,
-        bool AcceptsIdempotencyKey
-    )> GetOpenApiOperationsAsync()
+    private static string GetSamplePath(RestRoute route) => ParameterRegex().Replace(route.Pattern, "1");
+
+    private static void AssertBadRequest(TestHttpResponse response, string detail)
     {
-        foreach (var (path, operations) in (await _api.GetAsync("/openapi/v1.json")).BodyJson["paths"]!.AsObject())
-        {
-            foreach (var (method, operation) in operations!.AsObject())
-            {
-                var declared = operation!
-                    ["parameters"]
-                    ?.AsArray()
-                    .Select(parameter => ((string)parameter!["in"]!, (string)parameter["name"]!))
-                    .ToList()
-                    ?? [];
-                if (path.StartsWith("/v1/", StringComparison.Ordinal))
-                {
-                    yield return (
-                        method.ToUpperInvariant(),
-                        path.Replace("{name}", "a", StringComparison.Ordinal)
-                            .Replace("{key}", "k", StringComparison.Ordinal)
-                            .Replace("{id}", "1", StringComparison.Ordinal),
-                        [
-                            .. declared
-                                .Where(parameter => parameter.Item1 == "query")
-                                .Select(parameter => parameter.Item2),
-                        ],
-                        declared.Contains(("header", "Idempotency-Key"))
-                    );
-                }
-            }
-        }
+        LockRequests.AssertError(400, "invalid", response);
+        Assert.StartsWith(detail, (string?)response.BodyJson["detail"], StringComparison.Ordinal);
     }
 
-    private IEnumerable<RouteEndpoint> GetApiEndpoints() =>
-        member
-            .Services.GetRequiredService<EndpointDataSource>()
-            .Endpoints.OfType<RouteEndpoint>()
-            .Where(endpoint => endpoint.RoutePattern.RawText!.StartsWith("/v1/", StringComparison.Ordinal));
-
-    private static void AssertBadRequest(TestHttpResponse response, string detail) =>
-        Assert.Equal(
-            (HttpStatusCode.BadRequest, "invalid", detail),
-            (response.Status, response.ErrorCode, (string?)response.BodyJson["detail"])
-        );
+    [GeneratedRegex("{.+?}", RegexOptions.None, matchTimeoutMilliseconds: RegexDefaults.TimeoutMs)]
+    private static partial Regex ParameterRegex();
 }

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json.Nodes;
 using Ordo.Server.Access;
 using Ordo.Server.Tests.Access;
 using Ordo.Server.Tests.Hosting;
@@ -16,7 +17,7 @@ public sealed class SearchTests(SingleMemberFixture member) : IClassFixture<Sing
     [InlineData("prefix=b&after=a", "b b- bZ bz")]
     [InlineData("prefix=b&after=bz", "")]
     [InlineData("contains=Z&limit=2", "azz bZ")]
-    [InlineData("prefix=b&hasFormat=true", "")]
+    [InlineData("prefix=b&formatted=true", "")]
     public async Task List_selects_names(string query, string expected)
     {
         foreach (var name in "azz b b- bZ bz c".Split(' '))
@@ -32,6 +33,50 @@ public sealed class SearchTests(SingleMemberFixture member) : IClassFixture<Sing
     {
         await Task.WhenAll(Enumerable.Range(0, 1100).Select(i => _api.PostAsync($"/v1/sequences/n{i:0000}/next")));
         Assert.Equal(["n1090", "n1091"], await ReadAsync("/v1/sequences?contains=n109&limit=2", "name"));
+
+        var all = Enumerable.Range(0, 1100).Select(i => $"n{i:0000}").ToList();
+        Assert.Equal(all[..1000], await ReadAsync("/v1/sequences?prefix=n", "name"));
+        Assert.Equal(all, await ReadAllPagesAsync("/v1/sequences?prefix=n", "name"));
+        Assert.Equal(all, await ReadAllPagesAsync("/v1/sequences?contains=n&limit=500", "name"));
+        Assert.Equal(
+            all.Where(name => name.Contains("99", StringComparison.Ordinal)),
+            await ReadAllPagesAsync("/v1/sequences?contains=99&limit=5", "name")
+        );
+        Assert.Equal("""{"sequences":[]}""", (await _api.GetAsync("/v1/sequences?contains=missing")).BodyText);
+    }
+
+    [Fact]
+    public async Task Every_list_is_paged_in_the_same_way()
+    {
+        await using var cluster = new TestCluster(1);
+        await cluster.StartMemberAsync(1);
+        var api = cluster.CreateApiClient(1);
+        var root = await TestUsers.CreateUserAndGetAuthHeaderAsync(api, "a", "admin");
+        await api.PutAsync("/v1/nodes/parent", "", root);
+        foreach (var name in new[] { "a", "b", "c", "d" })
+        {
+            await TestUsers.CreateUserAndGetAuthHeaderAsync(api, $"user-{name}", "read", root);
+            await api.HoldLockAsync(name, root);
+            foreach (var collection in new[] { "sequences", "topics", "topics/a/consumers", "nodes/parent" })
+            {
+                await api.PutAsync($"/v1/{collection}/{name}", "", root);
+            }
+        }
+
+        foreach (var list in "sequences topics topics/a/consumers locks leases users tree/children/parent".Split(' '))
+        {
+            var all = await GetAsync(list);
+            var first = await GetAsync($"{list}?limit=2");
+            var rest = await GetAsync($"{list}?limit={GetItems(all).Count - 2}&after={first["nextAfter"]}");
+
+            Assert.Equal(GetItems(all), GetItems(first).Concat(GetItems(rest)), JsonNode.DeepEquals);
+            Assert.Null(rest["nextAfter"]);
+            Assert.Equal("invalid", (string?)(await GetAsync($"{list}?limit=0"))["code"]);
+            Assert.Equal("invalid", (string?)(await GetAsync($"{list}?limit=1001"))["code"]);
+        }
+
+        async Task<JsonNode> GetAsync(string path) =>
+            (await api.SendAsync("GET", $"/v1/{path}", headers: root)).BodyJson;
     }
 
     [Fact]
@@ -43,8 +88,8 @@ public sealed class SearchTests(SingleMemberFixture member) : IClassFixture<Sing
         var root = await TestUsers.CreateUserAndGetAuthHeaderAsync(api, "root", "admin");
         var hash = Convert.ToHexString(Authenticator.HashToken("shop"));
         await api.PutAsync(
-            "/v1/access/shop",
-            $$"""{"tokenSha256":"{{hash}}","admin":["shop.","/"],"write":["secret/"],"read":["z","shop.a","a"]}""",
+            $"/v1/users/shop?tokenSha256={hash}",
+            """{"permissions":{"admin":["shop.","/"],"write":["secret/"],"read":["z","shop.a","a"]}}""",
             root
         );
 
@@ -85,7 +130,7 @@ public sealed class SearchTests(SingleMemberFixture member) : IClassFixture<Sing
         const long High = long.MaxValue - 600;
         await _api.PutAsync(
             "/v1/sequences/r",
-            $$$"""{"format":"{yyyy}-{id}","period":"year","start":0,"starts":{"2027":{{{High}}}}}"""
+            $$$"""{"format":"{yyyy}-{id}","period":"year","start":0,"periodStartIds":{"2027":{{{High}}}}}"""
         );
         await _api.PostAsync("/v1/sequences/r/next?date=2026-01-01&count=600", ("Idempotency-Key", "old"));
         await _api.PostAsync("/v1/sequences/r/next?date=2027-01-01&count=600");
@@ -105,19 +150,21 @@ public sealed class SearchTests(SingleMemberFixture member) : IClassFixture<Sing
                 "toId=3",
                 "toDate=2026-01-01",
                 "number=2026-3",
-                "key=old",
+                "idempotencyKey=old",
                 "voided=true",
             }
         )
         {
-            Assert.Equal("0", (await _api.GetAsync($"/v1/sequences/r/register?{partial}")).GetHeader("Ordo-Position"));
+            var path = $"/v1/sequences/r/register?{partial}";
+            Assert.Null(LockRequests.AssertOk(await _api.GetAsync(path))["position"]);
+            Assert.Null((await _api.GetAsync($"{path}&bom=true")).GetHeader("Ordo-Position"));
         }
 
         Assert.Equal(all[..501], await ReadAsync("/v1/sequences/r/register?limit=501", "number"));
         await AssertPagesAsync("limit=600", all);
         await AssertPagesAsync("limit=1&voided=true", voided);
         await AssertPagesAsync("limit=500&voided=false", [.. all.Except(voided)]);
-        await AssertPagesAsync("limit=77&key=old", all[..600]);
+        await AssertPagesAsync("limit=77&idempotencyKey=old", all[..600]);
         await AssertPagesAsync("limit=2&fromId=3&toId=7", all[3..8]);
         await AssertPagesAsync("limit=501&period=2027", all[600..]);
     }
@@ -126,26 +173,31 @@ public sealed class SearchTests(SingleMemberFixture member) : IClassFixture<Sing
     {
         foreach (var descending in new[] { "false", "true" })
         {
-            List<string> numbers = [];
-            var path = $"/v1/sequences/r/register?{query}&descending={descending}";
-            while (
-                numbers.Count <= expected.Length
-                && await ReadAsync($"{path}&after={numbers.LastOrDefault()}", "number") is [_, ..] page
-            )
-            {
-                numbers.AddRange(page);
-            }
-
+            var numbers = await ReadAllPagesAsync(
+                $"/v1/sequences/r/register?{query}&descending={descending}",
+                "number"
+            );
             Assert.Equal(descending == "true" ? expected.Reverse() : expected, numbers);
         }
     }
 
     private async Task<List<string>> ReadAsync(string path, string field) =>
-        [
-            .. (await _api.GetAsync(path))
-                .BodyJson.AsObject()
-                .Single()
-                .Value!.AsArray()
-                .Select(item => $"{item![field]}"),
-        ];
+        [.. GetItems((await _api.GetAsync(path)).BodyJson).Select(item => $"{item![field]}")];
+
+    private async Task<List<string>> ReadAllPagesAsync(string path, string field)
+    {
+        List<string> values = [];
+        var after = "";
+        while (after is not null)
+        {
+            var page = (await _api.GetAsync($"{path}&after={after}")).BodyJson;
+            values.AddRange(GetItems(page).Select(item => $"{item![field]}"));
+            Assert.Distinct(values);
+            after = (string?)page["nextAfter"];
+        }
+
+        return values;
+    }
+
+    private static JsonArray GetItems(JsonNode page) => page.AsObject().First().Value!.AsArray();
 }

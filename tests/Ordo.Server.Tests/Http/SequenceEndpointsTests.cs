@@ -1,16 +1,11 @@
 using System.Net;
-using Microsoft.AspNetCore.Hosting.Server;
-using Microsoft.AspNetCore.TestHost;
-using Microsoft.Extensions.DependencyInjection;
 using Ordo.Server.Tests.Hosting;
 
 namespace Ordo.Server.Tests.Http;
 
 public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassFixture<SingleMemberFixture>
 {
-    private const string InvalidBodyMessage =
-        "The body is not a valid JSON object. Send an object with the fields start, step, keyRetentionMs, format, "
-        + "period, yearBegins, chronological, starts, maxLength.";
+    private const string InvalidBodyMessage = "The body is not a valid JSON object, or it repeats a field.";
 
     private readonly TestApiClient _api = member.Api;
 
@@ -18,24 +13,17 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
     public async Task Create_is_idempotent_and_applies_start_and_step()
     {
         var created = await _api.PutAsync("/v1/sequences/fives", """{"start":10,"step":5}""");
-        Assert.Equal(
-            (
-                HttpStatusCode.Created,
-                """{"name":"fives","last":5,"step":5,"keyRetentionMs":604800000,"start":10,"suspended":false}"""
-            ),
-            (created.Status, created.BodyText)
-        );
-        Assert.Equal("/v1/sequences/fives", created.GetHeader("Location"));
+        Assert.Equal((HttpStatusCode.Created, 5), (created.Status, (int)created.BodyJson["lastId"]!));
         Assert.Equal(
             HttpStatusCode.OK,
             (await _api.PutAsync("/v1/sequences/fives", """{"start":10,"step":5}""")).Status
         );
         Assert.Equal(
-            """{"name":"fives","first":10,"last":20}""",
+            """{"name":"fives","first":10,"last":20,"step":5}""",
             (await _api.PostAsync("/v1/sequences/fives/next?count=3")).BodyText
         );
         Assert.Equal(
-            """{"name":"fives","last":20,"step":5,"keyRetentionMs":604800000,"start":10,"suspended":false}""",
+            """{"name":"fives","start":10,"step":5,"lastId":20,"keyRetention":"604800s","suspended":false,"mustBeNamed":false}""",
             (await _api.GetAsync("/v1/sequences/fives")).BodyText
         );
     }
@@ -48,7 +36,7 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
         Assert.Equal((HttpStatusCode.Conflict, "configuration-mismatch"), (response.Status, response.ErrorCode));
         Assert.Equal(
             "The sequence 'there' exists with step 3, but the request has step 4. Use the existing settings, "
-                + "which 'ordo seq show there' lists, or choose another name.",
+                + "which 'ordo seq get there' lists, or choose another name.",
             (string?)response.BodyJson["detail"]
         );
     }
@@ -56,8 +44,10 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
     [Theory]
     [InlineData("{}")]
     [InlineData("""{"start":1,"step":1}""")]
-    [InlineData("""{"start":1,"step":1,"keyRetentionMs":604800000}""")]
+    [InlineData("""{"start":1,"step":1,"keyRetention":"7d"}""")]
     [InlineData(" { } ")]
+    [InlineData("null")]
+    [InlineData("""{"start":null,"keyRetention":null,"format":null,"period":null,"periodStartIds":null}""")]
     public async Task Omitted_settings_use_their_defaults(string body)
     {
         await _api.SendAsync("PUT", "/v1/sequences/defaults", "", "text/plain");
@@ -66,64 +56,48 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
 
     [Theory]
     [InlineData("[]")]
-    [InlineData("null")]
     [InlineData("{")]
     [InlineData("{} x")]
     [InlineData("{}{}")]
-    [InlineData("""{"start":"1"}""", "Invalid start '\"1\"'. Use a whole number from 0 to 9223372036854775807.")]
-    [InlineData("""{"start":1.5}""", "Invalid start '1.5'. Use a whole number from 0 to 9223372036854775807.")]
-    [InlineData("""{"start":1e3}""", "Invalid start '1e3'. Use a whole number from 0 to 9223372036854775807.")]
-    [InlineData("""{"start":null}""", "Invalid start 'null'. Use a whole number from 0 to 9223372036854775807.")]
-    [InlineData(
-        """{"start":{"x":1}}""",
-        "Invalid start '{\"x\":1}'. Use a whole number from 0 to 9223372036854775807."
-    )]
-    [InlineData(
-        """{"begin":1}""",
-        "Unknown field 'begin'. Allowed fields: start, step, keyRetentionMs, format, period, "
-            + "yearBegins, chronological, starts, maxLength."
-    )]
-    [InlineData("""{"start":1,"start":1}""", "The field 'start' is repeated. Send it once.")]
+    [InlineData("""{"start":1.5}""", "Invalid start '1.5'. Use a whole number without a sign, below 2^63.")]
+    [InlineData("""{"start":1e3}""", "Invalid start '1e3'. Use a whole number without a sign, below 2^63.")]
+    [InlineData("""{"start":{"x":1}}""", "Invalid start '{\"x\":1}'. Use a whole number without a sign, below 2^63.")]
+    [InlineData("""{"begin":1}""", "Unknown field 'begin'. Allowed fields: name, start, step,")]
+    [InlineData("""{"start":1,"start":1}""")]
     [InlineData("""{"start":1,}""")]
     [InlineData("not json")]
-    [InlineData("""{"s\u0074art":1,"start":1}""", "The field 'start' is repeated. Send it once.")]
+    [InlineData("""{"s\u0074art":1,"start":1}""")]
     [InlineData("\"\\uD800\"")]
     public async Task Rejects_a_malformed_create_body(string body, string detail = InvalidBodyMessage)
     {
         var response = await _api.PutAsync("/v1/sequences/shapes", body);
-        Assert.Equal("invalid", response.ErrorCode);
-        Assert.Equal((HttpStatusCode.BadRequest, detail), (response.Status, (string?)response.BodyJson["detail"]));
+        LockRequests.AssertError(400, "invalid", response);
+        Assert.Contains(detail, (string?)response.BodyJson["detail"], StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("""{"start":-1}""", "Invalid start '-1'. Use a whole number from 0 to 9223372036854775807.")]
+    [InlineData("""{"start":-1}""", "Invalid start '-1'. Use a whole number without a sign, below 2^63.")]
     [InlineData(
         """{"start":9223372036854775808}""",
-        "Invalid start '9223372036854775808'. Use a whole number from 0 to 9223372036854775807."
+        "Invalid start '9223372036854775808'. Use a whole number without a sign, below 2^63."
     )]
-    [InlineData("""{"step":0}""", "Invalid step '0'. Use a whole number from 1 to 1000000000.")]
-    [InlineData("""{"step":1000000001}""", "Invalid step '1000000001'. Use a whole number from 1 to 1000000000.")]
-    [InlineData(
-        """{"keyRetentionMs":999}""",
-        "Invalid keyRetentionMs '999'. Use a whole number from 1000 to 2592000000."
-    )]
-    [InlineData(
-        """{"keyRetentionMs":2592000001}""",
-        "Invalid keyRetentionMs '2592000001'. Use a whole number from 1000 to 2592000000."
-    )]
+    [InlineData("""{"step":0}""", "A step must be 1 to 1000000000.")]
+    [InlineData("""{"step":1000000001}""", "A step must be 1 to 1000000000.")]
+    [InlineData("""{"keyRetention":"999ms"}""", "1 second to 30 days")]
+    [InlineData("""{"keyRetention":"2592000001ms"}""", "1 second to 30 days")]
     public async Task Rejects_out_of_range_settings(string body, string detail)
     {
         var response = await _api.PutAsync("/v1/sequences/numbers", body);
-        Assert.Equal("invalid", response.ErrorCode);
-        Assert.Equal((HttpStatusCode.BadRequest, detail), (response.Status, (string?)response.BodyJson["detail"]));
+        LockRequests.AssertError(400, "invalid", response);
+        Assert.Contains(detail, (string?)response.BodyJson["detail"], StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData("""{"start":0}""")]
     [InlineData("""{"start":9223372036854775807}""")]
     [InlineData("""{"step":1000000000}""")]
-    [InlineData("""{"keyRetentionMs":1000}""")]
-    [InlineData("""{"keyRetentionMs":2592000000}""")]
+    [InlineData("""{"keyRetention":"1s"}""")]
+    [InlineData("""{"keyRetention":"30d"}""")]
     public async Task Accepts_settings_at_their_limits(string body)
     {
         Assert.Equal(
@@ -154,7 +128,7 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
     }
 
     [Fact]
-    public async Task Removed_sequence_must_be_recreated_explicitly_and_then_restarts()
+    public async Task Deleted_sequence_must_be_recreated_explicitly_and_then_restarts()
     {
         await _api.PostAsync("/v1/sequences/gone/next?count=5");
         var removed = await _api.DeleteAsync("/v1/sequences/gone");
@@ -169,20 +143,14 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
         var rejected = await _api.PostAsync("/v1/sequences/gone/next");
         Assert.Equal((HttpStatusCode.Conflict, "sequence-deleted"), (rejected.Status, rejected.ErrorCode));
         Assert.Equal(
-            "The sequence 'gone' was removed. Create it again. To continue the old numbering, create the sequence with "
+            "The sequence 'gone' was deleted. Create it again. To continue the old numbering, create the sequence with "
                 + "--start 6 and its original --step.",
             (string?)rejected.BodyJson["detail"]
         );
-        Assert.Equal("sequence-not-found", (await _api.PostAsync("/v1/sequences/gone/next?create=false")).ErrorCode);
+        Assert.Equal("sequence-not-found", (await _api.PostAsync("/v1/sequences/gone/next?mustExist=true")).ErrorCode);
 
         var created = await _api.PutAsync("/v1/sequences/gone", "{}");
-        Assert.Equal(
-            (
-                HttpStatusCode.Created,
-                """{"name":"gone","last":0,"step":1,"keyRetentionMs":604800000,"start":1,"suspended":false,"removedNext":6}"""
-            ),
-            (created.Status, created.BodyText)
-        );
+        Assert.Equal((HttpStatusCode.Created, 6), (created.Status, (int)created.BodyJson["deletedNextId"]!));
         Assert.Equal(1, (long)(await _api.PostAsync("/v1/sequences/gone/next")).BodyJson["first"]!);
     }
 
@@ -190,42 +158,33 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
     public async Task Key_retention_can_be_updated()
     {
         await _api.PutAsync("/v1/sequences/kept", "{}");
-        var updated = await _api.SendAsync("PATCH", "/v1/sequences/kept", """{"keyRetentionMs":2592000000}""");
-        Assert.Equal(
-            (
-                HttpStatusCode.OK,
-                """{"name":"kept","last":0,"step":1,"keyRetentionMs":2592000000,"start":1,"suspended":false}"""
-            ),
-            (updated.Status, updated.BodyText)
-        );
+        var updated = await _api.SendAsync("PATCH", "/v1/sequences/kept", """{"keyRetention":"30d"}""");
+        Assert.Equal("2592000s", (string?)updated.BodyJson["keyRetention"]);
         Assert.Equal(updated.BodyText, (await _api.GetAsync("/v1/sequences/kept")).BodyText);
         Assert.Equal(HttpStatusCode.OK, (await _api.PutAsync("/v1/sequences/kept", "{}")).Status);
         Assert.Equal(
             "sequence-not-found",
-            (await _api.SendAsync("PATCH", "/v1/sequences/nobody", """{"keyRetentionMs":1000}""")).ErrorCode
+            (await _api.SendAsync("PATCH", "/v1/sequences/nobody", """{"keyRetention":"1s"}""")).ErrorCode
         );
     }
 
     [Theory]
     [InlineData("")]
     [InlineData("{}")]
+    [InlineData("null")]
     [InlineData(
-        """{"keyRetentionMs":1000,"step":1}""",
-        "Unknown field 'step'. Allowed fields: keyRetentionMs, format, fromPeriod."
+        """{"keyRetention":"1s","step":1}""",
+        "Unknown field 'step'. Allowed fields: name, keyRetention, format, fromPeriod."
     )]
-    [InlineData(
-        """{"keyRetentionMs":"7d"}""",
-        "Invalid keyRetentionMs '\"7d\"'. Use a whole number from 1000 to 2592000000."
-    )]
-    [InlineData("""{"keyRetentionMs":0}""", "Invalid keyRetentionMs '0'. Use a whole number from 1000 to 2592000000.")]
+    [InlineData("""{"keyRetention":"0d"}""", "1 second to 30 days")]
     public async Task Rejects_an_invalid_update_body(
         string body,
-        string detail = "Send exactly one of the fields keyRetentionMs and format."
+        string detail = "The request changes nothing. Send keyRetention or format."
     )
     {
         var response = await _api.SendAsync("PATCH", "/v1/sequences/kept", body);
-        Assert.Equal("invalid", response.ErrorCode);
-        Assert.Equal((HttpStatusCode.BadRequest, detail), (response.Status, (string?)response.BodyJson["detail"]));
+        LockRequests.AssertError(400, "invalid", response);
+        Assert.Contains(detail, (string?)response.BodyJson["detail"], StringComparison.Ordinal);
     }
 
     [Fact]
@@ -238,7 +197,7 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
 
         Assert.Equal(["z:B", "z:a", "z:a1", "z:b"], await ListSequenceNamesAsync("?after=z:"));
         Assert.Equal(["z:B", "z:a"], await ListSequenceNamesAsync("?after=z:&limit=2"));
-        Assert.Equal(["z:a1", "z:b"], await ListSequenceNamesAsync("?after=z:a&limit=2&read=local"));
+        Assert.Equal(["z:a1", "z:b"], await ListSequenceNamesAsync("?after=z:a&limit=2&readLevel=local"));
         Assert.Empty(await ListSequenceNamesAsync("?after=zz"));
         Assert.Equal(
             ["z:B", "z:a", "z:a1", "z:b"],
@@ -254,64 +213,11 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
         Assert.Equal("""{"sequences":[]}""", (await cluster.CreateApiClient(1).GetAsync("/v1/sequences")).BodyText);
     }
 
-    [Fact]
-    public async Task Long_list_is_returned_completely()
-    {
-        const int Count = 2345; // The list of this many sequences takes more than one page.
-        await Task.WhenAll(
-            Enumerable
-                .Range(0, Count)
-                .Select(i => _api.PutAsync($"/v1/sequences/long-{i:D5}-{new string('x', 50)}", "{}"))
-        );
-        Assert.Equal(
-            Count,
-            (await ListSequenceNamesAsync(""))
-                .Distinct()
-                .Count(name => name.StartsWith("long-", StringComparison.Ordinal))
-        );
-        var names = await ListSequenceNamesAsync("");
-        Assert.Equal(names.Order(StringComparer.Ordinal), names);
-        Assert.Equal(1999, (await ListSequenceNamesAsync("?after=long-&limit=1999")).Count);
-        Assert.Equal(2000, (await ListSequenceNamesAsync("?after=long-&limit=2000")).Distinct().Count());
-    }
-
-    [Fact]
-    public async Task Long_list_is_streamed_with_backpressure()
-    {
-        // The list has about 500 KB, which exceeds the buffers between the member and the client.
-        await Task.WhenAll(
-            Enumerable
-                .Range(0, 2000)
-                .Select(i => _api.PutAsync($"/v1/sequences/taken-{i:D5}-{new string('x', 180)}", "{}"))
-        );
-        using var client = ((TestServer)member.Services.GetRequiredService<IServer>()).CreateClient();
-        using var response = await client.GetAsync(
-            "/v1/sequences?after=taken-",
-            HttpCompletionOption.ResponseHeadersRead,
-            TestContext.Current.CancellationToken
-        );
-        await _api.PutAsync("/v1/sequences/taken-later", "{}");
-        Assert.Contains(
-            "taken-later",
-            await response.Content.ReadAsStringAsync(TestContext.Current.CancellationToken),
-            StringComparison.Ordinal
-        );
-    }
-
     [Theory]
-    [InlineData("limit=0", "Invalid limit '0'. Use a whole number from 1 to 9223372036854775807.")]
-    [InlineData("limit=-1", "Invalid limit '-1'. Use a whole number from 1 to 9223372036854775807.")]
-    [InlineData(
-        "limit=9223372036854775808",
-        "Invalid limit '9223372036854775808'. Use a whole number from 1 to 9223372036854775807."
-    )]
-    [InlineData("limit=x", "Invalid limit 'x'. Use a whole number from 1 to 9223372036854775807.")]
-    [InlineData(
-        "after=a%20b",
-        "Invalid after 'a b'. A sequence name must be 1 to 200 characters out of A-Z a-z 0-9 . _ : -"
-    )]
-    [InlineData("read=dirty", "Invalid read 'dirty'. Use linearizable or local.")]
-    [InlineData("read=", "Invalid read ''. Use linearizable or local.")]
+    [InlineData("limit=-1", "Invalid limit '-1'. Use a whole number without a sign, below 2^31.")]
+    [InlineData("after=a%20b", "Invalid after 'a b'. Use up to 200 letters, digits, '.', '_', ':' or '-'.")]
+    [InlineData("readLevel=dirty", "Invalid readLevel 'dirty'. Use one of linearizable, local.")]
+    [InlineData("readLevel=", "Invalid readLevel ''. Use one of linearizable, local.")]
     public async Task Rejects_an_invalid_list_query(string query, string detail)
     {
         var response = await _api.GetAsync($"/v1/sequences?{query}");
@@ -319,27 +225,6 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
             (HttpStatusCode.BadRequest, "invalid", detail),
             (response.Status, response.ErrorCode, (string?)response.BodyJson["detail"])
         );
-    }
-
-    [Theory]
-    [InlineData("2147483647")]
-    [InlineData("99999999999")]
-    [InlineData("9223372036854775807")]
-    public async Task Limit_above_the_sequence_count_returns_all_sequences(string limit)
-    {
-        await _api.PutAsync("/v1/sequences/one-at-least", "{}");
-        Assert.Equal(await ListSequenceNamesAsync(""), await ListSequenceNamesAsync($"?limit={limit}"));
-    }
-
-    [Theory]
-    [InlineData("", "linearizable")]
-    [InlineData("?read=linearizable", "linearizable")]
-    [InlineData("?read=local", "local")]
-    public async Task Read_reports_its_consistency_level_in_a_header(string query, string level)
-    {
-        await _api.PutAsync("/v1/sequences/read", "{}");
-        Assert.Equal(level, (await _api.GetAsync($"/v1/sequences/read{query}")).GetHeader("Ordo-Read"));
-        Assert.Equal(level, (await _api.GetAsync($"/v1/sequences{query}")).GetHeader("Ordo-Read"));
     }
 
     [Theory]

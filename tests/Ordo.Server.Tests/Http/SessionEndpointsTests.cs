@@ -15,7 +15,6 @@ public sealed class SessionEndpointsTests(SingleMemberFixture member) : IClassFi
         var retry = await PostNextIdInSessionAsync("once", session, requestNumber: 1, lowestPending: 1);
         Assert.Equal("""{"name":"once","first":1,"last":1}""", first.BodyText);
         Assert.Equal(first.BodyText, retry.BodyText);
-        Assert.Equal((null, null), (first.GetHeader("Ordo-Repeated"), retry.GetHeader("Ordo-Repeated")));
         Assert.Equal(
             2,
             (long)
@@ -44,11 +43,9 @@ public sealed class SessionEndpointsTests(SingleMemberFixture member) : IClassFi
         var session = await OpenSessionAsync();
         await PostNextIdInSessionAsync("mine", session, requestNumber: 1, lowestPending: 1);
         var removed = await _api.DeleteAsync("/v1/sequences/mine", CreateSessionHeaders(session, 1, 1));
-        Assert.Equal(
-            (HttpStatusCode.UnprocessableEntity, "rejected"),
-            (removed.Status, removed.ErrorCode)
-        );
-        Assert.Equal(1, (long)(await _api.GetAsync("/v1/sequences/mine")).BodyJson["last"]!);
+        Assert.Equal((HttpStatusCode.Conflict, "rejected"), (removed.Status, removed.ErrorCode));
+        Assert.Contains("for another request", removed.BodyText, StringComparison.Ordinal);
+        Assert.Equal(1, (long)(await _api.GetAsync("/v1/sequences/mine")).BodyJson["lastId"]!);
     }
 
     [Fact]
@@ -97,6 +94,7 @@ public sealed class SessionEndpointsTests(SingleMemberFixture member) : IClassFi
         );
         var response = await PostNextIdInSessionAsync("window", session, requestNumber: 1025, lowestPending: 1);
         Assert.Equal((HttpStatusCode.Conflict, "rejected"), (response.Status, response.ErrorCode));
+        Assert.Contains("too far ahead", response.BodyText, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -109,6 +107,7 @@ public sealed class SessionEndpointsTests(SingleMemberFixture member) : IClassFi
             lowestPending: 1
         );
         Assert.Equal((HttpStatusCode.Conflict, "session-not-found"), (response.Status, response.ErrorCode));
+        Assert.Equal("outcome-unknown", (string?)response.BodyJson["kind"]);
     }
 
     [Fact]
@@ -121,7 +120,7 @@ public sealed class SessionEndpointsTests(SingleMemberFixture member) : IClassFi
             (await PostNextIdInSessionAsync("closed", session, requestNumber: 1, lowestPending: 1)).ErrorCode
         );
         var retry = await _api.DeleteAsync($"/v1/sessions/{session}");
-        Assert.Equal((HttpStatusCode.NotFound, "session-not-found"), (retry.Status, retry.ErrorCode));
+        Assert.Equal((HttpStatusCode.NotFound, "not-found"), (retry.Status, retry.ErrorCode));
     }
 
     [Theory]
@@ -147,7 +146,7 @@ public sealed class SessionEndpointsTests(SingleMemberFixture member) : IClassFi
             Assert.Equal(HttpStatusCode.BadRequest, response.Status);
             Assert.Equal("invalid", response.ErrorCode);
             Assert.Equal(
-                "Send Ordo-Session, Ordo-Request and Ordo-Lowest-Awaited together, each as a positive whole number.",
+                "Send Ordo-Session-Id, Ordo-Request-Number and Ordo-Lowest-Pending together, each as a positive whole number.",
                 (string?)response.BodyJson["detail"]
             );
         }
@@ -163,23 +162,15 @@ public sealed class SessionEndpointsTests(SingleMemberFixture member) : IClassFi
     {
         var response = await _api.PostAsync(
             "/v1/sequences/sense/next",
-            ("Ordo-Session", session),
-            ("Ordo-Request", requestNumber),
-            ("Ordo-Lowest-Awaited", lowestPending)
+            ("Ordo-Session-Id", session),
+            ("Ordo-Request-Number", requestNumber),
+            ("Ordo-Lowest-Pending", lowestPending)
         );
         Assert.Equal((HttpStatusCode.BadRequest, "invalid"), (response.Status, response.ErrorCode));
     }
 
-    private async Task<string> OpenSessionAsync()
-    {
-        var opened = await _api.PostAsync("/v1/sessions");
-        var session = (ulong)opened.BodyJson["session"]!;
-        Assert.Equal(
-            (HttpStatusCode.Created, $"/v1/sessions/{session}"),
-            (opened.Status, opened.GetHeader("Location"))
-        );
-        return $"{session}";
-    }
+    private async Task<string> OpenSessionAsync() =>
+        LockRequests.AssertCreated(await _api.PostAsync("/v1/sessions"))["id"]!.ToString();
 
     private Task<TestHttpResponse> PostNextIdInSessionAsync(
         string name,
@@ -192,5 +183,10 @@ public sealed class SessionEndpointsTests(SingleMemberFixture member) : IClassFi
         string session,
         int requestNumber,
         int lowestPending
-    ) => [("Ordo-Session", session), ("Ordo-Request", $"{requestNumber}"), ("Ordo-Lowest-Awaited", $"{lowestPending}")];
+    ) =>
+        [
+            ("Ordo-Session-Id", session),
+            ("Ordo-Request-Number", $"{requestNumber}"),
+            ("Ordo-Lowest-Pending", $"{lowestPending}"),
+        ];
 }

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json.Nodes;
 using Ordo.Server.Tests.Hosting;
 
 namespace Ordo.Server.Tests.Http;
@@ -14,32 +15,32 @@ public sealed class TopicCursorTests(SingleMemberFixture member) : IClassFixture
     [Theory]
     [InlineData("page", "")]
     [InlineData("poll", "&wait=5m")]
-    [InlineData("local", "&read=local")]
+    [InlineData("local", "&readLevel=local")]
     public async Task Rejects_a_cursor_from_before_the_topic_was_recreated(string name, string query)
     {
         var topic = await PublishAndGetTopicPathAsync($"recreated-{name}", "old");
         var page = (await _api.GetAsync($"{topic}/messages?limit=9{query}")).BodyJson;
-        Assert.Equal((string?)page["cursor"], (string?)page["messages"]![0]!["cursor"]);
+        Assert.Equal((long)page["topicId"]!, (long)page["messages"]![0]!["topicId"]!);
         await RecreateTopicWithMessagesAsync(topic);
 
-        var rejected = await _api.GetAsync($"{topic}/messages?from={page["cursor"]}{query}");
+        var rejected = await _api.GetAsync($"{topic}/messages?{FormatCursor(page)}{query}");
         Assert.Equal((HttpStatusCode.Gone, "offset-out-of-range"), (rejected.Status, rejected.ErrorCode));
-        var resumed = await _api.GetAsync($"{topic}/messages?from={rejected.BodyJson["cursor"]}{query}");
+        var resumed = await _api.GetAsync($"{topic}/messages?{FormatCursor(rejected.BodyJson)}{query}");
         Assert.Equal("new 1", (string?)resumed.BodyJson["messages"]![0]!["data"]);
     }
 
     [Theory]
     [InlineData("")]
     [InlineData("&wait=5m")]
-    [InlineData("&read=local")]
+    [InlineData("&readLevel=local")]
     public async Task An_offset_beyond_the_end_is_rejected(string query)
     {
         var topic = await PublishAndGetTopicPathAsync("short", "one");
-        var rejected = await _api.GetAsync($"{topic}/messages?from=99{query}");
-        Assert.Equal((HttpStatusCode.Gone, 1), (rejected.Status, (int)rejected.BodyJson["next"]!));
+        var rejected = await _api.GetAsync($"{topic}/messages?offset=99{query}");
+        Assert.Equal((HttpStatusCode.Gone, 1), (rejected.Status, (int)rejected.BodyJson["nextOffset"]!));
         Assert.Equal(
             "not-found",
-            (await _api.PutAsync($"{topic}/consumers/mailer", """{"from":"99"}""")).ErrorCode
+            (await _api.PutAsync($"{topic}/consumers/mailer", """{"start":{"offset":99}}""")).ErrorCode
         );
     }
 
@@ -47,21 +48,24 @@ public sealed class TopicCursorTests(SingleMemberFixture member) : IClassFixture
     public async Task Consumers_and_checkpoints_require_a_cursor_of_the_current_topic()
     {
         var topic = await PublishAndGetTopicPathAsync("current", "old");
-        var cursor = (string)(await _api.GetAsync($"{topic}/messages")).BodyJson["cursor"]!;
+        var topicId = (await _api.GetAsync($"{topic}/messages")).BodyJson["topicId"]!.ToString();
         Assert.Equal(HttpStatusCode.Created, (await CreateConsumerAsync()).Status);
         Assert.Equal(HttpStatusCode.NoContent, (await SaveCheckpointAsync()).Status);
         var checkpoint = await _api.GetAsync($"{topic}/checkpoint");
-        Assert.Equal(("1", cursor), (checkpoint.GetHeader("Ordo-Offset"), checkpoint.GetHeader("Ordo-Cursor")));
+        Assert.Equal(("1", topicId), (checkpoint.GetHeader("Ordo-Offset"), checkpoint.GetHeader("Ordo-Topic-Id")));
 
         await RecreateTopicWithMessagesAsync(topic);
         Assert.Equal("topic-not-found", (await CreateConsumerAsync()).ErrorCode);
         Assert.Equal("topic-not-found", (await SaveCheckpointAsync()).ErrorCode);
 
         Task<TestHttpResponse> CreateConsumerAsync() =>
-            _api.PutAsync($"{topic}/consumers/mailer", $$"""{"from":"{{cursor}}"}""");
+            _api.PutAsync($"{topic}/consumers/mailer?offset=2&topicId={topicId}", "");
         Task<TestHttpResponse> SaveCheckpointAsync() =>
-            _api.SendAsync("PUT", $"{topic}/checkpoint?offset={cursor}", "state");
+            _api.SendAsync("PUT", $"{topic}/checkpoint?offset=1&topicId={topicId}", "state");
     }
+
+    private static string FormatCursor(JsonNode response) =>
+        $"offset={response["nextOffset"]}&topicId={response["topicId"]}";
 
     private async Task<string> PublishAndGetTopicPathAsync(string name, string message)
     {
@@ -76,6 +80,6 @@ public sealed class TopicCursorTests(SingleMemberFixture member) : IClassFixture
     private async Task RecreateTopicWithMessagesAsync(string topic)
     {
         await _api.DeleteAsync(topic);
-        await _api.SendAsync("POST", $"{topic}/messages?lines=true", "new 1\nnew 2\nnew 3", "text/plain");
+        await _api.PublishBatchAsync(topic, "new 1", "new 2", "new 3");
     }
 }

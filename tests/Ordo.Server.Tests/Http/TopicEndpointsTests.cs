@@ -1,67 +1,59 @@
 using System.Net;
-using System.Text.RegularExpressions;
 using Ordo.Server.Tests.Hosting;
 
 namespace Ordo.Server.Tests.Http;
 
-public sealed partial class TopicEndpointsTests(SingleMemberFixture member) : IClassFixture<SingleMemberFixture>
+public sealed class TopicEndpointsTests(SingleMemberFixture member) : IClassFixture<SingleMemberFixture>
 {
     private readonly TestApiClient _api = member.Api;
 
     [Fact]
     public async Task Create_is_idempotent_and_applies_the_retention()
     {
-        var created = await _api.PutAsync("/v1/topics/news", """{"maxMessages":3,"maxAgeMs":60000}""");
-        Assert.Equal((HttpStatusCode.Created, "/v1/topics/news"), (created.Status, created.GetHeader("Location")));
+        var created = await _api.PutAsync("/v1/topics/news", """{"retention":{"maxMessages":3,"maxAge":"1m"}}""");
+        var retry = await _api.PutAsync("/v1/topics/news?maxMessages=3&maxAge=60s", "");
+        Assert.Equal((HttpStatusCode.Created, false), (created.Status, (bool)created.BodyJson["alreadyExisted"]!));
+        Assert.Equal((HttpStatusCode.OK, true), (retry.Status, (bool)retry.BodyJson["alreadyExisted"]!));
         Assert.Equal(
-            """{"name":"news","id":N,"first":1,"last":0,"bytes":0,"limits":{"maxMessages":3,"maxBytes":0,"maxAgeMs":60000,"onlyCovered":false},"checkpoint":0,"consumerCount":0}""",
-            TopicIdRegex().Replace(created.BodyText, "\"id\":N")
+            $$"""{"name":"news","id":{{created.BodyJson["id"]}},"firstOffset":1,"lastOffset":0,"bytes":0,"retention":{"maxMessages":3,"maxAge":"60s","requireCheckpoint":false},"consumerCount":0}""",
+            (await _api.GetAsync("/v1/topics/news")).BodyText
         );
-        var retry = await _api.PutAsync("/v1/topics/news", """{"maxMessages":3,"maxAgeMs":60000}""");
-        Assert.Equal((HttpStatusCode.OK, created.BodyText), (retry.Status, retry.BodyText));
-        Assert.Equal(created.BodyText, (await _api.GetAsync("/v1/topics/news")).BodyText);
         Assert.Equal("configuration-mismatch", (await _api.PutAsync("/v1/topics/news", "{}")).ErrorCode);
     }
 
-    [Fact]
-    public async Task Update_changes_only_the_specified_retention_settings()
+    [Theory]
+    [InlineData("", """{"maxMessages":3,"maxAge":"9s","requireCheckpoint":true}""")]
+    [InlineData("""{"retention":{"maxAge":null}}""", """{"maxMessages":3,"maxAge":"9s","requireCheckpoint":true}""")]
+    [InlineData("""{"retention":{"maxMessages":1}}""", """{"maxMessages":1,"maxAge":"9s","requireCheckpoint":true}""")]
+    [InlineData("""{"clear":["max-messages"]}""", """{"maxAge":"9s","requireCheckpoint":true}""")]
+    [InlineData(
+        """{"retention":{"requireCheckpoint":false},"clear":["max-age"]}""",
+        """{"maxMessages":3,"requireCheckpoint":false}"""
+    )]
+    public async Task Update_changes_only_the_specified_retention_settings(string body, string expected)
     {
-        await _api.PutAsync("/v1/topics/changed", """{"maxMessages":3,"maxBytes":5000}""");
-        var updated = await _api.SendAsync("PATCH", "/v1/topics/changed", """{"maxMessages":1}""");
-        Assert.Equal(
-            (HttpStatusCode.OK, """{"maxMessages":1,"maxBytes":5000,"maxAgeMs":0,"onlyCovered":false}"""),
-            (updated.Status, updated.BodyJson["limits"]!.ToJsonString())
-        );
-        Assert.Equal("topic-not-found", (await _api.SendAsync("PATCH", "/v1/topics/nobody", "{}")).ErrorCode);
+        var path = $"/v1/topics/{Guid.NewGuid()}";
+        Assert.Equal("topic-not-found", (await _api.PatchAsync(path, body)).ErrorCode);
+        await _api.PutAsync($"{path}?maxMessages=3&maxAge=9s&requireCheckpoint=true", "");
+        Assert.Equal(expected, (await _api.PatchAsync(path, body)).BodyJson["retention"]!.ToJsonString());
     }
 
     [Theory]
-    [InlineData(
-        "[]",
-        "The body is not a valid JSON object. Send an object with the fields "
-            + "maxMessages, maxBytes, maxAgeMs, onlyCovered."
-    )]
-    [InlineData(
-        """{"maxMessages":"3"}""",
-        "Invalid maxMessages '\"3\"'. Use a whole number from 0 to 9223372036854775807."
-    )]
-    [InlineData(
-        """{"maxAge":3}""",
-        "Unknown field 'maxAge'. Allowed fields: maxMessages, maxBytes, maxAgeMs, onlyCovered."
-    )]
-    [InlineData(
-        """{"maxMessages":-3}""",
-        "Invalid maxMessages '-3'. Use a whole number from 0 to 9223372036854775807."
-    )]
+    [InlineData("""{"retention":[]}""", "Use an object with the fields maxMessages,")]
+    [InlineData("""{"maxAge":"3s"}""", "Unknown field 'maxAge'. Allowed fields: name, retention, clear.")]
+    [InlineData("""{"retention":{"maxMessages":-3}}""", "Invalid maxMessages '-3'.")]
+    [InlineData("""{"retention":{"maxMessages":0}}""", "must be positive")]
+    [InlineData("""{"retention":{"maxBytes":1},"clear":["max-bytes"]}""", "that it also sets")]
+    [InlineData("""{"clear":["all"]}""", "Use one of max-messages, max-bytes, max-age.")]
     public async Task Rejects_invalid_retention_settings(string body, string detail)
     {
-        var response = await _api.PutAsync("/v1/topics/wrong", body);
+        var response = await _api.PatchAsync("/v1/topics/wrong", body);
         Assert.Equal("invalid", response.ErrorCode);
-        Assert.Equal((HttpStatusCode.BadRequest, detail), (response.Status, (string?)response.BodyJson["detail"]));
+        Assert.Contains(detail, (string?)response.BodyJson["detail"], StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Removed_topic_is_not_found()
+    public async Task Deleted_topic_is_not_found()
     {
         await _api.PutAsync("/v1/topics/gone", "{}");
         Assert.Equal(HttpStatusCode.NoContent, (await _api.DeleteAsync("/v1/topics/gone")).Status);
@@ -78,11 +70,11 @@ public sealed partial class TopicEndpointsTests(SingleMemberFixture member) : IC
         }
 
         Assert.Equal(["z:B", "z:a", "z:b"], await ListTopicNamesAsync("?after=z:"));
-        Assert.Equal(["z:a"], await ListTopicNamesAsync("?after=z:B&limit=1&read=local"));
+        Assert.Equal(["z:a"], await ListTopicNamesAsync("?after=z:B&limit=1&readLevel=local"));
         var rejected = await _api.GetAsync("/v1/topics?after=a%20b");
         Assert.Equal("invalid", rejected.ErrorCode);
         Assert.Equal(
-            "Invalid after 'a b'. A topic name must be 1 to 200 characters out of A-Z a-z 0-9 . _ : -",
+            "Invalid after 'a b'. Use up to 200 letters, digits, '.', '_', ':' or '-'.",
             (string?)rejected.BodyJson["detail"]
         );
     }
@@ -112,7 +104,4 @@ public sealed partial class TopicEndpointsTests(SingleMemberFixture member) : IC
                 .AsArray()
                 .Select(topic => (string)topic!["name"]!),
         ];
-
-    [GeneratedRegex("\"id\":[0-9]+", RegexOptions.None, matchTimeoutMilliseconds: RegexDefaults.TimeoutMs)]
-    private static partial Regex TopicIdRegex();
 }

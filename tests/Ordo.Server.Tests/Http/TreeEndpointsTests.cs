@@ -1,16 +1,18 @@
 using System.Net;
 using System.Security.Cryptography;
+using System.Text.Json.Nodes;
 using Ordo.Server.Access;
 using Ordo.Server.Tests.Access;
 using Ordo.Server.Tests.Hosting;
 using Ordo.StateMachine;
+using static Ordo.Server.Tests.Http.LockRequests;
 
 namespace Ordo.Server.Tests.Http;
 
 /// <summary>These tests use a real port, because Kestrel decodes the paths and limits the bodies.</summary>
 public sealed class TreeEndpointsTests(ListeningMemberFixture member) : IClassFixture<ListeningMemberFixture>
 {
-    private const string Nodes = "/v1/tree/nodes";
+    private const string Nodes = "/v1/nodes";
 
     private readonly TestApiClient _api = member.Api;
 
@@ -20,31 +22,31 @@ public sealed class TreeEndpointsTests(ListeningMemberFixture member) : IClassFi
     public async Task Writes_are_conditional_on_existence_and_version()
     {
         const string Url = $"{Nodes}/color";
-        AssertError(404, "node-not-found", await _api.PutAsync(Url, "red"));
+        AssertError(404, "node-not-found", await _api.PatchAsync(Url, """{"data":"red"}"""));
         await CreateAsync("/color", "blue");
-        AssertError(409, "already-exists", await _api.PostAsync(Url));
+        AssertError(409, "already-exists", await _api.PutAsync(Url, ""));
 
-        var updated = await _api.PutAsync($"{Url}?expectVersion=0", "green");
-        Assert.Equal(5, (int)updated.BodyJson["stat"]!["dataLength"]!);
-        AssertError(412, "version-mismatch", await _api.PutAsync($"{Url}?expectVersion=0", "red"));
-        AssertError(412, "version-mismatch", await _api.DeleteAsync($"{Url}?expectVersion=0"));
-        var read = await _api.GetAsync(Url);
-        Assert.Equal(("green", "1"), (read.BodyText, read.GetHeader("Ordo-Version")));
-        Assert.Equal(updated.BodyText, (await _api.GetAsync("/v1/tree/stat/color")).BodyText);
-        Assert.Equal("1", (await _api.SendAsync("HEAD", Url)).GetHeader("Ordo-Version"));
+        var updated = await _api.PatchAsync($"{Url}?expectedVersion=0", """{"data":"green"}""");
+        Assert.Equal(5, (int)updated.BodyJson["metadata"]!["dataLength"]!);
+        AssertError(412, "version-mismatch", await _api.PatchAsync($"{Url}?expectedVersion=0", """{"data":"red"}"""));
+        AssertError(412, "version-mismatch", await _api.DeleteAsync($"{Url}?expectedVersion=0"));
+        var read = AssertOk(await _api.GetAsync(Url));
+        Assert.Equal(("green", 1), ((string?)read["data"], (int)read["metadata"]!["version"]!));
+        var view = AssertOk(await _api.GetAsync($"{Url}?view=metadata"));
+        Assert.Null(view["data"]);
+        Assert.Equal(updated.BodyJson["metadata"]!.ToJsonString(), view["metadata"]!.ToJsonString());
 
-        Assert.Equal(HttpStatusCode.NoContent, (await _api.DeleteAsync($"{Url}?expectVersion=1")).Status);
+        Assert.Equal(HttpStatusCode.NoContent, (await _api.DeleteAsync($"{Url}?expectedVersion=1")).Status);
         AssertError(404, "node-not-found", await _api.GetAsync(Url));
-        AssertError(404, "node-not-found", await _api.GetAsync("/v1/tree/stat/color"));
+        AssertError(404, "node-not-found", await _api.GetAsync($"{Url}?view=metadata"));
     }
 
     [Fact]
     public async Task Data_is_never_served_as_a_web_page()
     {
-        await _api.SendAsync("POST", $"{Nodes}/page.html", "<script>alert(1)</script>", "text/html");
+        await CreateAsync("/page.html", "<script>alert(1)</script>");
         var read = await _api.SendAsync("GET", $"{Nodes}/page.html", headers: ("Accept", "text/html"));
-        Assert.Equal("application/octet-stream", read.MediaType);
-        Assert.Equal("nosniff", read.GetHeader("X-Content-Type-Options"));
+        Assert.Equal("application/json", read.MediaType);
     }
 
     [Theory]
@@ -59,26 +61,25 @@ public sealed class TreeEndpointsTests(ListeningMemberFixture member) : IClassFi
             DefaultRequestVersion = new Version(version),
             DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
         };
+        var api = new TestApiClient(http);
         var url = $"{Nodes}/{version}";
         var data = RandomNumberGenerator.GetBytes(TreeRules.MaxDataBytes);
-        Assert.Equal(HttpStatusCode.Created, await PostAsync(data));
-        Assert.Equal(data, await http.GetByteArrayAsync(url, Cancellation));
+        AssertCreated(await api.PutAsync(url, ToJson(data)));
+        Assert.Equal(data, await ReadAsync());
 
         Array.Reverse(data);
-        var set = $$"""{"op":"set","path":"/{{version}}","base64":"{{Convert.ToBase64String(data)}}"}""";
-        await CommitAsync(new TestApiClient(http), set);
-        Assert.Equal(data, await http.GetByteArrayAsync(url, Cancellation));
+        AssertOk(await CommitAsync(api, $$"""{"update":{{ToJson(data)}}}"""));
+        Assert.Equal(data, await ReadAsync());
+        AssertError(400, "invalid", await api.PatchAsync(url, ToJson([.. data, 0])));
 
         // With this header, the client receives the rejection before it sends the body.
         http.DefaultRequestHeaders.ExpectContinue = true;
-        Assert.Equal(HttpStatusCode.RequestEntityTooLarge, await PostAsync([.. data, 0]));
+        AssertError(413, "invalid", await api.PatchAsync(url, ToJson([.. data, .. data])));
 
-        async Task<HttpStatusCode> PostAsync(byte[] body)
-        {
-            using var content = new ByteArrayContent(body);
-            using var response = await http.PostAsync(url, content, Cancellation);
-            return response.StatusCode;
-        }
+        string ToJson(byte[] bytes) => $$"""{"path":"/{{version}}","dataBase64":"{{Convert.ToBase64String(bytes)}}"}""";
+
+        async Task<byte[]> ReadAsync() =>
+            Convert.FromBase64String((string)AssertOk(await api.GetAsync(url))["dataBase64"]!);
     }
 
     [Theory]
@@ -92,19 +93,22 @@ public sealed class TreeEndpointsTests(ListeningMemberFixture member) : IClassFi
     {
         var created = await CreateAsync($"/{Uri.EscapeDataString(name)}", name);
         Assert.Equal($"/{name}", (string?)created.BodyJson["path"]);
-        Assert.Equal(name, (await _api.GetAsync(created.GetHeader("Location")!)).BodyText);
+        var read = await _api.GetAsync($"{Nodes}/{Uri.EscapeDataString((string)created.BodyJson["path"]!)}");
+        Assert.Equal(name, (string?)read.BodyJson["data"]);
         Assert.Contains(name, GetChildren(await _api.GetAsync("/v1/tree/children")));
     }
 
     [Theory]
     [InlineData("", "/")]
     [InlineData("/", "/")]
+    [InlineData("/%2F", "/")]
+    [InlineData("//zookeeper", "/zookeeper")]
     [InlineData("/zookeeper%2Fconfig", "/zookeeper/config")] // Generated clients encode the slashes of a parameter.
     public async Task Other_spellings_of_a_path_are_accepted(string spelling, string path) =>
-        Assert.Equal(path, (string?)(await _api.GetAsync($"/v1/tree/stat{spelling}")).BodyJson["path"]);
+        Assert.Equal(path, (string?)(await _api.GetAsync(Nodes + spelling)).BodyJson["path"]);
 
     [Theory]
-    [InlineData("//zookeeper")]
+    [InlineData("///zookeeper")]
     [InlineData("/zookeeper/")]
     [InlineData("/zookeeper//config")]
     [InlineData("/a/../zookeeper")]
@@ -114,7 +118,7 @@ public sealed class TreeEndpointsTests(ListeningMemberFixture member) : IClassFi
     {
         using var http = new HttpClient();
         var verbatim = new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true };
-        var url = new Uri($"{_api.BaseAddress}v1/tree/nodes{path}", verbatim);
+        var url = new Uri($"{_api.BaseAddress}v1/nodes{path}", verbatim);
         using var response = await http.GetAsync(url, Cancellation);
         Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);
     }
@@ -123,35 +127,40 @@ public sealed class TreeEndpointsTests(ListeningMemberFixture member) : IClassFi
     public async Task Sequential_children_are_listed_in_pages()
     {
         await CreateAsync("/queue?mode=container");
-        await CreateAsync("/queue/?sequential=true");
-        await CreateAsync("/queue/job-?sequential=true&mode=ttl&ttlMs=3600000");
+        await _api.PostAsync($"{Nodes}/queue/");
+        await _api.PostAsync($"{Nodes}/queue/job-?mode=ttl&ttl=1h");
+        AssertError(400, "invalid", await _api.PutAsync($"{Nodes}/queue/job-?sequential=true", ""));
         AssertError(409, "not-empty", await _api.DeleteAsync($"{Nodes}/queue"));
 
         var first = await _api.GetAsync("/v1/tree/children/queue?limit=1");
         var second = await _api.GetAsync("/v1/tree/children/queue?after=0000000000");
         Assert.Equal(["0000000000"], GetChildren(first));
         Assert.Equal(["job-0000000001"], GetChildren(second));
-        Assert.Equal((true, false), ((bool)first.BodyJson["hasMore"]!, (bool)second.BodyJson["hasMore"]!));
     }
 
     [Fact]
     public async Task Retry_in_a_client_session_creates_one_sequential_node()
     {
-        var session = (await _api.PostAsync("/v1/sessions")).BodyJson["session"]!.ToString();
-        (string, string)[] headers = [("Ordo-Session", session), ("Ordo-Request", "1"), ("Ordo-Lowest-Awaited", "1")];
-        var first = await _api.PostAsync($"{Nodes}/once-?sequential=true", headers);
-        var retry = await _api.PostAsync($"{Nodes}/once-?sequential=true", headers);
+        var session = (await _api.PostAsync("/v1/sessions")).BodyJson["id"]!.ToString();
+        (string, string)[] headers =
+        [
+            ("Ordo-Session-Id", session),
+            ("Ordo-Request-Number", "1"),
+            ("Ordo-Lowest-Pending", "1"),
+        ];
+        var first = await _api.PostAsync($"{Nodes}/once-", headers);
+        var retry = await _api.PostAsync($"{Nodes}/once-", headers);
         Assert.Equal((HttpStatusCode.Created, first.BodyText), (retry.Status, retry.BodyText));
     }
 
     [Fact]
     public async Task Ephemeral_node_ends_with_its_lease()
     {
-        var lease = (string?)(await _api.SendAsync("POST", "/v1/leases", """{"ttlSeconds":3600}""")).BodyJson["id"];
-        AssertError(400, "invalid", await _api.PostAsync($"{Nodes}/worker?lease={lease}"));
-        AssertError(404, "lease-not-found", await _api.PostAsync($"{Nodes}/worker?mode=ephemeral&lease=x"));
-        var created = await CreateAsync($"/worker?mode=ephemeral&lease={lease}");
-        Assert.Equal(lease, (string?)created.BodyJson["stat"]!["lease"]);
+        var lease = await _api.GrantLeaseAsync();
+        AssertError(400, "invalid", await _api.PutAsync($"{Nodes}/worker?leaseId={lease}", ""));
+        AssertError(404, "lease-not-found", await _api.PutAsync($"{Nodes}/worker?mode=ephemeral&leaseId=123456", ""));
+        var created = await CreateAsync($"/worker?mode=ephemeral&leaseId={lease}");
+        Assert.Equal(lease, created.BodyJson["metadata"]!["leaseId"]!.ToString());
 
         await _api.DeleteAsync($"/v1/leases/{lease}");
         AssertError(404, "node-not-found", await _api.GetAsync($"{Nodes}/worker"));
@@ -160,26 +169,29 @@ public sealed class TreeEndpointsTests(ListeningMemberFixture member) : IClassFi
     [Fact]
     public async Task Transaction_takes_effect_completely_or_not_at_all()
     {
-        const string Create = """{"op":"create","path":"/atomic","data":"é"}""";
-        var failed = await CommitAsync(_api, Create, """{"op":"check","path":"/atomic","expectVersion":1}""");
+        const string Create = """{"create":{"path":"/atomic","data":"é"}}""";
+        var failed = await CommitAsync(_api, Create, """{"check":{"path":"/atomic","expectedVersion":1}}""");
         AssertError(412, "version-mismatch", failed);
 
-        var committed = await CommitAsync(_api, Create, """{"op":"check","path":"/atomic","expectVersion":0}""");
+        var committed = await CommitAsync(_api, Create, """{"check":{"path":"/atomic","expectedVersion":0}}""");
         Assert.Equal("""{"path":"/atomic"}""", committed.BodyJson["results"]![1]!.ToJsonString());
-        Assert.Equal("é", (await _api.GetAsync($"{Nodes}/atomic")).BodyText);
+        Assert.Equal("é", (await _api.GetAsync($"{Nodes}/atomic")).BodyJson["data"]!.ToString());
     }
 
     [Theory]
     [InlineData("", "empty")]
-    [InlineData("null", "an array of objects")]
-    [InlineData("""{"op":"move","path":"/a"}""", "Invalid op 'move'")]
-    [InlineData("""{"op":"delete"}""", "'path' is missing")]
-    [InlineData("""{"op":"delete","path":"/a","version":1}""", "Unknown field 'version'")]
-    [InlineData("""{"op":"delete","path":"/a","expectVersion":4294967295}""", "Invalid expectVersion")]
-    [InlineData("""{"op":"check","path":"/a","data":"x"}""", "'data' does not apply")]
-    [InlineData("""{"op":"set","path":"/a","base64":"?"}""", "Invalid base64")]
-    [InlineData("""{"op":"set","path":"/a","base64":"","data":""}""", "only one")]
-    [InlineData("""{"op":"create","path":"/a","mode":"1"}""", "Invalid mode")]
+    [InlineData("null", "Use an object")]
+    [InlineData("{}", "no kind")]
+    [InlineData("""{"delete":{"path":"/a"},"check":{"path":"/a"}}""", "not both")]
+    [InlineData("""{"update":{"path":"/a"}}""", "no data")]
+    [InlineData("""{"move":{"path":"/a"}}""", "Unknown field 'move'")]
+    [InlineData("""{"delete":{}}""", "Invalid path ''")]
+    [InlineData("""{"delete":{"path":"/a","version":1}}""", "Unknown field 'version'")]
+    [InlineData("""{"delete":{"path":"/a","expectedVersion":4294967295}}""", "Invalid expectedVersion")]
+    [InlineData("""{"check":{"path":"/a","data":"x"}}""", "Unknown field 'data'")]
+    [InlineData("""{"update":{"path":"/a","dataBase64":"?"}}""", "Invalid dataBase64")]
+    [InlineData("""{"update":{"path":"/a","dataBase64":"","data":"x"}}""", "different values")]
+    [InlineData("""{"create":{"path":"/a","mode":"1"}}""", "Invalid mode")]
     public async Task Invalid_operation_is_rejected(string operation, string detail)
     {
         var response = await CommitAsync(_api, operation);
@@ -190,21 +202,23 @@ public sealed class TreeEndpointsTests(ListeningMemberFixture member) : IClassFi
     [Fact]
     public async Task Changes_continue_from_the_position_of_a_read()
     {
-        const string Url = "/v1/tree/changes/watched";
+        const string Url = "/v1/tree/watch/watched";
         Assert.True((bool)(await _api.GetAsync(Url)).BodyJson["missed"]!);
-        var start = (await _api.GetAsync($"{Nodes}/watched")).GetHeader("Ordo-Position");
-        var poll = _api.GetAsync($"{Url}?after={start}&wait=1m");
-        Assert.Empty(GetChanges(await member.Clock.RunUntilAsync(_api.GetAsync($"{Url}?after={start}&wait=50ms"))));
+        var start = (await _api.GetAsync(Nodes)).BodyJson["position"];
+        var poll = _api.GetAsync($"{Url}?afterPosition={start}&wait=1m");
+        Assert.Empty(
+            GetChanges(await member.Clock.RunUntilAsync(_api.GetAsync($"{Url}?afterPosition={start}&wait=50ms")))
+        );
         await CreateAsync("/watched");
         Assert.Equal(["created /watched"], GetChanges(await poll));
 
         await CreateAsync("/watched/a");
-        await _api.PutAsync($"{Nodes}/watched", "new");
+        await _api.PatchAsync($"{Nodes}/watched", """{"data":"new"}""");
         await _api.DeleteAsync($"{Nodes}/watched/a");
-        var next = $"{Url}?after={(await poll).BodyJson["position"]}";
-        Assert.Equal(["changed /watched"], GetChanges(await _api.GetAsync(next)));
+        var next = $"{Url}?afterPosition={(await poll).BodyJson["position"]}";
+        Assert.Equal(["updated /watched"], GetChanges(await _api.GetAsync(next)));
         Assert.Equal(
-            ["created /watched/a", "changed /watched", "deleted /watched/a"],
+            ["created /watched/a", "updated /watched", "deleted /watched/a"],
             GetChanges(await _api.GetAsync($"{next}&recursive=true"))
         );
     }
@@ -217,22 +231,28 @@ public sealed class TreeEndpointsTests(ListeningMemberFixture member) : IClassFi
         var api = cluster.CreateApiClient(1);
         var admin = await TestUsers.CreateUserAndGetAuthHeaderAsync(api, "boss", "admin");
         var hash = Convert.ToHexString(Authenticator.HashToken("token-of-app"));
-        var grant = $$"""{"tokenSha256":"{{hash}}","write":["/app"],"read":["/büro"]}""";
-        Assert.Equal("/büro", (string?)(await api.PutAsync("/v1/access/app", grant, admin)).BodyJson["read"]![0]);
-        await api.PostAsync($"{Nodes}/apple", admin);
-        await api.PostAsync($"{Nodes}/büro", admin);
+        AssertCreated(await api.PutAsync($"/v1/users/app?tokenSha256={hash}&write=/app&read=/büro", "", admin));
+        await api.PutAsync($"{Nodes}/apple", "", admin);
+        await api.PutAsync($"{Nodes}/büro", "", admin);
 
-        string[] reads = ["GET nodes", "GET stat", "GET children", "GET changes"];
-        string[] routes = ["POST nodes", .. reads, "PUT nodes", "DELETE nodes"];
+        string[] reads =
+        [
+            "GET nodes/*",
+            "GET nodes/*?view=metadata",
+            "GET tree/children/*",
+            "GET tree/subtree/*",
+            "GET tree/watch/*",
+        ];
+        string[] routes = ["PUT nodes/*", .. reads, "PATCH nodes/*?data=x", "DELETE nodes/*"];
         Assert.Equal(routes, await GetAllowedRoutesAsync("/app"));
         Assert.Equal(reads, await GetAllowedRoutesAsync("/büro"));
         Assert.Empty(await GetAllowedRoutesAsync("/apple"));
         Assert.Empty(await GetAllowedRoutesAsync("/missing"));
-        const string Transaction = """{"operations":[{"op":"create","path":"/app"},{"op":"delete","path":"/apple"}]}""";
-        AssertError(403, "node-access-denied", await SendAsUserAsync("POST", "transactions", Transaction));
+        const string Transaction = """{"operations":[{"create":{"path":"/app"}},{"delete":{"path":"/apple"}}]}""";
+        AssertError(403, "node-access-denied", await SendAsUserAsync("POST", "tree/commit", Transaction));
 
         Task<TestHttpResponse> SendAsUserAsync(string method, string url, string? body = null) =>
-            api.SendAsync(method, $"/v1/tree/{url}", body, headers: ("Authorization", "Bearer token-of-app"));
+            api.SendAsync(method, $"/v1/{url}", body, headers: ("Authorization", "Bearer token-of-app"));
 
         async Task<List<string>> GetAllowedRoutesAsync(string path)
         {
@@ -240,7 +260,7 @@ public sealed class TreeEndpointsTests(ListeningMemberFixture member) : IClassFi
             foreach (var route in routes)
             {
                 var words = route.Split(' ');
-                var response = await SendAsUserAsync(words[0], words[1] + path);
+                var response = await SendAsUserAsync(words[0], words[1].Replace("/*", path, StringComparison.Ordinal));
                 if (response.RawResponse.IsSuccessStatusCode)
                 {
                     allowed.Add(route);
@@ -256,7 +276,7 @@ public sealed class TreeEndpointsTests(ListeningMemberFixture member) : IClassFi
     }
 
     private static Task<TestHttpResponse> CommitAsync(TestApiClient api, params string[] operations) =>
-        api.SendAsync("POST", "/v1/tree/transactions", $$"""{"operations":[{{string.Join(',', operations)}}]}""");
+        api.SendAsync("POST", "/v1/tree/commit", $$"""{"operations":[{{string.Join(',', operations)}}]}""");
 
     private static IEnumerable<string> GetChildren(TestHttpResponse response) =>
         response.BodyJson["children"]!.AsArray().GetValues<string>();
@@ -264,14 +284,13 @@ public sealed class TreeEndpointsTests(ListeningMemberFixture member) : IClassFi
     private static IEnumerable<string> GetChanges(TestHttpResponse response) =>
         response.BodyJson["changes"]!.AsArray().Select(change => $"{change!["kind"]} {change["path"]}");
 
-    private static void AssertError(int status, string code, TestHttpResponse response) =>
-        Assert.Equal((status, code), ((int)response.Status, response.ErrorCode));
-
     private async Task<TestHttpResponse> CreateAsync(string pathAndQuery, string? data = null)
     {
+        var body = new JsonObject { ["data"] = data }.ToJsonString();
+
         // This is the content type that curl sends by default.
-        var response = await _api.SendAsync("POST", Nodes + pathAndQuery, data, "application/x-www-form-urlencoded");
-        Assert.True(response.Status == HttpStatusCode.Created, response.BodyText);
+        var response = await _api.SendAsync("PUT", Nodes + pathAndQuery, body, "application/x-www-form-urlencoded");
+        AssertCreated(response);
         return response;
     }
 }

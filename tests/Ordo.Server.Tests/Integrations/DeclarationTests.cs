@@ -13,8 +13,12 @@ namespace Ordo.Server.Tests.Integrations;
 [Kind(TestKind.RealTime)]
 public sealed class DeclarationTests : IAsyncDisposable
 {
-    private static readonly NumberFormat InvoiceFormat = new("INV-{yyyy}-{id:000}", NumberPeriod.Year);
-    private static readonly TopicRetention Retention = new(MaxMessages: 5);
+    private static readonly SequenceOptions InvoiceFormat = new()
+    {
+        Format = "INV-{yyyy}-{id:000}",
+        Period = NumberPeriod.Year,
+    };
+    private static readonly TopicRetention Retention = new() { MaxMessages = 5 };
 
     private readonly TestCluster _cluster = new(memberCount: 1);
     private readonly TemporaryFolder _folder = new();
@@ -55,7 +59,7 @@ public sealed class DeclarationTests : IAsyncDisposable
 
         // The client must not create a declared topic again without its retention.
         var orders = GetClient(host).GetTopic("orders");
-        await orders.RemoveAsync(Cancellation);
+        await orders.DeleteAsync(Cancellation);
         var failure = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
             await orders.PublishAsync("text", cancellationToken: Cancellation)
         );
@@ -71,7 +75,7 @@ public sealed class DeclarationTests : IAsyncDisposable
         using var first = BuildHost(services => Declare(services).AddOrdoClient());
         await first.StartAsync(Cancellation);
         var sequence = GetClient(first).GetSequence(name);
-        Assert.True(await sequence.RemoveAsync(Cancellation));
+        Assert.True(await sequence.DeleteAsync(Cancellation));
 
         using var second = BuildHost(services => Declare(services).AddOrdoClient());
         var failure = await Assert.ThrowsAsync<OrdoRejectedException>(() => second.StartAsync(Cancellation));
@@ -92,7 +96,7 @@ public sealed class DeclarationTests : IAsyncDisposable
         var ticket = client.GetSequence("tickets").NextAsync(Cancellation);
         var invoice = client
             .GetSequence("invoices")
-            .NextAsync(new DateOnly(2027, 1, 1), cancellationToken: Cancellation);
+            .NextNumberAsync(new DateOnly(2027, 1, 1), cancellationToken: Cancellation);
         var offset = client.GetTopic("orders").PublishAsync("text", cancellationToken: Cancellation);
         await canceled.CancelAsync();
         await Assert.ThrowsAsync<OperationCanceledException>(() => canceledCall);
@@ -100,7 +104,7 @@ public sealed class DeclarationTests : IAsyncDisposable
         await _cluster.StartMemberAsync(1);
 
         Assert.Equal(1000, await ticket);
-        Assert.Equal(["INV-2027-001"], (await invoice).FormattedNumbers);
+        Assert.Equal("INV-2027-001", (await invoice).Number);
         Assert.Equal(1, await offset);
         await AssertDeclaredAsync(client);
     }
@@ -147,7 +151,7 @@ public sealed class DeclarationTests : IAsyncDisposable
     public async Task Different_definition_fails_startup()
     {
         await using var admin = await StartClusterAsync();
-        await admin.GetSequence("invoices").CreateAsync(new NumberFormat("R-{id}"), Cancellation);
+        await admin.GetSequence("invoices").CreateAsync(new SequenceOptions { Format = "R-{id}" }, Cancellation);
         using var host = BuildHost(services => Declare(services).AddOrdoClient());
 
         await AssertStartupIsRejectedAsync(host, OrdoErrorCode.ConfigurationMismatch);
@@ -157,15 +161,15 @@ public sealed class DeclarationTests : IAsyncDisposable
     public async Task Rejected_declaration_blocks_only_its_name_until_the_cause_is_fixed()
     {
         await using var admin = await StartClusterAsync();
-        await admin.GetSequence("tickets").CreateAsync(start: 7, cancellationToken: Cancellation);
+        await admin.GetSequence("tickets").CreateAsync(new() { Start = 7 }, Cancellation);
         using var host = BuildHost(services => Declare(services).AddOrdoClient());
         var tickets = GetClient(host).GetSequence("tickets");
 
         await Assert.ThrowsAsync<OrdoRejectedException>(async () => await tickets.NextAsync(Cancellation));
         Assert.Equal(1, await GetClient(host).GetTopic("orders").PublishAsync("text", cancellationToken: Cancellation));
 
-        await admin.GetSequence("tickets").RemoveAsync(Cancellation);
-        await admin.GetSequence("tickets").CreateAsync(start: 1000, cancellationToken: Cancellation);
+        await admin.GetSequence("tickets").DeleteAsync(Cancellation);
+        await admin.GetSequence("tickets").CreateAsync(new() { Start = 1000 }, Cancellation);
         await WaitUntilHealthyAsync(host);
         Assert.Equal(1000, await tickets.NextAsync(Cancellation));
     }
@@ -174,9 +178,11 @@ public sealed class DeclarationTests : IAsyncDisposable
     public async Task Topic_without_a_declared_retention_accepts_the_existing_one()
     {
         await using var admin = await StartClusterAsync();
-        await admin.GetTopic("orders").CreateAsync(Retention, Cancellation);
+        await admin.GetTopic("orders").CreateAsync(new() { Retention = Retention }, Cancellation);
         using var lenient = BuildHost(services => services.AddOrdoClient().AddOrdoTopic("orders"));
-        using var strict = BuildHost(services => services.AddOrdoClient().AddOrdoTopic("orders", new(MaxMessages: 6)));
+        using var strict = BuildHost(services =>
+            services.AddOrdoClient().AddOrdoTopic("orders", new() { Retention = new() { MaxMessages = 6 } })
+        );
 
         await lenient.StartAsync(Cancellation);
         await Assert.ThrowsAsync<OrdoRejectedException>(() => strict.StartAsync(Cancellation));
@@ -208,7 +214,7 @@ public sealed class DeclarationTests : IAsyncDisposable
             Declare(services)
                 .AddOrdoMember()
                 .AddKeyedOrdoClient("ordo", options => options.Timeout = Eventually.DefaultTimeout)
-                .AddOrdoSequence("tickets", start: 50, serviceKey: "ordo")
+                .AddOrdoSequence("tickets", new() { Start = 50 }, serviceKey: "ordo")
         );
         await host.StartAsync(Cancellation);
 
@@ -229,7 +235,10 @@ public sealed class DeclarationTests : IAsyncDisposable
     public void Name_can_be_declared_again_only_with_the_same_definition()
     {
         var services = Declare(Declare(new ServiceCollection()))
-            .AddOrdoSequence("invoices", new NumberFormat(InvoiceFormat.Format, InvoiceFormat.Period))
+            .AddOrdoSequence(
+                "invoices",
+                new SequenceOptions { Format = InvoiceFormat.Format, Period = InvoiceFormat.Period }
+            )
             .AddOrdoTopic("invoices");
         var migrated = InvoiceFormat with { PeriodStartIds = new Dictionary<string, long> { ["2026"] = 501 } };
 
@@ -258,8 +267,8 @@ public sealed class DeclarationTests : IAsyncDisposable
     private static IServiceCollection Declare(IServiceCollection services) =>
         services
             .AddOrdoSequence("invoices", InvoiceFormat)
-            .AddOrdoSequence("tickets", start: 1000)
-            .AddOrdoTopic("orders", Retention);
+            .AddOrdoSequence("tickets", new() { Start = 1000 })
+            .AddOrdoTopic("orders", new() { Retention = Retention });
 
     private static IOrdoClient GetClient(IHost host) => host.Services.GetRequiredService<IOrdoClient>();
 
@@ -281,7 +290,7 @@ public sealed class DeclarationTests : IAsyncDisposable
         var orders = await client.GetTopic("orders").GetAsync(cancellationToken: Cancellation);
         Assert.Equal(InvoiceFormat.Format, invoices?.Format);
         Assert.Equal(1000, tickets?.Start);
-        Assert.Equal(Retention, orders?.Retention);
+        Assert.Equal(Retention with { RequireCheckpoint = false }, orders?.Retention);
     }
 
     private static async Task AssertStartupIsRejectedAsync(IHost host, OrdoErrorCode code)

@@ -49,17 +49,19 @@ public sealed class DistributedLockProviderTests : IAsyncLifetime
     [Fact]
     public async Task Acquisition_without_a_timeout_waits_and_exposes_its_fencing_token()
     {
-        var native = _member.Client.Lock("job");
+        var native = _member.Client.GetLock("job");
         var first = await Lock.AcquireAsync(timeout: null, TestCancellationToken);
         var waiter = Lock.AcquireAsync(timeout: null, TestCancellationToken).AsTask();
         await Eventually.TrueAsync("a waiter", async () =>
-            (await native.GetAsync(TestCancellationToken)).WaiterCount == 1
+            (await native.GetAsync(cancellationToken: TestCancellationToken)).WaiterCount == 1
         );
         await first.DisposeAsync();
 
         await using var second = (OrdoDistributedLockHandle)await waiter;
-        var token = Assert.Single((await native.GetAsync(TestCancellationToken)).Holders).Token;
-        Assert.Equal(token, second.FencingToken);
+        var token = Assert
+            .Single((await native.GetAsync(cancellationToken: TestCancellationToken)).Holders)
+            .Token!.Value;
+        Assert.Equal(token, second.Token);
         Assert.Equal(new LockFence("job", token), second.Fence);
     }
 

@@ -14,7 +14,7 @@ public sealed class ExceptionHandlerTests
     [InlineData(OrdoErrorCode.Invalid, 400, "invalid")]
     [InlineData(OrdoErrorCode.NotFound, 404, "not-found")]
     [InlineData(OrdoErrorCode.PeriodClosed, 409, "period-closed")]
-    [InlineData(OrdoErrorCode.FormatMismatch, 409, "format-mismatch")]
+    [InlineData(OrdoErrorCode.FormatMismatch, 400, "format-mismatch")]
     [InlineData(OrdoErrorCode.OffsetMismatch, 412, "offset-mismatch")]
     [InlineData(OrdoErrorCode.KeyReused, 422, "key-reused")]
     [InlineData(OrdoErrorCode.QuotaExceeded, 503, "unavailable")]

@@ -14,12 +14,12 @@ public sealed class TreeConfigurationTests : IAsyncLifetime
     private readonly ConfigurationManager _configuration = new();
     private OrdoTestMember _member = null!;
 
-    private ITree Tree => _member.Client.Tree;
+    private IOrdoClient Client => _member.Client;
 
     public async ValueTask InitializeAsync()
     {
         _member = await OrdoTestMember.StartAsync();
-        await Tree.CreateAllAsync("/shop", "/shop/Mail", "/shop/Mail/Host", "/shop/Mail/User");
+        await Client.CreateAllAsync("/shop", "/shop/Mail", "/shop/Mail/Host", "/shop/Mail/User");
         await SetBothAsync("first");
     }
 
@@ -45,7 +45,7 @@ public sealed class TreeConfigurationTests : IAsyncLifetime
 
         await Eventually.TrueAsync("the last change is seen", () => seen.Contains(("v50", "v50")));
         Assert.All(seen, pair => Assert.Equal(pair.Host, pair.User));
-        await Tree.DeleteRecursiveAsync("/shop", Cancellation);
+        await Client.GetNode("/shop").DeleteRecursiveAsync(Cancellation);
         await WaitForHostAsync(null);
     }
 
@@ -79,7 +79,7 @@ public sealed class TreeConfigurationTests : IAsyncLifetime
     {
         Assert.Throws<OrdoRejectedException>(new ConfigurationBuilder().AddOrdoTree(_member.Client, "/new").Build);
         _configuration.AddOrdoTree(_member.Client, "/new", optional: true);
-        await Tree.CreateAsync("/new/Mail/Host", Utf8("late"), WithParents, Cancellation);
+        await Client.GetNode("/new/Mail/Host").CreateAsync(Utf8("late"), WithParents, Cancellation);
         await WaitForHostAsync("late");
     }
 
@@ -96,7 +96,7 @@ public sealed class TreeConfigurationTests : IAsyncLifetime
         ];
         foreach (var (index, (data, _)) in cases.Index())
         {
-            await Tree.CreateAsync($"/values/{index}", data, WithParents, Cancellation);
+            await Client.GetNode($"/values/{index}").CreateAsync(data, WithParents, Cancellation);
         }
 
         _configuration.AddOrdoTree(_member.Client, "/values");
@@ -111,8 +111,11 @@ public sealed class TreeConfigurationTests : IAsyncLifetime
         Eventually.TrueAsync($"the host is '{value}'", () => _configuration["Mail:Host"] == value);
 
     private async Task SetBothAsync(string value) =>
-        await Tree.CommitAsync(
-            [NodeOperation.Set("/shop/Mail/Host", Utf8(value)), NodeOperation.Set("/shop/Mail/User", Utf8(value))],
-            Cancellation
+        await Client.CommitAsync(
+            [
+                NodeOperation.Update("/shop/Mail/Host", Utf8(value)),
+                NodeOperation.Update("/shop/Mail/User", Utf8(value)),
+            ],
+            cancellationToken: Cancellation
         );
 }

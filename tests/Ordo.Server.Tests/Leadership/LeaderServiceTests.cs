@@ -5,7 +5,7 @@ using Ordo.Server.Tests.Embedded;
 
 namespace Ordo.Server.Tests.Leadership;
 
-/// <summary>Tests <c>AddLeaderService</c>.</summary>
+/// <summary>Tests <c>AddOrdoLeaderService</c>.</summary>
 [Kind(TestKind.RealTime)]
 public sealed class LeaderServiceTests : IAsyncLifetime
 {
@@ -100,26 +100,46 @@ public sealed class LeaderServiceTests : IAsyncLifetime
     [Fact]
     public async Task Standby_leaves_the_queue_when_it_stops()
     {
-        var jobLock = _harness.Client.Lock("job", LeadershipHarness.LongLock);
+        var jobLock = _harness.Client.GetLock("job", LeadershipHarness.LongLock);
         await using var held = await jobLock.AcquireAsync(TestToken);
         var standby = await _harness.StartHostAsync(AddJob);
         await _harness.WaitForStandbyAsync("job");
 
         await standby.StopAsync(TestToken);
 
-        await Eventually.TrueAsync("nobody waits", async () => (await jobLock.GetAsync(TestToken)).WaiterCount == 0);
+        await Eventually.TrueAsync("nobody waits", async () =>
+            (await jobLock.GetAsync(cancellationToken: TestToken)).WaiterCount == 0
+        );
     }
 
     [Fact]
     public async Task Each_registration_gets_its_own_lock()
     {
         await _harness.StartHostAsync(services =>
-            AddJob(services.AddLeaderService<Job>("other", LeadershipHarness.LongLock))
+            AddJob(services.AddOrdoLeaderService<Job>("other", LeadershipHarness.LongLock))
         );
 
         Job[] jobs = [await _jobs.NextAsync(), await _jobs.NextAsync()];
 
         Assert.Equal(["job", "other"], jobs.Select(job => job.Held.Fence.LockName).Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public async Task Service_key_selects_the_cluster_of_the_lock()
+    {
+        await using var other = await LeadershipHarness.StartAsync();
+        await other.StartHostAsync(services =>
+            AddJob(
+                services
+                    .AddKeyedSingleton("keyed", _harness.Client)
+                    .AddOrdoLeaderService<Job>("job", LeadershipHarness.LongLock, serviceKey: "keyed")
+            )
+        );
+
+        // Both hold a lock with the same name, which is possible only in different clusters.
+        Job[] jobs = [await _jobs.NextAsync(), await _jobs.NextAsync()];
+        Assert.All(jobs, job => Assert.True(job.Held.IsHeld));
+        Assert.Single((await _harness.Client.GetLock("job").GetAsync(cancellationToken: TestToken)).Holders);
     }
 
     [Fact]
@@ -140,15 +160,17 @@ public sealed class LeaderServiceTests : IAsyncLifetime
     [Fact]
     public void Invalid_and_duplicate_registrations_are_rejected()
     {
-        var services = new ServiceCollection().AddLeaderService<Job>("job");
+        var services = new ServiceCollection().AddOrdoLeaderService<Job>("job");
 
-        Assert.Throws<InvalidOperationException>(() => services.AddLeaderService<Job>("job"));
-        Assert.Throws<ArgumentException>(() => services.AddLeaderService<Job>("two words"));
-        Assert.Throws<ArgumentOutOfRangeException>(() => services.AddLeaderService<Job>("other", new() { Limit = 0 }));
+        Assert.Throws<InvalidOperationException>(() => services.AddOrdoLeaderService<Job>("job"));
+        Assert.Throws<ArgumentException>(() => services.AddOrdoLeaderService<Job>("two words"));
+        Assert.Throws<ArgumentOutOfRangeException>(() =>
+            services.AddOrdoLeaderService<Job>("other", new() { MaxHolders = 0 })
+        );
     }
 
     private void AddJob(IServiceCollection services) =>
-        services.AddSingleton(_jobs).AddLeaderService<Job>("job", LeadershipHarness.LongLock);
+        services.AddSingleton(_jobs).AddOrdoLeaderService<Job>("job", LeadershipHarness.LongLock);
 
     /// <summary>Runs until it is canceled or the test sets its outcome.</summary>
     private sealed class Job(Inbox<Job> jobs, IHeldLock held) : BackgroundService

@@ -37,7 +37,7 @@ internal sealed class LeadershipHarness(OrdoTestMember member) : ILoggerProvider
 
     public Task WaitForStandbyAsync(string lockName) =>
         Eventually.TrueAsync($"one host holds {lockName} and one waits", async () =>
-            await Client.Lock(lockName).GetAsync(TestContext.Current.CancellationToken)
+            await Client.GetLock(lockName).GetAsync(cancellationToken: TestContext.Current.CancellationToken)
                 is { HolderCount: 1, WaiterCount: 1 }
         );
 

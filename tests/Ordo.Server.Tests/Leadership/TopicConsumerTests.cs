@@ -6,7 +6,7 @@ using Ordo.Client;
 
 namespace Ordo.Server.Tests.Leadership;
 
-/// <summary>Tests <c>AddTopicConsumer</c>.</summary>
+/// <summary>Tests <c>AddOrdoConsumer</c>.</summary>
 [Kind(TestKind.RealTime)]
 public sealed class TopicConsumerTests : IAsyncLifetime
 {
@@ -152,7 +152,7 @@ public sealed class TopicConsumerTests : IAsyncLifetime
         await shipping.CreateAsync(cancellationToken: TestToken);
         foreach (var message in (await shipping.FetchAsync(cancellationToken: TestToken)).Messages)
         {
-            await shipping.DeadLetterAsync(message.AckId, "dead", 1, "Failed.", TestToken);
+            await shipping.DeadLetterAsync(message.AckId!, "dead", 1, "Failed.", TestToken);
         }
 
         await Billing.ReplayAsync(cancellationToken: TestToken);
@@ -163,7 +163,7 @@ public sealed class TopicConsumerTests : IAsyncLifetime
         replayed.Succeed();
         await PublishAsync("c");
         await ExpectAsync("c");
-        Assert.True(await Billing.GetAsync(TestToken) is { DeadLetterCount: 0, IsReplaying: false });
+        Assert.True(await Billing.GetAsync(TestToken) is { DeadLetterCount: 0, Replaying: false });
     }
 
     [Fact]
@@ -322,7 +322,7 @@ public sealed class TopicConsumerTests : IAsyncLifetime
         await StartConsumerAsync();
         var delivery = await ExpectAsync("old");
 
-        await Orders.RemoveAsync(TestToken);
+        await Orders.DeleteAsync(TestToken);
         await PublishAsync("a", "b");
         delivery.Succeed();
 
@@ -354,8 +354,8 @@ public sealed class TopicConsumerTests : IAsyncLifetime
         var host = await _harness.StartHostAsync(services =>
             services
                 .AddSingleton(_deliveries)
-                .AddTopicConsumer<Delivery>("orders", "billing", FastRetries)
-                .AddTopicConsumer<Delivery>("orders", "shipping", FastRetries)
+                .AddOrdoConsumer<Delivery>("orders", "billing", FastRetries)
+                .AddOrdoConsumer<Delivery>("orders", "shipping", FastRetries)
         );
 
         var first = await ExpectAsync("b");
@@ -365,11 +365,38 @@ public sealed class TopicConsumerTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Service_key_selects_the_cluster_of_the_topic()
+    {
+        await using var other = await LeadershipHarness.StartAsync();
+        var host = await other.StartHostAsync(services =>
+            services
+                .AddSingleton(_deliveries)
+                .AddKeyedSingleton("keyed", _harness.Client)
+                .AddOrdoConsumer<Delivery>("orders", "billing", FastRetries)
+                .AddOrdoConsumer<Delivery>("orders", "billing", FastRetries, serviceKey: "keyed")
+        );
+        await PublishAsync("keyed");
+        await FailAsync("keyed", times: 4);
+        var blocked = await ExpectAsync("keyed");
+
+        // The progress of the consumer with the same name must not hide the blocked one.
+        var otherOrders = other.Client.GetTopic("orders");
+        await otherOrders.PublishAsync("a", cancellationToken: TestToken);
+        await otherOrders.PublishAsync("b", cancellationToken: TestToken);
+        (await ExpectAsync("a")).Succeed();
+        await ExpectAsync("b");
+        Assert.Equal(HealthStatus.Degraded, await GetHealthAsync(host));
+
+        blocked.Succeed();
+        await WaitForOffsetAsync(2);
+    }
+
+    [Fact]
     public void Invalid_registrations_are_rejected()
     {
         AssertRejected("a:b", new());
         AssertRejected(new string('a', 185), new());
-        AssertRejected("billing", new() { Lock = new() { Limit = 2 } });
+        AssertRejected("billing", new() { Lock = new() { MaxHolders = 2 } });
         AssertRejected("billing", new() { DeadLetterTopic = "orders" });
         AssertRejected("billing", new() { DeadLetterAfterAttempts = 0 });
         AssertRejected("billing", new() { RetryDelay = TimeSpan.Zero });
@@ -377,7 +404,7 @@ public sealed class TopicConsumerTests : IAsyncLifetime
 
         static void AssertRejected(string name, TopicConsumerOptions options) =>
             Assert.Throws<ArgumentException>(() =>
-                new ServiceCollection().AddTopicConsumer<Delivery>("orders", name, options)
+                new ServiceCollection().AddOrdoConsumer<Delivery>("orders", name, options)
             );
     }
 
@@ -386,7 +413,7 @@ public sealed class TopicConsumerTests : IAsyncLifetime
 
     private Task<IHost> StartConsumerAsync(TopicConsumerOptions? options = null) =>
         _harness.StartHostAsync(services =>
-            services.AddSingleton(_deliveries).AddTopicConsumer<Delivery>("orders", "billing", options ?? FastRetries)
+            services.AddSingleton(_deliveries).AddOrdoConsumer<Delivery>("orders", "billing", options ?? FastRetries)
         );
 
     private async Task PublishAsync(params string[] texts)
@@ -420,7 +447,7 @@ public sealed class TopicConsumerTests : IAsyncLifetime
     private async Task<int> GetAttemptsAsync() => (await Billing.GetAsync(TestToken))!.Attempts;
 
     private async Task<TopicMessage> GetDeadLetterAsync() =>
-        Assert.Single((await _harness.Client.GetTopic("dead").ReadPageAsync(cancellationToken: TestToken)).Messages);
+        Assert.Single((await _harness.Client.GetTopic("dead").ReadAsync(cancellationToken: TestToken)).Messages);
 
     /// <summary>Handles one message by waiting for the test to choose the outcome.</summary>
     private sealed class Delivery(Inbox<Delivery> deliveries, IHeldLock held) : ITopicMessageHandler

@@ -11,12 +11,12 @@ public sealed class ConsumerMetricsTests(SingleMemberFixture member) : IClassFix
     [Fact]
     public async Task Each_metric_reports_the_50_worst_consumers_that_still_exist()
     {
-        await _api.SendAsync("POST", $"{Topic}/messages?lines=true", string.Join('\n', Enumerable.Range(1, 60)));
+        await _api.PublishBatchAsync(Topic, Enumerable.Repeat("order", 60));
         await Task.WhenAll(
-            Enumerable.Range(1, 60).Select(lag => _api.PutAsync($"{Topic}/consumers/c{lag}", $$"""{"last":{{lag}}}"""))
+            Enumerable.Range(1, 60).Select(lag => _api.PutAsync($"{Topic}/consumers/c{lag}?last={lag}", ""))
         );
         var ackId = (await _api.GetAsync($"{Topic}/consumers/c1/messages")).BodyJson["ackId"];
-        var letter = $$"""{"ackId":"{{ackId}}","deadLetterTopic":"dead","attempts":1,"error":"Failed."}""";
+        var letter = $$"""{"ackId":"{{ackId}}","deadLetterTopic":"dead","attempts":1,"errorMessage":"Failed."}""";
         await _api.SendAsync("POST", $"{Topic}/consumers/c1/dead-letter", letter);
         await _api.PostAsync($"{Topic}/trim?before=3");
 

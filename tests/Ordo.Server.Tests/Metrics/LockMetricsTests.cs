@@ -12,8 +12,8 @@ public sealed class LockMetricsTests(SingleMemberFixture member) : IClassFixture
     {
         await _api.HoldLockAsync("kept");
         var (lease, _) = await _api.HoldLockAsync("released");
-        await _api.DeleteAsync($"/v1/locks/released?lease={lease}");
-        await _api.PostAsync($"/v1/leases/{lease}/keepalive");
+        await _api.PostAsync($"/v1/locks/released/release?leaseId={lease}");
+        await _api.PostAsync($"/v1/leases/{lease}/keep-alive");
 
         string[] missing = [];
         string[] expected =

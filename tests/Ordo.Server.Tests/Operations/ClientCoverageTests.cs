@@ -1,7 +1,7 @@
 using System.Reflection.Metadata;
 using System.Reflection.PortableExecutable;
 using Ordo.Client;
-using Ordo.Server.Operations;
+using Ordo.Server.Features;
 
 namespace Ordo.Server.Tests.Operations;
 
@@ -12,15 +12,10 @@ public sealed class ClientCoverageTests
     /// </summary>
     private static readonly Dictionary<string, string> Equivalents = new()
     {
-        // These two RPCs provide the same stream under different names.
-        ["Topics.PublishStream"] = "Sequences.NextStream",
-
-        // The client loads a checkpoint one part at a time, so that an interrupted download can continue on another
-        // member.
-        ["Topics.DownloadCheckpoint"] = "Topics.LoadCheckpoint",
-
+        // The client renews all of its leases with one request.
+        ["LeaseService.KeepAlive"] = "LeaseService.BatchKeepAlive",
         // The client sends a release as an item of its request stream.
-        ["Locks.Release"] = "Sequences.NextStream",
+        ["LockService.ReleaseLock"] = "SessionService.Execute",
     };
 
     [Fact]

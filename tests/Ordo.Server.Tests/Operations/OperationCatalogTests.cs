@@ -1,5 +1,6 @@
 using Google.Protobuf.Reflection;
 using Ordo.Protocol.V1;
+using Ordo.Server.Features;
 using Ordo.Server.Operations;
 
 namespace Ordo.Server.Tests.Operations;
@@ -11,7 +12,7 @@ public sealed class OperationCatalogTests
     /// operation catalog.
     /// </summary>
     internal static IEnumerable<MethodDescriptor> AllRpcs =>
-        typeof(Sequences)
+        typeof(SequenceService)
             .Assembly.GetExportedTypes()
             .Select(type => type.GetProperty("Descriptor")?.GetValue(null))
             .OfType<ServiceDescriptor>()
@@ -22,6 +23,13 @@ public sealed class OperationCatalogTests
         Assert.Equal(
             AllRpcs.Select(rpc => rpc.FullName).Order(),
             OperationCatalog.All.Select(operation => operation.Rpc.FullName).Order()
+        );
+
+    [Fact]
+    public void Every_rpc_except_Execute_has_a_route() =>
+        Assert.Equal(
+            ["ordo.v1.SessionService.Execute"],
+            AllRpcs.Except(RouteCatalog.All.Select(route => route.Operation.Rpc)).Select(rpc => rpc.FullName)
         );
 
     [Fact]

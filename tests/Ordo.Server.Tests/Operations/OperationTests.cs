@@ -7,13 +7,57 @@ using Microsoft.Extensions.DependencyInjection;
 using Ordo.Protocol.V1;
 using Ordo.Server.Access;
 using Ordo.Server.Embedded;
+using Ordo.Server.Tests.Access;
 using Ordo.Server.Tests.Hosting;
-using TopicsClient = Ordo.Protocol.V1.Topics.TopicsClient;
+using static Ordo.Protocol.V1.SequenceService;
+using static Ordo.Protocol.V1.SessionService;
+using static Ordo.Protocol.V1.TopicService;
 
 namespace Ordo.Server.Tests.Operations;
 
 public sealed class GrpcOperationTests(SingleMemberFixture member) : OperationTests(member)
 {
+    [Fact]
+    public async Task Fence_metadata_is_rejected_instead_of_ignored()
+    {
+        var fenced = Options.WithHeaders(new Metadata { { "ordo-fence", "job=1" } });
+        var topics = new TopicServiceClient(Invoker);
+        using var creation = topics.CreateTopicAsync(new() { Name = "fenced" }, fenced);
+        using var stream = Sessions.Execute(fenced);
+
+        foreach (var call in new Task[] { creation.ResponseAsync, stream.ResponseStream.MoveNext(Cancellation) })
+        {
+            var failure = await AssertFailsAsync(StatusCode.InvalidArgument, "invalid", call);
+            Assert.Contains("'fence'", failure.Status.Detail, StringComparison.Ordinal);
+        }
+
+        await AssertFailsAsync(
+            StatusCode.NotFound,
+            "topic-not-found",
+            topics.GetTopicAsync(new() { Name = "fenced" }, Options).ResponseAsync
+        );
+    }
+
+    [Theory]
+    [InlineData(null, StatusCode.Unauthenticated, "unauthenticated")]
+    [InlineData("wrong", StatusCode.Unauthenticated, "unauthenticated")]
+    [InlineData("token-of-reader", StatusCode.PermissionDenied, "forbidden")]
+    public async Task A_denial_has_the_standard_error_details(string? token, StatusCode status, string errorCode)
+    {
+        await using var secured = new SingleMemberFixture();
+        await secured.InitializeAsync();
+        var root = await TestUsers.CreateUserAndGetAuthHeaderAsync(secured.Api, "root", "admin");
+        await TestUsers.CreateUserAndGetAuthHeaderAsync(secured.Api, "reader", "read", root);
+        Metadata headers = token is null ? [] : [new("authorization", $"Bearer {token}")];
+
+        using var call = new SequenceServiceClient(CreateInvoker(secured)).NextAsync(
+            new() { Name = "a" },
+            Options.WithHeaders(headers)
+        );
+
+        await AssertFailsAsync(status, errorCode, call.ResponseAsync);
+    }
+
     protected override CallInvoker CreateInvoker(SingleMemberFixture target)
     {
         var server = (TestServer)target.Services.GetRequiredService<IServer>();
@@ -28,21 +72,27 @@ public sealed class InProcessOperationTests(SingleMemberFixture member) : Operat
     [Fact]
     public async Task A_request_can_be_reused_after_the_write()
     {
-        var topics = new TopicsClient(Invoker);
-        using var stream = topics.PublishStream(cancellationToken: Cancellation);
-        var item = new NextItem { Name = "reused", Message = new NewMessage() };
-        var frame = new NextFrame { Items = { item } };
+        var topics = new TopicServiceClient(Invoker);
+        using var stream = Sessions.Execute(cancellationToken: Cancellation);
+        var item = new RequestItem
+        {
+            Publish = new() { Name = "reused", Messages = { new NewMessage() } },
+        };
+        var frame = new ExecuteRequest { Items = { item } };
         for (byte number = 1; number <= 100; number++)
         {
-            (item.Number, item.Message.Data) = (number, ByteString.CopyFrom(number));
+            (item.RequestNumber, item.Publish.Messages[0].Data) = (number, ByteString.CopyFrom(number));
             await stream.RequestStream.WriteAsync(frame, Cancellation);
         }
 
         await stream.RequestStream.CompleteAsync();
         var replies = await stream.ResponseStream.ReadAllAsync(Cancellation).ToListAsync(Cancellation);
-        Assert.Equal(100, replies.SelectMany(reply => reply.Items).Count(reply => reply.First == (long)reply.Number));
-        var page = await topics.ReadAsync(
-            new ReadMessagesRequest { Topic = "reused" },
+        Assert.Equal(
+            100,
+            replies.SelectMany(reply => reply.Items).Count(reply => reply.Publish.First == (long)reply.RequestNumber)
+        );
+        var page = await topics.ReadMessagesAsync(
+            new ReadMessagesRequest { Name = "reused" },
             cancellationToken: Cancellation
         );
         Assert.Equal(Enumerable.Range(1, 100), page.Messages.Select(message => (int)message.Data[0]));
@@ -52,12 +102,10 @@ public sealed class InProcessOperationTests(SingleMemberFixture member) : Operat
     public async Task Streams_end_as_unavailable_when_the_member_stops()
     {
         using var stopping = new CancellationTokenSource();
-        var topics = new TopicsClient(
-            new InProcessCallInvoker(Member.Server.MemberHost, Eventually.DefaultTimeout, stopping.Token)
-        );
-        using var requests = topics.PublishStream(cancellationToken: Cancellation);
-        using var messages = topics.Subscribe(
-            new SubscribeRequest { Topic = "never", WaitForTopic = true },
+        var invoker = new InProcessCallInvoker(Member.Server.MemberHost, Eventually.DefaultTimeout, stopping.Token);
+        using var requests = new SessionServiceClient(invoker).Execute(cancellationToken: Cancellation);
+        using var messages = new TopicServiceClient(invoker).WatchTopic(
+            new WatchTopicRequest { Name = "never" },
             cancellationToken: Cancellation
         );
         await stopping.CancelAsync();
@@ -66,7 +114,7 @@ public sealed class InProcessOperationTests(SingleMemberFixture member) : Operat
         await AssertFailsAsync(
             StatusCode.Unavailable,
             "unavailable",
-            requests.RequestStream.WriteAsync(new NextFrame(), Cancellation)
+            requests.RequestStream.WriteAsync(new ExecuteRequest(), Cancellation)
         );
     }
 
@@ -74,11 +122,9 @@ public sealed class InProcessOperationTests(SingleMemberFixture member) : Operat
     public async Task A_stopping_stream_ends_even_if_the_client_keeps_sending()
     {
         using var stopping = new CancellationTokenSource();
-        var topics = new TopicsClient(
-            new InProcessCallInvoker(Member.Server.MemberHost, Eventually.DefaultTimeout, stopping.Token)
-        );
-        using var stream = topics.PublishStream(cancellationToken: Cancellation);
-        var invalidItems = new NextFrame { Items = { Enumerable.Repeat(new NextItem(), 1024) } };
+        var invoker = new InProcessCallInvoker(Member.Server.MemberHost, Eventually.DefaultTimeout, stopping.Token);
+        using var stream = new SessionServiceClient(invoker).Execute(cancellationToken: Cancellation);
+        var invalidItems = new ExecuteRequest { Items = { Enumerable.Repeat(new RequestItem { Next = new() }, 1024) } };
 
         // The test leaves the replies to the first three frames unread, so the stream stays open during shutdown. The
         // next nine frames hold more items than a stream may have pending. The stopping member must discard those
@@ -102,18 +148,13 @@ public sealed class InProcessOperationTests(SingleMemberFixture member) : Operat
     [Fact]
     public async Task A_deadline_ends_a_waiting_call()
     {
-        using var call = new TopicsClient(Invoker).Subscribe(
-            new SubscribeRequest
-            {
-                Topic = "never",
-                WaitForTopic = true,
-                Level = ReadLevel.Local,
-            },
+        using var call = new TopicServiceClient(Invoker).WatchTopic(
+            new WatchTopicRequest { Name = "never", ReadLevel = ReadLevel.Local },
             deadline: DateTime.UtcNow.AddMilliseconds(200),
             cancellationToken: Cancellation
         );
         await Member.Clock.SkipUntilAsync(
-            AssertFailsAsync(StatusCode.DeadlineExceeded, reason: null, call.ResponseStream.MoveNext(Cancellation))
+            AssertFailsAsync(StatusCode.DeadlineExceeded, errorCode: null, call.ResponseStream.MoveNext(Cancellation))
         );
     }
 
@@ -130,74 +171,175 @@ public abstract class OperationTests(SingleMemberFixture member) : IClassFixture
 
     protected CallInvoker Invoker => field ??= CreateInvoker(member);
 
-    private static CallOptions Options => new(cancellationToken: Cancellation);
+    protected SessionServiceClient Sessions => new(Invoker);
 
-    [Theory]
-    [InlineData("job")]
-    [InlineData("job=1", "job=1")]
-    public async Task Malformed_or_repeated_fence_metadata_is_rejected(params string[] values)
+    private SequenceServiceClient Sequences => new(Invoker);
+
+    protected static CallOptions Options => new(cancellationToken: Cancellation);
+
+    [Fact]
+    public async Task Each_stream_item_gets_the_result_type_of_its_request()
     {
-        Metadata headers = [.. values.Select(value => new Metadata.Entry("ordo-fence", value))];
-        using var call = new TopicsClient(Invoker).SetAsync(
-            new SetTopicRequest { Name = "fenced" },
-            headers,
-            cancellationToken: Cancellation
+        var (holder, waiter) = (await CreateLeaseAsync(), await CreateLeaseAsync());
+        await Sequences.CreateSequenceAsync(new() { Name = "typed-numbers", Format = "N-{id}" }, Options);
+
+        var results = await ExecuteAsync(
+            new()
+            {
+                Next = new() { Name = "typed", Count = 2 },
+            },
+            new()
+            {
+                Next = new() { Name = "typed-numbers", Date = "2026-12-31" },
+            },
+            new()
+            {
+                Publish = new() { Name = "typed", Messages = { new NewMessage() } },
+            },
+            new()
+            {
+                AcquireLock = new() { Name = "typed", LeaseId = holder },
+            },
+            new()
+            {
+                AcquireLock = new()
+                {
+                    Name = "typed",
+                    LeaseId = waiter,
+                    Enqueue = true,
+                },
+            },
+            new()
+            {
+                ReleaseLock = new() { Name = "typed", LeaseId = holder },
+            }
         );
-        var failure = await Assert.ThrowsAsync<RpcException>(() => call.ResponseAsync);
-        Assert.Equal(StatusCode.InvalidArgument, failure.StatusCode);
-        Assert.Contains("fence", failure.Status.Detail, StringComparison.Ordinal);
+
+        Assert.True(results[0].Next is { Name: "typed", First: 1, Last: 2, HasNumber: false });
+        Assert.True(results[1].Next is { Number: "N-1", Numbers: ["N-1"], Date: "2026-12-31" });
+        Assert.True(results[2].Publish is { Name: "typed", First: 1, Last: 1 });
+        Assert.True(results[3].AcquireLock is { Name: "typed", Token: > 0 });
+        Assert.True(results[4].AcquireLock is { HasToken: false });
+        Assert.NotNull(results[5].ReleaseLock);
     }
 
     [Fact]
-    public async Task A_request_stream_rejects_fence_metadata()
+    public async Task Invalid_stream_items_have_no_effect_and_do_not_end_the_stream()
     {
-        using var stream = new TopicsClient(Invoker).PublishStream(
-            new Metadata { { "ordo-fence", "job=1" } },
-            cancellationToken: Cancellation
-        );
-        var failure = await Assert.ThrowsAsync<RpcException>(() =>
-            stream.ResponseStream.MoveNext(Cancellation).WaitAsync(Eventually.DefaultTimeout, Cancellation)
-        );
-        Assert.Equal(StatusCode.InvalidArgument, failure.StatusCode);
+        const string Name = "invalid-items";
+        var lease = await CreateLeaseAsync();
+        RequestItem[] invalidItems =
+        [
+            new()
+            {
+                Next = new() { Name = Name, Count = 0 },
+            },
+            new()
+            {
+                Next = new() { Name = Name, Date = "tomorrow" },
+            },
+            new()
+            {
+                Next = new() { Name = Name, IdempotencyKey = "" },
+            },
+            new()
+            {
+                Next = new() { Name = Name, Session = new() },
+            },
+            new()
+            {
+                Next = new() { Name = Name, Fence = new() },
+            },
+            new()
+            {
+                Next = new()
+                {
+                    Name = Name,
+                    Fence = new() { Token = 1 },
+                },
+            },
+            new() { Publish = new() { Name = Name } },
+            new()
+            {
+                Publish = new()
+                {
+                    Name = Name,
+                    Messages = { new NewMessage() },
+                    ExpectedOffset = 0,
+                },
+            },
+            new()
+            {
+                AcquireLock = new()
+                {
+                    Name = Name,
+                    LeaseId = lease,
+                    Wait = new() { Seconds = 1 },
+                },
+            },
+            new()
+            {
+                ReleaseLock = new()
+                {
+                    Name = Name,
+                    LeaseId = lease,
+                    Session = new(),
+                },
+            },
+        ];
+
+        var results = await ExecuteAsync([.. invalidItems, new() { Next = new() { Name = Name } }]);
+
+        Assert.All(results[..invalidItems.Length], result => Assert.Equal("invalid", result.Problem?.Code));
+        Assert.Equal(1, results[^1].Next.First);
     }
 
     [Fact]
-    public async Task A_stream_item_with_a_malformed_fence_is_rejected()
+    public async Task An_item_without_a_request_fails_its_whole_batch()
     {
-        using var stream = new TopicsClient(Invoker).PublishStream(cancellationToken: Cancellation);
-        var item = new NextItem { Name = "fenced", Fence = "job" };
-        await stream.RequestStream.WriteAsync(new NextFrame { Items = { item } }, Cancellation);
-        Assert.True(await stream.ResponseStream.MoveNext(Cancellation));
-        Assert.Equal((int)StatusCode.InvalidArgument, Assert.Single(stream.ResponseStream.Current.Items).Code);
+        var next = new NextRequest { Name = "unknown-item" };
+
+        await AssertFailsAsync(StatusCode.InvalidArgument, "invalid", ExecuteAsync(new() { Next = next }, new()));
+
+        Assert.Equal(1, (await Sequences.NextAsync(next, Options)).First);
     }
+
+    [Fact]
+    public Task An_empty_fence_is_rejected_instead_of_ignored() =>
+        AssertFailsAsync(
+            StatusCode.InvalidArgument,
+            "invalid",
+            Sequences.NextAsync(new() { Name = "fenced", Fence = new() }, Options).ResponseAsync
+        );
 
     [Fact]
     public async Task A_register_can_be_read_changed_closed_and_archived()
     {
-        var registers = new Protocol.V1.Registers.RegistersClient(Invoker);
-        var created = await registers.CreateAsync(
-            new CreateRegisterRequest
+        var registers = new RegisterService.RegisterServiceClient(Invoker);
+        var created = await Sequences.CreateSequenceAsync(
+            new CreateSequenceRequest
             {
                 Name = "inv",
                 Format = "A-{yyyy}-{id}",
-                Period = "year",
+                Period = NumberPeriod.Year,
                 Start = 1,
             },
             Options
         );
-        Assert.Equal("year", created.Register.Period);
-        var issue = new IssueRequest
+        Assert.Equal(NumberPeriod.Year, created.Register.Period);
+        var issue = new NextRequest
         {
             Name = "inv",
-            Key = "k",
-            Issue = new Issue { Date = "2026-03-01", Count = 600 },
+            IdempotencyKey = "k",
+            Date = "2026-03-01",
+            Count = 600,
         };
-        await registers.IssueAsync(issue, Options);
+        await Sequences.NextAsync(issue, Options);
         Assert.Equal(
             2,
             (
-                await registers.VoidAsync(
-                    new VoidRequest
+                await registers.VoidNumberAsync(
+                    new VoidNumberRequest
                     {
                         Name = "inv",
                         Number = "A-2026-2",
@@ -207,91 +349,96 @@ public abstract class OperationTests(SingleMemberFixture member) : IClassFixture
                 )
             ).Id
         );
-        var key = await new Sequences.SequencesClient(Invoker).DescribeKeyAsync(
-            new GetKeyRequest { Name = "inv", Key = "k" },
+        var key = await Sequences.GetIdempotencyKeyAsync(
+            new GetIdempotencyKeyRequest { Name = "inv", IdempotencyKey = "k" },
             Options
         );
-        Assert.Equal((true, 600), (key.Voided, key.Ids.Last));
+        Assert.Equal((true, 600), (key.Voided, key.Last));
 
-        var pages = await ReadAllAsync(registers.ReadLines(new ReadLinesRequest { Name = "inv" }, Options));
-        var lines = pages.SelectMany(page => page.Lines).ToList();
-        Assert.Equal((2, 600), (pages.Count, lines.Count));
-        Assert.Equal("typo", Assert.Single(lines, line => line.HasVoidReason).VoidReason);
+        var pages = await ReadAllAsync(registers.ListEntries(new ListEntriesRequest { Name = "inv" }, Options));
+        var entries = pages.SelectMany(page => page.Entries).ToList();
+        Assert.Equal((2, 600), (pages.Count, entries.Count));
+        Assert.Equal("typo", Assert.Single(entries, entry => entry.HasVoidReason).VoidReason);
 
-        var changed = await registers.SetFormatAsync(
-            new SetFormatRequest { Name = "inv", Format = "B-{yyyy}-{id}" },
+        var changed = await Sequences.UpdateSequenceAsync(
+            new UpdateSequenceRequest { Name = "inv", Format = "B-{yyyy}-{id}" },
             Options
         );
         Assert.Equal(
             ("2027", "A-2026-600"),
-            (changed.Register.Formats[1].FromPeriod, changed.Register.Periods[0].LastText)
+            (changed.Register.Formats[1].FromPeriod, changed.Register.Periods[0].LastNumber)
         );
         await registers.ClosePeriodAsync(new ClosePeriodRequest { Name = "inv", Period = "2026" }, Options);
-        issue.Key = "";
+        issue.ClearIdempotencyKey();
         await AssertFailsAsync(
             StatusCode.FailedPrecondition,
             "period-closed",
-            registers.IssueAsync(issue, Options).ResponseAsync
+            Sequences.NextAsync(issue, Options).ResponseAsync
         );
-        var archive = new ArchiveRequest { Name = "inv", Position = pages[0].Position };
-        Assert.Equal(600, (await registers.ArchiveAsync(archive, Options)).Removed);
+        var archive = new ArchiveEntriesRequest
+        {
+            Name = "inv",
+            Position = pages[0].Position,
+            AllPeriods = true,
+        };
+        Assert.Equal(600, (await registers.ArchiveEntriesAsync(archive, Options)).ArchivedCount);
     }
 
     [Fact]
     public async Task A_consumer_continues_after_its_acknowledged_messages()
     {
-        var consumers = new Consumers.ConsumersClient(Invoker);
-        await PublishAsync(new TopicsClient(Invoker), "jobs", count: 3);
-        var fetch = new FetchRequest
+        var consumers = new ConsumerService.ConsumerServiceClient(Invoker);
+        await PublishAsync(new TopicServiceClient(Invoker), "jobs", count: 3);
+        var fetch = new FetchMessagesRequest
         {
             Topic = "jobs",
-            Consumer = "c",
+            Name = "c",
             Limit = 2,
         };
         await AssertFailsAsync(
             StatusCode.NotFound,
             "consumer-not-found",
-            consumers.FetchAsync(fetch, Options).ResponseAsync
+            consumers.FetchMessagesAsync(fetch, Options).ResponseAsync
         );
-        await consumers.CreateAsync(new() { Topic = "jobs", Consumer = "c" }, Options);
-        var first = await consumers.FetchAsync(fetch, Options);
+        await consumers.CreateConsumerAsync(new() { Topic = "jobs", Name = "c" }, Options);
+        var first = await consumers.FetchMessagesAsync(fetch, Options);
 
         await consumers.AcknowledgeAsync(
             new()
             {
                 Topic = "jobs",
-                Consumer = "c",
+                Name = "c",
                 AckId = first.AckId,
             },
             Options
         );
 
-        Assert.Equal(3, Assert.Single((await consumers.FetchAsync(fetch, Options)).Deliveries).Message.Offset);
+        Assert.Equal(3, Assert.Single((await consumers.FetchMessagesAsync(fetch, Options)).Messages).Offset);
     }
 
     [Fact]
     public async Task A_subscription_confirms_its_start_and_can_be_canceled()
     {
-        var topics = new TopicsClient(Invoker);
+        var topics = new TopicServiceClient(Invoker);
         await PublishAsync(topics, "live", count: 1);
         using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
-        using var call = topics.Subscribe(
-            new SubscribeRequest
+        using var call = topics.WatchTopic(
+            new WatchTopicRequest
             {
-                Topic = "live",
+                Name = "live",
                 Start = new() { Offset = 2 },
                 ConfirmStart = true,
             },
             cancellationToken: cancellation.Token
         );
         Assert.True(await call.ResponseStream.MoveNext(Cancellation));
-        Assert.Equal((0, 2), (call.ResponseStream.Current.Messages.Count, call.ResponseStream.Current.Next));
-        var poll = topics.ReadAsync(
+        Assert.Equal((0, 2), (call.ResponseStream.Current.Messages.Count, call.ResponseStream.Current.NextOffset));
+        var poll = topics.ReadMessagesAsync(
             new ReadMessagesRequest
             {
-                Topic = "live",
+                Name = "live",
                 Start = new() { Offset = 2 },
-                WaitMs = 60_000,
+                Wait = new() { Seconds = 60 },
             },
             Options
         );
@@ -299,15 +446,15 @@ public abstract class OperationTests(SingleMemberFixture member) : IClassFixture
         Assert.Single((await poll).Messages);
         Assert.True(await call.ResponseStream.MoveNext(Cancellation));
         await cancellation.CancelAsync();
-        await AssertFailsAsync(StatusCode.Cancelled, reason: null, call.ResponseStream.MoveNext(Cancellation));
+        await AssertFailsAsync(StatusCode.Cancelled, errorCode: null, call.ResponseStream.MoveNext(Cancellation));
     }
 
     [Fact]
     public async Task Updating_one_limit_keeps_the_others_and_a_trimmed_read_says_where_to_resume()
     {
-        var topics = new TopicsClient(Invoker);
-        await topics.SetAsync(
-            new SetTopicRequest
+        var topics = new TopicServiceClient(Invoker);
+        await topics.CreateTopicAsync(
+            new CreateTopicRequest
             {
                 Name = "short",
                 Retention = new TopicRetention { MaxBytes = 1_000_000 },
@@ -315,8 +462,12 @@ public abstract class OperationTests(SingleMemberFixture member) : IClassFixture
             Options
         );
         await PublishAsync(topics, "short", count: 3);
-        var topic = await topics.UpdateRetentionAsync(
-            new UpdateRetentionRequest { Name = "short", MaxMessages = 1 },
+        var topic = await topics.UpdateTopicAsync(
+            new UpdateTopicRequest
+            {
+                Name = "short",
+                Retention = new() { MaxMessages = 1 },
+            },
             Options
         );
         Assert.Equal(new TopicRetention { MaxMessages = 1, MaxBytes = 1_000_000 }, topic.Retention);
@@ -324,62 +475,66 @@ public abstract class OperationTests(SingleMemberFixture member) : IClassFixture
             StatusCode.OutOfRange,
             "offset-out-of-range",
             topics
-                .ReadAsync(
+                .ReadMessagesAsync(
                     new ReadMessagesRequest
                     {
-                        Topic = "short",
+                        Name = "short",
                         Start = new() { Offset = 1 },
                     },
                     Options
                 )
                 .ResponseAsync
         );
-        Assert.Equal(
-            ("3", $"{topic.Id}"),
-            (failure.Trailers.GetValue("ordo-next"), failure.Trailers.GetValue("ordo-topic"))
-        );
+        var problem = failure.GetRpcStatus()!.GetDetail<Problem>();
+        Assert.Equal((3, topic.Id), (problem.NextOffset, problem.TopicId));
     }
 
     [Fact]
     public async Task A_retried_update_succeeds_after_another_update_and_after_a_removal()
     {
-        var topics = new TopicsClient(Invoker);
+        var topics = new TopicServiceClient(Invoker);
         await PublishAsync(topics, "retried", count: 1);
-        var session = await new Sequences.SequencesClient(Invoker).OpenSessionAsync(new OpenSessionRequest(), Options);
-        var update = new UpdateRetentionRequest
+        var session = await Sessions.CreateSessionAsync(new CreateSessionRequest(), Options);
+        var update = new UpdateTopicRequest
         {
             Name = "retried",
-            MaxMessages = 5,
+            Retention = new() { MaxMessages = 5 },
             Session = new SessionRequest
             {
-                SessionId = session.SessionId,
-                Number = 1,
+                SessionId = session.Id,
+                RequestNumber = 1,
                 LowestPending = 1,
             },
         };
-        await topics.UpdateRetentionAsync(update, Options);
-        await topics.UpdateRetentionAsync(new UpdateRetentionRequest { Name = "retried", MaxBytes = 900 }, Options);
+        await topics.UpdateTopicAsync(update, Options);
+        await topics.UpdateTopicAsync(
+            new UpdateTopicRequest
+            {
+                Name = "retried",
+                Retention = new() { MaxBytes = 900 },
+            },
+            Options
+        );
 
-        var topic = await topics.UpdateRetentionAsync(update, Options);
+        var topic = await topics.UpdateTopicAsync(update, Options);
         Assert.Equal(new TopicRetention { MaxMessages = 5, MaxBytes = 900 }, topic.Retention);
 
-        await topics.RemoveAsync(new RemoveRequest { Name = "retried" }, Options);
-        var removed = await topics.UpdateRetentionAsync(update, Options);
+        await topics.DeleteTopicAsync(new DeleteTopicRequest { Name = "retried" }, Options);
+        var removed = await topics.UpdateTopicAsync(update, Options);
         Assert.Equal(("retried", 0UL), (removed.Name, removed.Id));
     }
 
     [Fact]
     public async Task A_subscription_that_waits_for_its_topic_starts_at_the_first_message()
     {
-        var topics = new TopicsClient(Invoker);
-        var request = new SubscribeRequest
+        var topics = new TopicServiceClient(Invoker);
+        var request = new WatchTopicRequest
         {
-            Topic = "awaited",
+            Name = "awaited",
             Start = new() { Last = 0 },
-            WaitForTopic = true,
             ConfirmStart = true,
         };
-        using var call = topics.Subscribe(request, Options);
+        using var call = topics.WatchTopic(request, Options);
         Assert.True(await call.ResponseStream.MoveNext(Cancellation));
         await PublishAsync(topics, "awaited", count: 1);
         Assert.True(await call.ResponseStream.MoveNext(Cancellation));
@@ -391,17 +546,17 @@ public abstract class OperationTests(SingleMemberFixture member) : IClassFixture
     public async Task Errors_do_not_repeat_oversized_input()
     {
         var text = new string('x', 70_000);
-        var request = new CreateRegisterRequest
+        var request = new CreateSequenceRequest
         {
             Name = "oversized",
             Format = "{yyyy}-{id}",
-            Period = "year",
+            Period = NumberPeriod.Year,
             PeriodStartIds = { [text] = 1 },
         };
         var failure = await AssertFailsAsync(
             StatusCode.InvalidArgument,
             "invalid",
-            new Protocol.V1.Registers.RegistersClient(Invoker).CreateAsync(request, Options).ResponseAsync
+            Sequences.CreateSequenceAsync(request, Options).ResponseAsync
         );
         Assert.Equal("Invalid period. Use a name such as 2026.", failure.Status.Detail);
         var denial = Caller.CreateForbiddenError("The user", StateMachine.Permission.Read, text);
@@ -411,20 +566,20 @@ public abstract class OperationTests(SingleMemberFixture member) : IClassFixture
     [Fact]
     public async Task A_checkpoint_can_be_downloaded_once_it_is_saved()
     {
-        var topics = new TopicsClient(Invoker);
+        var topics = new TopicServiceClient(Invoker);
         await PublishAsync(topics, "state", count: 1);
         await AssertFailsAsync(
             StatusCode.NotFound,
             "not-found",
-            topics.LoadCheckpointAsync(new LoadCheckpointRequest { Topic = "state" }, Options).ResponseAsync
+            ReadAllAsync(topics.GetCheckpoint(new() { Name = "state" }, Options))
         );
         for (var part = 0u; part < 2; part++)
         {
             await topics.SaveCheckpointAsync(
                 new SaveCheckpointRequest
                 {
-                    Topic = "state",
-                    Part = part,
+                    Name = "state",
+                    PartIndex = part,
                     Data = ByteString.CopyFromUtf8($"p{part}"),
                 },
                 Options
@@ -434,27 +589,26 @@ public abstract class OperationTests(SingleMemberFixture member) : IClassFixture
         await topics.SaveCheckpointAsync(
             new SaveCheckpointRequest
             {
-                Topic = "state",
-                Part = 2,
+                Name = "state",
+                PartIndex = 2,
                 Offset = 1,
             },
             Options
         );
-        var parts = await ReadAllAsync(topics.DownloadCheckpoint(new GetTopicRequest { Name = "state" }, Options));
+        var parts = await ReadAllAsync(topics.GetCheckpoint(new() { Name = "state" }, Options));
         Assert.Equal([("p0", 4L), ("p1", 4L)], parts.Select(part => (part.Data.ToStringUtf8(), part.TotalBytes)));
     }
 
     [Fact]
     public async Task Default_requests_resume_nothing()
     {
-        var sequences = new Sequences.SequencesClient(Invoker);
         Task[] calls =
         [
-            sequences.ResumeAsync(new() { Name = "a" }, Options).ResponseAsync,
-            sequences.ResumeAsync(new() { Name = "a", NoNumbers = false }, Options).ResponseAsync,
-            sequences.ResumeAsync(new() { Name = "a", UsedNumbers = new() }, Options).ResponseAsync,
-            sequences.ResumeAsync(new() { NoNumbers = true }, Options).ResponseAsync,
-            new Protocol.V1.Cluster.ClusterClient(Invoker).ResumeNewNamesAsync(new(), Options).ResponseAsync,
+            Sequences.ResumeSequenceAsync(new() { Name = "a" }, Options).ResponseAsync,
+            Sequences.ResumeSequenceAsync(new() { Name = "a", Unused = false }, Options).ResponseAsync,
+            Sequences.ResumeSequenceAsync(new() { Name = "a", Used = new() }, Options).ResponseAsync,
+            Sequences.ResumeSequenceAsync(new() { Unused = true }, Options).ResponseAsync,
+            Sequences.ResumeNewNamesAsync(new(), Options).ResponseAsync,
         ];
         foreach (var call in calls)
         {
@@ -465,11 +619,13 @@ public abstract class OperationTests(SingleMemberFixture member) : IClassFixture
     [Fact]
     public async Task The_cluster_reports_its_version_and_quotas_and_streams_a_backup()
     {
-        var cluster = new Protocol.V1.Cluster.ClusterClient(Invoker);
-        await new Sequences.SequencesClient(Invoker).NextAsync(new NextRequest { Name = "in-the-backup" }, Options);
-        Assert.NotEmpty(Assert.Single((await cluster.DescribeAsync(new DescribeRequest(), Options)).Members).Version);
-        Assert.Contains((await cluster.ListQuotasAsync(new ListQuotasRequest(), Options)).Quotas, quota =>
-            quota is { Resource: "sequences", Count: > 0 }
+        var cluster = new ClusterService.ClusterServiceClient(Invoker);
+        await Sequences.NextAsync(new NextRequest { Name = "in-the-backup" }, Options);
+        Assert.NotEmpty(
+            Assert.Single((await cluster.GetClusterAsync(new GetClusterRequest(), Options)).Members).Version
+        );
+        Assert.Contains((await cluster.GetQuotasAsync(new GetQuotasRequest(), Options)).Quotas, quota =>
+            quota is { Resource: QuotaKind.Sequences, Count: > 0 }
         );
 
         var backup = (await ReadAllAsync(cluster.Backup(new BackupRequest(), Options)))
@@ -479,57 +635,58 @@ public abstract class OperationTests(SingleMemberFixture member) : IClassFixture
     }
 
     [Fact]
-    public async Task Users_can_be_granted_listed_and_revoked()
+    public async Task Users_can_be_created_listed_and_deleted()
     {
         await using var secured = new SingleMemberFixture();
         await secured.InitializeAsync();
-        var access = new AccessControl.AccessControlClient(CreateInvoker(secured));
+        var users = new UserService.UserServiceClient(CreateInvoker(secured));
         var asAdmin = Options.WithHeaders(new Metadata { { "authorization", "Bearer secret" } });
-        var grant = new GrantRequest
+        var root = new CreateUserRequest
         {
             Name = "root",
-            TokenSha256 = ByteString.CopyFrom(Authenticator.HashToken("secret")),
-            Grants = new Grants { Admin = { "" } },
+            TokenSha256 = Convert.ToHexString(Authenticator.HashToken("secret")),
+            Permissions = new() { Admin = { "" } },
         };
-        await access.GrantAsync(grant, asAdmin);
+        await users.CreateUserAsync(root, asAdmin);
 
-        var app = await access.GrantAsync(
-            new GrantRequest
+        var app = await users.CreateUserAsync(
+            new CreateUserRequest
             {
                 Name = "app",
-                Grants = new Grants { Write = { "app." } },
+                Permissions = new() { Write = { "app." } },
             },
             asAdmin
         );
-        Assert.Equal((false, 100u, "app."), (app.HasToken, app.QuotaPercent, Assert.Single(app.Grants.Write)));
-        Assert.Contains(app, (await access.ListUsersAsync(new ListUsersRequest(), asAdmin)).Users);
+        Assert.Equal((false, 100u, "app."), (app.HasToken, app.QuotaPercent, Assert.Single(app.Permissions.Write)));
+        app.ClearAlreadyExisted();
+        Assert.Contains(app, (await users.ListUsersAsync(new ListUsersRequest(), asAdmin)).Users);
         await AssertFailsAsync(
             StatusCode.InvalidArgument,
             "invalid",
-            access.GrantAsync(new GrantRequest { Name = "app" }, asAdmin).ResponseAsync
+            users.CreateUserAsync(new CreateUserRequest { Name = "app" }, asAdmin).ResponseAsync
         );
-        await access.RevokeAsync(new RevokeRequest { Name = "app" }, asAdmin);
+        await users.DeleteUserAsync(new DeleteUserRequest { Name = "app" }, asAdmin);
         await AssertFailsAsync(
             StatusCode.NotFound,
             "not-found",
-            access.RevokeAsync(new RevokeRequest { Name = "app" }, asAdmin).ResponseAsync
+            users.DeleteUserAsync(new DeleteUserRequest { Name = "app" }, asAdmin).ResponseAsync
         );
         await AssertFailsAsync(
             StatusCode.FailedPrecondition,
             "rejected",
-            access.RevokeAsync(new RevokeRequest { Name = "root" }, asAdmin).ResponseAsync
+            users.DeleteUserAsync(new DeleteUserRequest { Name = "root" }, asAdmin).ResponseAsync
         );
     }
 
     [Fact]
     public async Task Publishing_checks_the_expected_offset_in_unary_calls_and_streams()
     {
-        var topics = new TopicsClient(Invoker);
+        var topics = new TopicServiceClient(Invoker);
         var request = new PublishRequest
         {
-            Topic = "expected",
-            Publication = new Publication { Messages = { new NewMessage() } },
-            ExpectOffset = 1,
+            Name = "expected",
+            Messages = { new NewMessage() },
+            ExpectedOffset = 1,
         };
         Assert.Equal(1, (await topics.PublishAsync(request, Options)).First);
         await AssertFailsAsync(
@@ -537,53 +694,52 @@ public abstract class OperationTests(SingleMemberFixture member) : IClassFixture
             "offset-mismatch",
             topics.PublishAsync(request, Options).ResponseAsync
         );
-        request.ExpectOffset = 0;
+        request.ExpectedOffset = 0;
         await AssertFailsAsync(
             StatusCode.InvalidArgument,
             "invalid",
             topics.PublishAsync(request, Options).ResponseAsync
         );
 
-        using var stream = topics.PublishStream(Options);
-        NextItem[] items =
-        [
-            new()
-            {
-                Number = 1,
-                Name = "expected",
-                Message = new NewMessage(),
-                ExpectOffset = 2,
-            },
-            new()
-            {
-                Number = 2,
-                Name = "expected",
-                Message = new NewMessage(),
-                ExpectOffset = 2,
-            },
-            new()
-            {
-                Number = 3,
-                Name = "expected",
-                ExpectOffset = 3,
-            }, // Item 3 has no message to publish, so it must not set ExpectOffset.
-        ];
-        await stream.RequestStream.WriteAsync(new NextFrame { Items = { items } }, Cancellation);
-        await stream.RequestStream.CompleteAsync();
-        var frames = await stream.ResponseStream.ReadAllAsync(Cancellation).ToListAsync(Cancellation);
-        Assert.Equal(
-            ["", "offset-mismatch", "invalid"],
-            frames.SelectMany(frame => frame.Items).OrderBy(reply => reply.Number).Select(reply => reply.Reason)
-        );
+        request.ExpectedOffset = 2;
+        var results = await ExecuteAsync(new() { Publish = request }, new() { Publish = request });
+        Assert.Equal((2, "offset-mismatch"), (results[0].Publish.First, results[1].Problem.Code));
     }
 
     protected abstract CallInvoker CreateInvoker(SingleMemberFixture target);
 
-    protected static async Task<RpcException> AssertFailsAsync(StatusCode status, string? reason, Task call)
+    protected static async Task<RpcException> AssertFailsAsync(StatusCode status, string? errorCode, Task call)
     {
         var failure = await Assert.ThrowsAsync<RpcException>(() => call);
-        Assert.Equal((status, reason), (failure.StatusCode, failure.Trailers.GetValue("ordo-reason")));
+        Assert.Equal((status, errorCode), (failure.StatusCode, failure.Trailers.GetValue("ordo-error-code")));
+        if (errorCode is not null)
+        {
+            var details = failure.GetRpcStatus();
+            Assert.NotNull(details);
+            Assert.Equal(((int)status, failure.Status.Detail), (details.Code, details.Message));
+            var info = details.GetDetail<Google.Rpc.ErrorInfo>();
+            Assert.Equal(("ordo", errorCode.Replace('-', '_').ToUpperInvariant()), (info.Domain, info.Reason));
+            Assert.Equal(errorCode, details.GetDetail<Problem>().Code);
+        }
+
         return failure;
+    }
+
+    /// <summary>Sends the items as one batch, and returns their results in the same order.</summary>
+    private async Task<List<ResponseItem>> ExecuteAsync(params RequestItem[] items)
+    {
+        var numbered = items.Select((item, index) => new RequestItem(item) { RequestNumber = (ulong)index + 1 });
+        using var stream = Sessions.Execute(Options);
+        await stream.RequestStream.WriteAsync(new ExecuteRequest { Items = { numbered } }, Cancellation);
+        await stream.RequestStream.CompleteAsync();
+        var batches = await stream.ResponseStream.ReadAllAsync(Cancellation).ToListAsync(Cancellation);
+        return [.. batches.SelectMany(batch => batch.Items).OrderBy(result => result.RequestNumber)];
+    }
+
+    private async Task<ulong> CreateLeaseAsync()
+    {
+        var leases = new LeaseService.LeaseServiceClient(Invoker);
+        return (await leases.CreateLeaseAsync(new() { Ttl = new() { Seconds = 3600 } }, Options)).Id;
     }
 
     private static async Task<List<T>> ReadAllAsync<T>(AsyncServerStreamingCall<T> call)
@@ -594,13 +750,9 @@ public abstract class OperationTests(SingleMemberFixture member) : IClassFixture
         }
     }
 
-    private static async Task PublishAsync(TopicsClient topics, string topic, int count) =>
+    private static async Task PublishAsync(TopicServiceClient topics, string topic, int count) =>
         await topics.PublishAsync(
-            new PublishRequest
-            {
-                Topic = topic,
-                Publication = new Publication { Messages = { Enumerable.Repeat(new NewMessage(), count) } },
-            },
+            new PublishRequest { Name = topic, Messages = { Enumerable.Repeat(new NewMessage(), count) } },
             Options
         );
 }

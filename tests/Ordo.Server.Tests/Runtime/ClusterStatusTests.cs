@@ -3,6 +3,7 @@ using Ordo.Primitives;
 using Ordo.Raft;
 using Ordo.Replication;
 using Ordo.Server.Runtime;
+using MemberRole = Ordo.Protocol.V1.MemberRole;
 
 namespace Ordo.Server.Tests.Runtime;
 
@@ -15,14 +16,14 @@ public sealed class ClusterStatusTests
     [Fact]
     public void Reports_the_known_leader_before_its_status_arrives() =>
         Assert.Equal(
-            ["follower", "leader", "unreachable"],
+            [MemberRole.Follower, MemberRole.Leader, MemberRole.Unreachable],
             GetReportedMemberRoles(leader: Member2Id, peerStatuses: [])
         );
 
     [Fact]
     public void Reports_a_former_leader_as_follower_despite_its_stale_status() =>
         Assert.Equal(
-            ["follower", "follower", "unreachable"],
+            [MemberRole.Follower, MemberRole.Follower, MemberRole.Unreachable],
             GetReportedMemberRoles(
                 MemberId.None,
                 new()
@@ -45,7 +46,7 @@ public sealed class ClusterStatusTests
         Assert.Equal(lag, cluster.GetLag(cluster.Members[1]));
     }
 
-    private static IEnumerable<string> GetReportedMemberRoles(
+    private static IEnumerable<MemberRole> GetReportedMemberRoles(
         MemberId leader,
         Dictionary<MemberId, (MemberStatus, Instant)> peerStatuses
     ) => CreateStatus(leader, peerStatuses).Members.Select(member => member.Role);

@@ -65,7 +65,7 @@ public sealed class QuotaMonitorTests : IDisposable
     [InlineData(79_000, 80_000, true)]
     [InlineData(100, 2000, false)]
     public void A_quota_is_full_if_almost_nothing_is_left(long bytes, long maxBytes, bool isFull) =>
-        Assert.Equal(isFull, new QuotaStatus("shop", QuotaList.Memory, 0, 0, bytes, maxBytes).IsFull);
+        Assert.Equal(isFull, new QuotaStatus("shop", Protocol.V1.QuotaKind.Memory, 0, 0, bytes, maxBytes).IsFull);
 
     [Theory]
     [InlineData(QuotaResource.Registers, "share of the cluster's quota 'memory'")]
@@ -104,7 +104,7 @@ public sealed class QuotaMonitorTests : IDisposable
     }
 
     private static QuotaStatus CreateQuota(string? user, int percent) =>
-        new(user, QuotaList.Memory, Count: 0, MaxCount: 0, Bytes: percent * 10_000, MaxBytes: 1_000_000)
+        new(user, Protocol.V1.QuotaKind.Memory, Count: 0, MaxCount: 0, Bytes: percent * 10_000, MaxBytes: 1_000_000)
         {
             LargestResource = QuotaResource.Registers,
         };

@@ -19,7 +19,7 @@ internal sealed class SaturatedPoolScenarios(string endpoint)
         var client = OrdoTestMember.StartAsync().Result.Client;
         var options = new LockOptions { Ttl = TimeSpan.FromSeconds(3) };
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);
-        builder.Services.AddSingleton(client).AddLeaderService<Leader>("leader", options);
+        builder.Services.AddSingleton(client).AddOrdoLeaderService<Leader>("leader", options);
         builder.Build().Start();
         var handle = new OrdoDistributedSynchronizationProvider(client, options).CreateLock("job").Acquire();
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(handle.HandleLostToken);
@@ -32,7 +32,7 @@ internal sealed class SaturatedPoolScenarios(string endpoint)
 
     public void HoldLockUntilLost()
     {
-        var held = CreateClient().Lock("job").AcquireAsync().Result;
+        var held = CreateClient().GetLock("job").AcquireAsync().Result;
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(held.Lost);
 
         using var blocked = new BlockedThreadPool();

@@ -21,8 +21,8 @@ public sealed class LockFaultsTests : IAsyncLifetime
     [Fact]
     public async Task Expiring_a_lease_affects_only_its_holder()
     {
-        await using var first = await AcquireAsync(limit: 2);
-        await using var second = await AcquireAsync(limit: 2);
+        await using var first = await AcquireAsync(maxHolders: 2);
+        await using var second = await AcquireAsync(maxHolders: 2);
         await _member.Faults.ExpireLeaseAsync(first.LeaseId);
 
         AssertLost(first);
@@ -33,9 +33,9 @@ public sealed class LockFaultsTests : IAsyncLifetime
     [Fact]
     public async Task Losing_a_lock_affects_all_holders_and_grants_it_to_the_waiter()
     {
-        await using var first = await AcquireAsync(limit: 2);
-        await using var second = await AcquireAsync(limit: 2);
-        var waiter = AcquireAsync(limit: 2);
+        await using var first = await AcquireAsync(maxHolders: 2);
+        await using var second = await AcquireAsync(maxHolders: 2);
+        var waiter = AcquireAsync(maxHolders: 2);
         await WaitForWaiterAsync();
         await _member.Faults.LoseLockAsync("job");
 
@@ -88,7 +88,7 @@ public sealed class LockFaultsTests : IAsyncLifetime
         using var host = builder.Build();
         await host.StartAsync(TestCancellationToken);
         var client = host.Services.GetRequiredService<IOrdoClient>();
-        await using var held = await client.Lock("job", LongTtl).AcquireAsync(TestCancellationToken);
+        await using var held = await client.GetLock("job", LongTtl).AcquireAsync(TestCancellationToken);
 
         await host.Services.GetRequiredService<OrdoFaults>().LoseLockAsync("job");
         AssertLost(held);
@@ -139,13 +139,14 @@ public sealed class LockFaultsTests : IAsyncLifetime
         Assert.False(held.IsHeld);
     }
 
-    private Task<IHeldLock> AcquireAsync(int limit = 1) =>
+    private Task<IHeldLock> AcquireAsync(int maxHolders = 1) =>
         _member
-            .Client.Lock("job", LongTtl with { Limit = limit })
+            .Client.GetLock("job", LongTtl with { MaxHolders = maxHolders })
             .AcquireAsync(TestCancellationToken)
             .WaitAsync(Eventually.DefaultTimeout, TestCancellationToken);
 
-    private Task<LockInfo> GetAsync() => _member.Client.Lock("job").GetAsync(TestCancellationToken);
+    private Task<LockInfo> GetAsync() =>
+        _member.Client.GetLock("job").GetAsync(cancellationToken: TestCancellationToken);
 
     private Task WaitForWaiterAsync() =>
         Eventually.TrueAsync("a waiter", async () => (await GetAsync()).WaiterCount == 1);

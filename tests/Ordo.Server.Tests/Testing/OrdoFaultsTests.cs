@@ -23,7 +23,7 @@ public sealed class OrdoFaultsTests : IAsyncLifetime
         Assert.Equal(2, _member.Faults.PendingCount);
         await Assert.ThrowsAsync<OrdoUnavailableException>(NextOrderIdAsync);
         await Assert.ThrowsAsync<OrdoUnavailableException>(() =>
-            OrdersSequence.CreateAsync(start: 7, cancellationToken: TestCancellationToken)
+            OrdersSequence.CreateAsync(new() { Start = 7 }, TestCancellationToken)
         );
         Assert.Equal(1, await NextOrderIdAsync());
     }
@@ -33,7 +33,7 @@ public sealed class OrdoFaultsTests : IAsyncLifetime
     {
         _member.Faults.DropRequests();
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => NextOrderIdAsync("k"));
-        Assert.Null(await OrdersSequence.GetByIdempotencyKeyAsync("k", cancellationToken: TestCancellationToken));
+        Assert.Null(await OrdersSequence.GetIdempotencyKeyAsync("k", cancellationToken: TestCancellationToken));
         Assert.Equal(1, await NextOrderIdAsync("k"));
     }
 
@@ -43,8 +43,8 @@ public sealed class OrdoFaultsTests : IAsyncLifetime
         _member.Faults.DropResponses(2);
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => NextOrderIdAsync("k"));
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => NextOrderIdAsync());
-        var replayed = await OrdersSequence.NextAsync(1, "k", TestCancellationToken);
-        Assert.Equal((1, true), (replayed.First, replayed.IsReplayed));
+        var replayed = await OrdersSequence.NextRangeAsync(1, "k", TestCancellationToken);
+        Assert.Equal((1, true), (replayed.First, replayed.Replayed));
         Assert.Equal(3, await NextOrderIdAsync());
     }
 
@@ -55,9 +55,9 @@ public sealed class OrdoFaultsTests : IAsyncLifetime
         _member.Faults.FailAsUnavailable();
         Assert.Null(await OrdersSequence.GetAsync(cancellationToken: TestCancellationToken));
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() =>
-            OrdersSequence.CreateAsync(start: 5, cancellationToken: TestCancellationToken)
+            OrdersSequence.CreateAsync(new() { Start = 5 }, TestCancellationToken)
         );
-        await Assert.ThrowsAsync<OrdoUnavailableException>(() => OrdersSequence.RemoveAsync(TestCancellationToken));
+        await Assert.ThrowsAsync<OrdoUnavailableException>(() => OrdersSequence.DeleteAsync(TestCancellationToken));
         Assert.Equal(5, await NextOrderIdAsync());
     }
 
@@ -66,7 +66,7 @@ public sealed class OrdoFaultsTests : IAsyncLifetime
     {
         _member.Faults.FailAsUnavailable();
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(async () =>
-            await OrdersSequence.NextAsync(0, TestCancellationToken)
+            await OrdersSequence.NextRangeAsync(0, TestCancellationToken)
         );
         Assert.Equal(1, _member.Faults.PendingCount);
         Assert.Throws<ArgumentOutOfRangeException>(() => _member.Faults.FailAsUnavailable(0));
@@ -92,10 +92,10 @@ public sealed class OrdoFaultsTests : IAsyncLifetime
         var id = OrdersSequence.NextAsync(cancellation.Token).AsTask();
         await paused.WhenPaused.WaitAsync(TestCancellationToken);
         await cancellation.CancelAsync();
-        var canceled = await Assert.ThrowsAsync<OrdoCanceledException>(() => id);
+        var canceled = await Assert.ThrowsAsync<OrdoCanceledException<long>>(() => id);
         Assert.False(canceled.Outcome.IsCompleted);
         paused.Resume();
-        Assert.Equal(new IdRange(1, 1), await canceled.Outcome);
+        Assert.Equal(1, await canceled.Outcome);
     }
 
     [Fact]
@@ -108,11 +108,11 @@ public sealed class OrdoFaultsTests : IAsyncLifetime
             OrdersSequence.GetAsync(cancellationToken: TestCancellationToken)
         );
         Assert.Equal(1, (await OrdersSequence.GetAsync(ReadLevel.Local, TestCancellationToken))!.LastId);
-        var cluster = await _member.Client.DescribeClusterAsync(TestCancellationToken);
-        Assert.Equal((null, "candidate"), (cluster.LeaderId, cluster.Members[0].Role));
+        var cluster = await _member.Client.GetClusterAsync(TestCancellationToken);
+        Assert.Equal((null, MemberRole.Candidate), (cluster.Leader, cluster.Members[0].Role));
         _member.Faults.Reset();
         Assert.Equal(2, await NextOrderIdAsync());
-        Assert.Equal(1, (await _member.Client.DescribeClusterAsync(TestCancellationToken)).LeaderId);
+        Assert.Equal(1, (await _member.Client.GetClusterAsync(TestCancellationToken)).Leader);
     }
 
     [Fact]
@@ -139,7 +139,7 @@ public sealed class OrdoFaultsTests : IAsyncLifetime
         _member.Faults.FailAsUnavailable();
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => NextOrderIdAsync());
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() =>
-            OrdersSequence.SetKeyRetentionAsync(TimeSpan.FromHours(1), TestCancellationToken)
+            OrdersSequence.UpdateAsync(new() { KeyRetention = TimeSpan.FromHours(1) }, TestCancellationToken)
         );
         await Assert.ThrowsAsync<OrdoUnavailableException>(() => NextOrderIdAsync());
         var sequence = await OrdersSequence.GetAsync(cancellationToken: TestCancellationToken);
@@ -165,7 +165,7 @@ public sealed class OrdoFaultsTests : IAsyncLifetime
         _member.Faults.DropRequests();
         _member.Faults.LoseLeader();
         await Assert.ThrowsAsync<OrdoUnavailableException>(() => NextOrderIdAsync());
-        await Assert.ThrowsAsync<OrdoUnavailableException>(() => OrdersSequence.RemoveAsync(TestCancellationToken));
+        await Assert.ThrowsAsync<OrdoUnavailableException>(() => OrdersSequence.DeleteAsync(TestCancellationToken));
         Assert.Equal(1, _member.Faults.PendingCount);
     }
 

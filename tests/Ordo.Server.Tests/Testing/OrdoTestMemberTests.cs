@@ -21,7 +21,7 @@ public sealed class OrdoTestMemberTests : IAsyncLifetime
     {
         await using var other = await OrdoTestMember.StartAsync();
         Assert.Equal(1, await OrdersSequence.NextAsync(TestCancellationToken));
-        Assert.Equal(new IdRange(2, 4), await OrdersSequence.NextAsync(3, TestCancellationToken));
+        Assert.Equal(new IdRange(2, 4), await OrdersSequence.NextRangeAsync(3, TestCancellationToken));
         Assert.Equal(1, await other.Client.GetSequence("orders").NextAsync(TestCancellationToken));
         Assert.Equal(4, (await OrdersSequence.GetAsync(cancellationToken: TestCancellationToken))!.LastId);
     }
@@ -53,11 +53,12 @@ public sealed class OrdoTestMemberTests : IAsyncLifetime
     [Fact]
     public async Task Idempotency_keys_expire_only_when_time_is_advanced()
     {
-        await OrdersSequence.CreateAsync(keyRetention: TimeSpan.FromHours(1), cancellationToken: TestCancellationToken);
-        var issued = await OrdersSequence.NextAsync(1, "k", TestCancellationToken);
+        await OrdersSequence.CreateAsync(new() { KeyRetention = TimeSpan.FromHours(1) }, TestCancellationToken);
+        var issued = await OrdersSequence.NextRangeAsync(1, "k", TestCancellationToken);
         Assert.Equal(OrdoTestOptions.DefaultStartTime + TimeSpan.FromHours(1), issued.KeyExpiresAt);
         _member.AdvanceTime(TimeSpan.FromHours(1) - TimeSpan.FromMilliseconds(1));
-        Assert.Equal(issued with { IsReplayed = true }, await OrdersSequence.NextAsync(1, "k", TestCancellationToken));
+        var retried = await OrdersSequence.NextRangeAsync(1, "k", TestCancellationToken);
+        Assert.Equal((issued, true, issued.KeyExpiresAt), (retried, retried.Replayed, retried.KeyExpiresAt));
         _member.AdvanceTime(TimeSpan.FromMilliseconds(1));
         Assert.Equal(2, await OrdersSequence.NextAsync("k", TestCancellationToken));
     }
@@ -69,7 +70,7 @@ public sealed class OrdoTestMemberTests : IAsyncLifetime
         await using var ordo = await OrdoTestMember.StartAsync(new OrdoTestOptions { TimeProvider = clock });
         Assert.Equal(
             clock.GetUtcNow().AddDays(7),
-            (await ordo.Client.GetSequence("a").NextAsync(1, "k", TestCancellationToken)).KeyExpiresAt
+            (await ordo.Client.GetSequence("a").NextRangeAsync(1, "k", TestCancellationToken)).KeyExpiresAt
         );
         Assert.Throws<InvalidOperationException>(() => ordo.AdvanceTime(TimeSpan.Zero));
         Assert.Throws<ArgumentOutOfRangeException>(() => _member.AdvanceTime(TimeSpan.FromTicks(-1)));

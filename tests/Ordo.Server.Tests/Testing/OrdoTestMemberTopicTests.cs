@@ -40,7 +40,7 @@ public sealed class OrdoTestMemberTopicTests : IAsyncLifetime
     {
         await ScoresTopic.PublishAsync("1:0", cancellationToken: TestCancellationToken);
         await using var messages = ScoresTopic
-            .ReadAsync(cancellationToken: TestCancellationToken)
+            .WatchAsync(cancellationToken: TestCancellationToken)
             .GetAsyncEnumerator(TestCancellationToken);
         Assert.True(await messages.MoveNextAsync());
         var next = messages.MoveNextAsync().AsTask();

@@ -10,14 +10,14 @@ public sealed class OrdoTestMemberTreeTests
     public async Task Expired_lease_deletes_the_ephemeral_node_and_notifies_its_owner()
     {
         await using var member = await OrdoTestMember.StartAsync();
-        var tree = member.Client.Tree;
-        await using var node = await tree.CreateEphemeralAsync(
-            "/worker",
-            default,
-            new() { Ttl = TimeSpan.FromHours(1) },
-            Cancellation
+        var client = member.Client;
+        await using var node = await client
+            .GetNode("/worker")
+            .CreateEphemeralAsync(default, new() { Ttl = TimeSpan.FromHours(1) }, Cancellation);
+        await using var watch = client.StartWatch(
+            "/",
+            (await client.GetNode("/").ListChildrenAsync(Cancellation)).Position
         );
-        await using var watch = tree.StartWatch("/", (await tree.GetChildrenAsync("/", Cancellation)).Position);
         Assert.False(node.Lost.IsCancellationRequested);
 
         await member.Faults.ExpireLeaseAsync(node.LeaseId);
@@ -29,14 +29,14 @@ public sealed class OrdoTestMemberTreeTests
     public async Task Watch_does_not_silently_skip_a_change_from_before_a_restart()
     {
         await using var member = await OrdoTestMember.StartAsync();
-        var tree = member.Client.Tree;
-        await using var watch = tree.StartWatch("/app", await tree.CreateAllAsync("/app"));
-        await tree.CreateAllAsync("/app/before");
+        var client = member.Client;
+        await using var watch = client.StartWatch("/app", await client.CreateAllAsync("/app"));
+        await client.CreateAllAsync("/app/before");
         await member.RestartAsync();
 
         // The member recovers the change if it replays the log, but not if it loads a snapshot.
         Assert.True(await watch.NextAsync() is "missed" or "Created /app/before");
-        await tree.CreateAllAsync("/app/after");
+        await client.CreateAllAsync("/app/after");
         Assert.Equal("Created /app/after", await watch.NextAsync());
     }
 }

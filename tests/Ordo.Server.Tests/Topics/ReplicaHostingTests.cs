@@ -4,6 +4,7 @@ using Microsoft.Extensions.Hosting;
 using Ordo.Client;
 using Ordo.Server.Tests.Embedded;
 using Ordo.Server.Tests.Hosting;
+using Ordo.Testing;
 
 namespace Ordo.Server.Tests.Topics;
 
@@ -23,7 +24,11 @@ public sealed class ReplicaHostingTests
     {
         await using var programs = new EmbeddedHostHarness();
         var host = await programs.StartHostAsync(configureServices: services =>
-            services.AddReplica<Tally>("tally", InfiniteStartTimeoutOptions).AddHealthChecks().AddOrdo().AddOrdoMember()
+            services
+                .AddOrdoReplica<Tally>("tally", InfiniteStartTimeoutOptions)
+                .AddHealthChecks()
+                .AddOrdo()
+                .AddOrdoMember()
         );
         var tally = host.Services.GetRequiredService<IReplica<Tally>>();
         await WaitForHealthStatusAsync(host, HealthStatus.Healthy);
@@ -68,7 +73,7 @@ public sealed class ReplicaHostingTests
             .Services.AddOrdoClient(options =>
                 options.Endpoints.Add($"127.0.0.1:{cluster.MemberConfigEntries[0].ApiPort}")
             )
-            .AddReplica<Tally>("tally", new ReplicaOptions { StartTimeout = TimeSpan.FromMilliseconds(10) })
+            .AddOrdoReplica<Tally>("tally", new ReplicaOptions { StartTimeout = TimeSpan.FromMilliseconds(10) })
             .AddHealthChecks();
         using var host = builder.Build();
         await host.StartAsync(TestCancellationToken).WaitAsync(Eventually.DefaultTimeout, TestCancellationToken);
@@ -85,11 +90,39 @@ public sealed class ReplicaHostingTests
     }
 
     [Fact]
+    public async Task Each_service_key_has_its_own_replica_and_health_check()
+    {
+        await using var other = await OrdoTestMember.StartAsync();
+        await using var programs = new EmbeddedHostHarness();
+        var host = await programs.StartHostAsync(configureServices: services =>
+            services
+                .AddKeyedSingleton("other", other.Client)
+                .AddOrdoReplica<Tally>("tally", InfiniteStartTimeoutOptions)
+                .AddOrdoReplica<Tally>("tally", InfiniteStartTimeoutOptions, serviceKey: "other")
+                .AddHealthChecks()
+        );
+        var unkeyed = host.Services.GetRequiredService<IReplica<Tally>>();
+        var keyed = host.Services.GetRequiredKeyedService<IReplica<Tally>>("other");
+
+        Assert.Equal(1, await unkeyed.SubmitAsync(1, TestCancellationToken));
+        Assert.Equal(10, await keyed.SubmitAsync(10, TestCancellationToken));
+
+        var page = await other.Client.GetTopic("tally").ReadAsync(cancellationToken: TestCancellationToken);
+        Assert.Equal("10", Assert.Single(page.Messages).Text);
+        Assert.Equal(
+            ["ordo-replica-other-tally", "ordo-replica-tally"],
+            (await CheckHealthAsync(host)).Entries.Keys.Order(StringComparer.Ordinal)
+        );
+    }
+
+    [Fact]
     public async Task A_state_that_cannot_be_saved_fails_the_start()
     {
         await using var programs = new EmbeddedHostHarness();
         var failure = await Assert.ThrowsAsync<ArgumentException>(() =>
-            programs.StartHostAsync(configureServices: services => services.AddReplica<StateWithCallback>("callback"))
+            programs.StartHostAsync(configureServices: services =>
+                services.AddOrdoReplica<StateWithCallback>("callback")
+            )
         );
         Assert.Contains("StateWithCallback.OnChange", failure.Message, StringComparison.Ordinal);
     }

@@ -76,23 +76,23 @@ public sealed partial class ReplicaWithoutReflectionTests
         var services = new ServiceCollection();
 
         Assert.Throws<ArgumentException>("commandType", () =>
-            services.AddReplica("a", new Serializer(), lossy.Deposit, AccountJson.Default.Int32)
+            services.AddOrdoReplica("a", new Serializer(), lossy.Deposit, AccountJson.Default.Int32)
         );
         Assert.Throws<ArgumentException>("resultType", () =>
-            services.AddReplica("a", new Serializer(), AccountJson.Default.Deposit, lossy.Int32)
+            services.AddOrdoReplica("a", new Serializer(), AccountJson.Default.Deposit, lossy.Int32)
         );
     }
 
     [Fact]
     public void State_cannot_be_registered_for_two_topics()
     {
-        var services = new ServiceCollection().AddReplica(
+        var services = new ServiceCollection().AddOrdoReplica(
             "a",
             new Serializer(),
             AccountJson.Default.Deposit,
             AccountJson.Default.Int32
         );
-        Assert.Throws<InvalidOperationException>(() => services.AddReplica<Account>("b"));
+        Assert.Throws<InvalidOperationException>(() => services.AddOrdoReplica<Account>("b"));
     }
 
     private static Task<IReplica<Account>> JoinAsync(OrdoTestMember member) =>

@@ -40,10 +40,10 @@ public sealed class TopicStartTests : IAsyncLifetime
     [Fact]
     public async Task End_delivers_only_new_messages()
     {
-        var page = await News.ReadPageAsync(TopicStart.End, cancellationToken: TestToken);
+        var page = await News.ReadAsync(TopicStart.End, cancellationToken: TestToken);
         Assert.Equal((0, 4), (page.Messages.Count, page.NextCursor.Offset));
 
-        var first = News.ReadAsync(TopicStart.End, TestToken).FirstAsync(TestToken).AsTask();
+        var first = News.WatchAsync(TopicStart.End, TestToken).FirstAsync(TestToken).AsTask();
         await Eventually.TrueAsync("the subscription gets a message", async () =>
         {
             await News.PublishAsync("new", cancellationToken: TestToken);
@@ -54,8 +54,8 @@ public sealed class TopicStartTests : IAsyncLifetime
 
     private async Task AssertStartsAtAsync(TopicStart start, long offset)
     {
-        Assert.Equal(offset, (await News.ReadPageAsync(start, cancellationToken: TestToken)).Messages[0].Offset);
-        Assert.Equal(offset, (await News.ReadAsync(start, TestToken).FirstAsync(TestToken)).Offset);
+        Assert.Equal(offset, (await News.ReadAsync(start, cancellationToken: TestToken)).Messages[0].Offset);
+        Assert.Equal(offset, (await News.WatchAsync(start, TestToken).FirstAsync(TestToken)).Offset);
         Assert.Equal(offset, (await News.GetConsumer("c").CreateAsync(start, TestToken)).NextOffset);
     }
 }

@@ -25,7 +25,7 @@ public sealed class RpcRouterTests
         Assert.Equal(
             "Too long.",
             await GetResponseMessageForExceptionAsync(
-                new OrdoRejectedException(OrdoErrorCode.InvalidRequest, "Too long.")
+                new OrdoRejectedException(OrdoErrorCode.Invalid, "Too long.")
             )
         );
 

@@ -18,7 +18,7 @@ internal sealed class CapacityCluster : IAsyncDisposable
     private static readonly TimeSpan IdleDuration = TimeSpan.FromSeconds(3);
 
     private readonly TemporaryCluster _cluster;
-    private readonly string _adminToken = OrdoAdmin.GenerateToken();
+    private readonly string _adminToken = OrdoToken.Generate();
 
     private CapacityCluster(TemporaryCluster cluster)
     {
@@ -41,12 +41,12 @@ internal sealed class CapacityCluster : IAsyncDisposable
         var cluster = new CapacityCluster(
             await TemporaryCluster.StartAsync(directory, MemberCount, stop, executable: OrdoEnsemble.Executable)
         );
-        await cluster.Client.Admin.GrantAsync(
-            "admin",
-            new UserPermissions { Admin = [""] },
-            cluster._adminToken,
-            cancellationToken: stop
-        );
+        var admin = new UserOptions
+        {
+            Token = cluster._adminToken,
+            Permissions = new() { Admin = [""] },
+        };
+        await cluster.Client.Admin.CreateUserAsync("admin", admin, stop);
         return cluster;
     }
 
@@ -62,17 +62,22 @@ internal sealed class CapacityCluster : IAsyncDisposable
     /// <summary>Creates an ordinary user who may write everything, and returns a client of that user.</summary>
     public async Task<OrdoClient> CreateUserAsync(CancellationToken stop)
     {
-        var token = OrdoAdmin.GenerateToken();
-        await Client.Admin.GrantAsync(UserName, new UserPermissions { Write = [""] }, token, cancellationToken: stop);
+        var token = OrdoToken.Generate();
+        var user = new UserOptions
+        {
+            Token = token,
+            Permissions = new() { Write = [""] },
+        };
+        await Client.Admin.CreateUserAsync(UserName, user, stop);
         return CreateClient(token);
     }
 
     /// <summary>Returns how much of the memory limit the ordinary user has used, where 1 means all.</summary>
     public async Task<double> GetUserFractionUsedAsync(CancellationToken stop)
     {
-        var quotas = await Client.Admin.ListQuotasAsync(stop);
-        var memory = quotas.SingleOrDefault(quota => quota is { User: UserName, Resource: "memory" });
-        return memory is null ? 0 : (double)memory.Bytes / memory.MaxBytes;
+        var quotas = await Client.Admin.GetQuotasAsync(cancellationToken: stop);
+        var memory = quotas.SingleOrDefault(quota => quota is { User: UserName, Resource: QuotaKind.Memory });
+        return memory is null ? 0 : (double)memory.Bytes / memory.MaxBytes!.Value;
     }
 
     /// <summary>Kills the member with an index in <see cref="Members"/>.</summary>

@@ -21,11 +21,11 @@ internal sealed record FillWorkload(string Unit, int CallerCount, Func<OrdoClien
                 IssueInvoiceAsync(client.GetSequence(ResourceName))
             )
             {
-                Format = new NumberFormat("INV-{yyyy}-{id}", NumberPeriod.Year),
+                Format = new SequenceOptions { Format = "INV-{yyyy}-{id}", Period = NumberPeriod.Year },
             },
             ["periods"] = new("periods with one number", 256, IssueReceiptAsync)
             {
-                Format = new NumberFormat("{series}-{yyyy}{MM}{dd}-{id}", NumberPeriod.Day),
+                Format = new SequenceOptions { Format = "{series}-{yyyy}{MM}{dd}-{id}", Period = NumberPeriod.Day },
             },
             ["keys"] = new("keyed IDs", 256, async (client, _) =>
                 await client.GetSequence(ResourceName).NextAsync($"{Guid.NewGuid()}")
@@ -37,16 +37,16 @@ internal sealed record FillWorkload(string Unit, int CallerCount, Func<OrdoClien
         };
 
     /// <summary>The format of the sequence, or null if the workload needs no register.</summary>
-    public NumberFormat? Format { get; private init; }
+    public SequenceOptions? Format { get; private init; }
 
     /// <summary>Requests one number with a new key of 36 characters.</summary>
     public static async Task IssueInvoiceAsync(ISequence sequence) =>
-        await sequence.NextAsync(FirstDate, $"{Guid.NewGuid()}");
+        await sequence.NextNumberAsync(FirstDate, $"{Guid.NewGuid()}");
 
     private static async Task IssueReceiptAsync(OrdoClient client, long number)
     {
         var branch = client.GetSequence(ResourceName).WithSeries($"B{number % BranchCount:00}");
-        await branch.NextAsync(FirstDate.AddDays((int)(number / BranchCount)), $"{Guid.NewGuid()}");
+        await branch.NextNumberAsync(FirstDate.AddDays((int)(number / BranchCount)), $"{Guid.NewGuid()}");
     }
 
     private static FillWorkload Publish(string unit, int messageBytes, int count)
@@ -58,7 +58,7 @@ internal sealed record FillWorkload(string Unit, int CallerCount, Func<OrdoClien
     private static FillWorkload CreateNodes(string unit, int dataBytes, int count)
     {
         var data = new byte[dataBytes];
-        return new(unit, CallerCount: 4, (client, number) => client.Tree.CommitAsync([.. CreateBatch(number)]));
+        return new(unit, CallerCount: 4, (client, number) => client.CommitAsync([.. CreateBatch(number)]));
 
         IEnumerable<NodeOperation> CreateBatch(long number) =>
             Enumerable.Range(0, count).Select(index => NodeOperation.Create($"/{ResourceName}/{number}-{index}", data));

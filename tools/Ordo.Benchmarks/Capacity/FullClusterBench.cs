@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
 using Ordo.Cli.Bench;
-using Ordo.Cli.Commands;
 using Ordo.Cli.Local;
 using Ordo.Client;
 using Ordo.CommandLine;
@@ -79,7 +78,7 @@ internal sealed record FullClusterBench(FillWorkload Workload, long ContainerByt
         await using var cluster = await CapacityCluster.StartAsync(Path.Combine(directory.Path, "full"), stop);
         await cluster.ReportIdleMemoryAsync(stop);
         await using var user = await cluster.CreateUserAsync(stop);
-        await cluster.Client.Tree.CreateAsync($"/{FillWorkload.ResourceName}", cancellationToken: stop);
+        await cluster.Client.GetNode($"/{FillWorkload.ResourceName}").CreateAsync(cancellationToken: stop);
         if (Workload.Format is { } format)
         {
             await cluster.Client.GetSequence(FillWorkload.ResourceName).CreateAsync(format, stop);
@@ -131,13 +130,7 @@ internal sealed record FullClusterBench(FillWorkload Workload, long ContainerByt
                     Interlocked.Increment(ref _addedCount);
                 }
             }
-            catch (OrdoRejectedException full)
-                when (full.ErrorCode
-                        is OrdoErrorCode.QuotaExceeded
-                            or OrdoErrorCode.QuotaExceeded
-                            or OrdoErrorCode.QuotaExceeded
-                            or OrdoErrorCode.QuotaExceeded
-                )
+            catch (OrdoRejectedException full) when (full.ErrorCode == OrdoErrorCode.QuotaExceeded)
             {
                 // The cluster is full.
             }
@@ -191,22 +184,24 @@ internal sealed record FullClusterBench(FillWorkload Workload, long ContainerByt
         var date = new DateOnly(2027, 1, 1);
         var admin = cluster.Client.GetSequence(FillWorkload.ResourceName);
         var retention = (await admin.GetAsync(cancellationToken: stop))!.KeyRetention;
-        await admin.SetKeyRetentionAsync(TimeSpan.FromSeconds(1), stop); // Archiving then frees the keys too.
+
+        // With a short retention, archiving frees the keys too.
+        await admin.UpdateAsync(new SequenceUpdate { KeyRetention = TimeSpan.FromSeconds(1) }, stop);
         var sequence = user.GetSequence(FillWorkload.ResourceName);
         var options = new ParallelOptions { MaxDegreeOfParallelism = Workload.CallerCount, CancellationToken = stop };
         var fractionBefore = await cluster.GetUserFractionUsedAsync(stop);
         var clock = Stopwatch.StartNew();
         await Parallel.ForAsync(0, count, options, async (_, token) =>
-            await sequence.NextAsync(date, $"{Guid.NewGuid()}", cancellationToken: token)
+            await sequence.NextNumberAsync(date, $"{Guid.NewGuid()}", cancellationToken: token)
         );
         var rate = count / clock.Elapsed.TotalSeconds;
 
         await Task.Delay(TimeSpan.FromSeconds(2), stop);
         var page = await admin
-            .ReadRegisterAsync(new RegisterFilter { Period = period }, cancellationToken: stop)
+            .ListEntriesAsync(new RegisterFilter { Period = period }, cancellationToken: stop)
             .FirstAsync(stop);
-        await admin.ArchiveAsync(page.Position, period, stop);
-        await admin.SetKeyRetentionAsync(retention, stop);
+        await admin.ArchiveEntriesAsync(page.Position!.Value, period, stop);
+        await admin.UpdateAsync(new SequenceUpdate { KeyRetention = retention }, stop);
         while (await cluster.GetUserFractionUsedAsync(stop) > fractionBefore + 0.001)
         {
             await Task.Delay(TimeSpan.FromMilliseconds(200), stop);
@@ -222,7 +217,7 @@ internal sealed record FullClusterBench(FillWorkload Workload, long ContainerByt
     private async Task TransferSnapshotUnderLoadAsync(CapacityCluster cluster, CancellationToken stop)
     {
         var topic = cluster.Client.GetTopic("load");
-        await topic.CreateAsync(new TopicRetention(MaxMessages: 1), stop);
+        await topic.CreateAsync(new TopicOptions { Retention = new TopicRetention { MaxMessages = 1 } }, stop);
         var follower = cluster
             .Members.Index()
             .First(member => GetMetric(member.Item, "ordo_leader") != member.Index + 1)

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Ordo.Cli.Commands;
+using Ordo.Cli.Bench;
 using Ordo.Cli.Local;
 using Ordo.Client;
 using Ordo.CommandLine;
@@ -64,7 +64,7 @@ internal sealed record TopicCapacityBench(long TopicBytes, int MessageBytes, int
         await cluster.ReportIdleMemoryAsync(stop);
 
         var topic = cluster.Client.GetTopic("capacity");
-        await topic.CreateAsync(new TopicRetention(MaxBytes: TopicBytes), stop);
+        await topic.CreateAsync(new TopicOptions { Retention = new TopicRetention { MaxBytes = TopicBytes } }, stop);
         await PublishAsync("Filling", topic, TopicBytes, double.PositiveInfinity, stop);
         await PauseProbe.ReportPausesAsync(
             cluster,
@@ -72,7 +72,7 @@ internal sealed record TopicCapacityBench(long TopicBytes, int MessageBytes, int
             stop
         );
         var info = await topic.GetAsync(cancellationToken: stop);
-        Console.Out.WriteLine($"The topic holds {(double)info!.SizeInBytes / CapacityCluster.Mebibyte:F0} MiB.");
+        Console.Out.WriteLine($"The topic holds {(double)info!.Bytes / CapacityCluster.Mebibyte:F0} MiB.");
         cluster.ReportMemory();
         await cluster.ReportRestartsAsync(stop);
     }

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using Ordo.Benchmarks.Tree;
-using Ordo.Cli.Commands;
+using Ordo.Cli.Bench;
 using Ordo.Cli.Local;
 using Ordo.CommandLine;
 

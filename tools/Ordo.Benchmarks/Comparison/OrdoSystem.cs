@@ -57,11 +57,13 @@ internal sealed class OrdoSystem(string name, string? executable, bool usesEtcd 
                 return _ => PostAsync(url);
             case Workload.Messages:
                 var topic = _client.GetTopic("messages");
-                await topic.RemoveAsync(stop); // Frees the quota that the previous run has used.
+                await topic.DeleteAsync(stop); // Frees the quota that the previous run has used.
                 return async _ => await topic.PublishAsync(Payload, cancellationToken: CancellationToken.None);
             case Workload.Locks:
                 return WithoutId(async caller =>
-                    await (await _client.Lock($"{name}-{caller}").AcquireAsync(CancellationToken.None)).DisposeAsync()
+                    await (
+                        await _client.GetLock($"{name}-{caller}").AcquireAsync(CancellationToken.None)
+                    ).DisposeAsync()
                 );
             default:
                 _treeSessions ??= await SessionGroup.OpenAsync(

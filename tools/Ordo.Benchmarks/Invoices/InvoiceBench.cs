@@ -4,7 +4,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Ordo.Benchmarks.Tree;
 using Ordo.Cli.Bench;
-using Ordo.Cli.Commands;
 using Ordo.Cli.Local;
 using Ordo.Client;
 using Ordo.CommandLine;
@@ -28,7 +27,7 @@ internal static class InvoiceBench
                 + "that is taken at the start, one that is taken just before the commit, and no numbering.",
             $"{BenchmarkCommands.CommandLinePrefix} {CommandName} --callers 64 --seconds 4"
         );
-        return BenchCommand.AddBenchmarkOptionsAndAction(command, defaultRounds: 5, (_, options, json, stop) =>
+        return BenchCommand.WithBenchmarkAction(command, defaultRounds: 5, (_, options, json, stop) =>
             RunAsync(options, json, stop)
         );
     }
@@ -83,7 +82,7 @@ internal static class InvoiceBench
             numbering
                 .For<Invoice>()
                 .UseSequence(invoice => $"invoices-{invoice.Run}")
-                .CreateWith(new NumberFormat("{id}"))
+                .CreateWith(new SequenceOptions { Format = "{id}" })
         );
         return builder.Build();
     }

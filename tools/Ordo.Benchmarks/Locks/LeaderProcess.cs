@@ -42,7 +42,7 @@ internal sealed class LeaderProcess : IAsyncDisposable
         {
             var builder = Host.CreateEmptyApplicationBuilder(settings: null);
             builder.Services.AddOrdoClient(options => options.Endpoints = [.. parsed.GetRequiredValue(endpoints)]);
-            builder.Services.AddLeaderService<ReportingService>(
+            builder.Services.AddOrdoLeaderService<ReportingService>(
                 LockName,
                 new LockOptions { Ttl = parsed.GetValue(ttl) }
             );

@@ -1,11 +1,12 @@
 using System.Diagnostics;
+using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Ordo.Protocol.V1;
 
 namespace Ordo.Benchmarks.Locks;
 
 /// <summary>Leases that are renewed by one keep-alive request.</summary>
-internal sealed class LeaseBatch(Leases.LeasesClient client, TimeSpan ttl)
+internal sealed class LeaseBatch(LeaseService.LeaseServiceClient client, TimeSpan ttl)
 {
     private const int ConcurrentGrants = 64;
     private const int KeepAlivesPerTtl = 4; // The same as in the .NET client.
@@ -30,10 +31,10 @@ internal sealed class LeaseBatch(Leases.LeasesClient client, TimeSpan ttl)
     {
         _ids = new ulong[count];
         _renewedAt = Stopwatch.GetTimestamp();
-        var request = new GrantLeaseRequest { TtlMs = (long)ttl.TotalMilliseconds };
+        var request = new CreateLeaseRequest { Ttl = ttl.ToDuration() };
         var options = new ParallelOptions { MaxDegreeOfParallelism = ConcurrentGrants, CancellationToken = stop };
         return Parallel.ForAsync(0, count, options, async (index, cancellation) =>
-            _ids[index] = (await client.GrantAsync(request, cancellationToken: cancellation)).Id
+            _ids[index] = (await client.CreateLeaseAsync(request, cancellationToken: cancellation)).Id
         );
     }
 
@@ -59,10 +60,11 @@ internal sealed class LeaseBatch(Leases.LeasesClient client, TimeSpan ttl)
     private async Task RenewAsync(CancellationToken stop)
     {
         var sentAt = Stopwatch.GetTimestamp();
-        var reply = await client.KeepAliveAsync(new KeepAliveRequest { Ids = { _ids } }, cancellationToken: stop);
+        var request = new BatchKeepAliveRequest { Ids = { _ids } };
+        var reply = await client.BatchKeepAliveAsync(request, cancellationToken: stop);
         var interval = Stopwatch.GetElapsedTime(_renewedAt);
         LongestRenewalInterval = interval > LongestRenewalInterval ? interval : LongestRenewalInterval;
-        ExpiredCount = reply.TtlsMs.Count(ttlMs => ttlMs == 0);
+        ExpiredCount = _ids.Length - reply.RenewedIds.Count;
         _renewedAt = sentAt;
     }
 }

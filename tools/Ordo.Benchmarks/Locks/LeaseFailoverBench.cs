@@ -45,7 +45,7 @@ internal sealed class LeaseFailoverBench(LockCluster cluster, TimeSpan ttl, int 
             var locks = new List<(ILock Handle, IHeldLock Held)>();
             foreach (var client in clients)
             {
-                var handle = client.Lock($"bench-{locks.Count}", new LockOptions { Ttl = ttl });
+                var handle = client.GetLock($"bench-{locks.Count}", new LockOptions { Ttl = ttl });
                 locks.Add((handle, await handle.AcquireAsync(stop)));
                 await Task.Delay(ttl / 4 / clientCount, stop); // Spread the clients over one keep-alive interval.
             }
@@ -57,7 +57,7 @@ internal sealed class LeaseFailoverBench(LockCluster cluster, TimeSpan ttl, int 
             var lostCount = 0;
             foreach (var (handle, held) in locks)
             {
-                var holders = (await handle.GetAsync(stop)).Holders;
+                var holders = (await handle.GetAsync(cancellationToken: stop)).Holders;
                 lostCount += held.IsHeld && holders.Any(holder => holder.Token == held.Token) ? 0 : 1;
             }
 

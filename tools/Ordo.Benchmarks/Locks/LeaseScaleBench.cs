@@ -64,7 +64,10 @@ internal sealed class LeaseScaleBench(LockCluster cluster, int leaseCount, TimeS
         var stopwatch = Stopwatch.StartNew();
         for (var remaining = leaseCount; remaining > 0; remaining -= LeaseRules.MaxLeasesPerRenewal)
         {
-            var batch = new LeaseBatch(new Leases.LeasesClient(_channels[batches.Count % _channels.Length]), ttl);
+            var batch = new LeaseBatch(
+                new LeaseService.LeaseServiceClient(_channels[batches.Count % _channels.Length]),
+                ttl
+            );
             await batch.GrantAsync(Math.Min(remaining, LeaseRules.MaxLeasesPerRenewal), stop);
             batches.Add(batch);
             keepAlives.Add(batch.KeepAliveAsync(end.Task, stop));
@@ -87,7 +90,7 @@ internal sealed class LeaseScaleBench(LockCluster cluster, int leaseCount, TimeS
     {
         foreach (var channel in _channels)
         {
-            var batch = new LeaseBatch(new Leases.LeasesClient(channel), TimeSpan.FromSeconds(1));
+            var batch = new LeaseBatch(new LeaseService.LeaseServiceClient(channel), TimeSpan.FromSeconds(1));
             await batch.GrantAsync(count: 1, stop);
             await batch.KeepAliveAsync(end: Task.CompletedTask, stop);
         }
@@ -97,9 +100,9 @@ internal sealed class LeaseScaleBench(LockCluster cluster, int leaseCount, TimeS
 
     private async Task WaitUntilAllExpiredAsync(CancellationToken stop)
     {
-        var client = new Leases.LeasesClient(_channels[0]);
+        var client = new LeaseService.LeaseServiceClient(_channels[0]);
         var stopwatch = Stopwatch.StartNew();
-        while ((await client.ListAsync(new ListLeasesRequest(), cancellationToken: stop)).Leases.Count > 0)
+        while ((await client.ListLeasesAsync(new ListLeasesRequest(), cancellationToken: stop)).Leases.Count > 0)
         {
             if (stopwatch.Elapsed > ttl + ExpiryTimeout)
             {

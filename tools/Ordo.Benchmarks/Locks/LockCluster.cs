@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Ordo.Cli.Bench;
 using Ordo.Cli.Clients;
-using Ordo.Cli.Commands;
 using Ordo.Cli.Local;
 using Ordo.Client;
 using Ordo.CommandLine;

@@ -16,7 +16,7 @@ internal sealed class OrdoLockService(IReadOnlyList<BenchMember> members) : ILoc
 
     public Task<AcquireLock> PrepareCallerAsync(int caller, string lockName)
     {
-        var handle = _clients[caller % _clients.Length].Lock(lockName);
+        var handle = _clients[caller % _clients.Length].GetLock(lockName);
         return Task.FromResult<AcquireLock>(async () => await handle.AcquireAsync());
     }
 

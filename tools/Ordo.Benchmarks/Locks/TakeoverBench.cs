@@ -17,7 +17,7 @@ internal sealed class TakeoverBench(LockCluster cluster, TimeSpan ttl)
     public async Task RunAsync(int count, CancellationToken stop)
     {
         await using var client = cluster.CreateClient();
-        var handle = client.Lock(LeaderProcess.LockName);
+        var handle = client.GetLock(LeaderProcess.LockName);
         var table = new TextTable("takeover after", "median ms", "max ms");
         await MeasureAsync(handle, kill: false, stop); // Warm up the members.
         foreach (var kill in new[] { true, false })
@@ -65,7 +65,7 @@ internal sealed class TakeoverBench(LockCluster cluster, TimeSpan ttl)
 
     private static async Task WaitForWaiterAsync(ILock handle, CancellationToken stop)
     {
-        while ((await handle.GetAsync(stop)).WaiterCount == 0)
+        while ((await handle.GetAsync(cancellationToken: stop)).WaiterCount == 0)
         {
             await Task.Delay(PollInterval, stop);
         }

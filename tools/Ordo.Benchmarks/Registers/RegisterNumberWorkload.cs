@@ -3,7 +3,7 @@ using Ordo.Client;
 
 namespace Ordo.Benchmarks.Registers;
 
-/// <summary>Requests one formatted document number per call. Each number is recorded in a register.</summary>
+/// <summary>Requests one document number per call. Each number is recorded in a register.</summary>
 internal sealed class RegisterNumberWorkload(OrdoWorkload idWorkload, IReadOnlyList<BenchMember> members)
     : IBenchmarkWorkload,
         IAsyncDisposable
@@ -26,19 +26,19 @@ internal sealed class RegisterNumberWorkload(OrdoWorkload idWorkload, IReadOnlyL
     {
         if (_runCount > 0)
         {
-            _sequencesByMember[0].ArchiveAsync(position: long.MaxValue).GetAwaiter().GetResult();
+            _sequencesByMember[0].ArchiveAllEntriesAsync(position: long.MaxValue).GetAwaiter().GetResult();
         }
 
         _runCount++;
         _sequencesByMember = [.. _clientsByMember.Select(client => client.GetSequence($"bench-numbers-{_runCount}"))];
         _sequencesByMember[0]
-            .CreateAsync(new NumberFormat("INV-{yyyy}-{id:00000}", NumberPeriod.Year))
+            .CreateAsync(new SequenceOptions { Format = "INV-{yyyy}-{id:00000}", Period = NumberPeriod.Year })
             .GetAwaiter()
             .GetResult();
     }
 
     public async ValueTask<long> RequestIdsAsync(int member) =>
-        (await _sequencesByMember[member].NextAsync(DocumentDate)).First;
+        (await _sequencesByMember[member].NextNumberAsync(DocumentDate)).Id;
 
     public MemberResourceUsage GetTotalMemberResourceUsage() => idWorkload.GetTotalMemberResourceUsage();
 

@@ -2,7 +2,6 @@ using System.Net;
 using Ordo.Benchmarks.Comparison;
 using Ordo.Benchmarks.Tree;
 using Ordo.Cli.Bench;
-using Ordo.Cli.Commands;
 using Ordo.Cli.Local;
 using Ordo.Client;
 using Ordo.CommandLine;

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Ordo.Cli.Commands;
+using Ordo.Cli.Bench;
 using Ordo.Cli.Local;
 using Ordo.CommandLine;
 

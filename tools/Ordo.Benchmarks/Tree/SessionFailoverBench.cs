@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Net.Sockets;
-using Ordo.Cli.Commands;
+using Ordo.Cli.Bench;
 using Ordo.Cli.Local;
 using Ordo.CommandLine;
 using Ordo.TestKit.ZooKeeper;

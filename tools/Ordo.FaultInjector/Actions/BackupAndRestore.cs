@@ -58,7 +58,7 @@ internal static class BackupAndRestore
 
         foreach (var topic in new[] { previous.Topic, previous.FencedTopic, previous.ReplicaTopic })
         {
-            await admin.Client.GetTopic(topic.Name).RemoveAsync();
+            await admin.Client.GetTopic(topic.Name).DeleteAsync();
         }
 
         await run.StartWorkloadsAsync(admin.Client);

@@ -138,7 +138,7 @@ internal static class Initialization
     private static async Task RecordClusterIdAsync(ActionContext context, Host host, HttpMethod method, string path)
     {
         var reply = await context.Run.Probe.Api.SendAsync(method, path, body: null, host);
-        if (Guid.TryParse((string?)reply["clusterId"], out var clusterId) && clusterId != Guid.Empty)
+        if (Guid.TryParse((string?)reply["id"], out var clusterId) && clusterId != Guid.Empty)
         {
             context.Run.History.Add(new ClusterIdReport(context.Now, host.Name, context.Cluster.Number, clusterId));
         }

@@ -77,7 +77,7 @@ internal static class Maintenance
             await RestartAsync(context, member.Host);
         }
 
-        await topic.RemoveAsync(context.Deadline);
+        await topic.DeleteAsync(context.Deadline);
         context.Cluster.Configure(member);
         await RestartAsync(context, member.Host);
         context.Record("memory limit", $"{member.Host}, heap of {HeapLimitMiB} MiB, {stored} MB accepted", start);

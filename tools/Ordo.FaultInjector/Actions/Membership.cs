@@ -4,6 +4,7 @@ namespace Ordo.FaultInjector;
 internal static class Membership
 {
     private const string EventKind = "membership change";
+    private const string MembersPath = "/v1/cluster/members";
 
     /// <summary>Adds or removes one member.</summary>
     public static Task ResizeAsync(ActionContext context) =>
@@ -31,7 +32,7 @@ internal static class Membership
         else
         {
             await ProcessFaults.KillAsync(context, host, host.Disk.EraseAsync);
-            await RequestAsync(context, new { Replace = member.Id }, cluster.Members);
+            await RequestAsync(context, HttpMethod.Post, $"{MembersPath}/{member.Id}/replace", cluster.Members);
         }
 
         context.Record(EventKind, $"replaced member {member.Id} on {host}", start);
@@ -52,7 +53,8 @@ internal static class Membership
         {
             cluster.Configure(added);
             await host.Server.RestartAsync(Signal.Kill);
-            await RequestAsync(context, new { Add = $"{host.Address}:{Host.PeerPort}" }, cluster.Members);
+            var path = $"{MembersPath}?peerAddress={host.Address}:{Host.PeerPort}";
+            await RequestAsync(context, HttpMethod.Post, path, cluster.Members);
         }
 
         context.Record(EventKind, $"added member {added.Id} on {host}", start);
@@ -66,7 +68,7 @@ internal static class Membership
         List<Member> remaining = [.. cluster.Members.Except([removed])];
         if (cluster.Backend == Backend.Raft)
         {
-            await RequestAsync(context, new { Remove = removed.Id }, remaining);
+            await RequestAsync(context, HttpMethod.Delete, $"{MembersPath}/{removed.Id}", remaining);
 
             // The removed member runs until the faults end, and must not disturb the others.
             await context.FaultsEnded;
@@ -85,11 +87,16 @@ internal static class Membership
     /// <summary>
     /// Repeats a request until it succeeds, or an attempt with a lost reply turns out to have succeeded.
     /// </summary>
-    private static Task RequestAsync(ActionContext context, object change, IReadOnlyList<Member> expected)
+    private static Task RequestAsync(
+        ActionContext context,
+        HttpMethod method,
+        string path,
+        IReadOnlyList<Member> expected
+    )
     {
         var probe = context.Run.Probe;
         var isRetry = false;
-        return Retry.UntilSuccessAsync($"The membership change {change}", SendAsync, context.Deadline);
+        return Retry.UntilSuccessAsync($"The membership change {method} {path}", SendAsync, context.Deadline);
 
         async Task SendAsync()
         {
@@ -103,7 +110,9 @@ internal static class Membership
             }
 
             isRetry = true;
-            await probe.Api.SendAsync(HttpMethod.Post, "/v1/cluster/members", change);
+
+            // HttpClient would silently resend a request without a body.
+            await probe.Api.SendAsync(method, path, new { });
         }
     }
 }

@@ -60,7 +60,7 @@ internal sealed class Resume(ActionContext context)
 
     /// <summary>Searches the audit log, which holds only the entries since the restore.</summary>
     private bool HasRecordedFirstBatch() =>
-        context.Cluster.Members.Any(member => member.Host.Server.HasPrinted("hasMore: true"));
+        context.Cluster.Members.Any(member => member.Host.Server.HasPrinted("""hasMore\":true"""));
 
     private IEnumerable<string> ExportIds() =>
         from attempt in GetAttemptsWithValues()

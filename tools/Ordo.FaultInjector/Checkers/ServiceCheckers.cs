@@ -14,8 +14,6 @@ internal static class ServiceCheckers
         nameof(OrdoErrorCode.StaleFencingToken),
         // A member with a memory limit lowers the memory budget.
         nameof(OrdoErrorCode.QuotaExceeded),
-        nameof(OrdoErrorCode.QuotaExceeded),
-        nameof(OrdoErrorCode.QuotaExceeded),
     ];
 
     public static bool IsExpected(string? errorCode) => errorCode is null || ExpectedErrorCodes.Contains(errorCode);

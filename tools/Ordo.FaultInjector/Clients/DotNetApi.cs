@@ -19,14 +19,14 @@ internal sealed class DotNetApi(Cluster cluster, User user) : IApi
                 return new Reply(await Client.GetSequence(name).NextAsync(write.Key));
 
             case Counter.Invoices { Date: var date }:
-                return new Reply((await Invoices.NextAsync(date, write.Key)).First);
+                return new Reply((await Invoices.NextNumberAsync(date, write.Key)).Id);
 
             case Counter.Topic(var name):
                 var topic = write.Fence is { } fence ? Client.GetTopic(name).WithFence(fence) : Client.GetTopic(name);
                 return new Reply(await topic.PublishAsync(write.Data, idempotencyKey: write.Key));
 
             case Counter.Node(var path):
-                var metadata = await Client.Tree.SetAsync(path, write.Data);
+                var metadata = (await Client.GetNode(path).UpdateAsync(write.Data)).Metadata!;
                 return new Reply(metadata.Version, metadata.ModifiedPosition);
 
             default:
@@ -42,13 +42,13 @@ internal sealed class DotNetApi(Cluster cluster, User user) : IApi
                 return new Reply((await Client.GetSequence(name).GetAsync() ?? throw NotFound()).LastId);
 
             case Counter.Invoices { Date: var date }:
-                return new Reply((await Invoices.PreviewAsync(date)).First - 1);
+                return new Reply((await Invoices.PreviewNumberAsync(date)).Id - 1);
 
             case Counter.Topic(var name):
                 return new Reply((await Client.GetTopic(name).GetAsync() ?? throw NotFound()).LastOffset);
 
             case Counter.Node(var path):
-                var node = await Client.Tree.GetAsync(path) ?? throw NotFound();
+                var node = await Client.GetNode(path).GetAsync() ?? throw NotFound();
                 return new Reply(node.Metadata.Version, WriteId: Encoding.UTF8.GetString(node.Data.Span));
 
             default:

@@ -2,6 +2,9 @@ using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Ordo.Protocol.V1;
+using static Ordo.Protocol.V1.RegisterService;
+using static Ordo.Protocol.V1.SequenceService;
+using static Ordo.Protocol.V1.TopicService;
 
 namespace Ordo.FaultInjector;
 
@@ -24,38 +27,24 @@ internal sealed class GrpcApi(Cluster cluster, User user) : IApi
     public async Task<Reply> WriteAsync(Write write)
     {
         var channel = _channels[cluster.PickHost()];
-        var key = write.Key ?? "";
         switch (write.Counter)
         {
             case Counter.Sequence(var name):
-                var next = new NextRequest
-                {
-                    Name = name,
-                    Count = 1,
-                    Key = key,
-                };
-                return new Reply((await new Sequences.SequencesClient(channel).NextAsync(next, CreateOptions())).First);
+                return await NextAsync(channel, new NextRequest { Name = name }, write.Key);
 
             case Counter.Invoices { Date: var date }:
-                var issue = new IssueRequest
-                {
-                    Name = Counter.Invoices.SequenceName,
-                    Issue = new Issue { Date = $"{date:O}", Count = 1 },
-                    Key = key,
-                };
-                return new Reply(
-                    (await new Registers.RegistersClient(channel).IssueAsync(issue, CreateOptions())).First
-                );
+                var next = new NextRequest { Name = Counter.Invoices.SequenceName, Date = $"{date:O}" };
+                return await NextAsync(channel, next, write.Key);
 
             case Counter.Topic(var name):
                 var message = new NewMessage { Data = ByteString.CopyFrom(write.Data) };
-                var publish = new PublishRequest
+                var publish = new PublishRequest { Name = name, Messages = { message } };
+                if (write.HasKey)
                 {
-                    Topic = name,
-                    Publication = new Publication { Messages = { message } },
-                    Key = key,
-                };
-                return new Reply((await new Topics.TopicsClient(channel).PublishAsync(publish, CreateOptions())).First);
+                    publish.IdempotencyKey = write.Key;
+                }
+
+                return new Reply((await new TopicServiceClient(channel).PublishAsync(publish, CreateOptions())).First);
 
             default:
                 throw new NotSupportedException();
@@ -68,20 +57,20 @@ internal sealed class GrpcApi(Cluster cluster, User user) : IApi
         switch (counter)
         {
             case Counter.Sequence(var name):
-                var sequence = await new Sequences.SequencesClient(channel).GetAsync(
+                var sequence = await new SequenceServiceClient(channel).GetSequenceAsync(
                     new() { Name = name },
                     CreateOptions()
                 );
-                return new Reply(sequence.Last);
+                return new Reply(sequence.LastId);
 
             case Counter.Invoices { Date: var date }:
-                var request = new PreviewRequest { Name = Counter.Invoices.SequenceName, Date = $"{date:O}" };
-                var preview = await new Registers.RegistersClient(channel).PreviewAsync(request, CreateOptions());
+                var request = new PreviewNumberRequest { Name = Counter.Invoices.SequenceName, Date = $"{date:O}" };
+                var preview = await new RegisterServiceClient(channel).PreviewNumberAsync(request, CreateOptions());
                 return new Reply(preview.First - 1);
 
             case Counter.Topic(var name):
-                var topic = await new Topics.TopicsClient(channel).GetAsync(new() { Name = name }, CreateOptions());
-                return new Reply(topic.Last);
+                var topic = await new TopicServiceClient(channel).GetTopicAsync(new() { Name = name }, CreateOptions());
+                return new Reply(topic.LastOffset);
 
             default:
                 throw new NotSupportedException();
@@ -96,6 +85,16 @@ internal sealed class GrpcApi(Cluster cluster, User user) : IApi
         }
 
         return ValueTask.CompletedTask;
+    }
+
+    private async Task<Reply> NextAsync(GrpcChannel channel, NextRequest request, string? key)
+    {
+        if (key is not null)
+        {
+            request.IdempotencyKey = key;
+        }
+
+        return new Reply((await new SequenceServiceClient(channel).NextAsync(request, CreateOptions())).First);
     }
 
     private CallOptions CreateOptions() =>

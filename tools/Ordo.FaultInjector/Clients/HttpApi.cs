@@ -32,7 +32,7 @@ internal sealed class HttpApi(Cluster cluster, User user, Host? preferredHost = 
                 new { date }
             ),
             Counter.Topic(var name) => CreateRequest(HttpMethod.Post, $"/v1/topics/{name}/messages", write.Data),
-            Counter.Node(var path) => CreateRequest(HttpMethod.Put, $"/v1/tree/nodes{path}", write.Data),
+            Counter.Node(var path) => CreateRequest(HttpMethod.Patch, $"/v1/nodes{path}", new { data = write.Id }),
             _ => throw new NotSupportedException(),
         };
         if (write.HasKey)
@@ -46,12 +46,9 @@ internal sealed class HttpApi(Cluster cluster, User user, Host? preferredHost = 
         }
 
         var reply = await SendAsync(request);
-        return write.Counter switch
-        {
-            Counter.Node => new Reply((long)reply["stat"]!["version"]!, (long)reply["stat"]!["modifiedPosition"]!),
-            Counter.Topic => new Reply((long)reply["offset"]!),
-            _ => new Reply((long)reply["first"]!),
-        };
+        return reply["metadata"] is { } metadata
+            ? new Reply((long)metadata["version"]!, (long)metadata["modifiedPosition"]!)
+            : new Reply((long)reply["first"]!);
     }
 
     public async Task<Reply> ReadAsync(Counter counter)
@@ -59,10 +56,10 @@ internal sealed class HttpApi(Cluster cluster, User user, Host? preferredHost = 
         const string Preview = $"/v1/sequences/{Counter.Invoices.SequenceName}/preview";
         var value = counter switch
         {
-            Counter.Sequence(var name) => (long)(await GetAsync($"/v1/sequences/{name}"))["last"]!,
+            Counter.Sequence(var name) => (long)(await GetAsync($"/v1/sequences/{name}"))["lastId"]!,
             Counter.Invoices { Date: var date } => (long)(await GetAsync($"{Preview}?date={date:O}"))["first"]! - 1,
-            Counter.Topic(var name) => (long)(await GetAsync($"/v1/topics/{name}"))["last"]!,
-            Counter.Node(var path) => (long)(await GetAsync($"/v1/tree/stat{path}"))["stat"]!["version"]!,
+            Counter.Topic(var name) => (long)(await GetAsync($"/v1/topics/{name}"))["lastOffset"]!,
+            Counter.Node(var path) => (long)(await GetAsync($"/v1/nodes{path}?view=metadata"))["metadata"]!["version"]!,
             _ => throw new NotSupportedException(),
         };
         return new Reply(value);

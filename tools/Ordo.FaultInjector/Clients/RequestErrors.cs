@@ -19,7 +19,7 @@ internal static class RequestErrors
         error switch
         {
             ErrorResponseException response => FromCode(response.Code),
-            RpcException rpc when rpc.Trailers.GetValue("ordo-reason") is { } code => FromCode(code),
+            RpcException rpc when rpc.Trailers.GetValue("ordo-error-code") is { } code => FromCode(code),
             RpcException { StatusCode: StatusCode.Unknown } => (Outcome.Unknown, "UnhandledServerException"),
             OrdoRejectedException rejected => (Outcome.Failed, $"{rejected.ErrorCode}"),
             OrdoUnavailableException => (Outcome.Failed, nameof(OrdoErrorCode.Unavailable)),

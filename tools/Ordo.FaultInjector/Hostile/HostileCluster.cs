@@ -9,7 +9,7 @@ internal sealed class HostileCluster(HostileOptions options) : IAsyncDisposable
 {
     private const long HeapBytes = 384 << 20;
 
-    private readonly string _adminToken = OrdoAdmin.GenerateToken();
+    private readonly string _adminToken = OrdoToken.Generate();
     private readonly List<TestChildProcess> _processes = [];
     private OrdoServeCluster? _members;
     private EtcdTestCluster? _etcd;
@@ -38,8 +38,8 @@ internal sealed class HostileCluster(HostileOptions options) : IAsyncDisposable
     public async Task PrepareAttackAsync()
     {
         using var admin = CreateAdminClient(Scene.Members[0]);
-        await admin.CallAsync("PUT", "/v1/tree/nodes/own/small", new byte[Mutation.Plain.DataBytes]);
-        await admin.CallAsync("PUT", "/v1/tree/nodes/own/large", new byte[Mutation.LargeBytes]);
+        await admin.CallAsync("PATCH", "/v1/nodes/own/small", new { dataBase64 = new byte[Mutation.Plain.DataBytes] });
+        await admin.CallAsync("PATCH", "/v1/nodes/own/large", new { dataBase64 = new byte[Mutation.LargeBytes] });
 
         var leader = (int)(await admin.GetMetricsAsync()).GetValueOrDefault("ordo_leader");
         var leaderPort = _members!.MemberClients.ElementAtOrDefault(leader - 1)?.ApiPort;
@@ -84,13 +84,13 @@ internal sealed class HostileCluster(HostileOptions options) : IAsyncDisposable
     /// <summary>Creates the objects that <see cref="FieldValues"/> names.</summary>
     private static async Task CreateDataAsync(HttpClient admin)
     {
-        await admin.CallAsync("POST", "/v1/tree/nodes/own");
-        await admin.CallAsync("POST", "/v1/tree/nodes/victim");
+        await admin.CallAsync("PUT", "/v1/nodes/own");
+        await admin.CallAsync("PUT", "/v1/nodes/victim");
         foreach (var name in (string[])["own.small", "own.large", "own.spare", "victim.data"])
         {
             var isLarge = name == "own.large";
             var data = new byte[isLarge ? Mutation.LargeBytes : Mutation.Plain.DataBytes];
-            await admin.CallAsync("POST", $"/v1/tree/nodes/{name.Replace('.', '/')}", data);
+            await admin.CallAsync("PUT", $"/v1/nodes/{name.Replace('.', '/')}", new { dataBase64 = data });
             await admin.CallAsync("POST", $"/v1/topics/{name}/messages", data);
             await admin.CallAsync("PUT", $"/v1/topics/{name}/checkpoint?offset=1", data);
             await admin.CallAsync("PUT", $"/v1/topics/{name}/consumers/{name}");
@@ -105,8 +105,8 @@ internal sealed class HostileCluster(HostileOptions options) : IAsyncDisposable
 
         var operations = Enumerable
             .Range(0, 5_000)
-            .Select(child => new { op = "create", path = $"/own/large/{child}" });
-        await admin.CallAsync("POST", "/v1/tree/transactions", new { operations });
+            .Select(child => new { create = new { path = $"/own/large/{child}" } });
+        await admin.CallAsync("POST", "/v1/tree/commit", new { operations });
     }
 
     private string GetLogName(int index) => $"cluster{_number}-member{index + 1}.log";
@@ -206,17 +206,20 @@ internal sealed class HostileCluster(HostileOptions options) : IAsyncDisposable
         params string[] administer
     )
     {
-        var token = OrdoAdmin.GenerateToken();
+        var token = OrdoToken.Generate();
         var tokenSha256 = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(token)));
         await admin.CallAsync(
             "PUT",
-            $"/v1/access/{role}",
+            $"/v1/users/{role}",
             new
             {
                 tokenSha256,
-                read,
-                write,
-                admin = administer,
+                permissions = new
+                {
+                    read,
+                    write,
+                    admin = administer,
+                },
 
                 // The threat model isolates stored data only between users whose limits add up to at most 100%.
                 quotaPercent = 25,

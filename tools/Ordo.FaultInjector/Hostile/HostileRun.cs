@@ -68,7 +68,7 @@ internal sealed class HostileRun(HostileOptions options, HostileCluster cluster)
         List<Cost> costs = [];
         foreach (var role in attack.Expand(cluster.Scene).GroupBy(combination => combination.Role))
         {
-            var observations = await ObserveAsync(_ => MeasureAsync(role, costs));
+            var observations = await WatchAsync(_ => MeasureAsync(role, costs));
             var verdicts = costs.Where(cost => cost.Request.Role == role.Key).CountBy(cost => cost.Answer.Verdict);
             var totals = string.Join(", ", verdicts.Select(count => $"{count.Value} {count.Key}".ToLowerInvariant()));
             Report(attack with { Role = role.Key }, totals, observations);
@@ -118,7 +118,7 @@ internal sealed class HostileRun(HostileOptions options, HostileCluster cluster)
     private async Task AttackAsync(Attack attack)
     {
         var totals = "not started";
-        var result = await ObserveAsync(async observations =>
+        var result = await WatchAsync(async observations =>
         {
             await cluster.PrepareAttackAsync();
             await using var victim = new Victim(cluster, observations);
@@ -159,7 +159,7 @@ internal sealed class HostileRun(HostileOptions options, HostileCluster cluster)
     }
 
     /// <summary>Runs an action against an undamaged cluster, and then checks the members.</summary>
-    private async Task<Observations> ObserveAsync(Func<Observations, Task> action)
+    private async Task<Observations> WatchAsync(Func<Observations, Task> action)
     {
         if (_needsReset)
         {

@@ -31,8 +31,8 @@ internal static class HttpClientExtensions
 
     public static async Task<long> GrantLeaseAsync(this HttpClient client, int ttlSeconds)
     {
-        var lease = JsonNode.Parse(await client.CallAsync("POST", "/v1/leases", new { ttlSeconds }))!;
-        return long.Parse((string)lease["id"]!);
+        var lease = JsonNode.Parse(await client.CallAsync("POST", "/v1/leases", new { ttl = $"{ttlSeconds}s" }))!;
+        return (long)lease["id"]!;
     }
 
     /// <summary>Returns the metrics that have no labels.</summary>

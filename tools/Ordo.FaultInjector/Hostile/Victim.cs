@@ -90,8 +90,8 @@ internal sealed class Victim(HostileCluster cluster, Observations observations) 
         var anonymous = Own(Scene.CreateHttpClient(member, token: null));
         var admin = Own(cluster.CreateAdminClient(member));
         var channel = Own(GrpcChannel.ForAddress(user.BaseAddress!, new GrpcChannelOptions { HttpClient = user }));
-        var sequences = new Sequences.SequencesClient(channel);
-        _activities.Add(("ID", 100, async () => await sequences.NextAsync(new NextRequest { Name = Name, Count = 1 })));
+        var sequences = new SequenceService.SequenceServiceClient(channel);
+        _activities.Add(("ID", 100, async () => await sequences.NextAsync(new NextRequest { Name = Name })));
         _activities.Add(("read", 200, () => user.CallAsync("GET", $"/v1/sequences/{Name}")));
         _activities.Add(("health", 500, () => anonymous.CallAsync("GET", "/health/ready")));
         _activities.Add(("metrics", 400, async () => observations.AddMetrics(await admin.GetMetricsAsync())));
@@ -178,14 +178,14 @@ internal sealed class Victim(HostileCluster cluster, Observations observations) 
         var client = Own(Scene.CreateHttpClient(Scene.Members[0], Token));
         var lease = await client.GrantLeaseAsync(LeaseSeconds);
         Scene = Scene with { VictimLease = lease };
-        await client.CallAsync("POST", $"/v1/locks/{Name}?lease={lease}&wait=4s");
+        await client.CallAsync("POST", $"/v1/locks/{Name}/acquire?leaseId={lease}&wait=4s");
         _activities.Add(("lease renewal", 500, RenewAsync));
 
         async Task RenewAsync()
         {
             try
             {
-                await client.CallAsync("POST", $"/v1/leases/{lease}/keepalive");
+                await client.CallAsync("POST", $"/v1/leases/{lease}/keep-alive");
             }
             catch (HttpRequestException error) when (error.StatusCode is HttpStatusCode.NotFound or HttpStatusCode.Gone)
             {

@@ -7,7 +7,7 @@ internal sealed record Member(int Id, Host Host);
 
 internal sealed record User(string Name, string Token)
 {
-    public static User Create(string name) => new(name, OrdoAdmin.GenerateToken());
+    public static User Create(string name) => new(name, OrdoToken.Generate());
 }
 
 /// <summary>The hosts of a run, and the members that are supposed to run on them.</summary>

@@ -11,7 +11,7 @@ internal static class ConsumerWorkloads
         await using var api = new DotNetApi(client.Cluster, client.Cluster.Application);
         await using var messages = api
             .Client.GetTopic(topic.Name)
-            .ReadAsync(from: 1, client.Set.Aborted)
+            .WatchAsync(start: 1, client.Set.Aborted)
             .GetAsyncEnumerator();
         await ConsumeAsync(client, topic, api, async deliveries =>
         {
@@ -24,7 +24,7 @@ internal static class ConsumerWorkloads
     public static async Task RunHttpAsync(WorkloadClient client, Counter topic)
     {
         await using var api = new HttpApi(client.Cluster, client.Cluster.Application);
-        var cursor = "1";
+        var cursor = "offset=1";
         await ConsumeAsync(client, topic, api, async deliveries =>
         {
             await client.Set.PauseAsync();
@@ -33,15 +33,15 @@ internal static class ConsumerWorkloads
 
         async Task<bool> ReadPageAsync(List<Delivery> deliveries)
         {
-            var page = await api.GetAsync($"/v1/topics/{topic.Name}/messages?from={cursor}");
+            var page = await api.GetAsync($"/v1/topics/{topic.Name}/messages?{cursor}");
             foreach (var message in page["messages"]!.AsArray())
             {
                 var text = (string?)message!["data"]
-                    ?? Encoding.UTF8.GetString(Convert.FromBase64String((string)message["base64"]!));
+                    ?? Encoding.UTF8.GetString(Convert.FromBase64String((string)message["dataBase64"]!));
                 deliveries.Add(new Delivery((long)message["offset"]!, text));
             }
 
-            cursor = (string)page["cursor"]!;
+            cursor = $"offset={page["nextOffset"]}&topicId={page["topicId"]}";
             return true;
         }
     }

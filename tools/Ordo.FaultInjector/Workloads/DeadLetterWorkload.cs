@@ -36,15 +36,15 @@ internal sealed class DeadLetterWorkload(WorkloadClient client, Counter topic)
         if (page.Messages is [var first, ..])
         {
             // All workloads share the dead-letter topic, so each replay must pass over the letters of the others.
-            await consumer.DeadLetterAsync(first.AckId, $"{topic.Name}.failed", attempts: 1, "Failed on purpose.");
+            await consumer.DeadLetterAsync(first.AckId!, $"{topic.Name}.failed", attempts: 1, "Failed on purpose.");
             await client.Set.PauseAsync();
             await consumer.ReplayAsync();
             page = await FetchAsync();
         }
 
-        while (page.Consumer.IsReplaying || page.Consumer.NextOffset < endOffset)
+        while (page.Consumer.Replaying || page.Consumer.NextOffset < endOffset)
         {
-            if (!page.Consumer.IsReplaying && Random.Shared.OneIn(5))
+            if (!page.Consumer.Replaying && Random.Shared.OneIn(5))
             {
                 await MoveBeforeAcknowledgingAsync(consumer, page);
             }

@@ -13,7 +13,7 @@ internal static class LockWorkloads
     public static async Task RunDotNetAsync(WorkloadClient client)
     {
         await using var api = new DotNetApi(client.Cluster, client.Cluster.Application);
-        var mutex = api.Client.Lock(LockName, new LockOptions { Ttl = TimeSpan.FromSeconds(TtlSeconds) });
+        var mutex = api.Client.GetLock(LockName, new LockOptions { Ttl = TimeSpan.FromSeconds(TtlSeconds) });
         await client.RepeatAsync(() => client.TryAsync(HoldOnceAsync));
 
         async Task<bool> HoldOnceAsync()
@@ -61,8 +61,11 @@ internal static class LockWorkloads
         async Task<bool> HoldOnceAsync()
         {
             var end = client.History.Now + TtlSeconds;
-            var lease = await api.SendAsync(HttpMethod.Post, "/v1/leases", new { TtlSeconds });
-            var grant = await api.SendAsync(HttpMethod.Post, $"/v1/locks/{LockName}?lease={lease["id"]}&wait=1s");
+            var lease = await api.SendAsync(HttpMethod.Post, "/v1/leases", new { Ttl = $"{TtlSeconds}s" });
+            var grant = await api.SendAsync(
+                HttpMethod.Post,
+                $"/v1/locks/{LockName}/acquire?leaseId={lease["id"]}&wait=1s"
+            );
             var fence = new LockFence(LockName, (long)grant["token"]!);
             var start = client.History.Now;
             if (start < end)
@@ -92,7 +95,7 @@ internal static class LockWorkloads
         };
 
         // A restore forgets the reservations since the backup, so each cluster has its own lock.
-        var job = api.Client.Lock($"job-{client.Cluster.Number}", options);
+        var job = api.Client.GetLock($"job-{client.Cluster.Number}", options);
         await client.RepeatAsync(() => client.TryAsync(TryRunAsync));
 
         async Task<bool> TryRunAsync()

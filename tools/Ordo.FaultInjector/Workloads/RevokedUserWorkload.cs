@@ -31,17 +31,17 @@ internal sealed class RevokedUserWorkload
     /// <summary>
     /// Returns whether the user had access before the revocation, without which the test proves nothing.
     /// </summary>
-    private async Task<bool> GrantAndRevokeAsync(WorkloadClient client, OrdoAdmin admin, Queue<User> granted)
+    private async Task<bool> GrantAndRevokeAsync(WorkloadClient client, IOrdoAdmin admin, Queue<User> granted)
     {
         while (granted.Count < AdminCount)
         {
             var added = User.Create($"temporary-{++_userCount}");
-            await admin.GrantAsync(
-                added.Name,
-                new UserPermissions { Admin = [""] },
-                added.Token,
-                cancellationToken: client.Set.Aborted
-            );
+            var options = new UserOptions
+            {
+                Token = added.Token,
+                Permissions = new() { Admin = [""] },
+            };
+            await admin.CreateUserAsync(added.Name, options, client.Set.Aborted);
             granted.Enqueue(added);
         }
 
@@ -64,7 +64,11 @@ internal sealed class RevokedUserWorkload
         var authorized = await Task.WhenAll(reads.Select(read => client.ReadAsync(read.Api, read.Counter)));
         await Task.Delay(Random.Shared.Milliseconds(0, 1_000), client.Set.Aborted);
 
-        await admin.RevokeAsync(user.Name, client.Set.Aborted);
+        if (!await admin.DeleteUserAsync(user.Name, client.Set.Aborted))
+        {
+            throw new InvalidOperationException($"The cluster has lost the user {user.Name}.");
+        }
+
         client.History.Add(new Revocation(user.Name, client.History.Now));
         _revoked = [.. _revoked, user];
         await Task.WhenAll(
@@ -100,15 +104,17 @@ internal sealed class RevokedUserWorkload
             var grant = new
             {
                 TokenSha256 = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(user.Token))),
-                Admin = (string[])[""],
+                Permissions = new { Admin = (string[])[""] },
             };
             var codes = await Task.WhenAll(
                 RecordAsync(client, user, $"grant on {host}", () =>
-                    api.SendAsync(HttpMethod.Put, $"/v1/access/{user.Name}", grant, host)
+                    api.SendAsync(HttpMethod.Put, $"/v1/users/{user.Name}", grant, host)
                 ),
-                RecordAsync(client, user, $"local read on {host}", () => api.GetAsync("/v1/sequences?read=local", host))
+                RecordAsync(client, user, $"local read on {host}", () =>
+                    api.GetAsync("/v1/sequences?readLevel=local", host)
+                )
             );
-            if (codes[0] is nameof(OrdoErrorCode.Unauthenticated) or "too-many-failures")
+            if (codes[0] is nameof(OrdoErrorCode.Unauthenticated) or nameof(OrdoErrorCode.TooManyFailures))
             {
                 next = _revoked.Length;
             }

@@ -11,7 +11,8 @@ internal static class WatchWorkloads
         await using var api = new DotNetApi(client.Cluster, client.Cluster.Application);
         var path = client.Set.Node.Name;
         await using var changes = api
-            .Client.Tree.WatchAsync(path, cancellationToken: client.Set.Aborted)
+            .Client.GetNode(path)
+            .WatchAsync(cancellationToken: client.Set.Aborted)
             .GetAsyncEnumerator();
         long after = 0;
         long through = 0;
@@ -33,11 +34,11 @@ internal static class WatchWorkloads
                 await client.WriteAsync(api, new Write(client.Set.Node, HasKey: false));
             }
 
-            var node = await api.Client.Tree.GetMetadataAsync(path, client.Set.Aborted);
+            var node = await api.Client.GetNode(path).GetMetadataAsync(client.Set.Aborted);
             while (through < node!.ModifiedPosition && await changes.MoveNextAsync())
             {
                 // A watch may skip changes if it says so. A new range begins after them.
-                if (changes.Current.HasMissedChanges)
+                if (changes.Current.Missed)
                 {
                     Record();
                     after = changes.Current.Position;

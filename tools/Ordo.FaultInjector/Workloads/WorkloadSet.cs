@@ -47,10 +47,10 @@ internal sealed class WorkloadSet(Cluster cluster, History history, Func<DateOnl
         await admin.GetSequence(Ids.Name).CreateAsync();
         await admin
             .GetSequence(Counter.Invoices.SequenceName)
-            .CreateAsync(new NumberFormat(Counter.Invoices.Format, NumberPeriod.Day));
+            .CreateAsync(new SequenceOptions { Format = Counter.Invoices.Format, Period = NumberPeriod.Day });
         await admin.GetTopic(Topic.Name).CreateAsync();
         await admin.GetTopic(FencedTopic.Name).CreateAsync();
-        await admin.Tree.CreateAsync(Node.Name);
+        await admin.GetNode(Node.Name).CreateAsync();
 
         var user = cluster.Application;
         Func<Counter>[] keyedCounters = [() => Ids, () => Topic, PickInvoices];

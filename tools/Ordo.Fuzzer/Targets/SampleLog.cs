@@ -27,6 +27,7 @@ internal sealed class SampleLog
             CreateWithTopic(),
             CreateWithConsumers(),
             CreateWithReservations(),
+            CreateWithUsers(),
             .. Enumerable.Range(1, GeneratedLogCount).Select(Generate),
         ];
 
@@ -196,6 +197,20 @@ internal sealed class SampleLog
         log.Append(new AcquireLockCommand("kept", log.GrantLease(), Enqueue: true));
         log.Append(new DeleteLockReservationsCommand("deleted"));
         log.Append(new SweepLocksCommand());
+        return log;
+    }
+
+    private static SampleLog CreateWithUsers()
+    {
+        var log = new SampleLog();
+        var create = new CreateUserCommand("app", TokenHash: default, [new(Permission.Read, "a")]);
+        log.Append(new CreateUserCommand("root", TokenHash: default, [new(Permission.Admin, "")], OnlyIfNoUsers: true));
+        log.Append(create);
+        log.Append(create);
+        log.Append(new UpdateUserCommand("app", new byte[AccessUser.TokenHashLength]));
+        log.Append(new UpdateUserCommand("app", Rules: [new(Permission.Write, "/a")], QuotaPercent: 20));
+        log.Append(new DeleteUserCommand("app"));
+        log.Append(create);
         return log;
     }
 

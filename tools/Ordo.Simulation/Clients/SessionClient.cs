@@ -204,9 +204,10 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
     private Command PickTopicCommand() =>
         Random.Next(12) switch
         {
-            0 => new CreateTopicCommand(ShortLivedTopicName, PickRetention(), IsUpdate: Random.NextBool(0.5)),
+            0 when Random.NextBool(0.5) => GenerateRetentionUpdate(ShortLivedTopicName),
+            0 => new CreateTopicCommand(ShortLivedTopicName, PickRetention()),
             1 => new DeleteTopicCommand(ShortLivedTopicName),
-            2 => new CreateTopicCommand(RetentionTopicName, PickRetention(), IsUpdate: true),
+            2 => GenerateRetentionUpdate(RetentionTopicName),
             < 7 => ExpectOffsetEveryThirdTime(GeneratePublishCommand(ShortLivedTopicName)),
             _ => ExpectOffsetEveryThirdTime(GeneratePublishCommand()),
         };

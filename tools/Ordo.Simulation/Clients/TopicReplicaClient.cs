@@ -85,10 +85,7 @@ internal sealed class TopicReplicaClient(SimulationWorld world, int number)
             () =>
             {
                 World.Counters.CheckpointsSaved++;
-                SendCommandWithoutRetry(
-                    new CreateTopicCommand(TopicName, PickRetention(), IsUpdate: true),
-                    ScheduleNextRequest
-                );
+                SendCommandWithoutRetry(GenerateRetentionUpdate(TopicName), ScheduleNextRequest);
             }
         );
     }

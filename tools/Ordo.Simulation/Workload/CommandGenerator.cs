@@ -69,7 +69,9 @@ internal sealed partial class CommandGenerator
             (1, _ => new CloseSessionCommand(PickSessionId())),
             (1, _ => new AcknowledgeResponsesCommand(PickSessionId(), (ulong)_random.NextInRange(1, 6))),
             (1, GenerateRaiseFeatureLevel),
-            (3, _ => GenerateSetAccess()),
+            (2, _ => GenerateCreateUser()),
+            (2, _ => GenerateUpdateUser()),
+            (1, _ => new DeleteUserCommand(PickUserName())),
             (1, _ => GenerateSetMemoryBudget()),
             (1, _ => new IncrementCounterCommand()),
             (5, _ => new PublishCommand(
@@ -87,8 +89,8 @@ internal sealed partial class CommandGenerator
                     )
                 )
             ),
-            (2, _ => new CreateTopicCommand(PickTopicName(), PickRetention(), IsUpdate: _random.NextBool(0.7))),
-            (1, _ => new UpdateRetentionCommand(PickTopicName(), MaxMessages: PickOneOf(0, 2, 10))),
+            (1, _ => new CreateTopicCommand(PickTopicName(), PickRetention())),
+            (2, _ => GenerateUpdateRetention()),
             (1, _ => new DeleteTopicCommand(PickTopicName())),
             (7, GenerateConsumerCommand),
             (1, state => GenerateCommandNearTopicEnd(state, (name, last) => new SkipMessageCommand(name, last))),
@@ -256,6 +258,14 @@ internal sealed partial class CommandGenerator
             _random.NextBool(0.3)
         );
 
+    private UpdateRetentionCommand GenerateUpdateRetention()
+    {
+        var (maxMessages, maxBytes, maxAgeMs, requireCheckpoint) = PickRetention();
+        return _random.NextBool(0.4)
+            ? new(PickTopicName(), maxMessages)
+            : new(PickTopicName(), maxMessages, maxBytes, maxAgeMs, requireCheckpoint);
+    }
+
     private CreateSequenceCommand GenerateCreateSequence() =>
         _random.NextBool(0.5)
             ? new CreateSequenceCommand(PickPermanentSequenceName(PlainSequenceKind))
@@ -409,29 +419,24 @@ internal sealed partial class CommandGenerator
     private static RaiseFeatureLevelCommand GenerateRaiseFeatureLevel(IStateView state) =>
         new(state.ClusterFeatureLevel);
 
-    private SetAccessCommand GenerateSetAccess()
-    {
-        AccessRule[] rules = _random.NextBool(0.3)
-            ? []
-            :
-            [
-                new(
-                    PickOneOf(Permission.Read, Permission.Write, Permission.Admin),
-                    PickOneOf("", "", GeneratedNamePrefix)
-                ),
-                new(Permission.Write, $"{GeneratedNamePrefix}topic.0/a"),
-            ];
-        var digest = Enumerable.Repeat((byte)_random.Next(256), PickOneOf(0, AccessUser.TokenHashLength)).ToArray();
-        return new SetAccessCommand(
-            $"{GeneratedNamePrefix}user.{_random.Next(3)}",
-            digest,
-            rules,
-            OnlyIfNoUsers: _random.NextBool(0.1)
-        )
-        {
-            QuotaPercent = PickOneOf(0, 1, 20, 100),
-        };
-    }
+    private CreateUserCommand GenerateCreateUser() =>
+        new(PickUserName(), PickTokenHash(), PickRules(), PickQuotaPercent(), OnlyIfNoUsers: _random.NextBool(0.1));
+
+    private UpdateUserCommand GenerateUpdateUser() =>
+        new(PickUserName(), PickTokenHash(), _random.NextBool(0.3) ? null : PickRules(), PickQuotaPercent());
+
+    private string PickUserName() => $"{GeneratedNamePrefix}user.{_random.Next(3)}";
+
+    private byte[] PickTokenHash() =>
+        [.. Enumerable.Repeat((byte)_random.Next(256), PickOneOf(0, AccessUser.TokenHashLength))];
+
+    private AccessRule[] PickRules() =>
+        [
+            new(PickOneOf(Permission.Read, Permission.Write, Permission.Admin), PickOneOf("", "", GeneratedNamePrefix)),
+            new(Permission.Write, $"{GeneratedNamePrefix}topic.0/a"),
+        ];
+
+    private int? PickQuotaPercent() => PickOneOf<int?>(null, 1, 20, 100);
 
     private static string GetPeriodName(RegisterDescription? register, DateOnly date) =>
         register is null

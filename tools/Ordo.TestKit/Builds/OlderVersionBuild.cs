@@ -4,7 +4,7 @@ namespace Ordo.TestKit;
 public static class OlderVersionBuild
 {
     /// <summary>The commit to upgrade from. It must use the current storage and peer formats.</summary>
-    private const string BaselineCommit = "d8f710f841871a4dd4bc318d4a3a6a2c88f57b7e";
+    private const string BaselineCommit = "3caeb77e1f8a74491098fbcf8460183783f3a8b8";
 
     /// <summary>
     /// Returns the path of the older executable, and builds it if necessary. As a <see cref="Prerequisite"/>, the Git

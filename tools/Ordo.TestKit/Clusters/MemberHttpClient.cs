@@ -10,8 +10,9 @@ public sealed record MemberHttpResponse(HttpStatusCode StatusCode, string Body)
     /// <summary>The body as JSON.</summary>
     public JsonElement BodyJson => JsonDocument.Parse(Body).RootElement;
 
-    /// <summary>The error code, or null if the status is 200.</summary>
-    public string? ErrorCode => StatusCode == HttpStatusCode.OK ? null : BodyJson.GetProperty("code").GetString();
+    /// <summary>The error code, or null if the request succeeded.</summary>
+    public string? ErrorCode =>
+        StatusCode < HttpStatusCode.BadRequest ? null : BodyJson.GetProperty("code").GetString();
 
     /// <summary>The first issued ID. Throws if the request failed.</summary>
     public long FirstIssuedId =>
@@ -123,6 +124,6 @@ public sealed class MemberHttpClient(int id, string address) : IDisposable
 
     private async Task<bool> IsLeaderAsync() =>
         await TrySendAsync(HttpMethod.Get, "v1/cluster") is { StatusCode: HttpStatusCode.OK } response
-        && response.BodyJson.GetProperty("leader") is { ValueKind: JsonValueKind.Number } leader
+        && response.BodyJson.TryGetProperty("leader", out var leader)
         && leader.GetInt32() == MemberId;
 }

@@ -51,13 +51,13 @@ echo "by key: $(field first <<< "$keyed") and again $(field first <<< "$again")"
 
 # In a session, the request number identifies a retry, so no idempotency key is needed.
 opened=$(call yes POST /v1/sessions)
-session=$(field session <<< "$opened")
+session=$(field id <<< "$opened")
 ids=()
 for ((number = 1; number <= ${1:-10}; number++)); do
-  response=$(call yes POST /v1/sequences/orders/next -H "Ordo-Session: $session" -H "Ordo-Request: $number" -H "Ordo-Lowest-Awaited: $number")
+  response=$(call yes POST /v1/sequences/orders/next -H "Ordo-Session-Id: $session" -H "Ordo-Request-Number: $number" -H "Ordo-Lowest-Pending: $number")
   ids+=("$(field first <<< "$response")")
 done
 echo "in a session: ${#ids[@]} ids, ${ids[0]} to ${ids[-1]}"
-call yes DELETE "/v1/sessions/$session" > /dev/null || true # If closing fails, the session expires later.
+call yes DELETE "/v1/sessions/$session" > /dev/null || true # If this fails, the session expires later.
 
 with_key 2 2>&1 || true

@@ -8,7 +8,7 @@ try
 {
     Console.WriteLine($"one: {await orders.NextAsync()}");
 
-    var range = await orders.NextAsync(10);
+    var range = await orders.NextRangeAsync(10);
     Console.WriteLine($"ten: {range.First} to {range.Last}");
 
     Console.WriteLine(
@@ -26,7 +26,7 @@ try
 
     Console.WriteLine($"over a stream: {ids.Count} ids, {ids.Min()} to {ids.Max()}");
 
-    await orders.NextAsync(2, idempotencyKey: "order-4711");
+    await orders.NextRangeAsync(2, idempotencyKey: "order-4711");
 }
 catch (OrdoRejectedException rejection) // The request had no effect, and a retry would fail too.
 {

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
@@ -30,9 +29,15 @@ var (
 	ErrOutcomeUnknown = errors.New("OutcomeUnknown") // The request may have taken effect. Retry with the same key.
 )
 
-var stubs []ordo.SequencesClient
+// client has the services of one member.
+type client struct {
+	ordo.SequenceServiceClient
+	ordo.SessionServiceClient
+}
 
-type method[Req, Resp any] func(ordo.SequencesClient, context.Context, Req, ...grpc.CallOption) (Resp, error)
+var stubs []client
+
+type method[Req, Resp any] func(client, context.Context, Req, ...grpc.CallOption) (Resp, error)
 
 // call tries the members in turn. After an unknown outcome, it retries only a repeatable request.
 func call[Req, Resp any](invoke method[Req, Resp], request Req, repeatable bool) (Resp, error) {
@@ -48,13 +53,13 @@ func call[Req, Resp any](invoke method[Req, Resp], request Req, repeatable bool)
 			return response, nil
 		}
 		failure = status.Convert(err)
-		reason := strings.Join(trailer.Get("ordo-reason"), "")
-		if reason != "" && reason != "unavailable" && reason != "outcome-unknown" {
-			return response, fmt.Errorf("%w: %v (%s): %s", ErrRejected, failure.Code(), reason, failure.Message())
+		code := strings.Join(trailer.Get("ordo-error-code"), "")
+		if code != "" && code != "unavailable" && code != "outcome-unknown" {
+			return response, fmt.Errorf("%w: %v (%s): %s", ErrRejected, failure.Code(), code, failure.Message())
 		}
-		// Only the reason "unavailable" guarantees that the request had no effect. An error without a reason
+		// Only the code "unavailable" guarantees that the request had no effect. An error without a code
 		// comes from the gRPC library, and the connection may have failed after the request was sent.
-		inDoubt = inDoubt || reason != "unavailable"
+		inDoubt = inDoubt || code != "unavailable"
 		if inDoubt && !repeatable {
 			break
 		}
@@ -67,8 +72,12 @@ func call[Req, Resp any](invoke method[Req, Resp], request Req, repeatable bool)
 	return *new(Resp), fmt.Errorf("%w: %v: %s", kind, failure.Code(), failure.Message())
 }
 
-func next(name string, count uint32, key string) (*ordo.NextReply, error) {
-	return call(ordo.SequencesClient.Next, &ordo.NextRequest{Name: name, Count: count, Key: key}, key != "")
+func next(name string, count uint32, key string) (*ordo.NextResponse, error) {
+	request := &ordo.NextRequest{Name: name, Count: &count}
+	if key != "" {
+		request.IdempotencyKey = &key
+	}
+	return call(client.Next, request, key != "")
 }
 
 // idStream holds the state of a session. Its requests are numbered, so a retry on any member is safe.
@@ -80,11 +89,11 @@ type idStream struct {
 }
 
 func nextMany(name string, total uint64) ([]int64, error) {
-	opened, err := call(ordo.SequencesClient.OpenSession, &ordo.OpenSessionRequest{}, true)
+	opened, err := call(client.CreateSession, &ordo.CreateSessionRequest{}, true)
 	if err != nil {
 		return nil, err
 	}
-	m := &idStream{name: name, session: opened.SessionId, lowest: 1, total: total, pending: map[uint64]bool{}}
+	m := &idStream{name: name, session: opened.Id, lowest: 1, total: total, pending: map[uint64]bool{}}
 	for attempt := 0; len(m.ids) < int(total); attempt++ {
 		if err := m.runStream(stubs[attempt%len(stubs)]); errors.Is(err, ErrRejected) {
 			return nil, err
@@ -92,16 +101,16 @@ func nextMany(name string, total uint64) ([]int64, error) {
 			time.Sleep(100 * time.Millisecond) // Retry on the next member with the same request numbers.
 		}
 	}
-	// If closing fails, the session expires later.
-	_, _ = call(ordo.SequencesClient.CloseSession, &ordo.CloseSessionRequest{SessionId: m.session}, true)
+	// If this fails, the session expires later.
+	_, _ = call(client.DeleteSession, &ordo.DeleteSessionRequest{Id: m.session}, true)
 	return m.ids, nil
 }
 
 // runStream opens a stream, and sends pending requests before new ones.
-func (m *idStream) runStream(stub ordo.SequencesClient) error {
+func (m *idStream) runStream(stub client) error {
 	context, end := context.WithTimeout(context.Background(), 30*time.Second)
 	defer end()
-	stream, err := stub.NextStream(context)
+	stream, err := stub.Execute(context)
 	if err != nil {
 		return err
 	}
@@ -112,8 +121,8 @@ func (m *idStream) runStream(stub ordo.SequencesClient) error {
 		}
 	}
 	for len(m.ids) < int(m.total) {
-		if frame := m.frame(retries); len(frame.Items) > 0 {
-			if err := stream.Send(frame); err != nil {
+		if batch := m.batch(retries); len(batch.Items) > 0 {
+			if err := stream.Send(batch); err != nil {
 				return err
 			}
 		}
@@ -123,14 +132,14 @@ func (m *idStream) runStream(stub ordo.SequencesClient) error {
 		}
 		retries = nil
 		for _, item := range responses.Items {
-			switch {
-			case codes.Code(item.Code) == codes.OK:
-				delete(m.pending, item.Number)
-				m.ids = append(m.ids, item.First)
-			case item.Reason == "unavailable" || item.Reason == "outcome-unknown":
-				retries = append(retries, item.Number)
+			switch code := item.GetProblem().GetCode(); {
+			case item.GetNext() != nil:
+				delete(m.pending, item.RequestNumber)
+				m.ids = append(m.ids, item.GetNext().First)
+			case code == "unavailable" || code == "outcome-unknown":
+				retries = append(retries, item.RequestNumber)
 			default:
-				return fmt.Errorf("%w: %s: %s", ErrRejected, item.Reason, item.Detail)
+				return fmt.Errorf("%w: %s: %s", ErrRejected, code, item.GetProblem().GetDetail())
 			}
 		}
 		if len(retries) > 0 {
@@ -140,8 +149,8 @@ func (m *idStream) runStream(stub ordo.SequencesClient) error {
 	return nil
 }
 
-// frame builds a frame with the retries and as many new requests as the window allows.
-func (m *idStream) frame(retries []uint64) *ordo.NextFrame {
+// batch builds a batch with the retries and as many new requests as the window allows.
+func (m *idStream) batch(retries []uint64) *ordo.ExecuteRequest {
 	for m.lowest <= m.lastNumber && !m.pending[m.lowest] {
 		m.lowest++
 	}
@@ -150,11 +159,12 @@ func (m *idStream) frame(retries []uint64) *ordo.NextFrame {
 		m.pending[m.lastNumber] = true
 		retries = append(retries, m.lastNumber)
 	}
-	frame := &ordo.NextFrame{SessionId: m.session, LowestPending: m.lowest}
+	batch := &ordo.ExecuteRequest{SessionId: &m.session, LowestPending: m.lowest}
+	request := &ordo.RequestItem_Next{Next: &ordo.NextRequest{Name: m.name}}
 	for _, number := range retries {
-		frame.Items = append(frame.Items, &ordo.NextItem{Number: number, Name: m.name})
+		batch.Items = append(batch.Items, &ordo.RequestItem{RequestNumber: number, Request: request})
 	}
-	return frame
+	return batch
 }
 
 func run(total uint64) error {
@@ -210,7 +220,7 @@ func main() {
 		if err != nil {
 			panic(err)
 		}
-		stubs = append(stubs, ordo.NewSequencesClient(connection))
+		stubs = append(stubs, client{ordo.NewSequenceServiceClient(connection), ordo.NewSessionServiceClient(connection)})
 	}
 	if err := run(total); err != nil {
 		fmt.Fprintln(os.Stderr, err)

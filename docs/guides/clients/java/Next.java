@@ -6,6 +6,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
+import io.ordo.v1.*;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
@@ -13,12 +14,9 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import ordo.v1.SequencesGrpc;
-import ordo.v1.SequencesGrpc.SequencesBlockingStub;
-import ordo.v1.SequencesOuterClass.*;
 
 public final class Next {
-    static final Metadata.Key<String> REASON = Metadata.Key.of("ordo-reason", Metadata.ASCII_STRING_MARSHALLER);
+    static final Metadata.Key<String> ERROR_CODE = Metadata.Key.of("ordo-error-code", Metadata.ASCII_STRING_MARSHALLER);
     static final long LIMIT_MS = 10_000; // The time limit for retries.
     static final long CALL_MS = 8_000; // The timeout of one attempt. A member responds within 5 s.
     static final int WINDOW = 1000; // The limit for pending requests. A session allows 1,024.
@@ -34,22 +32,22 @@ public final class Next {
     static final class OutcomeUnknown extends RuntimeException { OutcomeUnknown(String message) { super(message); } }
 
     /** Tries the members in turn. After an unknown outcome, retries only a repeatable request. */
-    static <T> T call(boolean repeatable, Function<SequencesBlockingStub, T> invoke) throws InterruptedException {
+    static <T> T call(boolean repeatable, Function<ManagedChannel, T> invoke) throws InterruptedException {
         long until = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(LIMIT_MS);
         boolean inDoubt = false;
         Status failure = Status.UNKNOWN;
         for (int attempt = 0; System.nanoTime() < until; attempt++) {
             try {
-                return invoke.apply(SequencesGrpc.newBlockingStub(channel(attempt)).withDeadlineAfter(CALL_MS, TimeUnit.MILLISECONDS));
+                return invoke.apply(channel(attempt));
             } catch (StatusRuntimeException error) {
                 failure = error.getStatus();
-                String reason = error.getTrailers() == null ? null : error.getTrailers().get(REASON);
-                if (reason != null && !reason.equals("unavailable") && !reason.equals("outcome-unknown")) {
-                    throw new Rejected(failure.getCode() + " (" + reason + "): " + failure.getDescription());
+                String code = error.getTrailers() == null ? null : error.getTrailers().get(ERROR_CODE);
+                if (code != null && !code.equals("unavailable") && !code.equals("outcome-unknown")) {
+                    throw new Rejected(failure.getCode() + " (" + code + "): " + failure.getDescription());
                 }
-                // Only the reason "unavailable" guarantees that the request had no effect. An error without a reason
+                // Only the code "unavailable" guarantees that the request had no effect. An error without a code
                 // comes from the gRPC library, and the connection may have failed after the request was sent.
-                inDoubt |= !"unavailable".equals(reason);
+                inDoubt |= !"unavailable".equals(code);
             }
             if (inDoubt && !repeatable) {
                 break;
@@ -60,14 +58,25 @@ public final class Next {
         throw inDoubt ? new OutcomeUnknown(message) : new Unavailable(message);
     }
 
-    static NextReply next(String name, int count, String key) throws InterruptedException {
-        NextRequest request = NextRequest.newBuilder().setName(name).setCount(count).setKey(key).build();
-        return call(!key.isEmpty(), stub -> stub.next(request));
+    static SequenceServiceGrpc.SequenceServiceBlockingStub sequences(ManagedChannel channel) {
+        return SequenceServiceGrpc.newBlockingStub(channel).withDeadlineAfter(CALL_MS, TimeUnit.MILLISECONDS);
+    }
+
+    static SessionServiceGrpc.SessionServiceBlockingStub sessions(ManagedChannel channel) {
+        return SessionServiceGrpc.newBlockingStub(channel).withDeadlineAfter(CALL_MS, TimeUnit.MILLISECONDS);
+    }
+
+    static NextResponse next(String name, int count, String key) throws InterruptedException {
+        NextRequest.Builder request = NextRequest.newBuilder().setName(name).setCount(count);
+        if (key != null) {
+            request.setIdempotencyKey(key);
+        }
+        return call(key != null, channel -> sequences(channel).next(request.build()));
     }
 
     /** Requests IDs over a stream. Requests are numbered in a session, so a retry on any member is safe. */
     static final class IdStream {
-        final String name;
+        final NextRequest request;
         final int total;
         final long session;
         final List<Long> ids = new ArrayList<>();
@@ -75,9 +84,9 @@ public final class Next {
         long lastNumber;
 
         IdStream(String name, int total) throws InterruptedException {
-            this.name = name;
+            request = NextRequest.newBuilder().setName(name).build();
             this.total = total;
-            session = call(true, stub -> stub.openSession(OpenSessionRequest.getDefaultInstance())).getSessionId();
+            session = call(true, channel -> sessions(channel).createSession(CreateSessionRequest.getDefaultInstance())).getId();
         }
 
         List<Long> allocate() throws InterruptedException {
@@ -85,9 +94,9 @@ public final class Next {
                 Thread.sleep(100); // Retry on the next member with the same request numbers.
             }
             try {
-                call(true, stub -> stub.closeSession(CloseSessionRequest.newBuilder().setSessionId(session).build()));
+                call(true, channel -> sessions(channel).deleteSession(DeleteSessionRequest.newBuilder().setId(session).build()));
             } catch (Rejected | Unavailable | OutcomeUnknown ignored) {
-                // If closing fails, the session expires later.
+                // If this fails, the session expires later.
             }
             return ids;
         }
@@ -95,19 +104,19 @@ public final class Next {
         /** Opens a stream, and sends pending requests before new ones. Returns false if the stream fails. */
         boolean runStream(int attempt) throws InterruptedException {
             ResponseQueue responses = new ResponseQueue();
-            SequencesGrpc.newStub(channel(attempt)).withDeadlineAfter(30, TimeUnit.SECONDS).nextStream(responses);
+            SessionServiceGrpc.newStub(channel(attempt)).withDeadlineAfter(30, TimeUnit.SECONDS).execute(responses);
             try {
                 List<Long> retries = new ArrayList<>(pending);
                 while (ids.size() < total) {
-                    NextFrame frame = frame(retries);
-                    if (frame.getItemsCount() > 0) {
-                        responses.requests.onNext(frame);
+                    ExecuteRequest batch = batch(retries);
+                    if (batch.getItemsCount() > 0) {
+                        responses.requests.onNext(batch);
                     }
                     Object response = responses.queue.take();
-                    if (!(response instanceof NextReplyFrame)) {
+                    if (!(response instanceof ExecuteResponse)) {
                         return false;
                     }
-                    retries = read((NextReplyFrame) response);
+                    retries = read((ExecuteResponse) response);
                     if (!retries.isEmpty()) {
                         Thread.sleep(100);
                     }
@@ -118,31 +127,32 @@ public final class Next {
             }
         }
 
-        /** Builds a frame with the retries and as many new requests as the window allows. */
-        NextFrame frame(List<Long> retries) {
+        /** Builds a batch with the retries and as many new requests as the window allows. */
+        ExecuteRequest batch(List<Long> retries) {
             long lowest = pending.isEmpty() ? lastNumber + 1 : pending.first();
-            NextFrame.Builder frame = NextFrame.newBuilder().setSessionId(session).setLowestPending(lowest);
+            ExecuteRequest.Builder batch = ExecuteRequest.newBuilder().setSessionId(session).setLowestPending(lowest);
             for (long number : retries) {
-                frame.addItems(NextItem.newBuilder().setNumber(number).setName(name));
+                batch.addItems(RequestItem.newBuilder().setRequestNumber(number).setNext(request));
             }
             while (lastNumber < total && lastNumber + 1 < lowest + WINDOW) {
                 pending.add(++lastNumber);
-                frame.addItems(NextItem.newBuilder().setNumber(lastNumber).setName(name));
+                batch.addItems(RequestItem.newBuilder().setRequestNumber(lastNumber).setNext(request));
             }
-            return frame.build();
+            return batch.build();
         }
 
         /** Records the responses, and returns the request numbers to retry. */
-        List<Long> read(NextReplyFrame responses) {
+        List<Long> read(ExecuteResponse responses) {
             List<Long> retries = new ArrayList<>();
-            for (NextItemReply item : responses.getItemsList()) {
-                if (item.getCode() == Status.Code.OK.value()) {
-                    pending.remove(item.getNumber());
-                    ids.add(item.getFirst());
-                } else if (item.getReason().equals("unavailable") || item.getReason().equals("outcome-unknown")) {
-                    retries.add(item.getNumber());
+            for (ResponseItem item : responses.getItemsList()) {
+                String code = item.getProblem().getCode();
+                if (item.hasNext()) {
+                    pending.remove(item.getRequestNumber());
+                    ids.add(item.getNext().getFirst());
+                } else if (code.equals("unavailable") || code.equals("outcome-unknown")) {
+                    retries.add(item.getRequestNumber());
                 } else {
-                    throw new Rejected(item.getReason() + ": " + item.getDetail());
+                    throw new Rejected(code + ": " + item.getProblem().getDetail());
                 }
             }
             return retries;
@@ -150,12 +160,12 @@ public final class Next {
     }
 
     /** Queues the responses of a stream, followed by an error or an end marker. */
-    static final class ResponseQueue implements ClientResponseObserver<NextFrame, NextReplyFrame> {
+    static final class ResponseQueue implements ClientResponseObserver<ExecuteRequest, ExecuteResponse> {
         final BlockingQueue<Object> queue = new LinkedBlockingQueue<>();
-        ClientCallStreamObserver<NextFrame> requests;
+        ClientCallStreamObserver<ExecuteRequest> requests;
 
-        public void beforeStart(ClientCallStreamObserver<NextFrame> stream) { requests = stream; }
-        public void onNext(NextReplyFrame frame) { queue.add(frame); }
+        public void beforeStart(ClientCallStreamObserver<ExecuteRequest> stream) { requests = stream; }
+        public void onNext(ExecuteResponse batch) { queue.add(batch); }
         public void onError(Throwable end) { queue.add(end); }
         public void onCompleted() { queue.add("end"); }
     }
@@ -163,8 +173,8 @@ public final class Next {
     static ManagedChannel channel(int attempt) { return channels.get(attempt % channels.size()); }
 
     static void run(int total) throws InterruptedException {
-        System.out.println("one: " + next("orders", 1, "").getFirst());
-        NextReply ten = next("orders", 10, "");
+        System.out.println("one: " + next("orders", 1, null).getFirst());
+        NextResponse ten = next("orders", 10, null);
         System.out.println("ten: " + ten.getFirst() + " to " + ten.getLast());
         System.out.println("by key: " + next("orders", 1, "order-4711").getFirst() + " and again " + next("orders", 1, "order-4711").getFirst());
         TreeSet<Long> ids = new TreeSet<>(new IdStream("orders", total).allocate());

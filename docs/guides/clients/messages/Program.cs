@@ -10,7 +10,7 @@ Console.WriteLine(
 );
 
 // Starts at the oldest retained message, and then waits for new ones. The read continues if a member fails.
-await foreach (var message in rates.ReadAsync())
+await foreach (var message in rates.WatchAsync())
 {
     Console.WriteLine($"read: {message.Offset} {message.Text}");
     if (message.Offset == 2)

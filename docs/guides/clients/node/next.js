@@ -5,7 +5,7 @@ const { setTimeout: pause } = require('node:timers/promises');
 
 // IDs use BigInt because they can exceed the exact range of Number. The loader returns 64-bit fields as strings.
 const { ordo } = grpc.loadPackageDefinition(
-  loadSync('ordo/v1/sequences.proto', {
+  loadSync(['ordo/v1/sequences.proto', 'ordo/v1/sessions.proto'], {
     includeDirs: [process.env.ORDO_PROTO ?? 'proto'],
     keepCase: true,
     longs: String,
@@ -14,7 +14,9 @@ const { ordo } = grpc.loadPackageDefinition(
 );
 
 const members = (process.env.ORDO_SERVER ?? '127.0.0.1:7410,127.0.0.1:7420,127.0.0.1:7430').split(',');
-const stubs = members.map(member => new ordo.v1.Sequences(member, grpc.credentials.createInsecure()));
+const connect = Service => members.map(member => new Service(member, grpc.credentials.createInsecure()));
+const sequences = connect(ordo.v1.SequenceService);
+const sessions = connect(ordo.v1.SessionService);
 const LIMIT_MS = 10_000; // The time limit for retries.
 const CALL_MS = 8000; // The timeout of one attempt. A member responds within 5 s.
 const WINDOW = 1000; // The limit for pending requests. A session allows 1,024.
@@ -26,7 +28,7 @@ class OutcomeUnknown extends Error {} // The request may have taken effect. Retr
 const nameOf = code => Object.keys(grpc.status).find(name => grpc.status[name] === code);
 
 /** Tries the members in turn. After an unknown outcome, retries only a repeatable request. */
-async function call(method, request, repeatable) {
+async function call(stubs, method, request, repeatable) {
   const until = Date.now() + LIMIT_MS;
   let failure,
     inDoubt = false;
@@ -41,52 +43,55 @@ async function call(method, request, repeatable) {
     } catch (error) {
       failure = error;
     }
-    const reason = failure.metadata?.get('ordo-reason')[0];
-    if (reason && reason !== 'unavailable' && reason !== 'outcome-unknown') {
-      throw new Rejected(`${nameOf(failure.code)} (${reason}): ${failure.details}`);
+    const code = failure.metadata?.get('ordo-error-code')[0];
+    if (code && code !== 'unavailable' && code !== 'outcome-unknown') {
+      throw new Rejected(`${nameOf(failure.code)} (${code}): ${failure.details}`);
     }
-    // Only the reason "unavailable" guarantees that the request had no effect. An error without a reason
+    // Only the code "unavailable" guarantees that the request had no effect. An error without a code
     // comes from the gRPC library, and the connection may have failed after the request was sent.
-    inDoubt ||= reason !== 'unavailable';
+    inDoubt ||= code !== 'unavailable';
     if (inDoubt && !repeatable) break;
     await pause(100);
   }
   throw new (inDoubt ? OutcomeUnknown : Unavailable)(`${nameOf(failure.code)}: ${failure.details}`);
 }
 
-async function next(name, count = 1, key = '') {
-  const { first, last } = await call('Next', { name, count, key }, key !== '');
+async function next(name, count = 1, key = undefined) {
+  const { first, last } = await call(sequences, 'Next', { name, count, idempotency_key: key }, key !== undefined);
   return { first: BigInt(first), last: BigInt(last) };
 }
 
 /** Requests IDs over a stream. Requests are numbered in a session, so a retry on any member is safe. */
 async function nextMany(name, total) {
-  const { session_id } = await call('OpenSession', {}, true);
+  const { id } = await call(sessions, 'CreateSession', {}, true);
   const ids = [],
     pending = new Set(); // A Set keeps insertion order, so its first number is the lowest.
   let lastNumber = 0;
   for (let attempt = 0; ids.length < total; attempt++) {
     let retries = [...pending]; // Resend the pending requests of the previous stream.
-    const stream = stubs[attempt % stubs.length].NextStream({ deadline: Date.now() + 30_000 });
+    const stream = sessions[attempt % sessions.length].Execute({ deadline: Date.now() + 30_000 });
     const send = () => {
       const lowest = pending.values().next().value ?? lastNumber + 1;
-      const items = retries.map(number => ({ number, name }));
-      for (; lastNumber < total && lastNumber + 1 < lowest + WINDOW; items.push({ number: lastNumber, name }))
+      const numbers = [...retries];
+      while (lastNumber < total && lastNumber + 1 < lowest + WINDOW) {
         pending.add(++lastNumber);
-      if (items.length > 0) stream.write({ session_id, lowest_pending: lowest, items });
+        numbers.push(lastNumber);
+      }
+      const items = numbers.map(request_number => ({ request_number, next: { name } }));
+      if (items.length > 0) stream.write({ session_id: id, lowest_pending: lowest, items });
     };
     try {
       send();
       for await (const reply of stream) {
         retries = [];
         for (const item of reply.items) {
-          if (item.code === 0) {
-            pending.delete(Number(item.number));
-            ids.push(BigInt(item.first));
-          } else if (item.reason === 'unavailable' || item.reason === 'outcome-unknown') {
-            retries.push(Number(item.number));
+          if (item.next) {
+            pending.delete(Number(item.request_number));
+            ids.push(BigInt(item.next.first));
+          } else if (item.problem.code === 'unavailable' || item.problem.code === 'outcome-unknown') {
+            retries.push(Number(item.request_number));
           } else {
-            throw new Rejected(`${item.reason}: ${item.detail}`);
+            throw new Rejected(`${item.problem.code}: ${item.problem.detail}`);
           }
         }
         if (retries.length > 0) await pause(100);
@@ -100,7 +105,7 @@ async function nextMany(name, total) {
       stream.on('error', () => {}).cancel();
     }
   }
-  await call('CloseSession', { session_id }, true).catch(() => {}); // If closing fails, the session expires later.
+  await call(sessions, 'DeleteSession', { id }, true).catch(() => {}); // If this fails, the session expires later.
   return ids;
 }
 
@@ -124,4 +129,4 @@ main()
     console.error(`${failure.constructor.name}: ${failure.message}`);
     process.exitCode = 1;
   })
-  .finally(() => stubs.forEach(stub => stub.close()));
+  .finally(() => [...sequences, ...sessions].forEach(stub => stub.close()));

@@ -47,11 +47,14 @@ export function withQuery(path, query = {}) {
   return entries.length === 0 ? path : `${path}?${new URLSearchParams(entries)}`;
 }
 
-/** Returns a successful response, or throws an ApiError. */
-export async function request(method, path, { query, headers, body, signal } = {}) {
+/**
+ * Returns a successful response, or throws an ApiError. All 64-bit values arrive as strings, because a JavaScript
+ * number is exact only up to 53 bits. Convert them before you add them or compare one with another.
+ */
+async function request(method, path, { query, headers, body, signal } = {}) {
   const authorization = getToken() ? { Authorization: `Bearer ${getToken()}` } : {};
   const options = { method, body, signal, cache: 'no-store', headers: { ...authorization, ...headers } };
-  const response = await fetch(withQuery(path, query), options).catch(throwNoResponse);
+  const response = await fetch(withQuery(path, { ...query, int64: 'string' }), options).catch(throwNoResponse);
   if (!response.ok) {
     const problem = await response.json().catch(() => ({}));
     throw new ApiError(
@@ -68,13 +71,11 @@ export const withTimeout = (signal, ms = readTimeoutMs) => AbortSignal.any([sign
 export const get = async (path, query, signal) =>
   readJson(await request('GET', path, { query, signal: withTimeout(signal) }));
 
-/** Sends a write with either a `json` value or a raw `body`, and returns the JSON of the response. */
-export async function send(method, path, { json, ...options } = {}) {
-  const content = json && { body: JSON.stringify(json, writeBigInt), headers: { 'Content-Type': 'application/json' } };
+/** Sends a write with an optional JSON body, and returns the JSON of the response. */
+export async function send(method, path, json) {
+  const content = json && { body: JSON.stringify(json), headers: { 'Content-Type': 'application/json' } };
   try {
-    return await readJson(
-      await request(method, path, { ...options, ...content, signal: AbortSignal.timeout(writeTimeoutMs) }),
-    );
+    return await readJson(await request(method, path, { ...content, signal: AbortSignal.timeout(writeTimeoutMs) }));
   } catch (error) {
     if (error.isOutcomeUnknown && !error.code) {
       error.message += ' The change may have taken effect. Check before you repeat it.';
@@ -102,25 +103,11 @@ export async function download(path, fileName, { onBytes, ...options }) {
   URL.revokeObjectURL(link.href);
 }
 
-export function throwNoResponse() {
+function throwNoResponse() {
   throw new ApiError('The member that serves this page is not responding.', 0);
 }
 
 async function readJson(response) {
   const text = await response.text().catch(throwNoResponse);
-  // A reviver makes parsing several times slower, so use it only if the text may have a number above 2^53.
-  return text ? JSON.parse(text, /\d{16}/.test(text) ? readBigInt : undefined) : null;
-}
-
-// IDs have 63 bits, but a JavaScript number is exact only up to 53 bits. These functions keep larger IDs exact.
-
-function readBigInt(key, value, context) {
-  return value > Number.MAX_SAFE_INTEGER && /^\d+$/.test(context?.source) ? BigInt(context.source) : value;
-}
-
-function writeBigInt(key, value) {
-  if (typeof value !== 'bigint') {
-    return value;
-  }
-  return value <= Number.MAX_SAFE_INTEGER ? Number(value) : JSON.rawJSON(`${value}`);
+  return text ? JSON.parse(text) : null;
 }

@@ -34,7 +34,7 @@ const brand = () => html`<span class="brand"><img src="console/favicon.svg" alt=
 function App() {
   // The time makes each attempt to sign in a new query, even with the same token.
   const { token, enteredAt } = useEventValue('ordo-token', () => ({ token: getToken(), enteredAt: Date.now() }));
-  const session = useQuery(signal => get('v1/whoami', {}, signal), [token, enteredAt]);
+  const session = useQuery(signal => get('v1/current-user', {}, signal), [token, enteredAt]);
   if (session.data) {
     return html`<${Console} permissions=${new Permissions(session.data.user)} />`;
   }
@@ -61,7 +61,7 @@ function SignIn({ error }) {
     <${Page} title="Sign in">
       <form onSubmit=${signIn}>
         <label class="field">Token <input ref=${input} type="password" pattern="[ -~]+" required /></label>
-        <p class="muted">An admin creates a token in the Users view, or with <code>ordo access grant</code>.</p>
+        <p class="muted">An admin creates a token in the Users view, or with <code>ordo user create</code>.</p>
         ${!isSecureContext && clearTextConsent()}
         ${error && html`<p class="alert bad" role="alert">${error.message}</p>`}
         <button class="primary">Sign in</button>

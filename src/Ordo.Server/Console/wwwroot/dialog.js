@@ -142,7 +142,7 @@ function Field({ name, label, hint, type = 'text', value = '', choices, required
 function readValues(fields, form) {
   const readers = {
     text: input => input.value.trim() || undefined,
-    integer: input => (input.value ? BigInt(input.value) : undefined),
+    integer: input => input.value || undefined,
     textarea: input => input.value,
     checkbox: input => input.checked,
     file: input => input.files[0],

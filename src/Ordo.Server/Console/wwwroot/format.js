@@ -6,9 +6,10 @@ const timeUnits = [
   ['millisecond', 1],
 ];
 
-export const formatCount = count => count.toLocaleString('en-US', { maximumFractionDigits: 2 });
+/** Accepts a number, a BigInt, or a 64-bit value as a string. */
+export const formatCount = new Intl.NumberFormat('en-US', { maximumFractionDigits: 2 }).format;
 
-export const plural = (count, noun) => `${formatCount(count)} ${noun}${count === 1 ? '' : 's'}`;
+export const plural = (count, noun) => `${formatCount(count)} ${noun}${Number(count) === 1 ? '' : 's'}`;
 
 /** Formats a time in the browser's time zone. The Swedish locale uses the order of ISO 8601: 2026-12-31 23:59:00. */
 export const formatTime = time => time && new Date(time).toLocaleString('sv-SE');
@@ -19,26 +20,31 @@ export function formatBytes(bytes) {
   return `${Number((Number(bytes) / 1024 ** power).toFixed(1))} ${units[power]}`;
 }
 
+/** The API returns every duration in seconds, such as "1.5s". */
+export const toMilliseconds = duration => parseFloat(duration) * 1000;
+
 /** Formats a duration in the largest unit that needs no fraction, such as "36 hours". */
-export function formatDuration(ms) {
-  const [unit, size] = timeUnits.find(([, size]) => Number(ms) % size === 0);
-  return plural(Number(ms) / size, unit);
+export function formatDuration(duration) {
+  const ms = Math.round(toMilliseconds(duration));
+  const [unit, size] = timeUnits.find(([, size]) => ms % size === 0);
+  return plural(ms / size, unit);
 }
 
 /** Rounds a duration down to its largest unit, such as "3 hours". */
-export function formatAge(ms) {
+export function formatAge(duration) {
+  const ms = toMilliseconds(duration);
   const [unit, size] = timeUnits.find(([, size]) => Math.max(ms, 1000) >= size);
   return plural(Math.floor(ms / size), unit);
 }
 
-/** Parses a duration such as "7 days" or "12h" to milliseconds. */
+/** Parses a duration such as "7 days" or "12h", and returns it in the form of the API. */
 export function parseDuration(text) {
   const [, count, name] = /^(\d+) *([a-z]+)$/.exec(text.replaceAll(',', '')) ?? [];
   const unit = name && timeUnits.find(([unit]) => `${unit}s`.startsWith(name));
   if (!unit) {
     throw new Error(`Invalid duration '${text}'. Use a whole number and a unit, such as 7 days or 12h.`);
   }
-  return count * unit[1];
+  return `${(count * unit[1]) / 1000}s`;
 }
 
 export const toHex = bytes => Array.from(bytes, byte => byte.toString(16).padStart(2, '0')).join('');

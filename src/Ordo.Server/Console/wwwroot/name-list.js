@@ -8,13 +8,13 @@ import { link } from './router.js';
  * `resource` is the name of the list in the API, and each row links to `view`.
  */
 export function NameList({ resource, view = resource, filter, columns, whenEmpty, intervalMs, query }) {
-  const parameters = { ...filter, after: query.after, contains: query.search };
-  const page = useQuery(signal => loadPage(resource, parameters, signal), [parameters], intervalMs);
+  const parameters = { ...filter, after: query.after, contains: query.search, limit: pageSize };
+  const page = useQuery(signal => get(`v1/${resource}`, parameters, signal), [parameters], intervalMs);
   const nameColumn = ['Name', item => html`<a href=${link([view, item.name])}>${item.name}</a>`];
   const noRows = query.search || query.after ? empty(`No ${view} match.`) : whenEmpty;
-  const renderPage = ({ items, next }) => [
+  const renderPage = ({ [resource]: items, nextAfter }) => [
     items.length === 0 ? noRows : table(items, item => item.name, [nameColumn, ...columns]),
-    pager(query.after, next),
+    pager(query.after, nextAfter),
   ];
   return html`
     <${Card}>
@@ -22,9 +22,4 @@ export function NameList({ resource, view = resource, filter, columns, whenEmpty
       ${loaded(page, renderPage)}
     <//>
   `;
-}
-
-async function loadPage(resource, parameters, signal) {
-  const { [resource]: items } = await get(`v1/${resource}`, { ...parameters, limit: pageSize + 1 }, signal);
-  return { items: items.slice(0, pageSize), next: items.length > pageSize && items[pageSize - 1].name };
 }

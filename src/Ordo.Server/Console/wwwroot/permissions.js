@@ -12,10 +12,10 @@ const matches = (prefix, name) =>
 
 /** What the signed-in user may do. This only decides what the console offers. The cluster checks every request. */
 export class Permissions {
-  /** `user` comes from /v1/whoami. It is null in a cluster without users, where everything is allowed. */
+  /** `user` comes from /v1/current-user. It is absent in a cluster without users, where everything is allowed. */
   constructor(user) {
     this.userName = user?.name;
-    this.grants = user ?? { read: [], write: [], admin: [''] };
+    this.grants = user?.permissions ?? { read: [], write: [], admin: [''] };
   }
 
   get isClusterAdmin() {

@@ -57,10 +57,10 @@ public sealed class HostileClientTests : IAsyncLifetime
         await _app.SendAsync(Multi(Enumerable.Repeat(Check("/app/locked"), 2000).Append(SetData("/app/locked", [1]))));
         HttpStatusCode[] statuses =
         [
-            (await _member.Api.PostAsync("/v1/tree/nodes/app/a", As("reader"))).Status,
-            (await _member.Api.DeleteAsync("/v1/tree/nodes/app/locked", As("reader"))).Status,
-            (await _member.Api.PutAsync("/v1/tree/nodes/app/locked", "1", As("app"))).Status,
-            await PutInSessionAsync("/app/locked", sessionId: 999_999, number: 1),
+            (await _member.Api.PutAsync("/v1/nodes/app/a", "{}", As("reader"))).Status,
+            (await _member.Api.DeleteAsync("/v1/nodes/app/locked", As("reader"))).Status,
+            (await _member.Api.SendAsync("PATCH", "/v1/nodes/app/locked?data=1", headers: As("app"))).Status,
+            await UpdateInSessionAsync("/app/locked", sessionId: 999_999, number: 1),
         ];
 
         Assert.All(statuses, status => Assert.Equal(HttpStatusCode.Forbidden, status));
@@ -72,17 +72,17 @@ public sealed class HostileClientTests : IAsyncLifetime
     {
         await _member.Api.PostAsync("/v1/sessions", As("app"));
         var sessionId = await GetPositionAsync();
-        Assert.Equal(HttpStatusCode.OK, await PutInSessionAsync("/app", sessionId, number: 1));
+        Assert.Equal(HttpStatusCode.OK, await UpdateInSessionAsync("/app", sessionId, number: 1));
         await _app.SucceedsAsync(SetAcl("/app", [Acl.World(Perms.Read)]));
 
-        Assert.Equal(HttpStatusCode.OK, await PutInSessionAsync("/app", sessionId, number: 1));
-        Assert.Equal(HttpStatusCode.Forbidden, await PutInSessionAsync("/app", sessionId, number: 2));
+        Assert.Equal(HttpStatusCode.OK, await UpdateInSessionAsync("/app", sessionId, number: 1));
+        Assert.Equal(HttpStatusCode.Forbidden, await UpdateInSessionAsync("/app", sessionId, number: 2));
     }
 
     [Fact]
     public async Task Opening_a_node_does_not_reveal_the_changes_that_it_has_hidden()
     {
-        var url = $"/v1/tree/changes/app?recursive=true&after={await GetPositionAsync()}";
+        var url = $"/v1/tree/watch/app?recursive=true&afterPosition={await GetPositionAsync()}";
         await _app.SucceedsAsync(SetAcl("/app", [Acl.World(Perms.Create | Perms.Delete | Perms.Admin)]));
         await _app.SucceedsAsync(Create("/app/secret"), Delete("/app/secret"));
         await _app.SucceedsAsync(SetAcl("/app", [Acl.World()]), Create("/app/open"));
@@ -167,7 +167,7 @@ public sealed class HostileClientTests : IAsyncLifetime
 
         await client.SucceedsAsync(Auth("digest", "app:token-of-app"), Create("/app/a", mode: CreateMode.Ephemeral));
         Assert.Equal(client.Session.SessionId, (await _app.GetStatAsync("/app/a")).EphemeralOwner);
-        var renewal = await _member.Api.PostAsync($"/v1/leases/{client.Session.SessionId}/keepalive", As("app"));
+        var renewal = await _member.Api.PostAsync($"/v1/leases/{client.Session.SessionId}/keep-alive", As("app"));
         Assert.Equal(HttpStatusCode.OK, renewal.Status);
     }
 
@@ -306,7 +306,7 @@ public sealed class HostileClientTests : IAsyncLifetime
     {
         var reader = await _member.ConnectAsAsync("reader");
         await reader.SucceedsAsync(AddWatch("/app", recursive: true));
-        var url = $"/v1/tree/changes/app?recursive=true&wait=60s&after={await GetPositionAsync()}";
+        var url = $"/v1/tree/watch/app?recursive=true&wait=60s&afterPosition={await GetPositionAsync()}";
         var poll = _member.Api.SendAsync("GET", url, headers: As("reader"));
         await Eventually.TrueAsync("the poll waits", () =>
             _member.Clock.PendingDelays.Contains(TimeSpan.FromSeconds(60))
@@ -330,15 +330,17 @@ public sealed class HostileClientTests : IAsyncLifetime
     [MethodImpl(MethodImplOptions.NoInlining)]
     private WeakReference ObserveTree() => new(Feed.Current.Tree);
 
-    private async Task<HttpStatusCode> PutInSessionAsync(string path, ulong sessionId, int number)
+    private async Task<HttpStatusCode> UpdateInSessionAsync(string path, ulong sessionId, int number)
     {
-        var response = await _member.Api.PutAsync(
-            $"/v1/tree/nodes{path}",
-            "1",
+        var response = await _member.Api.SendAsync(
+            "PATCH",
+            $"/v1/nodes{path}",
+            """{"data":"1"}""",
+            "application/json",
             As("app"),
-            ("Ordo-Session", $"{sessionId}"),
-            ("Ordo-Request", $"{number}"),
-            ("Ordo-Lowest-Awaited", "1")
+            ("Ordo-Session-Id", $"{sessionId}"),
+            ("Ordo-Request-Number", $"{number}"),
+            ("Ordo-Lowest-Pending", "1")
         );
         return response.Status;
     }

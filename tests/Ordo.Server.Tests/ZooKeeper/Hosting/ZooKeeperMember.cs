@@ -35,14 +35,13 @@ internal sealed class ZooKeeperMember(TestCluster cluster, OrdoServer server) : 
         return new ZooKeeperMember(cluster, server);
     }
 
-    /// <summary>Creates or replaces a user, whose token is <c>token-of-NAME</c>.</summary>
+    /// <summary>Creates or updates a user, whose token is <c>token-of-NAME</c>.</summary>
     public async Task SetUserAsync(string name, Permission permission, string prefix = "")
     {
-        var command = new SetAccessCommand(
-            name,
-            Authenticator.HashToken($"token-of-{name}"),
-            [new AccessRule(permission, prefix)]
-        );
+        AccessRule[] rules = [new(permission, prefix)];
+        Command command = server.MemberHost.Users.Any(user => user.Name == name)
+            ? new UpdateUserCommand(name, Rules: rules)
+            : new CreateUserCommand(name, Authenticator.HashToken($"token-of-{name}"), rules);
         var outcome = await server.MemberHost.SubmitAsync(
             Principal.System,
             command,

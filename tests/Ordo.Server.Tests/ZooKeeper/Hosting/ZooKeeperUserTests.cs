@@ -95,7 +95,7 @@ public sealed class ZooKeeperUserTests
         var (app, root) = (await member.ConnectAsAsync("app"), await member.ConnectAsAsync("root"));
         await app.SucceedsAsync(GetChildren("/app", watch: true), AddWatch("/", recursive: true));
 
-        var revocation = await member.Api.DeleteAsync("/v1/access/app", ("Authorization", "Bearer token-of-root"));
+        var revocation = await member.Api.DeleteAsync("/v1/users/app", ("Authorization", "Bearer token-of-root"));
         Assert.Equal(HttpStatusCode.NoContent, revocation.Status);
         await root.SucceedsAsync(Create("/app/secret"));
 

@@ -57,7 +57,7 @@ public sealed class ClusterTests : IAsyncLifetime
     {
         foreach (var (name, prefix) in new[] { ("root", ""), ("app", "/app") })
         {
-            var grant = new SetAccessCommand(name, Authenticator.HashToken(name), [new(Permission.Admin, prefix)]);
+            var grant = new CreateUserCommand(name, Authenticator.HashToken(name), [new(Permission.Admin, prefix)]);
             await _cluster.GetHost(_leader).SubmitAsync(Principal.System, grant, null, Eventually.DefaultTimeout);
         }
 

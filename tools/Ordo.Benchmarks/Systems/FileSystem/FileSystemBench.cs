@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Text;
 using System.Threading.Channels;
-using Ordo.Cli.Commands;
+using Ordo.Cli.Bench;
 using Ordo.Cli.Local;
 using Ordo.CommandLine;
 using Ordo.Systems.FileSystem;

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
-using Ordo.Cli.Commands;
+using Ordo.Cli.Bench;
 using Ordo.Cli.Local;
 using Ordo.CommandLine;
 using Ordo.TestKit;

@@ -14,7 +14,7 @@ internal sealed class HttpConnection(HttpClient client, Behavior behavior) : Hos
             {
                 Bytes = [],
                 Method = HttpMethod.Get,
-                Url = "/v1/whoami",
+                Url = "/v1/current-user",
             }
         );
         using var response = await client.SendAsync(request);

@@ -8,7 +8,9 @@ internal sealed class FieldValues(Scene scene, string role, string target, Mutat
 {
     public const string Date = "2026-01-01";
 
-    private readonly string _nameSuffix = GetNameSuffix(target);
+    private readonly bool _usesRegister =
+        ContainsAny(target, "register", "preview", "void", "period", "archive", "format")
+        || (mutation.UsesRegister && ContainsAny(target, "sequence", "next"));
 
     // Removals get spare objects, so that the other requests stay valid.
     private readonly bool _isRemoval = ContainsAny(
@@ -20,8 +22,10 @@ internal sealed class FieldValues(Scene scene, string role, string target, Mutat
         "trim",
         "skip",
         "archive",
-        "retention",
-        "patch"
+        "updateTopic",
+        "updateSequence",
+        "patch.topics",
+        "patch.sequences"
     );
 
     private int _nameCount;
@@ -57,40 +61,83 @@ internal sealed class FieldValues(Scene scene, string role, string target, Mutat
             (_, var account) => _isRemoval ? account.SpareLease : account.Lease,
         };
 
+    /// <summary>Whether new nodes have a lease. With all fields, they have a TTL instead.</summary>
+    private bool IsEphemeral => !mutation.SetsAllFields;
+
+    private long? OtherNumber =>
+        mutation switch
+        {
+            { Number: int.MaxValue } => int.MaxValue,
+            { SetsAllFields: true } => 1,
+            _ => null,
+        };
+
     public string NextPath() => Vary("/" + BaseName.Replace('.', '/'));
+
+    /// <summary>Returns whether to leave out a field, because it would make most requests fail early.</summary>
+    public bool Omits(string field) => field is "fence" or "session" && field != mutation.Condition;
 
     public string? GetText(string field) =>
         field switch
         {
-            "name" or "topic" or "user" => Vary(BaseName + _nameSuffix),
+            "name" or "topic" => Vary(_usesRegister ? $"{BaseName}.register" : BaseName),
             "path" => NextPath(),
-            "prefix" => "own",
-            "consumer" or "key" when ContainsAny(target, field) => Vary(BaseName),
-            "lease" when !ContainsAny(target, "tree") => $"{Lease}",
-            "wait" => "30s",
+            "prefix" or "read" => "own",
+            "lockName" => BaseName,
+            "idempotencyKey" when ContainsAny(target, "key") => Vary(BaseName),
+            "deadLetterTopic" => "own.dead-letters",
+            "ackId" => "1.1",
+            "numbers" => "1",
+            "period" when ContainsAny(target, "period") => "all",
+            "reason" => "hostile",
+            "after" when ContainsAny(target, "advance") => "1",
             "scheme" => "world",
             "id" => "anyone",
-            "op" => "create",
-            "date" when _nameSuffix.Length > 0 => Date,
-            "format" => "{id}",
+            "date" => _usesRegister ? Date : null,
+            "format" => _usesRegister ? "{id}" : null,
             _ => mutation.SetsAllFields ? "1" : null,
         };
 
     public long? GetNumber(string field) =>
         field switch
         {
-            "lease" or "id" or "ids" => Lease,
-            "after" when ContainsAny(target, "changes") => mutation.Number ?? scene.VictimSession.LastZxid,
-            "waitMs" => 30_000,
-            "ttlMs" when ContainsAny(target, "lease") => 10_000,
-            "permissions" => (int)Perms.All,
-            "count" or "next" or "offset" or "position" => mutation.Number ?? 1,
+            "leaseId" when ContainsAny(target, "tree", "nodes") => IsEphemeral ? Lease : null,
+            "id" when _usesRegister => 1,
+            "leaseId" or "id" or "ids" => Lease,
+            "afterPosition" => mutation.Number ?? scene.VictimSession.LastZxid,
+            "token" or "requestNumber" => 1,
+            "lowestPending" when ContainsAny(target, "acknowledge") => 1,
+            "partIndex" when ContainsAny(target, "offset") => 1,
+            "sessionId" or "lowestPending" => mutation.Condition == "session" ? 1 : null,
+            "count" or "offset" or "position" or "before" => mutation.Number ?? 1,
+            "maxMessages" when _isRemoval => mutation.Number ?? 1,
             "limit" => mutation.Number,
-            _ when mutation.Number == int.MaxValue => int.MaxValue,
-            _ => mutation.SetsAllFields ? 1 : null,
+            _ => OtherNumber,
         };
 
-    public bool GetFlag(string field) => mutation.SetsAllFields || field is "sequential" or "recursive";
+    /// <summary>Returns the value of a duration.</summary>
+    public long? GetSeconds(string field) =>
+        field switch
+        {
+            "wait" => 30,
+            "ttl" when ContainsAny(target, "lease") => 10,
+            "keyRetention" when _isRemoval && !_usesRegister => 10,
+            _ => OtherNumber,
+        };
+
+    /// <summary>Chooses among the values of an enum, which exclude the unspecified one.</summary>
+    public IEnumerable<string> Choose(string field, IEnumerable<string> names) =>
+        field switch
+        {
+            // With fewer permissions, the first change of an ACL would lock out the later requests.
+            "permissions" => names,
+            "mode" when IsEphemeral => names.Where(name => ContainsAny(name, "ephemeral")),
+            _ => mutation.SetsAllFields ? names.TakeLast(1) : [],
+        };
+
+    public bool GetFlag(string field) =>
+        mutation.SetsAllFields
+        || field is "sequential" or "recursive" or "allPeriods" or "allSequencesCreated" or "autoCreateSequences";
 
     public T[] CreateList<T>(Func<T> createElement)
     {
@@ -120,9 +167,6 @@ internal sealed class FieldValues(Scene scene, string role, string target, Mutat
 
         return bytes;
     }
-
-    private static string GetNameSuffix(string target) =>
-        ContainsAny(target, "register", "issue", "preview", "void", "period", "archive") ? ".register" : "";
 
     private static bool ContainsAny(string text, params string[] words) =>
         words.Any(word => text.Contains(word, StringComparison.OrdinalIgnoreCase));

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
+using Google.Protobuf.WellKnownTypes;
 using Ordo.Protocol.V1;
 using Ordo.TestKit.ZooKeeper;
 
@@ -13,7 +14,7 @@ internal static class GrpcTargets
     public const string ContentType = "application/grpc";
 
     public static IEnumerable<MethodDescriptor> Rpcs =>
-        typeof(Sequences)
+        typeof(SequenceService)
             .Assembly.GetExportedTypes()
             .Select(type => type.GetProperty("Descriptor")?.GetValue(null))
             .OfType<ServiceDescriptor>()
@@ -39,7 +40,7 @@ internal static class GrpcTargets
         yield return Create("Health.Watch", "/grpc.health.v1.Health/Watch", isStream: false, _ => []);
 
         // Field 4 of a reflection request asks for the file that defines a symbol.
-        byte[] findSymbol = [0x22, 14, .. "ordo.v1.Topics"u8];
+        byte[] findSymbol = [0x22, 20, .. "ordo.v1.TopicService"u8];
         foreach (var version in (string[])["v1", "v1alpha"])
         {
             var url = $"/grpc.reflection.{version}.ServerReflection/ServerReflectionInfo";
@@ -70,14 +71,9 @@ internal static class GrpcTargets
     {
         using var buffer = new MemoryStream();
         using var output = new CodedOutputStream(buffer, bufferSize: 64);
-        foreach (
-            var field in message.Fields.InFieldNumberOrder().Where(field => !IsAlternative(field) || field == choice)
-        )
+        foreach (var field in message.Fields.InFieldNumberOrder())
         {
-            var elements = field.IsRepeated
-                ? values.CreateList(() => GetValue(field, choice, values))
-                : [GetValue(field, choice, values)];
-            foreach (var element in elements)
+            foreach (var element in GetElements(field, choice, values))
             {
                 Write(output, field, element);
             }
@@ -87,11 +83,37 @@ internal static class GrpcTargets
         return buffer.ToArray();
     }
 
+    private static object?[] GetElements(FieldDescriptor field, FieldDescriptor? choice, FieldValues values)
+    {
+        if (values.Omits(field.JsonName) || (IsAlternative(field) && !LeadsTo(field, choice)))
+        {
+            return [];
+        }
+
+        if (field.FieldType == FieldType.Enum)
+        {
+            var names = values.Choose(field.JsonName, field.EnumType.Values.Skip(1).Select(value => value.Name));
+            return [.. names.Select(name => (long)field.EnumType.FindValueByName(name).Number)];
+        }
+
+        return field.IsRepeated
+            ? values.CreateList(() => GetValue(field, choice, values))
+            : [GetValue(field, choice, values)];
+    }
+
+    private static bool LeadsTo(FieldDescriptor field, FieldDescriptor? choice) =>
+        field == choice
+        || (field.FieldType == FieldType.Message && ListAlternatives(field.MessageType).Contains(choice));
+
     private static object? GetValue(FieldDescriptor field, FieldDescriptor? choice, FieldValues values)
     {
         var isRequired = field == choice || (field.IsRepeated && values.Mutation.Count > 1);
         return field.FieldType switch
         {
+            FieldType.Message when field.MessageType == Duration.Descriptor => values.GetSeconds(field.JsonName)
+                is { } seconds
+                ? new Duration { Seconds = seconds }.ToByteArray()
+                : null,
             FieldType.Message => Encode(field.MessageType, choice, values) is var bytes
             && (bytes.Length > 0 || isRequired)
                 ? bytes
@@ -115,10 +137,7 @@ internal static class GrpcTargets
                 output.WriteTag(field.FieldNumber, WireFormat.WireType.LengthDelimited);
                 output.WriteString(text);
                 break;
-            case long number when field.FieldType == FieldType.Fixed64:
-                output.WriteTag(field.FieldNumber, WireFormat.WireType.Fixed64);
-                output.WriteSFixed64(number);
-                break;
+
             case long number:
                 output.WriteTag(field.FieldNumber, WireFormat.WireType.Varint);
                 output.WriteInt64(number);

@@ -8,7 +8,25 @@ internal sealed class HttpTargets(JsonNode document, FieldValues values)
 {
     public const string OpenApiPath = "/openapi/v1.json";
 
+    /// <summary>A longer list would not fit in the request line.</summary>
+    private const int MaxQueryElements = 500;
+
     private static readonly string[] UndocumentedPaths = [OpenApiPath, "/", "/console/app.js", "/missing"];
+
+    /// <summary>These fields exclude others that a request has, such as dataBase64, create and offset.</summary>
+    private static readonly string[] Alternatives =
+    [
+        "data",
+        "update",
+        "delete",
+        "check",
+        "last",
+        "since",
+        "oldest",
+        "enqueue",
+        "unused",
+        "omitted",
+    ];
 
     public static IEnumerable<Target> List(string openApi)
     {
@@ -27,6 +45,14 @@ internal sealed class HttpTargets(JsonNode document, FieldValues values)
         }
     }
 
+    /// <summary>A duration has no format in the document, so only its example identifies it.</summary>
+    private static bool IsDuration(JsonNode schema) => (string?)schema["example"] == "30s";
+
+    private JsonNode Resolve(JsonNode node) =>
+        (string?)(node["allOf"]?[0] ?? node)["$ref"] is { } reference
+            ? reference.Split('/').Skip(1).Aggregate(document, (parent, name) => parent[name]!)
+            : node;
+
     private HttpPayload Encode(string method, string path, JsonNode operation)
     {
         var content = operation["requestBody"]?["content"]?.AsObject().First();
@@ -42,18 +68,18 @@ internal sealed class HttpTargets(JsonNode document, FieldValues values)
     private string CreateUrl(string path, JsonNode operation)
     {
         List<string> query = [];
-        foreach (var parameter in operation["parameters"]?.AsArray() ?? [])
+        foreach (var parameter in (operation["parameters"]?.AsArray() ?? []).Select(node => Resolve(node!)))
         {
-            var name = (string)parameter!["name"]!;
+            var name = (string)parameter["name"]!;
             var isRequired = (bool?)parameter["required"] ?? false;
-            var value = CreateJson(name == "id" ? "lease" : name, parameter["schema"]!, isRequired)?.Trim('"');
+            var value = CreateJson(name, parameter["schema"]!, isRequired)?.Trim('"', '[', ']');
             switch ((string?)parameter["in"])
             {
                 case "path":
                     path = path.Replace($"{{{name}}}", value?.TrimStart('/'), StringComparison.Ordinal);
                     break;
-                case "query" when value is not null:
-                    query.Add($"{name}={value}");
+                case "query" when !string.IsNullOrEmpty(value):
+                    query.AddRange(value.Split(',').Take(MaxQueryElements).Select(element => $"{name}={element}"));
                     break;
             }
         }
@@ -77,25 +103,46 @@ internal sealed class HttpTargets(JsonNode document, FieldValues values)
     /// <summary>Returns the JSON for a field, or null to omit it. No value has characters that need escaping.</summary>
     private string? CreateJson(string field, JsonNode schema, bool isRequired)
     {
-        if ((string?)schema["$ref"] is { } reference)
+        if (values.Omits(field) || Alternatives.Contains(field))
         {
-            schema = document["components"]!["schemas"]![reference.Split('/')[^1]]!;
+            return null;
         }
 
-        var type = schema["type"] is JsonArray types ? types[0] : schema["type"];
-        return (string?)type switch
+        schema = Resolve(schema);
+        return (string?)schema["type"] switch
         {
-            "object" when isRequired => CreateObject(schema),
-            "object" => null,
-            "array" =>
-                $"[{string.Join(',', values.CreateList(() => CreateJson(field, schema["items"]!, isRequired: true)))}]",
+            "object" => CreateObject(schema) is var json && (json != "{}" || isRequired) ? json : null,
+            "array" => $"[{string.Join(',', CreateElements(field, Resolve(schema["items"]!)))}]",
             "boolean" => isRequired || values.GetFlag(field) ? "true" : null,
             "integer" => values.GetNumber(field)?.ToString() ?? (isRequired ? "1" : null),
             _ when (string?)schema["format"] == "byte" => $"\"{Convert.ToBase64String(values.Data)}\"",
+            _ when schema["enum"] is JsonArray names => Choose(field, names).FirstOrDefault(),
+            _ when IsDuration(schema) => values.GetSeconds(field) is { } seconds ? $"\"{seconds}s\"" : null,
             _ when values.GetText(field) is { } text => $"\"{text}\"",
             _ => isRequired ? "\"1\"" : null,
         };
     }
+
+    private IEnumerable<string> CreateElements(string field, JsonNode schema)
+    {
+        if (values.Mutation.TinyValueCount > 0)
+        {
+            var tinyValue = (string?)schema["type"] switch
+            {
+                "object" => "{}",
+                "integer" => "1",
+                _ => "\"\"",
+            };
+            return Enumerable.Repeat(tinyValue, values.Mutation.TinyValueCount);
+        }
+
+        return schema["enum"] is JsonArray names
+            ? Choose(field, names)
+            : values.CreateList(() => CreateJson(field, schema, isRequired: true)!);
+    }
+
+    private IEnumerable<string> Choose(string field, JsonArray names) =>
+        values.Choose(field, names.GetValues<string>()).Select(name => $"\"{name}\"");
 
     private string CreateObject(JsonNode schema)
     {

@@ -28,6 +28,10 @@ internal sealed record Mutation(string Name)
         new("large") { Subject = Subject.OwnLarge, DataBytes = LargeBytes },
         new("empty-data") { DataBytes = 0 },
         new("all-fields") { SetsAllFields = true },
+        new("fence") { Condition = "fence" },
+        new("session") { Condition = "session" },
+        new("register") { UsesRegister = true },
+        new("register-1000") { UsesRegister = true, Number = 1_000 },
         new("numbers-1000") { Number = 1_000 },
         new("numbers-max") { Number = int.MaxValue },
         new("names-4k") { NameLength = 4_000 },
@@ -53,6 +57,10 @@ internal sealed record Mutation(string Name)
         },
         new("unknown-16k") { UnknownBytes = 16_000, UnknownDepth = 50 },
         new("unknown-1m") { UnknownBytes = LargeBytes },
+        // These just fit the default body limit, the limit on parsed objects, and the largest body limit.
+        new("tiny-values-20k") { TinyValueCount = 20_000 },
+        new("tiny-values-80k") { TinyValueCount = 80_000 },
+        new("tiny-values-690k") { TinyValueCount = 690_000 },
     ];
 
     public Subject Subject { get; private init; }
@@ -66,6 +74,15 @@ internal sealed record Mutation(string Name)
 
     /// <summary>Whether to set the optional fields that a plain request omits.</summary>
     public bool SetsAllFields { get; private init; }
+
+    /// <summary>The field, either fence or session, with which a write gets a condition that it fails.</summary>
+    public string? Condition { get; private init; }
+
+    /// <summary>Whether an operation that accepts any sequence gets one with a register.</summary>
+    public bool UsesRegister { get; private init; }
+
+    /// <summary>If positive, each JSON list consists of this many empty objects, empty strings or digits.</summary>
+    public int TinyValueCount { get; private init; }
 
     /// <summary>The value of counts and limits.</summary>
     public long? Number { get; private init; }

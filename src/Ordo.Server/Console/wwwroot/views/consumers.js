@@ -1,7 +1,7 @@
 import { get, segment, send } from '../api.js';
 import { Card, badge, button, empty, html, loaded, pageSize, pager, table } from '../components.js';
 import { openDialog } from '../dialog.js';
-import { formatAge, formatCount, plural } from '../format.js';
+import { formatAge, formatCount, plural, toMilliseconds } from '../format.js';
 import { useQuery } from '../query.js';
 import { link, linkWith } from '../router.js';
 
@@ -10,28 +10,28 @@ const consumerPath = ({ topic, name }) => `${consumersPath(topic)}/${segment(nam
 
 /** Lists the consumers of a topic, with their lag and their failures. */
 export function Consumers({ topic, after = '', permissions }) {
-  const result = useQuery(signal => get(consumersPath(topic.name), { after }, signal), [after], 1000);
+  const result = useQuery(signal => get(consumersPath(topic.name), { after, limit: pageSize }, signal), [after], 1000);
   const mayChange = ({ name }) => permissions.has('write', `${topic.name}/${name}`);
-  const renderTable = consumers => [
-    table(consumers.slice(0, pageSize), consumer => consumer.name, [
+  const renderTable = ({ consumers, nextAfter }) => [
+    table(consumers, consumer => consumer.name, [
       ['Name', consumer => consumer.name],
       ['State', state, 'wide'],
       ['Next offset', nextOffset, 'number'],
       ['Lag', consumer => formatCount(consumer.lag), 'number'],
-      ['Lag age', consumer => consumer.lagAgeMs > 0 && formatAge(consumer.lagAgeMs), 'number'],
+      ['Lag age', ({ lagAge }) => toMilliseconds(lagAge) > 0 && formatAge(lagAge), 'number'],
       ['Dead letters', deadLetters, 'number'],
       consumers.some(mayChange) && ['Actions', consumer => mayChange(consumer) && actions(topic, consumer), 'buttons'],
     ]),
-    pager(after, consumers.length > pageSize && consumers[pageSize - 1].name),
+    pager(after, nextAfter),
   ];
   const whenEmpty = empty('The topic has no consumers. Create one:', `ordo consumer create ${topic.name} mailer`);
-  const render = ({ consumers }) => (topic.consumerCount === 0 ? whenEmpty : renderTable(consumers));
+  const render = page => (topic.consumerCount === 0 ? whenEmpty : renderTable(page));
   return html`<${Card} title="Consumers">${loaded(result, render)}<//>`;
 }
 
-function state({ trimmedCount, attempts, error, replaying, lag }) {
+function state({ trimmedCount, attempts, errorMessage: error, replaying, lag }) {
   if (trimmedCount > 0) {
-    return html`<div>${badge('blocked', 'bad')} Trimming has removed ${plural(trimmedCount, 'unread message')}.</div>`;
+    return html`<div>${badge('blocked', 'bad')} Trimming has deleted ${plural(trimmedCount, 'unread message')}.</div>`;
   }
   if (error || attempts > 1) {
     const text = `${plural(attempts, 'attempt')}${replaying ? ' at a dead letter' : ''}.`;
@@ -45,7 +45,7 @@ function state({ trimmedCount, attempts, error, replaying, lag }) {
 
 /** Links to the next message, if the topic has it. */
 const nextOffset = ({ nextOffset: offset, lag, trimmedCount }) =>
-  lag > 0 && trimmedCount === 0 ? html`<a href=${linkWith({ upTo: offset })}>${offset}</a>` : offset;
+  lag > 0 && trimmedCount === '0' ? html`<a href=${linkWith({ upTo: offset })}>${offset}</a>` : offset;
 
 const deadLetters = ({ deadLetterTopic: topic, deadLetterCount: count }) =>
   count > 0 ? html`<a href=${link(['topics', topic])}>${formatCount(count)} in ${topic}</a>` : 0;
@@ -55,9 +55,9 @@ const actions = (topic, consumer) => [
   button('Move', () => move(topic, consumer), { subject: consumer.name }),
 ];
 
-function move({ first, last }, consumer) {
-  const hint = `${first} is the oldest message, and ${last + 1} is the next new one.`;
-  const value = Math.max(first, consumer.nextOffset);
+function move({ id: topicId, firstOffset, lastOffset }, consumer) {
+  const hint = `${firstOffset} is the oldest message, and ${lastOffset + 1} is the next new one.`;
+  const value = Math.max(firstOffset, consumer.nextOffset);
   openDialog({
     title: `Move ${consumer.name}`,
     description: 'The consumer will skip or repeat messages. If it is running, it first finishes its current work.',
@@ -65,7 +65,7 @@ function move({ first, last }, consumer) {
     confirmText: consumer.name,
     submitText: 'Move',
     run: async ({ offset }) => {
-      await send('PATCH', consumerPath(consumer), { json: { from: `${offset}` } });
+      await send('PATCH', consumerPath(consumer), { start: { offset, topicId } });
       return `${consumer.name} continues at offset ${offset}.`;
     },
   });
@@ -79,7 +79,7 @@ function replay(consumer) {
     fields: { fromOffset: { label: 'From offset', type: 'integer', hint } },
     submitText: 'Replay',
     run: async json => {
-      await send('POST', `${consumerPath(consumer)}/replay`, { json });
+      await send('POST', `${consumerPath(consumer)}/replay`, json);
       return `Started a replay for ${consumer.name}.`;
     },
   });

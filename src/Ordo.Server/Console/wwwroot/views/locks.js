@@ -1,19 +1,19 @@
 import { get, segment, send } from '../api.js';
 import { Card, Page, badge, button, empty, facts, html, loaded, table } from '../components.js';
 import { openDialog } from '../dialog.js';
-import { formatCount, formatTime } from '../format.js';
+import { formatCount, formatTime, toMilliseconds } from '../format.js';
 import { NameList } from '../name-list.js';
 import { useQuery } from '../query.js';
 import { link } from '../router.js';
 
-const timeLeft = ({ remainingMs }) => `${formatCount(Math.ceil(remainingMs / 1000))} s`;
+const timeLeft = ({ remainingTtl }) => `${formatCount(Math.ceil(toMilliseconds(remainingTtl) / 1000))} s`;
 
-const revokeButton = (name, { lease }) =>
-  button('Revoke lease', () => revokeLease(name, lease), { subject: lease, style: 'danger' });
+const revokeButton = (name, { leaseId }) =>
+  button('Revoke lease', () => revokeLease(name, leaseId), { subject: leaseId, style: 'danger' });
 
-function firstHolder({ holder, reservedUntil }) {
+function firstHolder({ holders: [holder], reservedUntil }) {
   if (holder) {
-    return holder.value || `lease ${holder.lease}`;
+    return holder.value || `lease ${holder.leaseId}`;
   }
   return reservedUntil ? badge(`reserved until ${formatTime(reservedUntil)}`) : badge('revoked', 'warning');
 }
@@ -22,12 +22,12 @@ export function Locks(props) {
   const whenEmpty = empty('No lock is in use. Run a command under a lock:', 'ordo lock nightly -- sleep 60');
   const columns = [
     ['First holder', firstHolder],
-    ['Time left', ({ holder }) => holder && timeLeft(holder), 'number'],
-    ['Holders', lock => `${lock.holderCount} of ${lock.limit}`, 'number'],
+    ['Time left', ({ holders: [holder] }) => holder && timeLeft(holder), 'number'],
+    ['Holders', lock => `${lock.holderCount} of ${lock.maxHolders}`, 'number'],
     ['Waiters', lock => formatCount(lock.waiterCount), 'number'],
     props.permissions.isClusterAdmin && [
       'Actions',
-      ({ name, holder }) => holder && revokeButton(name, holder),
+      ({ name, holders: [holder] }) => holder && revokeButton(name, holder),
       'buttons',
     ],
   ];
@@ -43,7 +43,7 @@ export function Lock({ name, permissions }) {
   const columns = [
     ['State', claim => (claim.token ? badge('holding', 'good') : badge('waiting'))],
     ['Value', claim => claim.value],
-    ['Lease', claim => claim.lease, 'number'],
+    ['Lease', claim => claim.leaseId, 'number'],
     ['Fencing token', claim => claim.token, 'number'],
     ['Time left', timeLeft, 'number'],
     permissions.isClusterAdmin && ['Actions', claim => revokeButton(name, claim), 'buttons'],
@@ -51,12 +51,12 @@ export function Lock({ name, permissions }) {
   const renderInUse = lock => html`
     <${Card}>${summary(lock)}<//>
     <${Card} title="Holders and waiters">
-      ${table([...lock.holders, ...lock.waiters], claim => claim.lease, columns)}
+      ${table([...lock.holders, ...lock.waiters], claim => claim.leaseId, columns)}
       ${lock.waiterCount > lock.waiters.length && html`<p>Only the first ${lock.waiters.length} waiters are shown.</p>`}
       <p class="muted">The time left is an estimate. It starts again whenever the client renews its lease.</p>
     <//>
   `;
-  const render = lock => (lock.limit > 0 ? renderInUse(lock) : empty('This lock is not in use.'));
+  const render = lock => (lock.maxHolders ? renderInUse(lock) : empty('This lock is not in use.'));
   const mayFree = result.data?.reservationCount > 0 && permissions.has('admin', name);
   const actions = mayFree && button('Delete reservations', () => deleteReservations(name), { style: 'danger' });
   return html`
@@ -66,24 +66,24 @@ export function Lock({ name, permissions }) {
 
 const summary = lock =>
   facts({
-    Holders: `${lock.holderCount} of ${lock.limit}`,
+    Holders: `${lock.holderCount} of ${lock.maxHolders}`,
     Waiters: formatCount(lock.waiterCount),
     'Revoked holders': lock.revokedHolderCount > 0 && `${lock.revokedHolderCount}, until their TTL has passed`,
     Reservations: lock.reservationCount > 0 && formatCount(lock.reservationCount),
     'Reserved until': formatTime(lock.reservedUntil),
   });
 
-function revokeLease(name, lease) {
+function revokeLease(name, leaseId) {
   openDialog({
-    title: `Revoke lease ${lease}`,
+    title: `Revoke lease ${leaseId}`,
     description:
       'The client loses all locks and ephemeral nodes of this lease, and its fencing tokens are rejected at once. ' +
       'Others get the locks only after one more TTL, because the client may still be working.',
     confirmText: name,
     submitText: 'Revoke',
     run: async () => {
-      await send('POST', `v1/leases/${segment(lease)}/revoke`);
-      return `Revoked lease ${lease}.`;
+      await send('POST', `v1/leases/${segment(leaseId)}/revoke`);
+      return `Revoked lease ${leaseId}.`;
     },
   });
 }

@@ -1,7 +1,7 @@
 import { send } from '../api.js';
 import { Card, badge, button, html, table } from '../components.js';
 import { openDialog, openMessage } from '../dialog.js';
-import { formatCount, plural } from '../format.js';
+import { formatCount, plural, toMilliseconds } from '../format.js';
 
 const roleTones = {
   leader: 'accent',
@@ -28,7 +28,7 @@ export function getHealth({ data: cluster, error }) {
   if (!cluster) {
     return null;
   }
-  if (cluster.clusterId === null) {
+  if (!cluster.id) {
     return { text: 'Waiting for a cluster', tone: 'bad', outage: cluster.backend.detail };
   }
   if (usesRaft(cluster) && cluster.leader === null) {
@@ -48,14 +48,17 @@ export function getHealth({ data: cluster, error }) {
   return cluster.newNamesSuspended ? { text: 'Needs resume', tone: 'warning' } : { text: 'Healthy', tone: 'good' };
 }
 
+const flushTime = member =>
+  isUp(member) && member.flushTime ? `${toMilliseconds(member.flushTime).toFixed(2)} ms` : '–';
+
 export function Members({ cluster, mayChange }) {
   const members = table(cluster.members, member => member.id, [
     ['ID', member => member.id, 'compact'],
     ['Role', member => badge(member.role, roleTones[member.role])],
     ['Address', member => member.address],
-    ['Version', member => member.version.replace(/(\+.{7}).*/, '$1') || '–'],
-    ['Lag (entries)', member => (member.applied > 0 ? formatCount(member.lag) : '–'), 'number'],
-    ['Flush time', member => (isUp(member) && member.flushMs ? `${member.flushMs.toFixed(2)} ms` : '–'), 'number'],
+    ['Version', member => member.version?.replace(/(\+.{7}).*/, '$1') || '–'],
+    ['Lag (entries)', member => (member.appliedIndex > 0 ? formatCount(member.lag) : '–'), 'number'],
+    ['Flush time', flushTime, 'number'],
     mayChange && ['Actions', member => memberActions(member, cluster), 'buttons'],
   ]);
   return html`<${Card} title="Members" actions=${mayChange && button('Add member', addMember)}>${members}<//>`;
@@ -71,7 +74,7 @@ function memberActions(member, cluster) {
   ];
 }
 
-const changeMembers = json => send('POST', 'v1/cluster/members', { json });
+const membersPath = 'v1/cluster/members';
 
 function transferLeadership({ id }) {
   openDialog({
@@ -79,7 +82,7 @@ function transferLeadership({ id }) {
     description: 'Requests wait briefly while the new leader takes over.',
     submitText: 'Transfer',
     run: async () => {
-      await send('POST', 'v1/cluster/transfer-leader', { json: { to: id } });
+      await send('POST', 'v1/cluster/transfer-leader', { memberId: id });
       return `Member ${id} is the leader.`;
     },
   });
@@ -90,11 +93,11 @@ function addMember() {
     title: 'Add a member',
     description: "First start the new member with 'ordo serve' and an empty data directory.",
     fields: {
-      add: { label: 'Peer address', required: true, hint: 'The host and the peer port, such as 10.0.0.4:7412.' },
+      peerAddress: { label: 'Peer address', required: true, hint: 'The host and peer port, such as 10.0.0.4:7412.' },
       learner: { label: 'Keep it a learner, which does not vote', type: 'checkbox' },
     },
     submitText: 'Add',
-    run: async values => `Added member ${(await changeMembers(values)).member}.`,
+    run: async values => `Added member ${(await send('POST', membersPath, values)).id}.`,
   });
 }
 
@@ -104,7 +107,7 @@ function promoteMember({ id }) {
     description: 'The learner becomes a voter, and counts toward the quorum.',
     submitText: 'Promote',
     run: async () => {
-      await changeMembers({ promote: id });
+      await send('POST', `${membersPath}/${id}/promote`);
       return `Member ${id} is a voter.`;
     },
   });
@@ -117,7 +120,7 @@ function replaceMember({ id }) {
     confirmText: `${id}`,
     submitText: 'Replace',
     run: async () => {
-      await changeMembers({ replace: id });
+      await send('POST', `${membersPath}/${id}/replace`);
       return `Member ${id} can now rejoin. Start it with an empty data directory.`;
     },
   });
@@ -139,7 +142,7 @@ function removeMember({ id }, { members, leader, responder }) {
     confirmText: `${id}`,
     submitText: 'Remove',
     run: async () => {
-      await changeMembers({ remove: id });
+      await send('DELETE', `${membersPath}/${id}`);
       return `Removed member ${id}.`;
     },
   });

@@ -7,13 +7,13 @@ import { Charts } from './charts.js';
 import { Members, countVoters, getHealth, usesRaft } from './members.js';
 
 export function Overview({ cluster, permissions }) {
-  const isAdmin = permissions.isClusterAdmin && cluster.data?.clusterId !== null;
+  const isAdmin = permissions.isClusterAdmin && Boolean(cluster.data?.id);
   return html`
     <${Page} title="Overview" actions=${isAdmin && button('Download backup', downloadBackup)}>
       ${cluster.data && cluster.error && otherConsoles(cluster.data)}
       ${quotaWarnings(cluster)}
       ${cluster.data && html`<${Card}>${summary(cluster.data, getHealth(cluster))}<//>`}
-      ${cluster.data?.clusterId &&
+      ${cluster.data?.id &&
       html`<${Members} cluster=${cluster.data} mayChange=${isAdmin && usesRaft(cluster.data)} />`}
       <${Charts} />
       ${isAdmin && html`<${Quotas} />`}
@@ -35,7 +35,7 @@ function summary(cluster, health) {
   };
   return facts({
     Health: badge(health.text, health.tone),
-    ...(cluster.clusterId && usesRaft(cluster) && raftFacts),
+    ...(cluster.id && usesRaft(cluster) && raftFacts),
     'Log backend': [cluster.backend.name, ...cluster.backend.endpoints].join(' '),
     'Reported by': `Member ${cluster.responder}`,
   });
@@ -43,7 +43,7 @@ function summary(cluster, health) {
 
 function Quotas() {
   const result = useQuery(signal => get('v1/cluster/quotas', {}, signal), [], 5000);
-  const render = ({ quotas }) => quotaMeters(quotas.filter(quota => quota.user === null));
+  const render = ({ quotas }) => quotaMeters(quotas.filter(quota => !quota.user));
   return html`<${Card} title="Quotas">${loaded(result, render)}<//>`;
 }
 

@@ -28,8 +28,8 @@ export function checkRegister(sequencePath, filter) {
     submitText: 'Check',
     isCancelable: true,
     run: async ({ file }, task) => {
-      const { formats = [] } = await get(sequencePath, {}, task.signal);
-      const patterns = formats.map(entry => entry.format);
+      const { register } = await get(sequencePath, {}, task.signal);
+      const patterns = register?.formats.map(entry => entry.format) ?? [];
       const counts = await countNumbers(await file.text(), patterns);
       return report(await compare(counts, `${sequencePath}/register`, filter, task));
     },
@@ -89,10 +89,10 @@ async function compare(unmatched, path, { period, series }, { signal, showProgre
   };
 
   // Read the whole register, so that the documents of other periods and series are not reported as unknown.
-  let numbers = [];
+  let page;
   do {
-    ({ numbers } = await get(path, { after: numbers.at(-1)?.number, limit: batchSize }, signal));
-    for (const entry of numbers) {
+    page = await get(path, { after: page?.nextAfter, limit: batchSize }, signal);
+    for (const entry of page.entries) {
       if ((!period || entry.period === period) && (!series || entry.series === series)) {
         result.checked++;
         record(entry.number, findProblem(entry, unmatched.get(entry.number) ?? 0));
@@ -100,15 +100,15 @@ async function compare(unmatched, path, { period, series }, { signal, showProgre
       unmatched.delete(entry.number);
     }
     showProgress(`Checked ${plural(result.checked, 'number')}`);
-  } while (numbers.length === batchSize);
+  } while (page.nextAfter);
 
   unmatched.forEach((_, number) => record(number, 'In your list, but never issued or already archived'));
   return result;
 }
 
-function findProblem({ reason }, documentCount) {
-  if (reason !== null) {
-    return documentCount > 0 && `In your list, but void: ${reason}`;
+function findProblem({ voidReason }, documentCount) {
+  if (voidReason) {
+    return documentCount > 0 && `In your list, but void: ${voidReason}`;
   }
   if (documentCount === 0) {
     return 'Issued, but missing from your list';

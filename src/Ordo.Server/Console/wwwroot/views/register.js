@@ -35,7 +35,7 @@ export function Registers(props) {
     'A sequence with a format records each of its numbers in a register. Create one:',
     "ordo seq create invoices --format 'INV-{yyyy}-{id:00000}' --period year",
   );
-  const list = { resource: 'sequences', view: 'registers', filter: { hasFormat: true }, columns: sequenceColumns };
+  const list = { resource: 'sequences', view: 'registers', filter: { formatted: true }, columns: sequenceColumns };
   return html`
     <${Page} title="Registers" actions=${createSequenceButton(props.permissions)}>
       <${NameList} ...${props} ...${list} whenEmpty=${whenEmpty} intervalMs=${5000} />
@@ -44,11 +44,11 @@ export function Registers(props) {
 }
 
 export function Register({ name, query, permissions }) {
-  const periods = useSequence(name).data?.periods ?? [];
+  const periods = useSequence(name).data?.register?.periods ?? [];
   const page = useQuery(signal => loadPage(name, query, signal), [query], 5000);
   const distinctChoices = field =>
     [...new Set(periods.map(row => row[field]).filter(Boolean))].sort().map(value => [value, value]);
-  const periodChoices = [['', 'All periods'], ...distinctChoices('period').reverse()];
+  const periodChoices = [['', 'All periods'], ...distinctChoices('name').reverse()];
   const seriesChoices = [['', 'All series'], ...distinctChoices('series')];
   const actions = [
     linkButton('Periods and settings', link(['sequences', name])),
@@ -88,12 +88,12 @@ function filter(label, parameter, choices, query) {
 /** Returns the matching numbers, newest first. It returns more than a page if another page follows. */
 async function loadPage(name, { search, period, series, voided, after }, signal) {
   const common = { period, series, voided, after, descending: true, limit: pageSize + 1 };
-  const read = async parameters => (await get(registerPath(name), { ...common, ...parameters }, signal)).numbers;
+  const read = async parameters => (await get(registerPath(name), { ...common, ...parameters }, signal)).entries;
   if (!search) {
     return read({});
   }
 
-  // A text of digits can be a formatted number, an ID in any period, and a key, all at the same time.
+  // A text of digits can be a document number, an ID in any period, and a key, all at the same time.
   const readByNumber = async () => {
     const [entry] = await read({ number: search }).catch(ignoreMissingNumber);
     // A lookup by number ignores the filters and the page, so read the same entry again by its ID.
@@ -102,15 +102,16 @@ async function loadPage(name, { search, period, series, voided, after }, signal)
   };
   const isId = /^\d{1,18}$/.test(search);
   const byId = isId ? read({ fromId: search, toId: search }) : [];
-  const matches = await Promise.all([readByNumber(), byId, read({ key: search })]);
+  const matches = await Promise.all([readByNumber(), byId, read({ idempotencyKey: search })]);
   const distinct = new Map(matches.flat().map(entry => [entry.number, entry]));
   return [...distinct.values()].sort(compareDescending);
 }
 
 /** Orders entries as a descending read of the API does, so that the next page can continue after the last one. */
 function compareDescending(a, b) {
-  const field = ['period', 'series', 'id'].find(name => a[name] !== b[name]);
-  return a[field] < b[field] ? 1 : -1;
+  const field = ['period', 'series'].find(name => a[name] !== b[name]);
+  const isEarlier = field ? a[field] < b[field] : BigInt(a.id) < BigInt(b.id);
+  return isEarlier ? 1 : -1;
 }
 
 function ignoreMissingNumber(error) {
@@ -121,19 +122,19 @@ function ignoreMissingNumber(error) {
 }
 
 /** The CLI generates a key with this prefix if the user gives none. */
-const formatKey = ({ key }) =>
+const formatKey = ({ idempotencyKey: key }) =>
   key?.startsWith('ordo-retry-') ? html`<span class="muted" title=${key}>generated</span>` : key;
 
 function numberTable(name, numbers, mayVoid) {
-  const status = ({ reason }) =>
-    reason === null ? badge('valid', 'good') : html`<span>${badge('void', 'bad')} ${reason}</span>`;
-  const voidButton = ({ number, reason }) =>
-    reason === null && button('Void', () => voidNumber(name, number), { subject: number, style: 'danger' });
+  const status = ({ voidReason }) =>
+    voidReason ? html`<span>${badge('void', 'bad')} ${voidReason}</span>` : badge('valid', 'good');
+  const voidButton = ({ number, voidReason }) =>
+    !voidReason && button('Void', () => voidNumber(name, number), { subject: number, style: 'danger' });
   return table(numbers, entry => entry.number, [
     ['Number', entry => html`<code>${entry.number}</code>`, 'identifier'],
     ['Date', entry => entry.date ?? 'unknown', 'compact'],
-    ['Issued', entry => formatTime(entry.time), 'compact'],
-    ['Key', formatKey],
+    ['Issued', entry => formatTime(entry.issuedAt), 'compact'],
+    ['Idempotency key', formatKey],
     ['Status', status],
     mayVoid && ['Actions', voidButton, 'buttons'],
   ]);
@@ -147,7 +148,7 @@ function voidNumber(name, number) {
     confirmText: number,
     submitText: 'Void',
     run: async ({ reason }) => {
-      await send('POST', `${sequencePath(name)}/void`, { json: { number, reason } });
+      await send('POST', `${sequencePath(name)}/void`, { number, reason });
       return `${number} is void.`;
     },
   });

@@ -14,7 +14,7 @@ import {
   table,
 } from '../components.js';
 import { openDialog } from '../dialog.js';
-import { formatCount, formatDuration, parseDuration, plural } from '../format.js';
+import { formatCount, formatDuration, parseDuration, plural, toMilliseconds } from '../format.js';
 import { NameList } from '../name-list.js';
 import { useQuery } from '../query.js';
 import { link } from '../router.js';
@@ -25,25 +25,27 @@ export const useSequence = name => useQuery(signal => get(sequencePath(name), {}
 
 const hasSeries = sequence => sequence?.format?.includes('{series}') ?? false;
 
-function lastNumber({ format, lastText, last, start }) {
-  const isUsed = format ? lastText : last >= start;
-  return isUsed ? html`<code>${lastText ?? last}</code>` : html`<span class="muted">none yet</span>`;
+const restarts = ({ register }) => Boolean(register) && register.period !== 'never';
+
+function lastIssued({ format, lastNumber, lastId, start }) {
+  const isUsed = format ? lastNumber : BigInt(lastId) >= BigInt(start);
+  return isUsed ? html`<code>${lastNumber ?? lastId}</code>` : html`<span class="muted">none yet</span>`;
 }
 
 const suspendedBadge = () => badge('suspended', 'warning');
 
 const sequenceStatus = ({ suspended }) => (suspended ? suspendedBadge() : badge('active', 'good'));
 
-function periodStatus({ suspended }, { closed }) {
-  if (closed) {
+function periodStatus({ suspended }, { closedAt }) {
+  if (closedAt) {
     return badge('closed');
   }
   return suspended ? suspendedBadge() : badge('open', 'good');
 }
 
 /** New names are resumed last, so they are suspended for as long as anything is. */
-export function suspensionWarning({ suspendedSequences, newNamesSuspended }) {
-  const subject = suspendedSequences > 0 ? `${plural(suspendedSequences, 'sequence')} and new` : 'New';
+export function suspensionWarning({ suspendedSequenceCount, newNamesSuspended }) {
+  const subject = suspendedSequenceCount > 0 ? `${plural(suspendedSequenceCount, 'sequence')} and new` : 'New';
   const warning = html`
     <p class="alert warning">
       ${subject} sequence names are suspended after a restore, and cannot issue numbers. An admin must export all
@@ -55,7 +57,7 @@ export function suspensionWarning({ suspendedSequences, newNamesSuspended }) {
 
 export const sequenceColumns = [
   ['Status', sequenceStatus],
-  ['Last number', lastNumber],
+  ['Last number', lastIssued],
   ['Format', ({ format, step }) => (format ? html`<code>${format}</code>` : `plain IDs, step ${step}`)],
 ];
 
@@ -84,7 +86,7 @@ export function Sequence({ name, query, permissions }) {
   ];
   const render = sequence => html`
     <${Card}>${summary(sequence)}<//>
-    ${sequence.periods && html`<${Card} title="Periods">${periods(sequence, query.after, isAdmin)}<//>`}
+    ${sequence.register && html`<${Card} title="Periods">${periods(sequence, query.after, isAdmin)}<//>`}
   `;
   return html`
     <${Page} title=${name} parents=${[['Sequences', link(['sequences'])]]} actions=${actions}>
@@ -96,25 +98,30 @@ export function Sequence({ name, query, permissions }) {
 const summary = sequence =>
   facts({
     Status: sequenceStatus(sequence),
-    'Last number': lastNumber(sequence),
-    Format: sequence.formats?.map(
-      ({ format, from }) => html`<div><code>${format}</code> ${from && `from ${from}`}</div>`,
-    ),
-    Restarts: sequence.period && `every ${sequence.period}`,
-    'Year begins': sequence.yearBegins !== '01-01' && sequence.yearBegins,
-    Dates: sequence.chronological && 'never go backward',
-    'Maximum length': sequence.maxLength,
-    'Earlier periods not shown': sequence.omittedPeriods,
-    [sequence.period ? 'New periods start at' : 'Starts at']: sequence.start,
+    'Last number': lastIssued(sequence),
+    ...(sequence.register && registerFacts(sequence.register)),
+    [restarts(sequence) ? 'New periods start at' : 'Starts at']: sequence.start,
     Step: sequence.step,
-    'Keys kept for': formatDuration(sequence.keyRetentionMs),
+    'Key retention': formatDuration(sequence.keyRetention),
   });
 
+const registerFacts = register => ({
+  Format: register.formats.map(
+    ({ format, fromPeriod }) => html`<div><code>${format}</code> ${fromPeriod && `from ${fromPeriod}`}</div>`,
+  ),
+  Restarts: register.period !== 'never' && `every ${register.period}`,
+  'Year start': register.yearStart !== '01-01' && register.yearStart,
+  Dates: register.chronological && 'never go backward',
+  'Maximum length': register.maxLength,
+  'Earlier periods not shown': register.omittedPeriodCount > 0 && register.omittedPeriodCount,
+});
+
 /** Identifies a row of the table of periods. The keys sort in the order in which the API lists the rows. */
-const periodKey = ({ period, series }) => (series ? `${period} ${series}` : period);
+const periodKey = ({ name: period, series }) => (series ? `${period} ${series}` : period);
 
 function periods(sequence, after, isAdmin) {
-  const { name, periods } = sequence;
+  const { name } = sequence;
+  const { periods } = sequence.register;
   if (periods.length === 0) {
     const today = new Date().toISOString().slice(0, 10);
     const seriesOption = hasSeries(sequence) ? ' --series A' : '';
@@ -122,18 +129,18 @@ function periods(sequence, after, isAdmin) {
   }
   const remaining = periods.filter(row => !after || periodKey(row) < after).reverse();
   const toggle = row =>
-    button(row.closed ? 'Reopen' : 'Close', () => togglePeriod(sequence, row), { subject: row.period });
-  const seriesLink = ({ period, series }) =>
+    button(row.closedAt ? 'Reopen' : 'Close', () => togglePeriod(sequence, row), { subject: row.name });
+  const seriesLink = ({ name: period, series }) =>
     series ? html`<a href=${link(['registers', name], { period, series })}>${series}</a>` : 'any new series';
   return [
     table(remaining.slice(0, pageSize), periodKey, [
-      ['Period', ({ period }) => html`<a href=${link(['registers', name], { period })}>${period}</a>`],
+      ['Period', ({ name: period }) => html`<a href=${link(['registers', name], { period })}>${period}</a>`],
       hasSeries(sequence) && ['Series', seriesLink],
       ['Status', row => periodStatus(sequence, row)],
-      ['Last number', row => html`<code>${row.lastText}</code>`],
-      ['Issued', row => formatCount(BigInt(row.last) - BigInt(row.start) + 1n), 'number'],
-      ['Void, unarchived', row => formatCount(row.voids), 'number'],
-      ['Archived', row => formatCount(BigInt(row.keptFrom) - BigInt(row.start)), 'number'],
+      ['Last number', row => html`<code>${row.lastNumber}</code>`],
+      ['Issued', row => formatCount(BigInt(row.lastId) - BigInt(row.start) + 1n), 'number'],
+      ['Void, unarchived', row => formatCount(row.voidedCount), 'number'],
+      ['Archived', row => formatCount(BigInt(row.firstRetainedId) - BigInt(row.start)), 'number'],
       isAdmin && ['Actions', toggle, 'buttons'],
     ]),
     pager(after, remaining.length > pageSize && periodKey(remaining[pageSize - 1])),
@@ -153,26 +160,24 @@ function createSequence(prefix) {
         hint: 'Such as INV-{yyyy}-{id:00000}. Leave it empty for plain IDs without a register.',
       },
       period: { label: 'Numbering restarts', type: 'select', choices: periodChoices },
-      yearBegins: { label: 'Fiscal year begins', hint: 'Optional. The month and the day, such as 04-01.' },
+      yearStart: { label: 'Fiscal year start', hint: 'Optional. The month and the day, such as 04-01.' },
       maxLength: { label: 'Maximum length', type: 'integer', hint: 'Optional. Longer numbers are rejected.' },
       step: { label: 'Step', type: 'integer', value: 1 },
     },
     submitText: 'Create',
-    run: async ({ name = '', ...json }, { signal }) => {
-      // The request would also succeed for an existing sequence with the same settings.
-      const { sequences } = await get('v1/sequences', { prefix: name, limit: 1 }, signal);
-      if (sequences[0]?.name === name) {
+    run: async ({ name = '', ...json }) => {
+      const { alreadyExisted, deletedNextId } = await send('PUT', sequencePath(name), json);
+      if (alreadyExisted) {
         throw new Error(`The sequence '${name}' already exists.`);
       }
-      const { removedNext } = await send('PUT', sequencePath(name), { json });
       location.assign(link(['sequences', name]));
       const warning = html`
         <p class="alert warning">
-          The sequence was created. An earlier sequence with this name was removed before it reached ID ${removedNext}.
+          The sequence was created. An earlier sequence with this name was deleted before it issued ID ${deletedNextId}.
           Lower IDs may already be in use. Choose Advance to continue after them.
         </p>
       `;
-      return removedNext ? warning : `Created ${name}.`;
+      return deletedNextId ? warning : `Created ${name}.`;
     },
   });
 }
@@ -188,8 +193,8 @@ function previewNumber(sequence) {
     submitText: 'Preview',
     isCancelable: true,
     run: async (query, { signal }) => {
-      const { text } = await get(`${sequencePath(sequence.name)}/preview`, query, signal);
-      return html`<p>The next number is <code>${text}</code>.</p>`;
+      const { number } = await get(`${sequencePath(sequence.name)}/preview`, query, signal);
+      return html`<p>The next number is <code>${number}</code>.</p>`;
     },
   });
 }
@@ -205,14 +210,15 @@ function advanceSequence({ name, format, suspended }) {
     confirmText: name,
     submitText: 'Advance',
     run: async json => {
-      const { changed, next } = await send('POST', `${sequencePath(name)}/advance`, { json });
+      const { changed, next } = await send('POST', `${sequencePath(name)}/advance`, json);
       const outcome = changed ? `Advanced ${name}.` : 'Nothing changed.';
       return `${outcome} The next number is ${next}.${suspended ? ' The sequence stays suspended.' : ''}`;
     },
   });
 }
 
-function editSequence({ name, format, period, keyRetentionMs }) {
+function editSequence(sequence) {
+  const { name, format } = sequence;
   const formatField = {
     label: 'Format',
     value: format,
@@ -227,20 +233,20 @@ function editSequence({ name, format, period, keyRetentionMs }) {
     title: `Edit ${name}`,
     fields: {
       ...(format && { format: formatField }),
-      ...(period && { fromPeriod: fromPeriodField }),
-      retention: { label: 'Keep idempotency keys for', value: formatDuration(keyRetentionMs), required: true },
+      ...(restarts(sequence) && { fromPeriod: fromPeriodField }),
+      retention: { label: 'Key retention', value: formatDuration(sequence.keyRetention), required: true },
     },
     submitText: 'Save',
     run: async values => {
       // The API changes one setting per request.
-      const retentionMs = parseDuration(values.retention ?? '');
+      const keyRetention = parseDuration(values.retention ?? '');
       let changed;
       if (values.format !== format?.trim() || values.fromPeriod) {
         const json = { format: values.format, fromPeriod: values.fromPeriod };
-        changed = await send('PATCH', sequencePath(name), { json });
+        changed = await send('PATCH', sequencePath(name), json);
       }
-      if (retentionMs !== keyRetentionMs) {
-        await send('PATCH', sequencePath(name), { json: { keyRetentionMs: retentionMs } });
+      if (toMilliseconds(keyRetention) !== toMilliseconds(sequence.keyRetention)) {
+        await send('PATCH', sequencePath(name), { keyRetention });
       }
       const start = changed?.formatFromPeriod;
       return start ? `Saved ${name}. The format begins in ${start}.` : `Saved ${name}.`;
@@ -248,18 +254,18 @@ function editSequence({ name, format, period, keyRetentionMs }) {
   });
 }
 
-function togglePeriod(sequence, { period, closed }) {
+function togglePeriod(sequence, { name: period, closedAt }) {
   const { name } = sequence;
   const scope = hasSeries(sequence) ? ' for all series' : '';
-  const action = closed ? 'Reopen' : 'Close';
+  const action = closedAt ? 'Reopen' : 'Close';
   openDialog({
     title: `${action} the period ${period}${scope}`,
-    description: `The sequence ${name} will ${closed ? 'again' : 'no longer'} issue numbers for dates in this period.`,
+    description: `${name} will ${closedAt ? 'again' : 'no longer'} issue numbers for dates in this period.`,
     confirmText: period,
     submitText: `${action} period`,
     run: async () => {
-      await send('PUT', `${sequencePath(name)}/periods/${segment(period)}`, { json: { closed: !closed } });
-      return `The period ${period} is ${closed ? 'open' : 'closed'}.`;
+      await send('POST', `${sequencePath(name)}/periods/${segment(period)}/${action.toLowerCase()}`);
+      return `The period ${period} is ${closedAt ? 'open' : 'closed'}.`;
     },
   });
 }

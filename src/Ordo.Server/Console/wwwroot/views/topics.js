@@ -13,16 +13,27 @@ const previewLength = 300;
 const originHeader = 'ordo-dead-letter-topic';
 
 const topicPath = name => `v1/topics/${segment(name)}`;
-const messageCount = topic => topic.last - topic.first + 1;
+const messageCount = topic => topic.lastOffset - topic.firstOffset + 1;
 
-function retention({ limits: { maxMessages, maxBytes, maxAgeMs, onlyCovered } }) {
+/** Offsets count messages from 1, so unlike IDs they always fit into a number. */
+async function getTopic(name, signal) {
+  const topic = await get(topicPath(name), {}, signal);
+  return { ...topic, firstOffset: Number(topic.firstOffset), lastOffset: Number(topic.lastOffset) };
+}
+
+async function readMessages(name, query, signal) {
+  const { messages } = await get(`${topicPath(name)}/messages`, query, signal);
+  return messages.map(message => ({ ...message, offset: Number(message.offset) }));
+}
+
+function retention({ retention: { maxMessages, maxBytes, maxAge, requireCheckpoint } }) {
   const limits = [
     maxMessages && plural(maxMessages, 'message'),
     maxBytes && formatBytes(maxBytes),
-    maxAgeMs && formatDuration(maxAgeMs),
+    maxAge && formatDuration(maxAge),
   ];
   const text = limits.filter(Boolean).join(', ') || 'no limit';
-  return onlyCovered ? `${text}, and at least until a checkpoint` : text;
+  return requireCheckpoint ? `${text}, and at least until a checkpoint` : text;
 }
 
 export function Topics(props) {
@@ -44,7 +55,7 @@ export function Topics(props) {
 }
 
 export function Topic({ name, query, permissions }) {
-  const result = useQuery(signal => get(topicPath(name), {}, signal), [], 1000);
+  const result = useQuery(signal => getTopic(name, signal), [], 1000);
   const actions = permissions.has('write', name) && button('Publish', () => publish(name), { style: 'primary' });
   const upTo = parseInt(query.upTo) || null;
   const render = topic => html`
@@ -60,10 +71,10 @@ export function Topic({ name, query, permissions }) {
 const summary = topic =>
   facts({
     Messages: formatCount(messageCount(topic)),
-    Offsets: messageCount(topic) > 0 && `${topic.first} to ${topic.last}`,
+    Offsets: messageCount(topic) > 0 && `${topic.firstOffset} to ${topic.lastOffset}`,
     Size: formatBytes(topic.bytes),
     Retention: retention(topic),
-    'Newest checkpoint': topic.checkpoint ? `at offset ${topic.checkpoint}` : 'none',
+    'Newest checkpoint': topic.checkpointOffset ? `at offset ${topic.checkpointOffset}` : 'none',
   });
 
 /** Shows the messages up to an offset, or follows the end of the topic if `upTo` is null. */
@@ -84,18 +95,18 @@ function Messages({ topic, upTo, maySkip }) {
   ];
   const skipButton = message =>
     !message.skipped &&
-    !message.headers?.[originHeader] &&
+    !message.headers[originHeader] &&
     button('Skip', () => skipMessage(topic, message), { subject: `message ${message.offset}`, style: 'danger' });
   const columns = [
     ['Offset', message => message.offset, 'compact'],
-    ['Published', message => formatTime(message.time), 'compact'],
-    ['Type', message => message.type],
+    ['Published', message => formatTime(message.publishedAt), 'compact'],
+    ['Content type', message => message.contentType],
     ['Content', message => html`<${Content} ...${message} />`, 'wide'],
     maySkip && ['Actions', skipButton, 'buttons'],
   ];
   const noRows =
-    upTo && upTo < topic.first
-      ? empty(`The messages before offset ${topic.first} have been trimmed.`)
+    upTo && upTo < topic.firstOffset
+      ? empty(`The messages before offset ${topic.firstOffset} have been trimmed.`)
       : empty('The topic has no messages. Publish one:', `ordo topic publish ${topic.name} hello`);
   const render = messages =>
     messages.length === 0 ? noRows : table(messages.toReversed(), message => message.offset, columns);
@@ -103,8 +114,8 @@ function Messages({ topic, upTo, maySkip }) {
     <${Card} title="Messages" actions=${actions}>
       ${loaded(result, render)}
       <div class="actions pager">
-        ${upTo && upTo < topic.last && linkButton('Newer', linkWith({ upTo: upTo + messagesPerPage }))}
-        ${oldest > topic.first && linkButton('Older', linkWith({ upTo: oldest - 1 }))}
+        ${upTo && upTo < topic.lastOffset && linkButton('Newer', linkWith({ upTo: upTo + messagesPerPage }))}
+        ${oldest > topic.firstOffset && linkButton('Older', linkWith({ upTo: oldest - 1 }))}
       </div>
     <//>
   `;
@@ -112,36 +123,33 @@ function Messages({ topic, upTo, maySkip }) {
 
 /** Fetches only the messages of the page that are not known yet, so a busy topic costs at most one page per poll. */
 async function loadMessages(name, upTo, known = [], signal) {
-  const topic = await get(topicPath(name), {}, signal);
-  const last = Math.min(upTo ?? Infinity, topic.last);
-  const first = Math.max(topic.first, last - messagesPerPage + 1);
+  const topic = await getTopic(name, signal);
+  const last = Math.min(upTo ?? Infinity, topic.lastOffset);
+  const first = Math.max(topic.firstOffset, last - messagesPerPage + 1);
   const messages = known.filter(message => message.offset >= first);
 
   // A response with large messages can end before the limit.
   for (let from = first + messages.length; from <= last; from = first + messages.length) {
-    // If the page begins with the oldest message, retention can remove it at any moment. Omit `from` in that case.
-    const page = await get(
-      `${topicPath(name)}/messages`,
-      { from: from > topic.first ? from : '', limit: last - from + 1 },
-      signal,
-    );
-    messages.push(...page.messages);
-    if (page.messages[0]?.offset !== from) {
+    // If the page begins with the oldest message, retention can trim it at any moment. Omit the offset in that case.
+    const offset = from > topic.firstOffset ? from : undefined;
+    const page = await readMessages(name, { offset, limit: last - from + 1 }, signal);
+    messages.push(...page);
+    if (page[0]?.offset !== from) {
       break;
     }
   }
   return messages;
 }
 
-function Content({ data, base64, skipped, headers = {} }) {
+function Content({ data, dataBase64, skipped, headers }) {
   const [isExpanded, setExpanded] = useState(false);
-  const text = data ?? base64;
+  const text = data ?? dataBase64;
   const origin = headers[originHeader];
   const isCut = !isExpanded && text.length > previewLength;
   return html`
     <div>
       ${skipped && badge('skipped', 'warning')}
-      ${base64 !== undefined && badge('Base64')} <code>${isCut ? `${text.slice(0, previewLength)}… ` : text}</code>
+      ${dataBase64 !== undefined && badge('Base64')} <code>${isCut ? `${text.slice(0, previewLength)}… ` : text}</code>
       ${isCut && button('Show all', () => setExpanded(true))}
       ${Object.entries(headers).map(([name, value]) => html`<div class="muted">${name}: ${value}</div>`)}
       ${origin && html`<a href=${link(['topics', origin])}>Replay it on the page of ${origin}</a>`}
@@ -149,7 +157,7 @@ function Content({ data, base64, skipped, headers = {} }) {
   `;
 }
 
-function goToOffset({ first, last }) {
+function goToOffset({ firstOffset: first, lastOffset: last }) {
   openDialog({
     title: 'Go to an offset',
     fields: { offset: { label: 'Offset', type: 'integer', required: true, hint: `From ${first} to ${last}.` } },
@@ -166,12 +174,12 @@ function goToTime({ name }) {
     title: 'Go to a time',
     fields: { time: { label: 'Time', value: formatTime(Date.now()), required: true, hint: 'In your time zone.' } },
     submitText: 'Show',
-    run: async ({ time = '' }) => {
+    run: async ({ time = '' }, { signal }) => {
       const since = new Date(time.replace(' ', 'T')).toJSON();
       if (!since) {
         throw new Error(`Invalid time '${time}'. Use a time such as 2026-12-31 08:00.`);
       }
-      const [first] = (await get(`${topicPath(name)}/messages`, { since, limit: 1 })).messages;
+      const [first] = await readMessages(name, { since, limit: 1 }, signal);
       if (!first) {
         throw new Error(`No message was published since ${time}.`);
       }
@@ -181,31 +189,38 @@ function goToTime({ name }) {
   });
 }
 
-const encodeHeaders = pairs => encodeURI(pairs.replaceAll(/ *, */g, ','));
+function parseHeader(pair) {
+  const [, name, value] = /^([^=]+)=(.*)$/.exec(pair) ?? [];
+  if (!name) {
+    throw new Error(`Invalid header '${pair}'. Use NAME=VALUE, and separate headers with commas.`);
+  }
+  return [name.trim(), value.trim()];
+}
 
 function publish(defaultName, { mayCreate = false } = {}) {
   // With the same key, submitting again after a lost response does not publish a second message.
-  const key = `console-${randomHex(16)}`;
+  const idempotencyKey = `console-${randomHex(16)}`;
   openDialog({
     title: 'Publish a message',
     fields: {
       name: { label: 'Topic name', value: defaultName, required: true },
-      type: { label: 'Content type', value: 'text/plain', required: true },
-      body: { label: 'Message', type: 'textarea' },
+      contentType: { label: 'Content type', value: 'text/plain', required: true },
+      data: { label: 'Message', type: 'textarea' },
       pairs: { label: 'Headers', hint: 'For example: tenant=acme, reason=retry' },
       create: { label: 'Create the topic if it does not exist', type: 'checkbox', value: mayCreate },
     },
     submitText: 'Publish',
-    run: async ({ name = '', type = '', body, pairs = '', create }) => {
-      const headers = { 'Content-Type': type, 'Idempotency-Key': key, 'Ordo-Headers': encodeHeaders(pairs) };
-      const { offset } = await send('POST', `${topicPath(name)}/messages`, { headers, body, query: { create } });
-      return `Published to ${name} at offset ${offset}.`;
+    run: async ({ name = '', contentType, data, pairs, create }) => {
+      const headers = pairs && Object.fromEntries(pairs.split(',').map(parseHeader));
+      const json = { messages: [{ data, contentType, headers }], idempotencyKey, mustExist: !create };
+      const { first } = await send('POST', `${topicPath(name)}/publish`, json);
+      return `Published to ${name} at offset ${first}.`;
     },
   });
 }
 
 function skipMessage({ name }, message) {
-  const { offset } = message;
+  const { offset, topicId } = message;
   openDialog({
     title: `Skip message ${offset}`,
     description:
@@ -213,7 +228,7 @@ function skipMessage({ name }, message) {
     confirmText: name,
     submitText: 'Skip',
     run: async () => {
-      await send('POST', `${topicPath(name)}/messages/${offset}/skip`);
+      await send('POST', `${topicPath(name)}/messages/${offset}/skip`, { topicId });
       message.skipped = true; // The view does not fetch a known message again.
       return `Replicas skip offset ${offset}.`;
     },

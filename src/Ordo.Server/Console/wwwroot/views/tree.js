@@ -1,4 +1,4 @@
-import { get, request, segment, send, throwNoResponse, withTimeout } from '../api.js';
+import { get, segment, send } from '../api.js';
 import { Card, Page, badge, button, empty, facts, html, loaded, pageSize, pager, table } from '../components.js';
 import { openDialog, openMessage } from '../dialog.js';
 import { formatBytes, formatCount, formatTime } from '../format.js';
@@ -7,7 +7,7 @@ import { link } from '../router.js';
 
 const namesOf = path => path.split('/').filter(Boolean);
 const nodeLink = path => link(['tree', ...namesOf(path)]);
-const apiPath = (kind, path) => `v1/tree/${kind}/${namesOf(path).map(segment).join('/')}`;
+const apiPath = (resource, path) => `v1/${resource}/${namesOf(path).map(segment).join('/')}`;
 const childPath = (path, name) => (path === '/' ? `/${name}` : `${path}/${name}`);
 
 export function Tree({ name, query, permissions }) {
@@ -27,7 +27,7 @@ function Node({ path, after, permissions }) {
   const isReserved = namesOf(path)[0] === 'zookeeper';
   const actions = permissions.has('write', path) &&
     !isReserved && [
-      !node?.stat.lease &&
+      !node?.metadata.leaseId &&
         button('Create node', () => createNode(node ? childPath(path, '') : path), { style: 'primary' }),
       node && button('Edit', () => editNode(path, node)),
       node && path !== '/' && button('Delete', () => deleteNode(path, node), { style: 'danger' }),
@@ -41,7 +41,7 @@ function Node({ path, after, permissions }) {
         <${Card} title="Data" actions=${node.isBinary && badge('Base64')}>
           ${node.text ? html`<pre tabindex="0">${node.text}</pre>` : html`<p class="muted">This node has no data.</p>`}
         <//>
-        <${Card} title="Stat">${statFacts(node.stat)}<//>
+        <${Card} title="Metadata">${metadataFacts(node.metadata)}<//>
         <${Card} title="ACL">${aclTable(node.acl)}<//>
       </div>
     </div>
@@ -51,64 +51,55 @@ function Node({ path, after, permissions }) {
   `;
 }
 
-/** Reads the stat, and reads the rest only if the stat has changed. */
+const getMetadata = async (path, signal) => (await get(apiPath('nodes', path), { view: 'metadata' }, signal)).metadata;
+
+/** Reads the data and the children only if the metadata has changed. */
 async function loadNode(path, after, known, signal) {
-  const { stat } = await get(apiPath('stat', path), {}, signal);
-  if (JSON.stringify(stat) === JSON.stringify(known?.stat)) {
+  if (known && JSON.stringify(await getMetadata(path, signal)) === JSON.stringify(known.metadata)) {
     return known;
   }
-  const [response, { acl }, { children, hasMore }] = await Promise.all([
-    request('GET', apiPath('nodes', path), { signal: withTimeout(signal) }),
-    get(apiPath('acl', path), {}, signal),
-    get(apiPath('children', path), { after, limit: pageSize }, signal),
-  ]);
 
-  // The node may have changed since the stat was read. An edit must expect the version of the data that it shows.
-  const version = Number(response.headers.get('Ordo-Version'));
-  return {
-    stat,
-    version,
-    acl,
-    children,
-    hasMore,
-    ...decode(new Uint8Array(await response.arrayBuffer().catch(throwNoResponse))),
-  };
+  // Read the children last. If they were older than the metadata, the next poll would not notice it.
+  const { metadata, acl, data, dataBase64 } = await get(apiPath('nodes', path), {}, signal);
+  const { children, nextAfter } = await get(apiPath('tree/children', path), { after, limit: pageSize }, signal);
+  const content = dataBase64 ? { isBinary: true, text: dataBase64 } : toEditable(data);
+  return { metadata, acl, children, nextAfter, ...content };
 }
 
-/** Returns the data as text if an edit would preserve its other bytes, and otherwise as Base64. */
-function decode(bytes) {
-  const text = new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes);
-
-  // A text area turns every line ending into \n. That can be undone only if all line endings are the same.
+/** A text area turns every line ending into \n. That cannot be undone if they differ, so such a text becomes Base64. */
+function toEditable(text) {
   const lineEndings = [...new Set(text.match(/\r\n|\r|\n/g))];
-  const isBinary = lineEndings.length > 1 || /[\0-\x08\ufffd]/.test(text);
-  return isBinary
-    ? { isBinary, text: btoa(Array.from(bytes, byte => String.fromCharCode(byte)).join('')) }
-    : { isBinary, text, lineEnding: lineEndings[0] ?? '\n' };
+  if (lineEndings.length <= 1) {
+    return { isBinary: false, text, lineEnding: lineEndings[0] ?? '\n' };
+  }
+  const bytes = new TextEncoder().encode(text);
+  return { isBinary: true, text: btoa(Array.from(bytes, byte => String.fromCharCode(byte)).join('')) };
 }
 
-function childList(path, { children, hasMore, stat }, after) {
+function childList(path, { children, nextAfter, metadata }, after) {
   const links = children.map(name => html`<li key=${name}><a href=${nodeLink(childPath(path, name))}>${name}</a></li>`);
-  const isNewTree = path === '/' && stat.childCount <= 1;
+  const isNewTree = path === '/' && metadata.childCount <= 1;
   return [
-    stat.childCount === 0
+    metadata.childCount === 0
       ? html`<p class="muted">This node has no children.</p>`
       : html`<ul class="nodes">${links}</ul>`,
-    isNewTree && empty('The tree has only its built-in nodes. Create one:', 'ordo tree create /color blue'),
-    pager(after, hasMore && children.at(-1)),
+    isNewTree && empty('The tree has only its built-in nodes. Create one:', 'ordo node create /color blue'),
+    pager(after, nextAfter),
   ];
 }
 
-const statFacts = stat =>
+const describeChange = (time, position) => position > 0 && `${formatTime(time)} (position ${position})`;
+
+const metadataFacts = metadata =>
   facts({
-    Version: stat.version,
-    Size: formatBytes(stat.dataLength),
-    Children: formatCount(stat.childCount),
-    'Children version': stat.childrenVersion,
-    'ACL version': stat.aclVersion,
-    Created: stat.createdPosition > 0 && `${formatTime(stat.created)} (zxid ${stat.createdPosition})`,
-    Modified: stat.modifiedPosition > 0 && `${formatTime(stat.modified)} (zxid ${stat.modifiedPosition})`,
-    'Ephemeral owner': stat.lease && `lease ${stat.lease}`,
+    Version: metadata.version,
+    Size: formatBytes(metadata.dataLength),
+    Children: formatCount(metadata.childCount),
+    'Children version': metadata.childrenVersion,
+    'ACL version': metadata.aclVersion,
+    Created: describeChange(metadata.createdAt, metadata.createdPosition),
+    Modified: describeChange(metadata.modifiedAt, metadata.modifiedPosition),
+    'Ephemeral owner': metadata.leaseId && `lease ${metadata.leaseId}`,
   });
 
 const aclTable = acl =>
@@ -118,11 +109,11 @@ const aclTable = acl =>
     ['Permissions', entry => entry.permissions.join(', ')],
   ]);
 
-const commit = operation => send('POST', 'v1/tree/transactions', { json: { operations: [operation] } });
+const commit = operation => send('POST', 'v1/tree/commit', { operations: [operation] });
 
 /** A recreated node starts again at version 0, so the version check alone would not notice it. */
 async function throwIfRecreated(path, { createdPosition }, signal) {
-  if ((await get(apiPath('stat', path), {}, signal)).stat.createdPosition !== createdPosition) {
+  if ((await getMetadata(path, signal)).createdPosition !== createdPosition) {
     throw new Error('The node was deleted and created again after you opened this dialog. Nothing was changed.');
   }
 }
@@ -136,31 +127,31 @@ function createNode(defaultPath) {
     },
     submitText: 'Create',
     run: async ({ path, data }) => {
-      await commit({ op: 'create', path, data });
+      await commit({ create: { path, data } });
       location.assign(nodeLink(path));
       return `Created ${path}.`;
     },
   });
 }
 
-function editNode(path, { stat, version, text, isBinary, lineEnding }) {
+function editNode(path, { metadata, text, isBinary, lineEnding }) {
   openDialog({
     title: `Edit ${path}`,
-    description: `You are editing version ${version}. Saving fails if someone else has changed the data since.`,
+    description: `You are editing version ${metadata.version}. Saving fails if someone else has changed it since.`,
     fields: { data: { label: isBinary ? 'Data in Base64' : 'Data', type: 'textarea', value: text } },
     submitText: 'Save',
     run: async ({ data }, { signal }) => {
-      await throwIfRecreated(path, stat, signal);
-      const content = isBinary ? { base64: data } : { data: data.replaceAll('\n', lineEnding) };
-      await commit({ op: 'set', path, expectVersion: version, ...content });
+      await throwIfRecreated(path, metadata, signal);
+      const content = isBinary ? { dataBase64: data } : { data: data.replaceAll('\n', lineEnding) };
+      await commit({ update: { path, expectedVersion: metadata.version, ...content } });
       return `Saved ${path}.`;
     },
   });
 }
 
-function deleteNode(path, { stat, version }) {
-  if (stat.childCount > 0) {
-    openMessage(`Delete ${path}`, "Delete the node's children first, or use 'ordo tree rm --recursive'.");
+function deleteNode(path, { metadata }) {
+  if (metadata.childCount > 0) {
+    openMessage(`Delete ${path}`, "Delete the node's children first, or use 'ordo node delete --recursive'.");
     return;
   }
   openDialog({
@@ -169,8 +160,8 @@ function deleteNode(path, { stat, version }) {
     confirmText: path,
     submitText: 'Delete',
     run: async (_, { signal }) => {
-      await throwIfRecreated(path, stat, signal);
-      await commit({ op: 'delete', path, expectVersion: version });
+      await throwIfRecreated(path, metadata, signal);
+      await commit({ delete: { path, expectedVersion: metadata.version } });
       location.assign(nodeLink(path.slice(0, path.lastIndexOf('/'))));
       return `Deleted ${path}.`;
     },

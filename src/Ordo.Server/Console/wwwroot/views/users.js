@@ -5,7 +5,7 @@ import { randomHex, toHex } from '../format.js';
 import { useQuery } from '../query.js';
 import { quotaMeters, quotaWarnings } from './overview.js';
 
-const userPath = name => `v1/access/${segment(name)}`;
+const userPath = name => `v1/users/${segment(name)}`;
 
 // As in the CLI's list, only a name prefix ends with an asterisk. The empty prefix is then visible.
 const formatPrefix = prefix => (prefix.includes('/') ? prefix : `${prefix}*`);
@@ -28,9 +28,10 @@ function parsePrefixes(text, existing = []) {
     .map(parse);
 }
 
+/** A cluster has at most 1,000 users, so they fit into one page. */
 async function loadUsers(signal) {
   const [{ users }, { quotas }] = await Promise.all([
-    get('v1/access', {}, signal),
+    get('v1/users', {}, signal),
     get('v1/cluster/quotas', {}, signal),
   ]);
   const quotasByUser = Map.groupBy(quotas, quota => quota.user);
@@ -40,14 +41,14 @@ async function loadUsers(signal) {
 export function Users({ query: { search = '', after = '' }, permissions: { userName: self }, cluster }) {
   const result = useQuery(loadUsers, [], 5000);
   const userActions = user => [
-    button('Edit', () => grant(user, result.data, self), { subject: user.name }),
-    button('Revoke', () => revoke(user, self), { subject: user.name, style: 'danger' }),
+    button('Edit', () => editUser(user, result.data, self), { subject: user.name }),
+    button('Delete', () => deleteUser(user, self), { subject: user.name, style: 'danger' }),
   ];
   const columns = [
     ['Name', user => (user.name === self ? `${user.name} (you)` : user.name)],
     ['Permissions', permissionList],
     ['Signs in with', user => (user.hasToken ? 'token' : 'certificate')],
-    ['Limit', user => (user.quotaPercent < 100 ? `${user.quotaPercent}%` : 'none'), 'number'],
+    ['Quota', user => (user.quotaPercent < 100 ? `${user.quotaPercent}%` : 'no limit'), 'number'],
     ['Quota use', user => (user.quotas.length > 0 ? quotaMeters(user.quotas) : html`<span class="muted">none</span>`)],
     ['Actions', userActions, 'buttons'],
   ];
@@ -61,9 +62,9 @@ export function Users({ query: { search = '', after = '' }, permissions: { userN
   };
   const noUsers = empty(
     'There are no users, so every client may do everything. Create an admin to turn on access control:',
-    "ordo access grant boss --admin ''",
+    "ordo user create boss --admin ''",
   );
-  const actions = result.data && button('Grant access', () => grant(null, result.data, self), { style: 'primary' });
+  const actions = result.data && button('Create user', () => editUser(null, result.data, self), { style: 'primary' });
   return html`
     <${Page} title="Users" actions=${actions}>
       ${quotaWarnings(cluster)}
@@ -72,14 +73,15 @@ export function Users({ query: { search = '', after = '' }, permissions: { userN
   `;
 }
 
-function permissionList(user) {
-  const levels = ['admin', 'write', 'read'].filter(level => user[level].length > 0);
-  const lines = levels.map(level => html`<div>${level} <code>${user[level].map(formatPrefix).join(' ')}</code></div>`);
+function permissionList({ permissions }) {
+  const lines = ['admin', 'write', 'read']
+    .filter(level => permissions[level].length > 0)
+    .map(level => html`<div>${level} <code>${permissions[level].map(formatPrefix).join(' ')}</code></div>`);
   return html`<div>${lines}</div>`;
 }
 
 /** Creates a user, or edits `user` if it is not null. `self` is the name of the signed-in user. */
-function grant(user, users, self) {
+function editUser(user, users, self) {
   const isFirst = users.length === 0;
   const prefixField = (label, prefixes = []) => ({
     label,
@@ -91,57 +93,59 @@ function grant(user, users, self) {
     'Write also accepts a consumer, as in orders/billing.';
   const firstWarning = 'The first user turns on access control for good. Clients without a token are then rejected.';
   openDialog({
-    title: user ? `Edit ${user.name}` : 'Grant access',
+    title: user ? `Edit ${user.name}` : 'Create a user',
     description: isFirst ? `${firstWarning} ${syntax}` : syntax,
     fields: {
       ...(!user && { name: { label: 'Name', required: true } }),
-      read: prefixField('Read', user?.read),
-      write: prefixField('Write', user?.write),
-      admin: prefixField('Admin', isFirst ? [''] : user?.admin),
+      read: prefixField('Read', user?.permissions.read),
+      write: prefixField('Write', user?.permissions.write),
+      admin: prefixField('Admin', isFirst ? [''] : user?.permissions.admin),
       quotaPercent: {
-        label: 'Limit in percent of the memory budget',
+        label: 'Quota in percent of the memory budget',
         type: 'integer',
         hint: `100 means no limit. Leave it empty ${user ? 'to keep the setting' : 'for 100'}.`,
       },
       ...(user && { hasNewToken: { label: 'Replace the token. The old one stops working.', type: 'checkbox' } }),
     },
-    submitText: user ? 'Save' : 'Grant',
+    submitText: user ? 'Save' : 'Create',
     run: async ({ name = user?.name ?? '', read, write, admin, quotaPercent, hasNewToken = true }, { signal }) => {
-      // The request creates or replaces a user. It must not undo what another admin has done in the meantime.
-      const current = (await get('v1/access', {}, signal)).users.find(other => other.name === name);
-      const permissionsOf = entry => JSON.stringify([entry?.read, entry?.write, entry?.admin]);
-      if (permissionsOf(current) !== permissionsOf(user)) {
-        throw new Error(
-          user
-            ? `The user '${name}' was changed or revoked after you opened this dialog. Nothing was saved.`
-            : `The user '${name}' exists. Edit that user, or choose another name.`,
-        );
+      if (user) {
+        await throwIfChanged(user, signal);
       }
-      const json = {
-        read: parsePrefixes(read, user?.read),
-        write: parsePrefixes(write, user?.write),
-        admin: parsePrefixes(admin, user?.admin),
-        quotaPercent,
+      const permissions = {
+        read: parsePrefixes(read, user?.permissions.read),
+        write: parsePrefixes(write, user?.permissions.write),
+        admin: parsePrefixes(admin, user?.permissions.admin),
       };
+      const method = user ? 'PATCH' : 'PUT';
+      const save = tokenSha256 => send(method, userPath(name), { permissions, quotaPercent, tokenSha256 });
       if (hasNewToken) {
-        return saveWithNewToken(name, json, isFirst || (name === self && getToken()));
+        return saveWithNewToken(name, save, isFirst || (name === self && getToken()));
       }
-      await send('PUT', userPath(name), { json });
+      await save();
       return `Saved ${name}.`;
     },
   });
 }
 
+/** An update replaces all permissions. It must not undo what another admin has done in the meantime. */
+async function throwIfChanged({ name, permissions }, signal) {
+  const current = await get(userPath(name), {}, signal);
+  if (JSON.stringify(current.permissions) !== JSON.stringify(permissions)) {
+    throw new Error(`The user '${name}' was changed after you opened this dialog. Nothing was saved.`);
+  }
+}
+
 /** The token is generated here, and the cluster receives only its hash. */
-async function saveWithNewToken(name, json, shouldSignIn) {
+async function saveWithNewToken(name, save, shouldSignIn) {
   if (!isSecureContext) {
-    throw new Error("The browser creates tokens only over HTTPS or on localhost. Use 'ordo access grant' instead.");
+    throw new Error("The browser creates tokens only over HTTPS or on localhost. Use 'ordo user' instead.");
   }
   const token = `ordo-${randomHex(20)}`;
   const tokenSha256 = toHex(new Uint8Array(await crypto.subtle.digest('SHA-256', new TextEncoder().encode(token))));
   const show = text => html`<p class="alert warning">${text}</p><pre class="token">${token}</pre>`;
   try {
-    await send('PUT', userPath(name), { json: { ...json, tokenSha256 } });
+    await save(tokenSha256);
   } catch (error) {
     if (!error.isOutcomeUnknown) {
       throw error;
@@ -155,15 +159,15 @@ async function saveWithNewToken(name, json, shouldSignIn) {
   return show(`Save the token of ${name} now. It is shown only once.`);
 }
 
-function revoke({ name }, self) {
+function deleteUser({ name }, self) {
   openDialog({
-    title: `Revoke ${name}`,
+    title: `Delete ${name}`,
     description: `${name === self ? 'Your own' : "The user's"} token and certificates stop working at once.`,
     confirmText: name,
-    submitText: 'Revoke',
+    submitText: 'Delete',
     run: async () => {
       await send('DELETE', userPath(name));
-      return `Revoked ${name}.`;
+      return `Deleted ${name}.`;
     },
   });
 }

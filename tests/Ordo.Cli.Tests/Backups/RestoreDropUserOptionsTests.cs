@@ -1,8 +1,8 @@
-using Ordo.Cli.Commands;
+using Ordo.Cli.Backups;
 using Ordo.Replication;
 using Ordo.StateMachine;
 
-namespace Ordo.Cli.Tests;
+namespace Ordo.Cli.Tests.Backups;
 
 public sealed class RestoreDropUserOptionsTests
 {
@@ -20,7 +20,11 @@ public sealed class RestoreDropUserOptionsTests
         Assert.Equal(dropped, new RestoreDropUserOptions.UserChanges(dropped, newAdminToken).ApplyTo(state, now));
 
         AccessRule[] admin = [new(Permission.Admin, "")];
-        ClusterRestore.ApplyUserChanges(state, [new("shop", default, admin), new("other", default, admin)], now);
+        ClusterRestore.ApplyUserChanges(
+            state,
+            [new CreateUserCommand("shop", default, admin), new CreateUserCommand("other", default, admin)],
+            now
+        );
         var validAfter = state.AccessControl.Users.ToDictionary(
             user => user.Name,
             user => user.CertificatesValidAfterMs

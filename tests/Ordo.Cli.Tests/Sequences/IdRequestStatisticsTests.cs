@@ -1,10 +1,10 @@
-using Ordo.Cli.Watch;
+using Ordo.Cli.Sequences;
 using Ordo.Client;
 
-namespace Ordo.Cli.Tests.Watch;
+namespace Ordo.Cli.Tests.Sequences;
 
 /// <summary>
-/// Tests how <c>ordo next --watch</c> collects and formats its statistics. The command requests IDs continuously.
+/// Tests how <c>ordo next --interval</c> collects and formats its statistics. The command requests IDs continuously.
 /// </summary>
 public sealed class IdRequestStatisticsTests
 {

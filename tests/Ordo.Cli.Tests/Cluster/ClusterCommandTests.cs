@@ -1,29 +1,38 @@
-using Ordo.Cli.Clients;
-using Ordo.Cli.Commands;
+using Ordo.Cli.Cluster;
 using Ordo.Client;
 using Ordo.CommandLine;
 
-namespace Ordo.Cli.Tests.Commands;
+namespace Ordo.Cli.Tests.Cluster;
 
 /// <summary>Tests which member's response <c>ordo cluster status</c> shows.</summary>
 public sealed class ClusterCommandTests
 {
-    private static readonly ClusterInfo NoLeader = CreateStatus(leader: null, term: 0, "unreachable");
-    private static readonly ClusterInfo UnreachableLeader = CreateStatus(leader: 2, term: 2, "unreachable");
-    private static readonly ClusterInfo Healthy = CreateStatus(leader: 2, term: 3, "leader");
+    private static readonly ClusterInfo NoLeader = CreateStatus(leader: null, term: 0, MemberRole.Unreachable);
+    private static readonly ClusterInfo UnreachableLeader = CreateStatus(leader: 2, term: 2, MemberRole.Unreachable);
+    private static readonly ClusterInfo Healthy = CreateStatus(leader: 2, term: 3, MemberRole.Leader);
     private static readonly TimeSpan LeaderTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly TestClock _clock = new();
 
     [Theory]
-    [InlineData(true, "unreachable")]
-    [InlineData(false, "unknown")]
-    public void Silent_peer_is_unknown_while_etcd_is_down(bool isHealthy, string role)
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Silent_peer_is_unknown_while_etcd_is_down(bool isHealthy)
     {
-        var cluster = NoLeader with { Backend = new ClusterBackend("etcd", ["etcd:2379"], isHealthy, "") };
-        var members = ClusterCommand.MarkUnknownMembers(cluster).Members;
-        Assert.Equal(["follower", role], members.Select(member => member.Role));
+        var cluster = NoLeader with
+        {
+            Backend = new ClusterBackend
+            {
+                Name = "etcd",
+                Endpoints = ["etcd:2379"],
+                Healthy = isHealthy,
+            },
+        };
+        Assert.Equal(
+            [true, isHealthy],
+            cluster.Members.Select(member => ClusterCommand.IsStatusKnown(cluster, member))
+        );
     }
 
     [Fact]
@@ -37,10 +46,10 @@ public sealed class ClusterCommandTests
     [Fact]
     public async Task Status_fails_if_a_restored_cluster_awaits_a_member_of_another_cluster()
     {
-        var restored = CreateStatus(leader: 1, term: 1, "awaited");
+        var restored = CreateStatus(leader: 1, term: 1, MemberRole.Awaited);
         Assert.Same(restored, await FetchAsync(Member(restored), Member(NoLeader with { Id = null })));
 
-        var other = Healthy with { Id = Guid.NewGuid(), RespondingMemberId = 2 };
+        var other = Healthy with { Id = Guid.NewGuid(), Responder = 2 };
         var failure = await Assert.ThrowsAsync<CommandException>(() => FetchAsync(Member(restored), Member(other)));
         Assert.Contains($"member 2 belongs to cluster {other.Id}", failure.Message, StringComparison.Ordinal);
     }
@@ -91,12 +100,22 @@ public sealed class ClusterCommandTests
         return () => Task.FromResult(remaining.Dequeue());
     }
 
-    private static ClusterInfo CreateStatus(int? leader, long term, string roleOfSecondMember) =>
-        new(
-            Guid.Empty,
-            leader,
-            term,
-            RespondingMemberId: 1,
-            [new(1, "follower", true, 0, ""), new(2, roleOfSecondMember, true, 0, "")]
-        );
+    private static ClusterInfo CreateStatus(int? leader, long term, MemberRole roleOfSecondMember) =>
+        new()
+        {
+            Id = Guid.Empty,
+            Leader = leader,
+            Term = term,
+            Responder = 1,
+            Members = [CreateVoter(1, MemberRole.Follower), CreateVoter(2, roleOfSecondMember)],
+        };
+
+    private static ClusterMember CreateVoter(int id, MemberRole role) =>
+        new()
+        {
+            Id = id,
+            Role = role,
+            Voter = true,
+            Address = "",
+        };
 }

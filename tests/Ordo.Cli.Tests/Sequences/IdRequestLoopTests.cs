@@ -1,11 +1,10 @@
-using Ordo.Cli.Clients;
-using Ordo.Cli.Watch;
+using Ordo.Cli.Sequences;
 using Ordo.Client;
 
-namespace Ordo.Cli.Tests.Watch;
+namespace Ordo.Cli.Tests.Sequences;
 
 /// <summary>
-/// <c>ordo next --watch</c> requests IDs until the user stops it. These tests check that its final statistics include
+/// <c>ordo next --interval</c> requests IDs until the user stops it. These tests check that its final statistics include
 /// the request that was still in flight.
 /// </summary>
 public sealed class IdRequestLoopTests : IDisposable
@@ -68,11 +67,11 @@ public sealed class IdRequestLoopTests : IDisposable
         var requestCount = 0;
         var secondRequestSent = new TaskCompletionSource();
         var watchTask = new IdRequestLoop(
-            new IdRequestLoopOptions("s", IdsPerRequest: 1, TimeSpan.Zero, PrintAsJson: false),
+            TimeSpan.Zero,
             RequestIdsAsync,
+            print: _ => { },
             _connectionMonitor,
             statistics,
-            TextWriter.Null,
             _clock
         ).RunAsync(_stopWatchLoopTokenSource.Token);
         await secondRequestSent.Task;
@@ -90,7 +89,7 @@ public sealed class IdRequestLoopTests : IDisposable
             await using var registration = stop.Register(canceled.SetResult);
             secondRequestSent.SetResult();
             await canceled.Task;
-            throw new OrdoCanceledException(_canceledRequestOutcomeSource.Task, stop);
+            throw new OrdoCanceledException<IdRange>(_canceledRequestOutcomeSource.Task, stop);
         }
     }
 }
