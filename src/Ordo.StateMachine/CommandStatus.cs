@@ -70,6 +70,9 @@ public enum CommandStatus
     /// <summary>The user exists with other settings.</summary>
     UserExists = 27,
 
+    /// <summary>Another user has the same token.</summary>
+    TokenInUse = 28,
+
     /// <summary>The sequence does not exist.</summary>
     SequenceNotFound = 32,
 

@@ -40,7 +40,7 @@ public sealed class FieldNameTests
         ["UpdateTopicRequest"] = typeof(TopicUpdate),
         ["UpdateUserRequest"] = typeof(UserUpdate),
         ["VoidNumberResponse"] = typeof(VoidedNumberInfo),
-        ["WatchNodeResponse"] = typeof(TreeChangeSet),
+        ["WatchNodeResponse"] = typeof(NodeChangeSet),
     };
 
     private static readonly string[] MessagesWithoutModel =

@@ -31,7 +31,7 @@ public sealed class UsageTests
             "topic skip",
             "topic trim",
             "consumer fetch",
-            "consumer ack",
+            "consumer acknowledge",
             "consumer replay",
             "lock delete-reservations",
             "cluster",
@@ -72,6 +72,8 @@ public sealed class UsageTests
     [InlineData("ID must be 1 or more, not 'job'", "lease", "revoke", "job")]
     [InlineData("--fence must be NAME=TOKEN", "next", "invoices", "--fence", "")]
     [InlineData("--fence must be NAME=TOKEN", "topic", "publish", "news", "--fence", "job=0")]
+    [InlineData("ORDO_FENCE", "consumer", "ack", "news", "mailer", "1.1", "--fence", "42")]
+    [InlineData("--fence requires --ack", "consumer", "fetch", "news", "mailer", "--fence", "job=1")]
     [InlineData("Invalid path '/app/'", "node", "create", "/app/")]
     [InlineData("Unknown option '--parnets'", "node", "create", "/app", "--parnets")]
     [InlineData("cannot be combined", "node", "rm", "/app", "--recursive", "--yes", "--expected-version", "1")]

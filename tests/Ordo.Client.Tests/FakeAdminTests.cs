@@ -24,7 +24,7 @@ public sealed class FakeAdminTests
 
     private static T CreateStub<T>(object result)
     {
-        var stub = (Stub)DispatchProxy.Create(typeof(T), typeof(Stub));
+        var stub = (Stub)(object)DispatchProxy.Create<T, Stub>()!;
         stub.Result = result;
         return (T)(object)stub;
     }

@@ -45,6 +45,7 @@ public sealed class ConsumerCommandTests(SharedMember shared)
         await RunAsync($"consumer create {_topic} mailer");
         var ackIds = await FetchAckIdsAsync();
 
+        await AssertFailsAsync($"consumer acknowledge {_topic} mailer {ackIds[1]} --fence job=1", "'job'");
         Assert.Equal(["acknowledged"], await RunAsync($"consumer ack {_topic} mailer {ackIds[1]}"));
         Assert.Equal(Lines(3, 3), await FetchAsync());
 

@@ -263,7 +263,14 @@ public sealed class InvoiceNumberRegisterTests(SharedMember shared)
     {
         var cluster = await shared.GetClusterAsync();
         var sequence = SharedMember.CreateUniqueName();
-        await cluster.RunOrdoAndGetOutputAsync("seq", "create", sequence, "--format", "{yyyy}{MM}{dd}/{id}");
+        await cluster.RunOrdoAndGetOutputAsync(
+            "seq",
+            "create",
+            sequence,
+            "--format",
+            "{yyyy}{MM}{dd}/{id}",
+            "--period=never"
+        );
         (await cluster.RunOrdoAsync("next", sequence)).AssertFailedWithOneErrorLine(
             ExitCodes.Rejected,
             "need the date of the document",

@@ -60,7 +60,7 @@ public sealed class NodeCommandTests(SharedMember shared)
         await AssertOutputAsync(cluster, "ordo node update /raw -- --text && ordo node get /raw", "1", "--text");
         await AssertOutputAsync(cluster, "ordo node update /raw < data", "2");
         (await RunAsync(cluster, "ordo node update /raw < /dev/null")).AssertFailedWithOneErrorLine(
-            1,
+            2,
             "standard input is empty"
         );
         (await RunAsync(cluster, "ordo node update /raw --file - < /dev/zero")).AssertFailedWithOneErrorLine(

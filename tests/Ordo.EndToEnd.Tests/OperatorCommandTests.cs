@@ -22,6 +22,8 @@ public sealed class OperatorCommandTests
         File.Delete(folder["token"]);
         (await RunAsync("context create boss")).AssertFailedWithOneErrorLine(1, "ordo context update");
         (await RunAsync("context update boss --timeout 2m")).AssertSuccess();
+        (await RunAsync($"context update boss --server {server}")).AssertSuccess();
+        (await RunAsync("context update boss --server 127.0.0.1:1")).AssertFailedWithOneErrorLine(2, "--token-file");
         (await RunAsync($"context update boss --ca wrong")).AssertFailedWithOneErrorLine(2, "no PEM certificate");
         (await RunAsync("context use typo")).AssertFailedWithOneErrorLine(1, "There is no context 'typo'");
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(folder["contexts.json"]));
@@ -42,6 +44,9 @@ public sealed class OperatorCommandTests
         (
             await RunAsync($"next a --server localhost:{cluster.GetMemberClient(1).ApiPort}")
         ).AssertFailedWithOneErrorLine(ExitCodes.Rejected, "context 'boss' was not used");
+        File.WriteAllText(folder["shop"], (await RunAsync("user create shop --write shop")).AssertSuccess()[0]);
+        (await RunAsync("--token-file shop next a")).AssertFailedWithOneErrorLine(ExitCodes.Rejected, "'write'");
+        (await RunAsync("next a --server 127.0.0.1:1")).AssertFailedWithOneErrorLine(4, ". Check the address");
         (await RunAsync("context rm boss")).AssertSuccess();
         Assert.DoesNotContain(token, File.ReadAllText(folder["contexts.json"]), StringComparison.Ordinal);
 
@@ -49,6 +54,34 @@ public sealed class OperatorCommandTests
         (await RunAsync("context create other")).AssertFailedWithOneErrorLine(1, "contexts.json", "Repair or delete");
 
         Task<ProcessResult> RunAsync(string command) => TestChildProcess.RunOrdoAsync(folder.Path, command.Split(' '));
+    }
+
+    [Fact]
+    public async Task Register_commands_say_what_to_do_next()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
+
+        Assert.Contains(
+            "never restarts",
+            await GetNoticeAsync("seq create a --format {yy}-{id}"),
+            StringComparison.Ordinal
+        );
+        Assert.Empty(await GetNoticeAsync("seq create b --format {yy}-{id} --period never"));
+        Assert.Equal("ordo: the register has no matching numbers.", await GetNoticeAsync("seq register a"));
+        (await RunAsync("next a --date 2026-12-31 --count 3")).AssertSuccess();
+        Assert.Contains("--after '26-2'", await GetNoticeAsync("seq register a --limit 2"), StringComparison.Ordinal);
+        Assert.Empty(await GetNoticeAsync("seq register a --after 26-2"));
+        (await RunAsync("seq void a 2 --reason jam")).AssertFailedWithOneErrorLine(ExitCodes.Rejected, "--id 2");
+        (await RunAsync("seq void a 26-2 --reason jam --fence job=1")).AssertFailedWithOneErrorLine(
+            ExitCodes.Rejected,
+            "'job'"
+        );
+        (await RunAsync("seq register a --archive a.csv")).AssertSuccess();
+        Assert.Contains("archived", await GetNoticeAsync("seq register a"), StringComparison.Ordinal);
+
+        Task<ProcessResult> RunAsync(string command) => cluster.RunOrdoAsync(command.Split(' '));
+
+        async Task<string> GetNoticeAsync(string command) => string.Concat((await RunAsync(command)).ErrorLines);
     }
 
     [Fact]

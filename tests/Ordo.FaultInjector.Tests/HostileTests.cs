@@ -62,7 +62,7 @@ public sealed class HostileTests
     [Fact]
     public void Repetition_applies_only_to_the_outermost_list()
     {
-        var payload = Encode("grpc.TreeService.Commit.create", "distinct-1000")!;
+        var payload = Encode("grpc.NodeService.Commit.create", "distinct-1000")!;
 
         var request = CommitRequest.Parser.ParseFrom(payload.Bytes[GrpcHeaderBytes..]);
         Assert.Equal(1_000, request.Operations.DistinctBy(operation => operation.Create.Path).Count());

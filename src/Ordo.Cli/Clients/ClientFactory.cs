@@ -63,7 +63,7 @@ internal static class ClientFactory
         }
         catch (OrdoUnavailableException failure) when (GetAdvice(connection, failure) is { } advice)
         {
-            throw new OrdoUnavailableException($"{failure.Message} {advice}", failure);
+            throw new OrdoUnavailableException($"{failure.Message.TrimEnd('.')}. {advice}", failure);
         }
     }
 
@@ -166,6 +166,13 @@ internal static class ClientFactory
 
         var isAbsent =
             failure.GetBaseException() is SocketException && !connection.Servers.Any(server => server.UsesTls);
-        return isAbsent ? "Start a cluster with 'ordo up', or name one with --server." : null;
+        if (!isAbsent)
+        {
+            return null;
+        }
+
+        return connection.HasExplicitServers
+            ? "Check the address, or start a cluster with 'ordo up'."
+            : "Start a cluster with 'ordo up', or name one with --server.";
     }
 }

@@ -60,6 +60,7 @@ internal static class ConnectionResolver
             CertificatePath = certificate ?? context?.Certificate,
             CertificateKeyPath = certificate is null ? context?.CertificateKey : Variable(CertificateKeyVariable),
             Timeout = options.Timeout ?? context?.Timeout,
+            HasExplicitServers = servers is not null,
             ContextName = name,
             IgnoredContextName = name is null ? file.Current : null,
         };
@@ -67,6 +68,13 @@ internal static class ConnectionResolver
 
         string? Variable(string variable) => namedContext is null ? NullIfEmpty(getVariable(variable)) : null;
     }
+
+    /// <summary>Returns the first address in <c>--server</c> that a context does not list, or null.</summary>
+    public static ApiServerAddress? FindUnlisted(string? serverOption, CliContext context) =>
+        ParseServers(serverOption, "--server")
+            ?.FirstOrDefault(server =>
+                !IsListed(server, ParseServers(context.Server ?? DefaultServers, "The server of the context")!)
+            );
 
     /// <summary>The user may add https:// to an address of a context, but not remove it.</summary>
     private static bool IsListed(ApiServerAddress server, IReadOnlyList<ApiServerAddress> contextServers) =>

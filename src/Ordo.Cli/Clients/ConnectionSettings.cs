@@ -3,6 +3,9 @@ namespace Ordo.Cli.Clients;
 /// <summary>The members that a command connects to, and its credentials.</summary>
 internal sealed record ConnectionSettings(IReadOnlyList<ApiServerAddress> Servers)
 {
+    /// <summary>Whether the servers come from <c>--server</c> or its environment variable.</summary>
+    public bool HasExplicitServers { get; init; }
+
     public string? Token { get; init; }
 
     public bool AllowInsecureToken { get; init; }

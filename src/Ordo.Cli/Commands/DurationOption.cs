@@ -6,13 +6,6 @@ namespace Ordo.Cli.Commands;
 /// <summary>An option for a duration such as <c>7d</c>. Its value is null if the user omits it.</summary>
 internal sealed class DurationOption : Option<TimeSpan?>
 {
-    private static readonly (string Suffix, long Ticks)[] LargeUnits =
-    [
-        ("d", TimeSpan.TicksPerDay),
-        ("h", TimeSpan.TicksPerHour),
-        ("m", TimeSpan.TicksPerMinute),
-    ];
-
     public DurationOption(string name, string description, string min, string max)
         : base(name)
     {
@@ -34,11 +27,4 @@ internal sealed class DurationOption : Option<TimeSpan?>
     /// <summary>Parses a duration of the API, or a number of seconds. Returns null if the text is invalid.</summary>
     public static TimeSpan? TryParse(string text) =>
         TimeText.ParseDuration(text is [.., >= '0' and <= '9'] ? $"{text}s" : text)?.ToTimeSpan();
-
-    /// <summary>Formats a duration in the largest unit that needs no fraction, such as <c>36h</c>.</summary>
-    public static string Format(TimeSpan duration)
-    {
-        var (suffix, ticks) = Array.Find(LargeUnits, unit => duration.Ticks % unit.Ticks == 0);
-        return suffix is null ? $"{duration.TotalSeconds}s" : $"{duration.Ticks / ticks}{suffix}";
-    }
 }

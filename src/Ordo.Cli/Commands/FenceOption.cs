@@ -33,7 +33,10 @@ internal sealed class FenceOption : Option<LockFence?>
             return new LockFence(name, token);
         }
 
-        result.AddError($"--fence must be NAME=TOKEN, such as nightly=42, not '{text}'");
+        result.AddError(
+            $"--fence must be NAME=TOKEN, such as nightly=42, not '{text}'. Under 'ordo lock', pass the value of "
+                + LockedCommandRunner.FenceVariable
+        );
         return null;
     }
 }

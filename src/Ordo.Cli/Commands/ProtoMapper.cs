@@ -40,7 +40,7 @@ internal static partial class ProtoMapper
 
     public static partial Proto.NodeResult ToProto(this NodeResult source);
 
-    public static partial Proto.WatchNodeResponse ToProto(this TreeChangeSet source);
+    public static partial Proto.WatchNodeResponse ToProto(this NodeChangeSet source);
 
     public static partial Proto.User ToProto(this UserInfo source);
 

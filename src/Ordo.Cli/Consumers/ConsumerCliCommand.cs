@@ -25,7 +25,7 @@ internal static class ConsumerCliCommand
             CreateUpdateCommand(),
             CreateFetchCommand("fetch", "Prints the messages that a consumer has not acknowledged.", isWatching: false),
             CreateFetchCommand("watch", "Fetches messages, and waits for new ones until Ctrl-C.", isWatching: true),
-            CreateAckCommand(),
+            CreateAcknowledgeCommand(),
             CreateReplayCommand(),
             CreateDeleteCommand(),
         };
@@ -119,9 +119,10 @@ internal static class ConsumerCliCommand
                 "Acknowledge the messages once they are written to standard output, even if no program reads them. "
                 + "To get only some, use --limit instead of 'head'.",
         };
+        var fence = new FenceOption();
         var command = new CliCommand(
             verb,
-            $"{description} To acknowledge them, use --ack or 'ordo consumer ack'.",
+            $"{description} To acknowledge them, use --ack or 'ordo consumer acknowledge'.",
             $"ordo consumer {verb} orders billing --limit 1 --ack"
         )
         {
@@ -129,37 +130,46 @@ internal static class ConsumerCliCommand
             name,
             limit,
             acknowledge,
+            fence,
         };
+        command.RequireFor(acknowledge, fence);
         command.SetAction(async parsed =>
         {
             using var client = await parsed.ConnectAsync();
-            var topic = client.GetTopic(parsed.GetRequiredValue(topicName));
+            var topic = GetTopic(client, parsed.GetRequiredValue(topicName), parsed.GetValue(fence));
             using var run = new TopicReadRun(parsed, topic, isWatching, parsed.GetValue(limit));
             await run.FetchAsync(topic.GetConsumer(parsed.GetRequiredValue(name)), parsed.GetValue(acknowledge));
         });
         return command;
     }
 
-    private static CliCommand CreateAckCommand()
+    private static CliCommand CreateAcknowledgeCommand()
     {
         var ackId = new Argument<string>("ack-id")
         {
             Description = "The ackId that 'ordo consumer fetch --json' printed with the message.",
             HelpName = "ACK_ID",
         };
+        var fence = new FenceOption();
         var command = new CliCommand(
-            "ack",
-            "Acknowledges a message and the earlier ones.",
-            "ordo consumer ack orders billing 1f3a9c.17"
+            "acknowledge",
+            "Acknowledges a message and the earlier ones. Ack IDs come from 'ordo consumer fetch --json'.",
+            "ordo consumer acknowledge orders billing 1f3a9c.17"
         )
         {
             ackId,
+            fence,
         };
-        return SetConsumerAction(command, async (parsed, consumer) =>
-        {
-            await consumer.AcknowledgeAsync(parsed.GetRequiredValue(ackId));
-            parsed.PrintResult("acknowledged");
-        });
+        command.Aliases.Add("ack");
+        return SetConsumerAction(
+            command,
+            async (parsed, consumer) =>
+            {
+                await consumer.AcknowledgeAsync(parsed.GetRequiredValue(ackId));
+                parsed.PrintResult("acknowledged");
+            },
+            fence
+        );
     }
 
     private static CliCommand CreateReplayCommand()
@@ -205,7 +215,11 @@ internal static class ConsumerCliCommand
     }
 
     /// <summary>Adds the arguments that name a consumer, and runs an action on that consumer.</summary>
-    private static CliCommand SetConsumerAction(CliCommand command, Func<ParseResult, ITopicConsumer, Task> action)
+    private static CliCommand SetConsumerAction(
+        CliCommand command,
+        Func<ParseResult, ITopicConsumer, Task> action,
+        FenceOption? fence = null
+    )
     {
         var topic = CreateTopicArgument("The topic.");
         var consumer = NameArgument.ForConsumer("The consumer.");
@@ -214,13 +228,18 @@ internal static class ConsumerCliCommand
         command.SetAction(async parsed =>
         {
             using var client = await parsed.ConnectAsync();
-            await action(
-                parsed,
-                client.GetTopic(parsed.GetRequiredValue(topic)).GetConsumer(parsed.GetRequiredValue(consumer))
+            var handle = GetTopic(
+                client,
+                parsed.GetRequiredValue(topic),
+                fence is null ? null : parsed.GetValue(fence)
             );
+            await action(parsed, handle.GetConsumer(parsed.GetRequiredValue(consumer)));
         });
         return command;
     }
+
+    private static ITopic GetTopic(OrdoClient client, string name, LockFence? fence) =>
+        fence is null ? client.GetTopic(name) : client.GetTopic(name).WithFence(fence);
 
     private static Argument<string> CreateTopicArgument(string description) =>
         NameArgument.ForTopic(description, argumentName: "topic");

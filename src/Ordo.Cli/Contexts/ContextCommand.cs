@@ -48,12 +48,24 @@ internal static class ContextCommand
     {
         var command = new CliCommand(
             "update",
-            "Changes the connection options of a context. Options that you omit, and the token, stay the same.",
+            "Changes the connection options of a context. Options that you omit stay the same. If the context has a "
+                + "token, a new address requires --token-file.",
             "ordo context update prod --token-file token"
         );
         return WithSaveAction(command, (file, name, given) =>
         {
             var old = file.Get(name);
+            if (
+                old.Token is not null
+                && given.Token is null
+                && ConnectionResolver.FindUnlisted(given.Server, old) is { } added
+            )
+            {
+                throw CommandException.Usage(
+                    $"The token of the context '{name}' was not saved for {added.Url}. Pass --token-file again."
+                );
+            }
+
             return new CliContext(
                 given.Server ?? old.Server,
                 given.Token ?? old.Token,

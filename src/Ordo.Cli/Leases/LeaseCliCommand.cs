@@ -3,6 +3,7 @@ using Ordo.Cli.Clients;
 using Ordo.Cli.Commands;
 using Ordo.Client;
 using Ordo.CommandLine;
+using Ordo.Server.Options;
 using Proto = Ordo.Protocol.V1;
 
 namespace Ordo.Cli.Leases;
@@ -94,7 +95,7 @@ internal static class LeaseCliCommand
         var table = new TextTable("id", "ttl", "user", "locks");
         foreach (var lease in leases)
         {
-            table.AddRow($"{lease.Id}", DurationOption.Format(lease.Ttl), lease.User ?? "-", $"{lease.LockCount}");
+            table.AddRow($"{lease.Id}", SettingText.FormatDuration(lease.Ttl), lease.User ?? "-", $"{lease.LockCount}");
         }
 
         return table;

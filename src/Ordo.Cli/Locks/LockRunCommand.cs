@@ -60,7 +60,8 @@ internal static class LockRunCommand
             "lock",
             "Runs a command while holding a lock, or shows locks. The exit code is that of the command. If the lock "
                 + $"is lost, ordo stops the command and exits with code {LockedCommandRunner.LostExitCode}. The "
-                + $"command gets the fencing token in {LockedCommandRunner.TokenVariable}.",
+                + $"command gets the fencing token in {LockedCommandRunner.TokenVariable}, and the value for --fence "
+                + $"in {LockedCommandRunner.FenceVariable}.",
             "ordo lock nightly -- ./report.sh",
             "ordo lock nightly --ttl 30s --no-wait -- ./report.sh --full",
             "ordo lock nightly --hold-at-least 10m -- ./report.sh",

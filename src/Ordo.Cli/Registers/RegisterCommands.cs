@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Ordo.Cli.Clients;
 using Ordo.Cli.Commands;
 using Ordo.Client;
 using Ordo.CommandLine;
@@ -29,6 +30,7 @@ internal static class RegisterCommands
             HelpName = "TEXT",
             Required = true,
         };
+        var fence = new FenceOption();
         var command = new CliCommand(
             "void",
             "Marks a number as void because no document uses it. The number is never issued again. "
@@ -41,6 +43,7 @@ internal static class RegisterCommands
             number,
             id,
             reason,
+            fence,
         };
         command.Validators.Add(result =>
         {
@@ -55,9 +58,10 @@ internal static class RegisterCommands
         {
             using var client = await parsed.ConnectAsync();
             var sequence = client.GetSequence(parsed.GetRequiredValue(name));
+            sequence = parsed.GetValue(fence) is { } condition ? sequence.WithFence(condition) : sequence;
             var voided = parsed.GetValue(id) is { } numberId
                 ? await sequence.VoidNumberAsync(numberId, parsed.GetRequiredValue(reason))
-                : await sequence.VoidNumberAsync(parsed.GetRequiredValue(number), parsed.GetRequiredValue(reason));
+                : await VoidByNumberAsync(sequence, parsed.GetRequiredValue(number), parsed.GetRequiredValue(reason));
             parsed.PrintResult($"{voided.Number} is void (ID {voided.Id})", voided.ToProto());
         });
         return command;
@@ -78,6 +82,19 @@ internal static class RegisterCommands
 
     public static Argument<string> CreateNameArgument() =>
         NameArgument.ForSequence("The name of a sequence that was created with --format.");
+
+    private static async Task<VoidedNumberInfo> VoidByNumberAsync(ISequence sequence, string number, string reason)
+    {
+        try
+        {
+            return await sequence.VoidNumberAsync(number, reason);
+        }
+        catch (OrdoRejectedException failure)
+            when (failure.ErrorCode == OrdoErrorCode.NotFound && number.All(char.IsAsciiDigit))
+        {
+            throw RequestFailedException.From(failure, $"{failure.Message} If you mean the ID, use --id {number}.");
+        }
+    }
 
     private static CliCommand CreatePeriodCommand(
         string verb,

@@ -122,38 +122,56 @@ internal static class SeqRegisterCommand
             }
             else
             {
-                await PrintTableAsync(pages, output, sequence.Name);
+                await PrintTableAsync(pages, output, sequence);
             }
         });
         return command;
     }
 
-    private static async Task PrintTableAsync(IAsyncEnumerable<RegisterEntryPage> pages, TextWriter output, string name)
+    private static async Task PrintTableAsync(
+        IAsyncEnumerable<RegisterEntryPage> pages,
+        TextWriter output,
+        ISequence sequence
+    )
     {
         var isEmpty = true;
-        await foreach (var entry in pages.SelectMany(page => page.Entries))
+        string? nextAfter = null;
+        await foreach (var page in pages)
         {
-            if (isEmpty)
+            nextAfter = page.NextAfter;
+            foreach (var entry in page.Entries)
             {
-                await output.WriteLineAsync(TableHeader);
-                isEmpty = false;
-            }
+                if (isEmpty)
+                {
+                    await output.WriteLineAsync(TableHeader);
+                    isEmpty = false;
+                }
 
-            var date = JsonOutput.FormatDate(entry.Date) ?? "unknown";
-            var voidSuffix = entry.VoidReason is null ? "" : $"  void: {entry.VoidReason}";
-            await output.WriteLineAsync(
-                $"{entry.Number, -16}  {date, -10}  {entry.IdempotencyKey}{voidSuffix}".TrimEnd()
-            );
+                var date = JsonOutput.FormatDate(entry.Date) ?? "unknown";
+                var voidSuffix = entry.VoidReason is null ? "" : $"  void: {entry.VoidReason}";
+                await output.WriteLineAsync(
+                    $"{entry.Number, -16}  {date, -10}  {entry.IdempotencyKey}{voidSuffix}".TrimEnd()
+                );
+            }
         }
 
-        if (isEmpty)
+        await output.FlushAsync();
+        if (nextAfter is not null)
         {
-            StandardError.WriteLine(
-                "the register has no matching numbers. They may have been archived. To check, run 'ordo "
-                    + $"seq get {name}'."
-            );
+            StandardError.WriteLine($"more numbers may follow. To continue, use --after '{nextAfter}'.");
+        }
+        else if (isEmpty)
+        {
+            var hint =
+                await sequence.GetAsync() is { Register: { } register } && MayHaveArchivedNumbers(register)
+                    ? $" They may have been archived. To check, run 'ordo seq get {sequence.Name}'."
+                    : "";
+            StandardError.WriteLine($"the register has no matching numbers.{hint}");
         }
     }
+
+    private static bool MayHaveArchivedNumbers(RegisterInfo register) =>
+        register.OmittedPeriodCount > 0 || register.Periods.Any(period => period.FirstRetainedId > period.Start);
 
     /// <summary>Prints one response. Entries are written as they arrive, because there can be a million.</summary>
     private static async Task PrintJsonAsync(

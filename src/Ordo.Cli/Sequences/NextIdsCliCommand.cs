@@ -134,7 +134,7 @@ internal static class NextIdsCliCommand
         using var disposal = OperatingSystem.IsWindows() ? client : null;
         var sequence = getSequence(client);
         var key = userKey ?? ClientErrors.NewIdempotencyKey();
-        var info = await sequence.GetAsync();
+        var info = await GetIfPermittedAsync(sequence);
         if (info is { Format: not null } && IsInteractive())
         {
             // The server cannot choose the date, because it does not know the user's time zone.
@@ -163,6 +163,19 @@ internal static class NextIdsCliCommand
         catch (OrdoOutcomeUnknownException failure) when (!hasKey)
         {
             throw ClientErrors.WithGeneratedKey(failure, key);
+        }
+    }
+
+    /// <summary>Ignores a denied read, so that the request for IDs reports the permission that it needs.</summary>
+    private static async Task<SequenceInfo?> GetIfPermittedAsync(ISequence sequence, CancellationToken stop = default)
+    {
+        try
+        {
+            return await sequence.GetAsync(cancellationToken: stop);
+        }
+        catch (OrdoRejectedException denial) when (denial.ErrorCode == OrdoErrorCode.Forbidden)
+        {
+            return null;
         }
     }
 
@@ -232,7 +245,7 @@ internal static class NextIdsCliCommand
             if (statistics.IdCount == 0)
             {
                 await ClientFactory.ConnectAsync(client, connection, cancellation);
-                wasMissing = await sequence.GetAsync(cancellationToken: cancellation) is null;
+                wasMissing = await GetIfPermittedAsync(sequence, cancellation) is null;
             }
 
             var ids = await sequence.NextRangeAsync(count, cancellationToken: cancellation);

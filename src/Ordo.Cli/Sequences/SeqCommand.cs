@@ -5,6 +5,7 @@ using Ordo.Cli.Registers;
 using Ordo.Cli.Resume;
 using Ordo.Client;
 using Ordo.CommandLine;
+using Ordo.Server.Options;
 using Proto = Ordo.Protocol.V1;
 
 namespace Ordo.Cli.Sequences;
@@ -142,7 +143,7 @@ internal static class SeqCommand
             var changed = await sequence.UpdateAsync(update);
             var summary = update.Format is { } pattern
                 ? $"prints {SequencePrinter.DescribeFormatChange(pattern, changed)}"
-                : $"keeps new idempotency keys for {DurationOption.Format(changed.KeyRetention)}";
+                : $"keeps new idempotency keys for {SettingText.FormatDuration(changed.KeyRetention)}";
             parsed.PrintResult($"{sequence.Name} {summary}", changed.ToProto());
         });
         return command;

@@ -111,6 +111,13 @@ internal static class SeqCreateCommand
             var created = await client.GetSequence(parsed.GetRequiredValue(name)).CreateAsync(options);
             parsed.PrintResult(SequencePrinter.DescribeCreation(created), created.ToProto());
             SequencePrinter.WarnIfSuspended(created);
+            if (parsed.GetValue(period) is null && options.Format?.Contains("yy}", StringComparison.Ordinal) is true)
+            {
+                StandardError.WriteLine(
+                    "the format has a year, but numbering never restarts. To restart it, create the sequence with "
+                        + "--period year instead. To hide this notice, pass --period never."
+                );
+            }
         });
         return command;
     }

@@ -1,7 +1,7 @@
-using Ordo.Cli.Commands;
 using Ordo.Client;
 using Ordo.CommandLine;
 using Ordo.Server.Json;
+using Ordo.Server.Options;
 
 namespace Ordo.Cli.Sequences;
 
@@ -39,7 +39,7 @@ internal static class SequencePrinter
 
         yield return $"last ID: {sequence.LastId}";
         yield return $"step: {sequence.Step}";
-        yield return $"key retention: {DurationOption.Format(sequence.KeyRetention)}";
+        yield return $"key retention: {SettingText.FormatDuration(sequence.KeyRetention)}";
         if (sequence.Register is not { } register)
         {
             yield break;

@@ -5,6 +5,7 @@ using Ordo.Cli.Consumers;
 using Ordo.Client;
 using Ordo.CommandLine;
 using Ordo.Server.Json;
+using Ordo.Server.Options;
 using Proto = Ordo.Protocol.V1;
 
 namespace Ordo.Cli.Topics;
@@ -259,7 +260,7 @@ internal static class TopicCommand
             checkpoint offset: {FormatOptional(topic.CheckpointOffset)}
             max messages: {FormatOptional(topic.Retention.MaxMessages)}
             max bytes: {FormatOptional(topic.Retention.MaxBytes)}
-            max age: {(topic.Retention.MaxAge is { } age ? DurationOption.Format(age) : "none")}
+            max age: {(topic.Retention.MaxAge is { } age ? SettingText.FormatDuration(age) : "none")}
             require checkpoint: {(topic.Retention.RequireCheckpoint is true ? "yes" : "no")}
             consumers: {topic.ConsumerCount}
             """;

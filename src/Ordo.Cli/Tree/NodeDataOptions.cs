@@ -52,7 +52,7 @@ internal sealed class NodeDataOptions(bool defaultsToStandardInput)
         // Without this check, an unset variable in a script would erase the node's data.
         return ReadFile(StandardInputName) is { IsEmpty: false } data
             ? data
-            : throw new CommandException(
+            : throw CommandException.Usage(
                 "No data was given, and standard input is empty. To erase the node's data, pass '' as DATA."
             );
     }

@@ -105,8 +105,9 @@ internal static class NodeReadCommands
         );
         var command = new CliCommand(
             "watch",
-            "Prints one line per change until Ctrl-C. A line has the position, the kind (created, updated or "
-                + "deleted) and the path. The kind 'missed' means that some changes are no longer known.",
+            "Prints changes until Ctrl-C. Each line has the position, the kind (created, updated or deleted) and the "
+                + "path. The kind 'missed' means that some changes are no longer known. With --json, each line has "
+                + "the changes of one transaction.",
             "ordo node watch /app/color",
             "ordo node watch /app --recursive --json"
         )
@@ -219,7 +220,7 @@ internal static class NodeReadCommands
             lease: {metadata.LeaseId?.ToString(CultureInfo.InvariantCulture) ?? "none"}
             """;
 
-    private static void PrintChanges(ParseResult parsed, TreeChangeSet changeSet, string watchedPath)
+    private static void PrintChanges(ParseResult parsed, NodeChangeSet changeSet, string watchedPath)
     {
         if (parsed.WantsJson)
         {

@@ -33,7 +33,7 @@ internal sealed class MemberChannel : IDisposable
     }
 
     public ClusterService.ClusterServiceClient Cluster { get; }
-    public TreeService.TreeServiceClient Tree { get; }
+    public NodeService.NodeServiceClient Tree { get; }
     public SessionService.SessionServiceClient Sessions { get; }
     public SequenceService.SequenceServiceClient Sequences { get; }
     public RegisterService.RegisterServiceClient Registers { get; }

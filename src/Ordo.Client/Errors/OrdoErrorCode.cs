@@ -32,7 +32,7 @@ public enum OrdoErrorCode
     /// </summary>
     NotFound = 8,
 
-    /// <summary>The node exists, or the user exists with other settings.</summary>
+    /// <summary>The node exists, the user exists with other settings, or another user has the token.</summary>
     AlreadyExists = 9,
 
     /// <summary>The node has children, or the register has entries that are not archived.</summary>

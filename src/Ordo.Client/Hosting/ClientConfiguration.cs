@@ -1,3 +1,4 @@
+using System.Globalization;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Options;
 using Ordo.Client.Connections;
@@ -70,7 +71,7 @@ internal sealed class ClientConfiguration(string? serviceKey)
     }
 
     /// <remarks>Binding the whole object would also try to bind the callback and the certificate objects.</remarks>
-    private static void BindSection(IConfiguration section, OrdoClientOptions options)
+    private void BindSection(IConfiguration section, OrdoClientOptions options)
     {
         options.Endpoints = [.. options.Endpoints, .. section.GetSection(Endpoints).Get<string[]>() ?? []];
         options.ClusterId = section.GetValue(nameof(options.ClusterId), options.ClusterId);
@@ -79,11 +80,24 @@ internal sealed class ClientConfiguration(string? serviceKey)
         options.Certificate = section.GetValue(nameof(options.Certificate), options.Certificate);
         options.CertificateKey = section.GetValue(nameof(options.CertificateKey), options.CertificateKey);
         options.CaCertificate = section.GetValue(nameof(options.CaCertificate), options.CaCertificate);
-        options.Timeout = section.GetValue(nameof(options.Timeout), options.Timeout);
-        options.ConnectTimeout = section.GetValue(nameof(options.ConnectTimeout), options.ConnectTimeout);
-        options.StallTimeout = section.GetValue(nameof(options.StallTimeout), options.StallTimeout);
-        options.MaxBackoff = section.GetValue(nameof(options.MaxBackoff), options.MaxBackoff);
+        options.Timeout = ReadDuration(section, nameof(options.Timeout)) ?? options.Timeout;
+        options.ConnectTimeout = ReadDuration(section, nameof(options.ConnectTimeout)) ?? options.ConnectTimeout;
+        options.StallTimeout = ReadDuration(section, nameof(options.StallTimeout)) ?? options.StallTimeout;
+        options.MaxBackoff = ReadDuration(section, nameof(options.MaxBackoff)) ?? options.MaxBackoff;
         options.UseSessions = section.GetValue(nameof(options.UseSessions), options.UseSessions);
+    }
+
+    /// <remarks>.NET would read <c>5</c> as five days, and <c>00:05</c> as five minutes.</remarks>
+    private TimeSpan? ReadDuration(IConfiguration section, string key)
+    {
+        if (section[key] is not { } text)
+        {
+            return null;
+        }
+
+        return text.AsSpan().Count(':') == 2 && TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out var duration)
+            ? duration
+            : throw CreateError($"{Section}:{key} is '{text}'. Use hours, minutes and seconds, such as 00:00:05.");
     }
 
     private Dictionary<string, string> ParseSettings(string connectionString)

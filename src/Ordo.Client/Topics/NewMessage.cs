@@ -3,15 +3,26 @@ using System.Diagnostics;
 namespace Ordo.Client;
 
 /// <summary>A message to publish.</summary>
-/// <param name="Data">
-/// The content, of at most 1,000,000 bytes. <c>PublishAsync</c> copies it before returning, so you can then reuse the
-/// buffer.
-/// </param>
-/// <param name="ContentType">
-/// A type such as <c>application/json</c>, of at most 200 printable ASCII characters. It can be empty.
-/// </param>
-public readonly record struct NewMessage(ReadOnlyMemory<byte> Data, string ContentType = "")
+public readonly record struct NewMessage
 {
+    /// <summary>Creates a message without headers.</summary>
+    /// <param name="data">The value of <see cref="Data"/>.</param>
+    /// <param name="contentType">The value of <see cref="ContentType"/>.</param>
+    public NewMessage(ReadOnlyMemory<byte> data, string contentType = "")
+    {
+        Data = data;
+        ContentType = contentType;
+    }
+
+    /// <summary>Gets the content, of at most 1,000,000 bytes.</summary>
+    /// <remarks><c>PublishAsync</c> copies it before returning, so you can then reuse the buffer.</remarks>
+    public ReadOnlyMemory<byte> Data { get; init; }
+
+    /// <summary>
+    /// Gets a type such as <c>application/json</c>, of at most 200 printable ASCII characters. It can be empty.
+    /// </summary>
+    public string ContentType { get; init; }
+
     /// <summary>Gets the headers, or null for none.</summary>
     /// <remarks>
     /// <para>

@@ -117,18 +117,18 @@ public interface INode
     /// <summary>Reports the changes of the node or its subtree in order, across failovers and outages.</summary>
     /// <remarks>
     /// Each transaction is reported once. If the member no longer knows some changes, one item with
-    /// <see cref="TreeChangeSet.Missed"/> replaces them. The watch omits changes of ACLs, and changes of
+    /// <see cref="NodeChangeSet.Missed"/> replaces them. The watch omits changes of ACLs, and changes of
     /// nodes whose ACL does not let the caller read them.
     /// </remarks>
     /// <param name="recursive">Whether to include the changes of all descendants.</param>
     /// <param name="afterPosition">
     /// The position of a read or of an earlier item. If it is null, the watch starts with an item that has
-    /// <see cref="TreeChangeSet.Missed"/>, which is the moment for the caller's first read.
+    /// <see cref="NodeChangeSet.Missed"/>, which is the moment for the caller's first read.
     /// </param>
     /// <param name="cancellationToken">Ends the watch.</param>
     /// <returns>An endless sequence with one item for each transaction.</returns>
     /// <exception cref="ArgumentOutOfRangeException">The position is negative.</exception>
-    IAsyncEnumerable<TreeChangeSet> WatchAsync(
+    IAsyncEnumerable<NodeChangeSet> WatchAsync(
         bool recursive = false,
         long? afterPosition = null,
         CancellationToken cancellationToken = default

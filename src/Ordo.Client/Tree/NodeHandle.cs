@@ -211,7 +211,7 @@ internal sealed class NodeHandle(OrdoClient client, string path, LockFence? fenc
         }
     }
 
-    public async IAsyncEnumerable<TreeChangeSet> WatchAsync(
+    public async IAsyncEnumerable<NodeChangeSet> WatchAsync(
         bool recursive = false,
         long? afterPosition = null,
         [EnumeratorCancellation] CancellationToken cancellationToken = default
@@ -235,13 +235,13 @@ internal sealed class NodeHandle(OrdoClient client, string path, LockFence? fenc
         }
     }
 
-    private static IEnumerable<TreeChangeSet> SplitByTransaction(WatchNodeResponse reply) =>
+    private static IEnumerable<NodeChangeSet> SplitByTransaction(WatchNodeResponse reply) =>
         reply.Missed
-            ? [new TreeChangeSet { Position = (long)reply.Position, Missed = true }]
+            ? [new NodeChangeSet { Position = (long)reply.Position, Missed = true }]
             : reply.Changes.GroupBy(
                 change => (long)change.Position,
                 change => change.ToModel(),
-                (position, changes) => new TreeChangeSet { Position = position, Changes = [.. changes] }
+                (position, changes) => new NodeChangeSet { Position = position, Changes = [.. changes] }
             );
 
     private async Task<NodeResult> CreateNodeAsync(

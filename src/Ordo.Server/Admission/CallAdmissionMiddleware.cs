@@ -2,7 +2,6 @@ using System.Net;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Ordo.Server.Access;
-using Ordo.Server.Operations;
 using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Admission;

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Threading.Channels;
 using Google.Protobuf;
 using Grpc.Core;
-using Ordo.Client;
 using Ordo.Server.Access;
 using Ordo.Server.Features;
 using Ordo.Server.Operations;

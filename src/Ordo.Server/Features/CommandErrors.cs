@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Ordo.Client;
-using Ordo.Server.Access;
 using Ordo.Server.Operations;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;

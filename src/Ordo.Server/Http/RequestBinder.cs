@@ -128,8 +128,11 @@ internal sealed class RequestBinder
                 throw BindingException.Invalid($"The query parameter '{name}' is repeated. Send it once.");
             }
 
-            // An unset variable in ?admin=$PREFIX must not grant the permission on all names.
-            if (parameter.Field is { IsRepeated: true, FieldType: FieldType.String } && values.Contains(""))
+            // An unset variable must not grant a permission on all names (?admin=$PREFIX), or erase data.
+            if (
+                parameter.Field is { IsRepeated: true, FieldType: FieldType.String } or { FieldType: FieldType.Bytes }
+                && values.Contains("")
+            )
             {
                 throw BindingException.InvalidValue(name, "", "a string that is not empty, or a JSON body");
             }

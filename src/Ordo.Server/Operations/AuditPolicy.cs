@@ -11,6 +11,9 @@ namespace Ordo.Server.Operations;
 /// <summary>Records administrative requests in the <see cref="AuditLog"/>.</summary>
 internal static class AuditPolicy
 {
+    /// <summary>Any user can send large requests that are rejected. Formatting those would waste the CPU.</summary>
+    private const int MaxRejectedRequestBytes = 4096;
+
     private static readonly string[] TargetFields = ["topic", "name", "id", "peer_address"];
 
     /// <summary>The <see cref="Operation.Audit"/> of an operation whose requests are all administrative.</summary>
@@ -21,7 +24,7 @@ internal static class AuditPolicy
     {
         var target = TargetFields.Select(request.Descriptor.FindFieldByName).FirstOrDefault(field => field is not null);
         var name = Convert.ToString(target?.Accessor.GetValue(request), CultureInfo.InvariantCulture);
-        return new AuditSubject(name ?? "", ApiJsonWriter.Format(request));
+        return new AuditSubject(name ?? "") { Request = request };
     }
 
     /// <summary>Writes the entry for an administrative request that has ended.</summary>
@@ -36,6 +39,12 @@ internal static class AuditPolicy
     {
         var outcome = error?.Definition.WireCode ?? "ok";
         var mayHaveTakenEffect = error is null or { Definition.Kind: FailureKind.OutcomeUnknown };
+        if (subject.Request is { } request)
+        {
+            var isOmitted = !mayHaveTakenEffect && request.CalculateSize() > MaxRejectedRequestBytes;
+            subject = new AuditSubject(subject.Target, isOmitted ? "(too large)" : ApiJsonWriter.Format(request));
+        }
+
         return log.WriteAsync(
             new AuditEntry(
                 caller.NameForAudit,

@@ -1,5 +1,3 @@
-using System.Runtime.CompilerServices;
-using Ordo.Server.Admission;
 using Ordo.StateMachine;
 
 namespace Ordo.Server.Operations;

@@ -23,7 +23,7 @@ internal abstract class Operation(Type requestType)
         ConsumerService.Descriptor,
         LeaseService.Descriptor,
         LockService.Descriptor,
-        TreeService.Descriptor,
+        NodeService.Descriptor,
         ClusterService.Descriptor,
         UserService.Descriptor,
     ];

@@ -1,7 +1,4 @@
 using Google.Protobuf;
-using Ordo.Client;
-using Ordo.Protocol.V1;
-using Ordo.Server.Admission;
 using Ordo.StateMachine;
 
 namespace Ordo.Server.Operations;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Ordo.Server.Json;
 
 namespace Ordo.Server.Options;
 
@@ -14,7 +15,7 @@ internal static class SettingText
         ("ms", TimeSpan.TicksPerMillisecond),
     ];
 
-    /// <summary>Parses a whole number with a unit, such as <c>500ms</c>. Returns null for invalid text.</summary>
+    /// <summary>Parses a number with a unit, such as <c>500ms</c>. Returns null for invalid text.</summary>
     /// <remarks>
     /// The .NET form <c>00:00:30</c> is accepted too, because an embedded member shares its configuration section with
     /// the client library. A bare number is rejected, because .NET would read it as days.
@@ -26,19 +27,7 @@ internal static class SettingText
             return TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out var duration) ? duration : null;
         }
 
-        var (suffix, ticks) = Array.FindLast(Units, unit => text.EndsWith(unit.Suffix, StringComparison.Ordinal));
-        if (ticks == 0)
-        {
-            return null;
-        }
-
-        var isNumber = long.TryParse(
-            text[..^suffix.Length],
-            NumberStyles.None,
-            CultureInfo.InvariantCulture,
-            out var count
-        );
-        return isNumber && count <= long.MaxValue / ticks ? TimeSpan.FromTicks(count * ticks) : null;
+        return TimeText.ParseDuration(text)?.ToTimeSpan();
     }
 
     /// <summary>Formats a duration in the largest unit that needs no fraction, or else in milliseconds.</summary>

@@ -8,7 +8,7 @@ namespace Ordo.Server.Options;
 /// <summary>Limits a <see cref="TimeSpan"/>. The limits are written like settings, such as <c>30s</c>.</summary>
 [AttributeUsage(AttributeTargets.Property)]
 internal sealed class DurationAttribute(string minimum, string maximum)
-    : ValidationAttribute($"{minimum} to {maximum} (a whole number with a unit)")
+    : ValidationAttribute($"{minimum} to {maximum} (a number with a unit)")
 {
     public override bool IsValid(object? value) =>
         value is TimeSpan duration

@@ -9,7 +9,6 @@ using Ordo.Client;
 using Ordo.Server.Access;
 using Ordo.Server.Admission;
 using Ordo.Server.Features;
-using Ordo.Server.Operations;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 

@@ -110,7 +110,7 @@ internal sealed class ZooKeeperSession(
         Command command = _resumedLease switch
         {
             { } lease => new ResumeLeaseCommand(Id, _passwordHash, ttlMs, lease.LastWrite.ConnectionId),
-            null when Id == 0 => new GrantLeaseCommand(ttlMs, _passwordHash),
+            null when Id == 0 => new CreateLeaseCommand(ttlMs, _passwordHash),
             null => new GrantLeaseWithIdCommand(Id, ttlMs, _passwordHash),
         };
         Volatile.Write(ref _renewedAt, services.Host.Clock.GetTimestamp());
@@ -203,7 +203,7 @@ internal sealed class ZooKeeperSession(
         // The connection must outlive the lease, because the client waits for a reply.
         services.Sessions.Remove(this);
         _hasRequestSinceRenewal = false;
-        return (await SubmitAsync(new CloseLeaseCommand(Id, _lastWrite.GetNext()))).Position;
+        return (await SubmitAsync(new DeleteLeaseCommand(Id, _lastWrite.GetNext()))).Position;
     }
 
     private async Task<bool> TryOpenAsync(ConnectRequest request)

@@ -4,7 +4,7 @@ using Ordo.Client;
 namespace Ordo.Cli.Tests.Sequences;
 
 /// <summary>
-/// <c>ordo next --interval</c> requests IDs until the user stops it. These tests check that its final statistics include
+/// <c>ordo next --interval</c> requests IDs until it is stopped. These tests check that its final statistics include
 /// the request that was still in flight.
 /// </summary>
 public sealed class IdRequestLoopTests : IDisposable

@@ -1,5 +1,6 @@
 using System.Reflection;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.Options;
 using Ordo.Client.Hosting;
 
 namespace Ordo.Client.Tests.Hosting;
@@ -33,6 +34,18 @@ public sealed class OptionBindingTests
 
             Assert.Equivalent(expected, actual, strict: true);
         }
+    }
+
+    [Fact]
+    public void Bare_number_is_not_read_as_days()
+    {
+        var configuration = new ConfigurationBuilder().AddCommandLine(["Ordo:Timeout=5"]).Build();
+
+        var failure = Assert.Throws<OptionsValidationException>(() =>
+            new ClientConfiguration(serviceKey: null).Bind(configuration, new OrdoClientOptions())
+        );
+
+        Assert.StartsWith("Ordo:Timeout is '5'.", failure.Message, StringComparison.Ordinal);
     }
 
     private static object GetOtherValue(PropertyInfo option) =>

@@ -43,7 +43,7 @@ internal static class TreeGuideSamples
     public static async Task WatchAsync(IOrdoClient client)
     {
         #region Watch
-        await foreach (TreeChangeSet item in client.GetNode("/workers").WatchAsync(recursive: true))
+        await foreach (NodeChangeSet item in client.GetNode("/workers").WatchAsync(recursive: true))
         {
             if (item.Missed)
             {

@@ -17,7 +17,7 @@ public sealed class LeaseExpirerTests
     public LeaseExpirerTests()
     {
         _cluster.RunUntil(() => !_cluster.LeaderId.IsNone);
-        _lease = Apply(new GrantLeaseCommand(TtlMs)).GetPayload<GrantedLease>().LeaseId;
+        _lease = Apply(new CreateLeaseCommand(TtlMs)).GetPayload<GrantedLease>().LeaseId;
     }
 
     private long NowMs => _cluster.NowMicroseconds / 1000;
@@ -36,7 +36,7 @@ public sealed class LeaseExpirerTests
     [Fact]
     public void Leases_with_many_ephemeral_nodes_expire_in_separate_steps()
     {
-        ulong[] leases = [_lease, Apply(new GrantLeaseCommand(TtlMs)).GetPayload<GrantedLease>().LeaseId];
+        ulong[] leases = [_lease, Apply(new CreateLeaseCommand(TtlMs)).GetPayload<GrantedLease>().LeaseId];
         var create = new CreateNode("/", null, NodeLifetime.Ephemeral, IsSequential: true);
         foreach (var lease in leases)
         {
@@ -118,7 +118,7 @@ public sealed class LeaseExpirerTests
     {
         for (var i = 0; i < 2500; i++)
         {
-            _cluster.SubmitCommand(_cluster.LeaderId, new GrantLeaseCommand(TtlMs));
+            _cluster.SubmitCommand(_cluster.LeaderId, new CreateLeaseCommand(TtlMs));
         }
 
         _cluster.RunUntil(() => Leases.Count == 2501);
@@ -131,7 +131,7 @@ public sealed class LeaseExpirerTests
     {
         var flood = Enumerable
             .Range(0, 17_000)
-            .Select(_ => _cluster.SubmitCommand(_cluster.LeaderId, new OpenSessionCommand()))
+            .Select(_ => _cluster.SubmitCommand(_cluster.LeaderId, new CreateSessionCommand()))
             .ToList();
 
         var renewed = Apply(new RenewLeasesCommand([_lease])).GetPayload<RenewedLeases>();

@@ -117,11 +117,11 @@ public sealed class MemberAccessControlTests
         var leases = _cluster[_cluster.LeaderId].State.Leases;
         for (var i = 0; i < 5000; i++)
         {
-            _cluster.SubmitCommand(_cluster.LeaderId, new GrantLeaseCommand(1000), principal: heavyUser);
+            _cluster.SubmitCommand(_cluster.LeaderId, new CreateLeaseCommand(1000), principal: heavyUser);
         }
 
         _cluster.RunUntil(() => leases.Count == 5000);
-        var grant = _cluster.SubmitCommand(_cluster.LeaderId, new GrantLeaseCommand(1000), principal: lightUser);
+        var grant = _cluster.SubmitCommand(_cluster.LeaderId, new CreateLeaseCommand(1000), principal: lightUser);
         _cluster.RunUntil(() => grant.Result is not null);
 
         _cluster.RunUntil(() => leases.Find(grant.Result!.Value.GetPayload<GrantedLease>().LeaseId) is null);

@@ -212,15 +212,17 @@ public sealed class ProposalQueueTests
         return "/large";
     }
 
-    private CloseLeaseCommand CloseLeaseWith(Func<ulong, int, Command> addRecord)
+    private DeleteLeaseCommand CloseLeaseWith(Func<ulong, int, Command> addRecord)
     {
-        var lease = Run(Principal.System, new GrantLeaseCommand(1000)).Result!.Value.GetPayload<GrantedLease>().LeaseId;
+        var lease = Run(Principal.System, new CreateLeaseCommand(1000))
+            .Result!.Value.GetPayload<GrantedLease>()
+            .LeaseId;
         for (var i = 0; i < 1000; i++)
         {
             Run(Principal.System, addRecord(lease, i));
         }
 
-        return new CloseLeaseCommand(lease);
+        return new DeleteLeaseCommand(lease);
     }
 
     private AccessUser AddUser(string name, Permission permission)

@@ -92,7 +92,7 @@ public sealed class AgingTests
             _driver.ClusterTimeMs += 60_000;
             _driver.WallClockMs = _driver.ClusterTimeMs;
             var (sender, command) = CreateRequest(day, minute);
-            var session = Run(sender, new OpenSessionCommand()).SessionId;
+            var session = Run(sender, new CreateSessionCommand()).SessionId;
             var result = Run(sender, command, new SessionRequestId(session, 1, 1));
             if (minute == day.DayOfYear)
             {
@@ -102,7 +102,7 @@ public sealed class AgingTests
 
             if (minute % 2 == 0)
             {
-                Run(sender, new CloseSessionCommand(session));
+                Run(sender, new DeleteSessionCommand(session));
             }
         }
 
@@ -129,7 +129,7 @@ public sealed class AgingTests
     private void RunNightlyJob(DateOnly day)
     {
         var topics = _driver.State.Topics;
-        var lease = Run(_shop, new GrantLeaseCommand(TtlMs: 10_000)).GetPayload<GrantedLease>().LeaseId;
+        var lease = Run(_shop, new CreateLeaseCommand(TtlMs: 10_000)).GetPayload<GrantedLease>().LeaseId;
         Run(_shop, new AcquireLockCommand($"shop.report-{day:O}", lease));
         Run(_shop, new CreateConsumerCommand(Events, "reports", TopicStart.Oldest));
         var epoch = _driver.State.Consumers.Fetch(Events, "reports", limit: 1)!.Epoch;
@@ -143,7 +143,7 @@ public sealed class AgingTests
         }
         else
         {
-            Run(_shop, new CloseLeaseCommand(lease));
+            Run(_shop, new DeleteLeaseCommand(lease));
         }
     }
 

@@ -32,7 +32,7 @@ public sealed class BoundedWorkTests
 
     [Fact]
     public void Closing_a_lease_pauses_invisibly() =>
-        Assert.Equal((CommandStatus.Ok, NodeCount), ApplyWithPauses(new CloseLeaseCommand(CreateEphemerals())));
+        Assert.Equal((CommandStatus.Ok, NodeCount), ApplyWithPauses(new DeleteLeaseCommand(CreateEphemerals())));
 
     [Fact]
     public void Only_an_expiry_that_takes_effect_pauses()
@@ -75,7 +75,7 @@ public sealed class BoundedWorkTests
     [Fact]
     public void The_draft_of_a_rejected_command_is_discarded()
     {
-        var close = new CloseLeaseCommand(CreateEphemerals(), new ConnectionWrite(ConnectionId: 99, Number: 1));
+        var close = new DeleteLeaseCommand(CreateEphemerals(), new ConnectionWrite(ConnectionId: 99, Number: 1));
 
         Assert.Equal(CommandStatus.StaleConnection, ApplyWithPauses(close).Status);
         ApplyWithPauses(new SweepTreeCommand());
@@ -248,7 +248,7 @@ public sealed class BoundedWorkTests
 
         Assert.Equal(CommandStatus.TooManyLockClaims, _driver.Apply(new AcquireLockCommand("more", lease)).Status);
         AssertOk(new AcquireLockCommand("lock0", lease));
-        AssertFitsInOneStep(new CloseLeaseCommand(lease), QuotaResource.Locks);
+        AssertFitsInOneStep(new DeleteLeaseCommand(lease), QuotaResource.Locks);
     }
 
     [Fact]

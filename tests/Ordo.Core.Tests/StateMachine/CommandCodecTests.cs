@@ -72,11 +72,11 @@ public sealed class CommandCodecTests
         );
         AssertEncodesToHexAndDecodesBack(
             "01" + "02" + "03" + "E807" + "00" + "00" + "10" + "00",
-            new OpenSessionCommand()
+            new CreateSessionCommand()
         );
         AssertEncodesToHexAndDecodesBack(
             "01" + "02" + "03" + "E807" + "00" + "01070605" + "11" + "00" + "07",
-            new CloseSessionCommand(7),
+            new DeleteSessionCommand(7),
             new SessionRequestId(7, 6, 5)
         );
     }
@@ -173,14 +173,14 @@ public sealed class CommandCodecTests
     [Fact]
     public void Lease_and_lock_command_encoding_matches_the_documented_format()
     {
-        AssertEncodingAfterHeader("7000" + "D00F" + "00", new GrantLeaseCommand(1000));
+        AssertEncodingAfterHeader("7000" + "D00F" + "00", new CreateLeaseCommand(1000));
         AssertEncodingAfterHeader("7100" + "02" + "0708", new RenewLeasesCommand([7, 8]));
         AssertEncodingAfterHeader(
             "7200" + "07" + "20" + new string('0', 64) + "D00F" + "09",
             new ResumeLeaseCommand(7, new byte[32], 1000, PreviousConnectionId: 9)
         );
-        AssertEncodingAfterHeader("7300" + "07" + "00", new CloseLeaseCommand(7));
-        AssertEncodingAfterHeader("7300" + "07" + "010902", new CloseLeaseCommand(7, new ConnectionWrite(9, 2)));
+        AssertEncodingAfterHeader("7300" + "07" + "00", new DeleteLeaseCommand(7));
+        AssertEncodingAfterHeader("7300" + "07" + "010902", new DeleteLeaseCommand(7, new ConnectionWrite(9, 2)));
         AssertEncodingAfterHeader("7400" + "07", new RevokeLeaseCommand(7));
         AssertEncodingAfterHeader("7500" + "07" + "09", new ExpireLeaseCommand(7, 9));
         AssertEncodingAfterHeader(
@@ -282,7 +282,7 @@ public sealed class CommandCodecTests
         AssertEncodeThrows(origin, 0, null, next with { IdempotencyKey = "" });
         AssertEncodeThrows(origin, 0, null, new CreateSequenceCommand("a", IdempotencyKeyRetentionMs: 0));
         AssertEncodeThrows(origin, 0, null, new SetKeyRetentionCommand("a", 999));
-        AssertEncodeThrows(origin, 0, null, new CloseSessionCommand(0));
+        AssertEncodeThrows(origin, 0, null, new DeleteSessionCommand(0));
         AssertEncodeThrows(origin, 0, null, new RaiseFeatureLevelCommand(0));
         AssertEncodeThrows(origin, 0, null, new RaiseFeatureLevelCommand(256));
         AssertEncodeThrows(origin, 0, null, new PublishCommand("a", [new MessageContent(default)], ExpectedOffset: 0));

@@ -31,7 +31,7 @@ public sealed class CommandFenceTests
             ending switch
             {
                 "release" => new ReleaseLockCommand(LockName, _holder),
-                "close" => new CloseLeaseCommand(_holder),
+                "close" => new DeleteLeaseCommand(_holder),
                 "revoke" => new RevokeLeaseCommand(_holder),
                 _ => new ExpireLeaseCommand(_holder, RenewalPosition: _holder),
             }

@@ -100,12 +100,12 @@ internal static class CommandGenerators
                 NextName(random),
                 random.NextInRange(IdempotencyKeyRules.MinRetentionMs, IdempotencyKeyRules.MaxRetentionMs)
             ),
-            4 => new OpenSessionCommand(),
+            4 => new CreateSessionCommand(),
             5 when random.NextBool(0.5) => new AcknowledgeResponsesCommand(
                 NextPositiveUInt64(random),
                 NextPositiveUInt64(random)
             ),
-            5 => new CloseSessionCommand(NextPositiveUInt64(random)),
+            5 => new DeleteSessionCommand(NextPositiveUInt64(random)),
             6 => new RaiseFeatureLevelCommand(OrdoModules.MaxFeatureLevel),
             7 => new CreateTopicCommand(
                 NextName(random),
@@ -258,10 +258,10 @@ internal static class CommandGenerators
         var passwordHash = SHA256.HashData(NextBytes(random));
         return random.Next(12) switch
         {
-            0 => new GrantLeaseCommand(ttlMs, random.NextBool(0.5) ? passwordHash : null),
+            0 => new CreateLeaseCommand(ttlMs, random.NextBool(0.5) ? passwordHash : null),
             1 => new RenewLeasesCommand([.. Enumerable.Range(0, 1 + random.Next(5)).Select(_ => random.NextUInt64())]),
             2 => new ResumeLeaseCommand(lease, passwordHash, ttlMs, random.NextUInt64()),
-            3 => new CloseLeaseCommand(lease, NextConnectionWrite(random)),
+            3 => new DeleteLeaseCommand(lease, NextConnectionWrite(random)),
             4 => new RevokeLeaseCommand(lease),
             5 => new ExpireLeaseCommand(lease, NextPositiveUInt64(random)),
             6 => new ReleaseLockCommand(NextName(random), lease),

@@ -19,7 +19,7 @@ public sealed class ConsumerAccessTests
         driver.Apply(new PublishCommand("orders", [new MessageContent(default)]));
         var create = new CreateConsumerCommand("orders", "billing", TopicStart.Oldest);
         driver.ApplyAs(admin, create);
-        var lease = driver.ApplyAs(user, new GrantLeaseCommand(1000)).GetPayload<GrantedLease>().LeaseId;
+        var lease = driver.ApplyAs(user, new CreateLeaseCommand(1000)).GetPayload<GrantedLease>().LeaseId;
 
         var restarted = new StateMachineDriver(SnapshotHelpers.LoadStateFromSnapshot(driver.State.ToSnapshotBytes()));
 

@@ -132,7 +132,7 @@ public sealed class LeaseConnectionTests
         _driver.Apply(new ResumeLeaseCommand(_lease, PasswordHash, TtlMs, previousConnection)).Status;
 
     private CommandStatus Close(ulong connection, ulong number) =>
-        _driver.Apply(new CloseLeaseCommand(_lease, new ConnectionWrite(connection, number))).Status;
+        _driver.Apply(new DeleteLeaseCommand(_lease, new ConnectionWrite(connection, number))).Status;
 
     private CommandStatus Create(string path, ulong connection, ulong number)
     {

@@ -9,7 +9,7 @@ internal static class LeaseDriverExtensions
     extension(StateMachineDriver driver)
     {
         public ulong GrantLease(byte[]? passwordHash = null) =>
-            driver.Apply(new GrantLeaseCommand(TtlMs, passwordHash)).GetPayload<GrantedLease>().LeaseId;
+            driver.Apply(new CreateLeaseCommand(TtlMs, passwordHash)).GetPayload<GrantedLease>().LeaseId;
 
         public IReadOnlyList<long> RenewLeases(params ulong[] leases) =>
             driver.Apply(new RenewLeasesCommand(leases)).GetPayload<RenewedLeases>().TtlsMs;

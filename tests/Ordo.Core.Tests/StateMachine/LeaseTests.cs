@@ -18,7 +18,7 @@ public sealed class LeaseTests
     [InlineData(3_600_001, false)]
     public void A_ttl_is_from_one_second_to_one_hour(long ttlMs, bool isValid)
     {
-        Assert.Equal(isValid, new GrantLeaseCommand(ttlMs).Validate() is null);
+        Assert.Equal(isValid, new CreateLeaseCommand(ttlMs).Validate() is null);
         Assert.Equal(isValid, new ResumeLeaseCommand(1, PasswordHash, ttlMs).Validate() is null);
     }
 
@@ -26,7 +26,7 @@ public sealed class LeaseTests
     public void A_renewal_reports_the_leases_that_have_ended()
     {
         var (closed, revoked, live) = (_driver.GrantLease(), _driver.GrantLease(), _driver.GrantLease());
-        _driver.Apply(new CloseLeaseCommand(closed));
+        _driver.Apply(new DeleteLeaseCommand(closed));
         _driver.Apply(new RevokeLeaseCommand(revoked));
 
         Assert.Equal([0, 0, TtlMs, 0], _driver.RenewLeases(closed, revoked, live, ulong.MaxValue));
@@ -98,7 +98,7 @@ public sealed class LeaseTests
         AssertRejected(
             CommandStatus.LeaseNotFound,
             new ResumeLeaseCommand(lease, PasswordHash, TtlMs),
-            new CloseLeaseCommand(lease),
+            new DeleteLeaseCommand(lease),
             new AcquireLockCommand("another", lease),
             new ReleaseLockCommand(LockName, lease)
         );
@@ -118,9 +118,9 @@ public sealed class LeaseTests
         _driver.SenderPrincipal = _driver.CreateOrUpdateUserWithPermission("owner", Permission.Write).TokenPrincipal;
         var lease = _driver.GrantLease();
 
-        _driver.ApplyAs(admin, new CloseLeaseCommand(lease));
+        _driver.ApplyAs(admin, new DeleteLeaseCommand(lease));
 
-        AssertRejected(CommandStatus.LeaseNotFound, new CloseLeaseCommand(lease));
+        AssertRejected(CommandStatus.LeaseNotFound, new DeleteLeaseCommand(lease));
         Assert.True(Leases.Find(lease)?.IsRevoked);
     }
 

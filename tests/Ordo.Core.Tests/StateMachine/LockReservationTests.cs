@@ -24,7 +24,7 @@ public sealed class LockReservationTests
             ending switch
             {
                 "release" => new ReleaseLockCommand(LockName, holder),
-                "close" => new CloseLeaseCommand(holder),
+                "close" => new DeleteLeaseCommand(holder),
                 "revoke" => new RevokeLeaseCommand(holder),
                 _ => new ExpireLeaseCommand(holder, RenewalPosition: holder),
             }
@@ -143,7 +143,7 @@ public sealed class LockReservationTests
         _driver.SenderPrincipal = user.TokenPrincipal;
         var lease = Claim();
         _driver.SetBudget(0);
-        _driver.Apply(new CloseLeaseCommand(lease));
+        _driver.Apply(new DeleteLeaseCommand(lease));
         _driver = _driver.Restart();
         var delete = new DeleteLockReservationsCommand(LockName);
 

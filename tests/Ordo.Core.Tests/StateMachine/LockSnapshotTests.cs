@@ -145,10 +145,10 @@ public sealed class LockSnapshotTests
         var passwordHash = new byte[LeaseRules.PasswordHashLength];
         return random.Next(22) switch
         {
-            < 3 => new GrantLeaseCommand(1000, random.NextBool(0.5) ? passwordHash : null),
+            < 3 => new CreateLeaseCommand(1000, random.NextBool(0.5) ? passwordHash : null),
             3 => new RenewLeasesCommand([lease.Id]),
             4 => new ResumeLeaseCommand(lease.Id, passwordHash, 2000),
-            5 => new CloseLeaseCommand(lease.Id),
+            5 => new DeleteLeaseCommand(lease.Id),
             6 => new RevokeLeaseCommand(lease.Id),
             7 or 8 => new ExpireLeaseCommand(lease.Id, lease.RenewalPosition),
             9 or 10 => new ReleaseLockCommand(name, lease.Id),

@@ -90,7 +90,7 @@ public sealed class LockTests
     {
         var holder = _driver.AddContender();
         _driver.ExpireLease(_driver.AddContender());
-        _driver.Apply(new CloseLeaseCommand(_driver.AddContender()));
+        _driver.Apply(new DeleteLeaseCommand(_driver.AddContender()));
         _driver.Apply(new RevokeLeaseCommand(_driver.AddContender()));
         var live = _driver.AddContender();
 
@@ -106,7 +106,7 @@ public sealed class LockTests
         _driver.Apply(new AcquireLockCommand("another", lease));
         Assert.Equal(2, _driver.State.Locks.CountClaims(lease));
 
-        _driver.Apply(new CloseLeaseCommand(lease));
+        _driver.Apply(new DeleteLeaseCommand(lease));
 
         Assert.Equal((0, 0L), (_driver.State.Locks.Count, _driver.State.Quotas.TotalUsedBytes));
     }
@@ -177,7 +177,7 @@ public sealed class LockTests
     {
         var driver = new StateMachineDriver(new StateLimits { MaxLeases = 2, MaxLockClaims = 2 });
         var (holder, next) = (driver.AddContender(), driver.AddContender());
-        Assert.Equal(QuotaResource.Leases, driver.Apply(new GrantLeaseCommand(TtlMs)).ExhaustedResource);
+        Assert.Equal(QuotaResource.Leases, driver.Apply(new CreateLeaseCommand(TtlMs)).ExhaustedResource);
         Assert.Equal(QuotaResource.Locks, driver.Apply(new AcquireLockCommand("another", holder)).ExhaustedResource);
 
         Assert.Equal([TtlMs], driver.RenewLeases(holder));

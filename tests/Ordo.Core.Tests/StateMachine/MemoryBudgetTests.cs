@@ -239,8 +239,8 @@ public sealed class MemoryBudgetTests
         {
             "numbers" => new IssueNumbersCommand("invoices", Date, IdempotencyKey: unique, Series: "A"),
             "sequences" => new NextIdsCommand(unique),
-            "leases" => new GrantLeaseCommand(TtlMs: 10_000),
-            "sessions" => new OpenSessionCommand(),
+            "leases" => new CreateLeaseCommand(TtlMs: 10_000),
+            "sessions" => new CreateSessionCommand(),
             "messages" => new PublishCommand("events", [new MessageContent(new byte[100])]),
             "keys" => new NextIdsCommand("tickets", IdempotencyKey: unique),
             "nodes" => new UpdateTreeCommand([new CreateNode($"/{unique}", null)], AclIdentity.Anyone),

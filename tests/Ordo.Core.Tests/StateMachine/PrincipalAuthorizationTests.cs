@@ -14,7 +14,7 @@ public sealed class PrincipalAuthorizationTests
     [Fact]
     public void Anonymous_commands_are_rejected_once_there_is_a_user()
     {
-        Assert.Equal(CommandStatus.Ok, ApplyAndGetStatus(Principal.Anonymous, new OpenSessionCommand()));
+        Assert.Equal(CommandStatus.Ok, ApplyAndGetStatus(Principal.Anonymous, new CreateSessionCommand()));
         _driver.CreateOrUpdateUserWithPermission("root", Permission.Admin);
 
         Assert.Equal(CommandStatus.Unauthenticated, ApplyAndGetStatus(Principal.Anonymous, SampleNextIdsCommand));
@@ -88,7 +88,7 @@ public sealed class PrincipalAuthorizationTests
         _driver.CreateOrUpdateUserWithPermission("root", Permission.Admin);
         var shop = _driver.CreateOrUpdateUserWithPermission("shop", Permission.Write).TokenPrincipal;
         var other = _driver.CreateOrUpdateUserWithPermission("other", Permission.Write).TokenPrincipal;
-        var id = _driver.ApplyAs(shop, new OpenSessionCommand()).SessionId;
+        var id = _driver.ApplyAs(shop, new CreateSessionCommand()).SessionId;
         var request = new SessionRequestId(id, 1, 1);
         _driver.ApplyAs(shop, SampleNextIdsCommand, request);
 
@@ -97,7 +97,7 @@ public sealed class PrincipalAuthorizationTests
             CommandStatus.SessionNotFound,
             _driver.ApplyAs(other, SampleNextIdsCommand, new SessionRequestId(id, 9, 9)).Status
         );
-        Assert.Equal(CommandStatus.SessionNotFound, ApplyAndGetStatus(other, new CloseSessionCommand(id)));
+        Assert.Equal(CommandStatus.SessionNotFound, ApplyAndGetStatus(other, new DeleteSessionCommand(id)));
         Assert.False(_driver.State.TryFindStoredResult(request, SampleNextIdsCommand, other, out _));
         Assert.True(_driver.State.TryFindStoredResult(request, SampleNextIdsCommand, shop, out _));
         Assert.True(_driver.ApplyAs(shop, SampleNextIdsCommand, request).IsReplayed);

@@ -61,8 +61,8 @@ public sealed class QuotaTests
                 $"R{n}",
                 new string('x', 500)
             )),
-            ["leases"] = (QuotaResource.Leases, _ => new GrantLeaseCommand(1000)),
-            ["leases with passwords"] = (QuotaResource.Leases, _ => new GrantLeaseCommand(1000, new byte[32])),
+            ["leases"] = (QuotaResource.Leases, _ => new CreateLeaseCommand(1000)),
+            ["leases with passwords"] = (QuotaResource.Leases, _ => new CreateLeaseCommand(1000, new byte[32])),
             ["nodes"] = (QuotaResource.Tree, n => new UpdateTreeCommand(
                 [new CreateNode($"/{n:D6}", new byte[100])],
                 AclIdentity.Anyone
@@ -223,7 +223,7 @@ public sealed class QuotaTests
             .CreateOrUpdateUserWithPermission("greedy", Permission.Write, quotaPercent: 5)
             .TokenPrincipal;
         _driver.SenderPrincipal = _driver.CreateOrUpdateUserWithPermission("modest", Permission.Write).TokenPrincipal;
-        var lease = _driver.ApplyAs(greedy, new GrantLeaseCommand(1000)).GetPayload<GrantedLease>().LeaseId;
+        var lease = _driver.ApplyAs(greedy, new CreateLeaseCommand(1000)).GetPayload<GrantedLease>().LeaseId;
 
         var (_, rejection) = FloodUntilRejected(greedy, n => new AcquireLockCommand($"lock{n}", lease));
 
@@ -251,14 +251,14 @@ public sealed class QuotaTests
             .CreateOrUpdateUserWithPermission("greedy", Permission.Write, quotaPercent: 1)
             .TokenPrincipal;
         var modest = _driver.CreateOrUpdateUserWithPermission("modest", Permission.Write).TokenPrincipal;
-        var session = _driver.ApplyAs(greedy, new OpenSessionCommand()).SessionId;
+        var session = _driver.ApplyAs(greedy, new CreateSessionCommand()).SessionId;
         var results = Enumerable
             .Range(1, 300)
             .Select(n => _driver.ApplyAs(greedy, new NextIdsCommand("ids"), new SessionRequestId(session, (ulong)n, 1)))
             .ToList();
 
         Assert.Equal(new ExceededQuota(QuotaResource.Responses, QuotaScope.User), results[^1].Payload);
-        var other = new SessionRequestId(_driver.ApplyAs(modest, new OpenSessionCommand()).SessionId, 1, 1);
+        var other = new SessionRequestId(_driver.ApplyAs(modest, new CreateSessionCommand()).SessionId, 1, 1);
         Assert.Equal(CommandStatus.Ok, _driver.ApplyAs(modest, new NextIdsCommand("ids"), other).Status);
     }
 
@@ -511,7 +511,7 @@ public sealed class QuotaTests
             6 => new ArchiveNumbersCommand(name, "", _driver.State.Position),
             7 => new ChangeFormatCommand(name, random.NextBool(0.5) ? "A{yyyy}/{id}" : "BB{yyyy}/{id}"),
             8 => new ClosePeriodCommand(name, "2030", random.NextBool(0.5)),
-            9 => new OpenSessionCommand(),
+            9 => new CreateSessionCommand(),
             10 => new UpdateRetentionCommand(name, MaxMessages: random.Next(20)),
             11 when random.NextBool(0.2) => new DeleteTopicCommand(name),
             12 when random.NextBool(0.3) => new DeleteConsumerCommand(name, $"c{random.Next(4)}"),

@@ -154,12 +154,12 @@ internal sealed class RandomCommandWorkload(ulong seed, bool topicsOnly = false)
                 7 when UsesCounterModule => _random.NextBool(0.1)
                     ? new RaiseFeatureLevelCommand(2)
                     : new IncrementCounterCommand(),
-                0 or 1 => new OpenSessionCommand(),
+                0 or 1 => new CreateSessionCommand(),
                 2 when _random.NextBool(0.5) => new AcknowledgeResponsesCommand(
                     PickRecentSessionId(),
                     PickRandomRequestNumber()
                 ),
-                2 => new CloseSessionCommand(PickRecentSessionId()),
+                2 => new DeleteSessionCommand(PickRecentSessionId()),
                 3 => new DeleteSequenceCommand(NextSequenceName()),
                 6 => new SetKeyRetentionCommand(NextSequenceName(), _random.NextInRange(1000, 20_000)),
                 4 or 5 => new CreateSequenceCommand(

@@ -214,8 +214,8 @@ internal sealed class ReferenceStateModel(StateLimits limits)
             CreateSequenceCommand create => CreateSequence(create),
             DeleteSequenceCommand remove => RemoveSequence(remove),
             SetKeyRetentionCommand set => SetIdempotencyKeyRetention(set),
-            OpenSessionCommand => OpenSession(),
-            CloseSessionCommand close => CloseSession(close),
+            CreateSessionCommand => OpenSession(),
+            DeleteSessionCommand close => CloseSession(close),
             AcknowledgeResponsesCommand acknowledgment => Acknowledge(acknowledgment),
             IncrementCounterCommand => CommandResult.Ok(new CounterValue(++_counter)),
             RaiseFeatureLevelCommand raise => RaiseFeatureLevel(raise),
@@ -347,7 +347,7 @@ internal sealed class ReferenceStateModel(StateLimits limits)
         return CommandResult.Ok(new OpenedSession(Position));
     }
 
-    private CommandResult CloseSession(CloseSessionCommand close) =>
+    private CommandResult CloseSession(DeleteSessionCommand close) =>
         _sessions.Remove(close.SessionId)
             ? CommandResult.Ok()
             : CommandResult.FromStatus(CommandStatus.SessionNotFound);

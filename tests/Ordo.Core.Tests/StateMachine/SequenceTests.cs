@@ -163,7 +163,7 @@ public sealed class SequenceTests
     {
         _driver.NextIds();
         _driver.NextIds("b", create: false);
-        _driver.Apply(new CloseSessionCommand(77));
+        _driver.Apply(new DeleteSessionCommand(77));
         Assert.Equal(3UL, _driver.State.Position);
     }
 

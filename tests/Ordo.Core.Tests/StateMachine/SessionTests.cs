@@ -118,9 +118,9 @@ public sealed class SessionTests
     {
         var id = _driver.OpenSession();
         ApplyNextIdsInSession(id, 1, 1);
-        Assert.Equal(CommandStatus.Ok, _driver.Apply(new CloseSessionCommand(id)).Status);
+        Assert.Equal(CommandStatus.Ok, _driver.Apply(new DeleteSessionCommand(id)).Status);
 
-        Assert.Equal(CommandStatus.SessionNotFound, _driver.Apply(new CloseSessionCommand(id)).Status);
+        Assert.Equal(CommandStatus.SessionNotFound, _driver.Apply(new DeleteSessionCommand(id)).Status);
         Assert.Equal(CommandStatus.SessionNotFound, ApplyNextIdsInSession(id, 2, 1).Status);
         Assert.Equal((0, 0), (_driver.State.Sessions.Count, _driver.State.Sessions.StoredResponseCount));
         Assert.Equal(1, _driver.GetSequence().LastId);
@@ -132,7 +132,7 @@ public sealed class SessionTests
         var id = _driver.OpenSession();
         Assert.Equal(
             CommandStatus.Ok,
-            _driver.Apply(new CloseSessionCommand(id), new SessionRequestId(id, 1, 1)).Status
+            _driver.Apply(new DeleteSessionCommand(id), new SessionRequestId(id, 1, 1)).Status
         );
         Assert.Equal((0, 0), (_driver.State.Sessions.Count, _driver.State.Sessions.StoredResponseCount));
         _driver.State.CreateSnapshot().VerifyContentHash();
@@ -240,8 +240,8 @@ public sealed class SessionTests
             new NextIdsCommand("a", IdempotencyKey: "k"),
             new DeleteSequenceCommand("a"),
             new CreateSequenceCommand("b"),
-            new OpenSessionCommand(),
-            new CloseSessionCommand(id),
+            new CreateSessionCommand(),
+            new DeleteSessionCommand(id),
         ];
         Assert.All(others, other =>
             Assert.Equal(

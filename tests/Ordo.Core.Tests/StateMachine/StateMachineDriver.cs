@@ -112,7 +112,7 @@ internal sealed class StateMachineDriver(OrdoState state)
     /// <summary>Returns a driver for a copy of the state that is loaded from a snapshot.</summary>
     public StateMachineDriver Restart() => new(SnapshotHelpers.LoadStateFromSnapshot(State.ToSnapshotBytes()));
 
-    public ulong OpenSession() => Apply(new OpenSessionCommand()).SessionId;
+    public ulong OpenSession() => Apply(new CreateSessionCommand()).SessionId;
 
     public CommandResult NextIds(string name = "a", int count = 1, bool create = true, string? key = null) =>
         Apply(new NextIdsCommand(name, count, create, key));

@@ -17,7 +17,7 @@ public sealed class TreeLifetimeTests
         _driver.ChangeTree(new DeleteNode("/b"));
         _driver.CreateEphemeral("/b", _driver.GrantLease());
 
-        Assert.Equal(["/a", "/c"], ApplyAndGetDeletions(new CloseLeaseCommand(lease)));
+        Assert.Equal(["/a", "/c"], ApplyAndGetDeletions(new DeleteLeaseCommand(lease)));
         Assert.Equal(["b", "zookeeper"], _driver.State.Tree.EnumerateChildren("/"));
         Assert.DoesNotContain(lease, _driver.State.Tree.LeaseIds);
     }

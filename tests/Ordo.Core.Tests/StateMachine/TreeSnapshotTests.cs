@@ -100,7 +100,7 @@ public sealed class TreeSnapshotTests
         {
             var user = users[random.Next(2)];
             var lease = original.State.Leases.EnumerateAfter(0).FirstOrDefault(lease => lease.OwnerUserId == user.Id);
-            var command = lease.Id == 0 ? new GrantLeaseCommand(1000) : CreateRandomCommand(random, lease);
+            var command = lease.Id == 0 ? new CreateLeaseCommand(1000) : CreateRandomCommand(random, lease);
             var snapshot = original.State.CreateSnapshot();
             original.ClusterTimeMs += random.Next(100);
             original.WallClockMs = random.Next(100_000);
@@ -140,7 +140,7 @@ public sealed class TreeSnapshotTests
         var create = new CreateNode(path, data, lifetime, TtlMs: lifetime == NodeLifetime.Ttl ? 2000 : 0);
         return random.Next(20) switch
         {
-            0 => new CloseLeaseCommand(lease.Id),
+            0 => new DeleteLeaseCommand(lease.Id),
             1 => new SweepTreeCommand(),
             2 => Update(new SetNodeAcl(path, [AclEntry.Open, new(NodePermissions.Read, AclEntry.DigestScheme, "a:b")])),
             3 => Update(create, new CheckNode("/missing")),

@@ -193,7 +193,7 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
         await console.RunAsync("Skip message 3", ("confirm", "orders"));
         await Cluster.OrdoUpProcess.WaitForErrorLineAsync(line =>
             line.Contains("SkipMessage outcome=ok", StringComparison.Ordinal)
-            && line.Contains("\"offset\":3", StringComparison.Ordinal)
+            && line.Contains("""\"offset\":3""", StringComparison.Ordinal)
         );
         await console.Page.ReloadAsync();
         await console.ShowsAsync("skipped");

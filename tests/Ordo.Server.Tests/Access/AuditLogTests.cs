@@ -116,6 +116,26 @@ public sealed class AuditLogTests
     }
 
     [Fact]
+    public async Task Padded_request_is_rejected_and_not_formatted()
+    {
+        await using var member = await StartWithUsersAsync();
+        var topics = new Protocol.V1.TopicService.TopicServiceClient(
+            new InProcessCallInvoker(member.Server.MemberHost, Eventually.DefaultTimeout)
+        );
+        var request = new Protocol.V1.UpdateTopicRequest
+        {
+            Name = "t",
+            Clear = { Enumerable.Repeat(Protocol.V1.RetentionLimit.MaxAge, 10_000) },
+        };
+
+        await Assert.ThrowsAsync<global::Grpc.Core.RpcException>(async () =>
+            await topics.UpdateTopicAsync(request, cancellationToken: TestContext.Current.CancellationToken)
+        );
+
+        Assert.Matches(@"outcome=invalid .*\(too large\)", Assert.Single(GetEntries(member)));
+    }
+
+    [Fact]
     public async Task Only_rejected_requests_are_truncated_and_limited_for_each_user()
     {
         using var logger = new RecordingLogger();

@@ -36,6 +36,18 @@ public sealed class UserEndpointsTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Two_users_cannot_have_the_same_token()
+    {
+        var query = $"?read=a&tokenSha256={new string('a', 64)}";
+        AssertCreated(await _api.PutAsync(App + query, "", _admin));
+        AssertOk(await _api.PatchAsync(App + query, "", _admin));
+
+        AssertError(409, "already-exists", await _api.PutAsync($"/v1/users/other{query}", "", _admin));
+        AssertCreated(await _api.PutAsync("/v1/users/other?read=a", "", _admin));
+        AssertError(409, "already-exists", await _api.PatchAsync($"/v1/users/other{query}", "", _admin));
+    }
+
+    [Fact]
     public async Task Update_changes_only_what_is_sent()
     {
         var app = await CreateUserAndGetAuthHeaderAsync(_api, "app", "write", _admin);

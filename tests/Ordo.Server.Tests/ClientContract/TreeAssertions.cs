@@ -21,7 +21,7 @@ internal static class TreeAssertions
         return results[0].Metadata!.CreatedPosition;
     }
 
-    public static IAsyncEnumerator<TreeChangeSet> StartWatch(
+    public static IAsyncEnumerator<NodeChangeSet> StartWatch(
         this IOrdoClient client,
         string path,
         long? after,
@@ -29,7 +29,7 @@ internal static class TreeAssertions
     ) => client.GetNode(path).WatchAsync(recursive, after, Cancellation).GetAsyncEnumerator(Cancellation);
 
     /// <summary>Returns the next item as "missed", or as a text such as "Created /a, Deleted /b".</summary>
-    public static async Task<string> NextAsync(this IAsyncEnumerator<TreeChangeSet> watch)
+    public static async Task<string> NextAsync(this IAsyncEnumerator<NodeChangeSet> watch)
     {
         Assert.True(await watch.MoveNextAsync().AsTask().WaitAsync(Eventually.DefaultTimeout, Cancellation));
         return watch.Current.Missed

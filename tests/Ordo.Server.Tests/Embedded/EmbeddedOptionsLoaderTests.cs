@@ -126,7 +126,7 @@ public sealed class EmbeddedOptionsLoaderTests
         "200ms",
         "Ordo:election:heartbeatInterval is '200ms'; allowed: at most half of election:timeoutMin, 300ms."
     )]
-    [InlineData("timeout", "10", "Ordo:timeout is '10'; allowed: 10ms to 10m (a whole number with a unit).")]
+    [InlineData("timeout", "10", "Ordo:timeout is '10'; allowed: 10ms to 10m (a number with a unit).")]
     [InlineData("apiPort", "70000", "Ordo:apiPort is '70000'; allowed: 0 to 65535 (0 for none).")]
     [InlineData(
         "storage:segmentBytes",
@@ -151,7 +151,7 @@ public sealed class EmbeddedOptionsLoaderTests
             GetValidationError(new OrdoMemberOptions { MaxPendingRequests = 0 })
         );
         Assert.Equal(
-            "Ordo:timeout is '0s'; allowed: 10ms to 10m (a whole number with a unit).",
+            "Ordo:timeout is '0s'; allowed: 10ms to 10m (a number with a unit).",
             GetValidationError(new OrdoMemberOptions { Timeout = TimeSpan.Zero })
         );
         Assert.Equal(

@@ -321,7 +321,12 @@ public sealed class ServerTlsTests : IDisposable
         request.CertificateExtensions.Add(
             new X509EnhancedKeyUsageExtension([new Oid("1.3.6.1.5.5.7.3.2")], critical: false)
         );
-        using var certificate = request.Create(issuer, issuer.NotBefore, issuer.NotAfter, serialNumber: [5]);
+        using var certificate = request.Create(
+            issuer,
+            new DateTimeOffset(issuer.NotBefore),
+            new DateTimeOffset(issuer.NotAfter),
+            serialNumber: [5]
+        );
         return certificate.CopyWithPrivateKey(key);
     }
 

@@ -129,12 +129,12 @@ public sealed class ServerConfigurationTests : IDisposable
     [InlineData(
         "election:timeoutMin",
         "500",
-        "election:timeoutMin is '500' (command line); allowed: 20ms to 1m (a whole number with a unit)."
+        "election:timeoutMin is '500' (command line); allowed: 20ms to 1m (a number with a unit)."
     )]
     [InlineData(
         "election:timeoutMin",
-        "0.5s",
-        "election:timeoutMin is '0.5s' (command line); allowed: 20ms to 1m (a whole number with a unit)."
+        "0.01s",
+        "election:timeoutMin is '0.01s' (command line); allowed: 20ms to 1m (a number with a unit)."
     )]
     [InlineData(
         "election:timeoutMax",

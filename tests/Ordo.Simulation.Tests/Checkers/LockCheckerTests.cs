@@ -65,7 +65,7 @@ public sealed class LockCheckerTests
         var leases = new LeaseChecker(new FullTtlChecker(_counters), _counters);
         var grant = CreateCommandExecution(
             1,
-            new GrantLeaseCommand(1000),
+            new CreateLeaseCommand(1000),
             result: CommandResult.Ok(new GrantedLease(1))
         );
         leases.OnCommandApplied(grant, now: default);

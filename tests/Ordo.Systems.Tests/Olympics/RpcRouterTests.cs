@@ -24,9 +24,7 @@ public sealed class RpcRouterTests
     public async Task Cluster_rejection_is_not_reported_as_quorum_loss() =>
         Assert.Equal(
             "Too long.",
-            await GetResponseMessageForExceptionAsync(
-                new OrdoRejectedException(OrdoErrorCode.Invalid, "Too long.")
-            )
+            await GetResponseMessageForExceptionAsync(new OrdoRejectedException(OrdoErrorCode.Invalid, "Too long."))
         );
 
     private static async Task<string> GetResponseMessageForExceptionAsync(OrdoException error)

@@ -64,14 +64,14 @@ internal sealed class SampleLog
         }
 
         log.Append(new WithdrawLockClaimCommand("job", leases[3], log.State.Position));
-        log.Append(new CloseLeaseCommand(leases[3]));
+        log.Append(new DeleteLeaseCommand(leases[3]));
         log.Append(new ReleaseLockCommand("job", leases[0]));
         log.Append(new RenewLeasesCommand(leases));
         log.Append(new ExpireLeaseCommand(leases[0], log.State.Position));
         log.Append(new RevokeLeaseCommand(leases[1]));
 
         var passwordHash = new byte[LeaseRules.PasswordHashLength];
-        var resumable = log.Append(new GrantLeaseCommand(TtlMs, passwordHash)).GetPayload<GrantedLease>().LeaseId;
+        var resumable = log.Append(new CreateLeaseCommand(TtlMs, passwordHash)).GetPayload<GrantedLease>().LeaseId;
         log.Append(new ResumeLeaseCommand(resumable, passwordHash, TtlMs, log.State.Position));
         log.Append(new GrantLeaseWithIdCommand(LeaseRules.MinRandomId, TtlMs, passwordHash));
         return log;
@@ -193,7 +193,7 @@ internal sealed class SampleLog
         log.Append(new AcquireLockCommand("kept", lease, HoldAtLeastMs: TtlMs));
         log.Append(new AcquireLockCommand("deleted", lease, HoldAtLeastMs: TtlMs));
         log.Append(new AcquireLockCommand("swept", lease, HoldAtLeastMs: 2));
-        log.Append(new CloseLeaseCommand(lease));
+        log.Append(new DeleteLeaseCommand(lease));
         log.Append(new AcquireLockCommand("kept", log.GrantLease(), Enqueue: true));
         log.Append(new DeleteLockReservationsCommand("deleted"));
         log.Append(new SweepLocksCommand());
@@ -214,7 +214,7 @@ internal sealed class SampleLog
         return log;
     }
 
-    private ulong GrantLease() => Append(new GrantLeaseCommand(TtlMs)).GetPayload<GrantedLease>().LeaseId;
+    private ulong GrantLease() => Append(new CreateLeaseCommand(TtlMs)).GetPayload<GrantedLease>().LeaseId;
 
     private CommandResult Append(Command command, SessionRequestId? session = null, Principal principal = default)
     {

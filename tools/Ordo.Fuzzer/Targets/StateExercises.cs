@@ -10,8 +10,8 @@ internal static class StateExercises
     /// <summary>Reads every resource, and returns commands that change it. Some of them may be invalid.</summary>
     public static IEnumerable<Command> UseEverything(IStateView state)
     {
-        yield return new OpenSessionCommand();
-        yield return new GrantLeaseCommand(TtlMs);
+        yield return new CreateSessionCommand();
+        yield return new CreateLeaseCommand(TtlMs);
         foreach (var sequence in state.Sequences.List("", int.MaxValue))
         {
             yield return new ResumeSequenceCommand(sequence.Name, new ResumeEvidence.Omitted(SkipCount: 1));

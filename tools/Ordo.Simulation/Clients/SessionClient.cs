@@ -59,7 +59,7 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
     private bool ShouldBecomeIdle() => World.Profile.HasIdleSessions && Random.Next(15) == 0;
 
     private void OpenSession() =>
-        SendCommand(PickHost(), new OpenSessionCommand(), sessionRequestId: null, (attempt, outcome, result) =>
+        SendCommand(PickHost(), new CreateSessionCommand(), sessionRequestId: null, (attempt, outcome, result) =>
         {
             if (outcome == AttemptOutcome.Completed)
             {
@@ -82,7 +82,7 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
         });
 
     private void CloseSession() =>
-        SendCommand(PickHost(), new CloseSessionCommand(_sessionId), sessionRequestId: null, (_, _, _) =>
+        SendCommand(PickHost(), new DeleteSessionCommand(_sessionId), sessionRequestId: null, (_, _, _) =>
         {
             _sessionId = 0; // The session is abandoned even if the command failed.
             ScheduleNextRequest();

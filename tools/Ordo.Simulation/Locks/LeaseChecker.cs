@@ -39,7 +39,7 @@ internal sealed class LeaseChecker(FullTtlChecker fullTtlChecker, SimulationCoun
         var renewal = new Renewal(execution.Position, now);
         switch (execution.Envelope.Command)
         {
-            case GrantLeaseCommand grant:
+            case CreateLeaseCommand grant:
                 var id = execution.Result.GetPayload<GrantedLease>().LeaseId;
                 _leases.Add(id, new Lease(grant.TtlMs, grant.PasswordHash, renewal, ConnectionId: execution.Position));
                 break;
@@ -55,7 +55,7 @@ internal sealed class LeaseChecker(FullTtlChecker fullTtlChecker, SimulationCoun
             case ResumeLeaseCommand resume:
                 OnResume(resume, execution, renewal);
                 break;
-            case CloseLeaseCommand close:
+            case DeleteLeaseCommand close:
                 if (CheckWrite(execution, close.LeaseId, close.ConnectionWrite))
                 {
                     _leases.Remove(close.LeaseId);

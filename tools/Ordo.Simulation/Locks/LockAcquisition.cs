@@ -12,7 +12,7 @@ internal sealed class LockAcquisition(
     SimulationWorld world,
     SeededRandom random,
     LockClientProcess process,
-    GrantLeaseCommand grant,
+    CreateLeaseCommand grant,
     TimeSpan grantSentAt,
     AcquireLockCommand acquire,
     Action onEnded
@@ -147,7 +147,7 @@ internal sealed class LockAcquisition(
         }
     }
 
-    private void CloseLease() => SendUntilAnswered(new CloseLeaseCommand(LeaseId), _ => End());
+    private void CloseLease() => SendUntilAnswered(new DeleteLeaseCommand(LeaseId), _ => End());
 
     private void End()
     {

@@ -9,7 +9,7 @@ internal sealed class LockClient(SimulationWorld world, int number) : SimulatedC
     {
         var process = new LockClientProcess(World, Random);
         var passwordHash = Enumerable.Repeat((byte)ClientNumber, LeaseRules.PasswordHashLength).ToArray();
-        var grant = new GrantLeaseCommand(
+        var grant = new CreateLeaseCommand(
             Random.NextInRange(LeaseRules.MinTtlMs, 2 * LeaseRules.MinTtlMs),
             passwordHash
         );

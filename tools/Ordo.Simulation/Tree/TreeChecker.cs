@@ -43,7 +43,7 @@ internal sealed class TreeChecker(LeaseChecker leases, SimulationCounters counte
             case SweepTreeCommand:
                 CheckSweep(model, changes, state.ClusterTimeMs);
                 break;
-            case CloseLeaseCommand or ExpireLeaseCommand:
+            case DeleteLeaseCommand or ExpireLeaseCommand:
                 DeleteOrphanedEphemerals(model);
                 break;
         }

@@ -95,7 +95,7 @@ internal sealed class TreeClient : SimulatedClient
         var randomId = LeaseRules.MinRandomId + (Random.NextUInt64() % LeaseRules.MinRandomId);
         Command grant = Random.NextBool(0.5)
             ? new GrantLeaseWithIdCommand(randomId, TtlMs, _passwordHash)
-            : new GrantLeaseCommand(TtlMs, _passwordHash);
+            : new CreateLeaseCommand(TtlMs, _passwordHash);
         Submit(grant, OnAttached);
     }
 
@@ -122,7 +122,7 @@ internal sealed class TreeClient : SimulatedClient
         Connection.Close();
     }
 
-    private void CloseSession() => Submit(new CloseLeaseCommand(_leaseId, _lastWrite.GetNext()), (_, position) =>
+    private void CloseSession() => Submit(new DeleteLeaseCommand(_leaseId, _lastWrite.GetNext()), (_, position) =>
         {
             OnReply(position);
             Connection.Close();

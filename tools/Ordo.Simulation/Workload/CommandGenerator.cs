@@ -65,8 +65,8 @@ internal sealed partial class CommandGenerator
             (2, _ => new DeleteSequenceCommand(PickTemporarySequenceName())),
             (4, _ => new SetKeyRetentionCommand(PickSequenceName(), _random.NextInRange(1000, 5000))),
             (1, _ => new SetAutoCreateCommand(IsEnabled: !IsOnlyWorkload || _random.NextBool(0.7))),
-            (1, _ => new OpenSessionCommand()),
-            (1, _ => new CloseSessionCommand(PickSessionId())),
+            (1, _ => new CreateSessionCommand()),
+            (1, _ => new DeleteSessionCommand(PickSessionId())),
             (1, _ => new AcknowledgeResponsesCommand(PickSessionId(), (ulong)_random.NextInRange(1, 6))),
             (1, GenerateRaiseFeatureLevel),
             (2, _ => GenerateCreateUser()),
@@ -175,7 +175,7 @@ internal sealed partial class CommandGenerator
     /// <summary>Records the session ID if the command opened a session.</summary>
     public void RecordOpenedSession(Command command, in CommandResult result)
     {
-        if (command is OpenSessionCommand && result.Status == CommandStatus.Ok)
+        if (command is CreateSessionCommand && result.Status == CommandStatus.Ok)
         {
             _sessionIds.Add(result.GetPayload<OpenedSession>().SessionId);
         }

@@ -5,7 +5,6 @@ using Ordo.Protocol.V1;
 using Ordo.Replication;
 using Ordo.Server.Operations;
 using Ordo.StateMachine;
-using static Ordo.Client.OrdoErrorCode;
 
 namespace Ordo.Server.Features;
 

@@ -1,7 +1,6 @@
 using Ordo.Protocol.V1;
 using Ordo.Server.Operations;
 using Ordo.StateMachine;
-using static Ordo.Client.OrdoErrorCode;
 using Empty = Google.Protobuf.WellKnownTypes.Empty;
 
 namespace Ordo.Server.Features;
@@ -49,7 +48,7 @@ internal static class ConsumerOperations
     {
         Validate = request =>
             request.Start is not ({ Oldest: true } or { HasOffset: true } or { HasLast: true } or { Since: not null })
-                ? "The new position is missing. Send an offset, a number of last messages, or a time."
+                ? "The new position is missing. Send one of offset, last, since and oldest."
                 : MessageRead.ValidateStart(request.Start),
         ToCommand = request => new MoveConsumerCommand(request.Topic, request.Name, MessageRead.ToStart(request.Start)),
         ToReply = (request, _) => new Consumer { Topic = request.Topic, Name = request.Name },

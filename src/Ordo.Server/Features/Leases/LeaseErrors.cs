@@ -1,5 +1,4 @@
 using Ordo.Client;
-using Ordo.Server.Access;
 using Ordo.Server.Operations;
 using Ordo.StateMachine;
 

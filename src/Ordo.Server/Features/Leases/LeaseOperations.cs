@@ -2,8 +2,6 @@ using System.Globalization;
 using Ordo.Protocol.V1;
 using Ordo.Server.Operations;
 using Ordo.StateMachine;
-using static Ordo.Client.OrdoErrorCode;
-using static Ordo.Server.Operations.RequestFields;
 using Empty = Google.Protobuf.WellKnownTypes.Empty;
 
 namespace Ordo.Server.Features;
@@ -14,7 +12,7 @@ internal static class LeaseOperations
     public static readonly CommandOperation<CreateLeaseRequest, Lease> Create = new()
     {
         Validate = request => request.Ttl is null ? "The field 'ttl' is missing. Use a duration from 1s to 1h." : null,
-        ToCommand = request => new GrantLeaseCommand(request.Ttl?.ToMs() ?? 0),
+        ToCommand = request => new CreateLeaseCommand(request.Ttl?.ToMs() ?? 0),
         ToReply = (request, result) =>
             new Lease
             {
@@ -63,7 +61,7 @@ internal static class LeaseOperations
 
     public static readonly CommandOperation<DeleteLeaseRequest, Empty> Delete = new()
     {
-        ToCommand = request => new CloseLeaseCommand(request.Id),
+        ToCommand = request => new DeleteLeaseCommand(request.Id),
         // A cluster admin can end the leases of other users with this operation too.
         Audit = (request, user) => user is { IsClusterAdmin: true } ? AuditPolicy.Describe(request) : null,
         HasPriority = true,

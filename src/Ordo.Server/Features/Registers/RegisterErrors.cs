@@ -1,5 +1,4 @@
 using Ordo.Client;
-using Ordo.Server.Access;
 using Ordo.Server.Operations;
 using Ordo.StateMachine;
 
@@ -12,6 +11,10 @@ internal static class RegisterErrors
     public static OperationError? Find(in CommandResult result, Command? command, string name, string number) =>
         result.Status switch
         {
+            CommandStatus.RegisterNotFound when command is not IssueNumbersCommand => new(
+                OrdoErrorCode.FormatMismatch,
+                $"The sequence '{name}' has no format, so it has no register. Use a sequence with a format."
+            ),
             CommandStatus.RegisterNotFound => new(
                 OrdoErrorCode.FormatMismatch,
                 $"The sequence '{name}' has no format, so it issues plain IDs. Omit the date, or create another "

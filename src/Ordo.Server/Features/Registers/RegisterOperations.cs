@@ -2,7 +2,6 @@ using System.Runtime.CompilerServices;
 using Ordo.Protocol.V1;
 using Ordo.Server.Operations;
 using Ordo.StateMachine;
-using static Ordo.Client.OrdoErrorCode;
 using static Ordo.Server.Operations.RequestFields;
 using Empty = Google.Protobuf.WellKnownTypes.Empty;
 

@@ -1,5 +1,4 @@
 using Ordo.Client;
-using Ordo.Server.Access;
 using Ordo.Server.Operations;
 using Ordo.StateMachine;
 
@@ -56,7 +55,7 @@ internal static class SequenceErrors
     public static OperationError KeyNotFound(string name, string key) =>
         new(
             OrdoErrorCode.NotFound,
-            $"The sequence '{name}' holds no key '{key}'. This idempotency " + "key has expired or was never used."
+            $"The sequence '{name}' holds no key '{key}'. This idempotency key has expired or was never used."
         );
 
     public static bool RaisesCounter(Command? command) => command is AdvanceSequenceCommand or ResumeSequenceCommand;

@@ -1,18 +1,17 @@
 using Ordo.Client;
-using Ordo.Server.Access;
 using Ordo.Server.Operations;
 using Ordo.StateMachine;
 
 namespace Ordo.Server.Features;
 
-/// <summary>The part of <see cref="CommandErrors"/> for sessions.</summary>
+/// <summary>The part of <see cref="CommandErrors"/> for retries, by client session or idempotency key.</summary>
 internal static class SessionErrors
 {
     /// <summary>Returns null if the status belongs to another feature.</summary>
     public static OperationError? Find(in CommandResult result, Command command) =>
         result.Status switch
         {
-            CommandStatus.SessionNotFound when command is CloseSessionCommand close => new(
+            CommandStatus.SessionNotFound when command is DeleteSessionCommand close => new(
                 OrdoErrorCode.NotFound,
                 $"There is no session {close.SessionId}."
             ),

@@ -1,8 +1,6 @@
 using Ordo.Protocol.V1;
 using Ordo.Server.Operations;
 using Ordo.StateMachine;
-using static Ordo.Client.OrdoErrorCode;
-using static Ordo.Server.Operations.RequestFields;
 using Empty = Google.Protobuf.WellKnownTypes.Empty;
 
 namespace Ordo.Server.Features;
@@ -12,13 +10,13 @@ internal static class SessionOperations
 {
     public static readonly CommandOperation<CreateSessionRequest, CreateSessionResponse> Create = new()
     {
-        ToCommand = _ => new OpenSessionCommand(),
+        ToCommand = _ => new CreateSessionCommand(),
         ToReply = (_, result) => new CreateSessionResponse { Id = result.GetPayload<OpenedSession>().SessionId },
     };
 
     public static readonly CommandOperation<DeleteSessionRequest, Empty> Delete = new()
     {
-        ToCommand = request => new CloseSessionCommand(request.Id),
+        ToCommand = request => new DeleteSessionCommand(request.Id),
     };
 
     public static readonly CommandOperation<AcknowledgeResponsesRequest, Empty> AcknowledgeResponses = new()

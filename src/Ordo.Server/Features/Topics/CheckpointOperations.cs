@@ -23,7 +23,7 @@ internal static class CheckpointOperations
                 { HasData: false, HasOffset: false } =>
                     "The request has no step. Send the data of a part, or the offset.",
                 { PartIndex: > int.MaxValue } => $"Invalid part {request.PartIndex}. Use 0 to {int.MaxValue}.",
-                _ => null,
+                _ => TopicOperations.ValidateTopicId(request.HasTopicId, request.TopicId),
             },
         ToCommand = request =>
             request.HasOffset

@@ -4,7 +4,6 @@ using Ordo.Server.Admission;
 using Ordo.Server.Operations;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
-using static Ordo.Client.OrdoErrorCode;
 using static Ordo.Server.Operations.RequestFields;
 using Empty = Google.Protobuf.WellKnownTypes.Empty;
 
@@ -54,6 +53,7 @@ internal static class MessageOperations
 
     public static readonly CommandOperation<SkipMessageRequest, Empty> Skip = new()
     {
+        Validate = request => TopicOperations.ValidateTopicId(request.HasTopicId, request.TopicId),
         ToCommand = request => new SkipMessageCommand(request.Name, request.Offset, request.TopicId),
         Audit = AuditPolicy.Always,
     };

@@ -27,6 +27,8 @@ internal sealed record MessageRead(string Topic, TopicStart Start, int Limit, Re
         start switch
         {
             { HasOffset: true } => TopicRules.ValidateOffset(start.Offset),
+            { HasOldest: true, Oldest: false } =>
+                "The field 'oldest' can only be true. Choose another position instead.",
             { HasTopicId: true } and ({ HasLast: true } or { Since: not null }) =>
                 "A topic ID belongs to an offset. Omit it with 'last' and 'since'.",
             _ => ToStart(start).Validate(),

@@ -1,8 +1,6 @@
 using Ordo.Protocol.V1;
 using Ordo.Server.Operations;
 using Ordo.StateMachine;
-using static Ordo.Client.OrdoErrorCode;
-using static Ordo.Server.Operations.RequestFields;
 using Empty = Google.Protobuf.WellKnownTypes.Empty;
 using TopicRetention = Ordo.Protocol.V1.TopicRetention;
 
@@ -66,11 +64,16 @@ internal static class TopicOperations
 
     public static readonly CommandOperation<TrimTopicRequest, Topic> Trim = new()
     {
+        Validate = request => ValidateTopicId(request.HasTopicId, request.TopicId),
         ToCommand = request => new TrimTopicCommand(request.Name, request.Before, request.TopicId),
         ToReply = (request, _) => ToDeletedTopic(request.Name),
         CompleteReply = (request, _, state, _) => Find(request.Name, state),
         Audit = AuditPolicy.Always,
     };
+
+    /// <summary>Rejects the ID 0 in a write, because the state machine would apply the write to any topic.</summary>
+    public static string? ValidateTopicId(bool isSet, ulong id) =>
+        isSet && id == 0 ? "Invalid topicId 0. Use the ID from an earlier response, or omit it." : null;
 
     private static string? ValidateLimits(TopicRetention? retention) =>
         Enum.GetValues<RetentionLimit>().Any(limit => GetLimit(retention, limit) <= 0)
@@ -78,9 +81,12 @@ internal static class TopicOperations
             : null;
 
     private static string? ValidateClear(UpdateTopicRequest request) =>
-        request.Clear.Any(limit => !Enum.IsDefined(limit) || GetLimit(request.Retention, limit) is not null)
-            ? "The request clears a retention limit that it also sets, or that does not exist. Do only one of the two."
+        request.Clear.Distinct().Count(limit => CanClear(request, limit)) < request.Clear.Count
+            ? "Invalid clear. List each retention limit at most once, and only if the request does not also set it."
             : null;
+
+    private static bool CanClear(UpdateTopicRequest request, RetentionLimit limit) =>
+        limit != RetentionLimit.Unspecified && Enum.IsDefined(limit) && GetLimit(request.Retention, limit) is null;
 
     private static long? GetLimit(TopicRetention? retention, RetentionLimit limit) =>
         (limit, retention) switch

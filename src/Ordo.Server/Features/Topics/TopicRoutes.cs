@@ -97,6 +97,12 @@ internal static class TopicRoutes
         );
         await foreach (var data in parts)
         {
+            // A checkpoint lets retention trim the messages that it covers, so a forgotten body would lose them.
+            if (data.IsEmpty)
+            {
+                throw BindingException.Invalid("The request has no body. Send the state as the body.");
+            }
+
             request.Data = UnsafeByteOperations.UnsafeWrap(data);
             if ((await call.ExecuteAsync(CheckpointOperations.Save)).Error is { } error)
             {

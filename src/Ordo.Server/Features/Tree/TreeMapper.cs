@@ -1,8 +1,6 @@
 using Ordo.Protocol.V1;
 using Ordo.Server.Operations;
 using Ordo.StateMachine;
-using static Ordo.Client.OrdoErrorCode;
-using static Ordo.Server.Operations.RequestFields;
 
 namespace Ordo.Server.Features;
 

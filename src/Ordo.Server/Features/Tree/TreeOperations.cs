@@ -37,7 +37,8 @@ internal static class TreeOperations
 
     public static readonly CommandOperation<UpdateNodeAclRequest, NodeResult> UpdateAcl = new()
     {
-        Validate = request => ValidatePath(request.Path),
+        Validate = request =>
+            ValidatePath(request.Path) ?? ValidateAcl(request.Acl) ?? ValidateVersion(request.ExpectedAclVersion),
         ToCommand = TreeMapper.ToCommand,
         Authorize = TreeAuthorization.AuthorizeUpdateAsync,
         ToReply = (request, result) =>
@@ -102,6 +103,18 @@ internal static class TreeOperations
     private static string? ValidatePath(string path) =>
         TreePath.IsValid(path) ? null : TreeErrors.DescribeInvalidPath(path);
 
+    private static string? ValidateAcl(IEnumerable<NodeAclEntry> acl) =>
+        acl.SelectMany(entry => entry.Permissions)
+            .All(value => value != AclPermission.Unspecified && Enum.IsDefined(value))
+            ? null
+            : "An ACL entry has an unknown permission. Use read, write, create, delete or admin.";
+
+    /// <remarks>Like ZooKeeper, the state machine would skip the check for this version.</remarks>
+    private static string? ValidateVersion(int? version) =>
+        version == TreeRules.AnyVersion
+            ? $"Invalid expected version {version}. To accept every version, omit it."
+            : null;
+
     private static string? ValidateTransaction(CommitRequest request) =>
         request.Operations switch
         {
@@ -128,8 +141,14 @@ internal static class TreeOperations
                 "Only ephemeral nodes have a lease. Set mode to ephemeral, or omit leaseId.",
             { Create: { HasLeaseId: false, Mode: NodeMode.Ephemeral } } =>
                 "An ephemeral node needs a lease. Create one, and send its ID as leaseId.",
-            { Create.Mode: var mode } when ValidateEnum(mode) is { } violation => violation,
-            _ => ValidatePath(TreeMapper.GetFinalPath(operation, sequenceNumber: 0)),
+            { Create: { } create } when (ValidateEnum(create.Mode) ?? ValidateAcl(create.Acl)) is { } violation =>
+                violation,
+            _ => ValidatePath(TreeMapper.GetFinalPath(operation, sequenceNumber: 0))
+                ?? ValidateVersion(
+                    operation.Update?.ExpectedVersion
+                        ?? operation.Delete?.ExpectedVersion
+                        ?? operation.Check?.ExpectedVersion
+                ),
         };
 
     /// <summary>Catches up with the cluster, and builds the reply outside of the event loop.</summary>

@@ -20,6 +20,10 @@ internal static class UserErrors
                 $"The user '{((UserCommand)command).UserName}' exists with other settings. Update the user, or choose "
                     + "another name."
             ),
+            CommandStatus.TokenInUse => new(
+                OrdoErrorCode.AlreadyExists,
+                "Another user has this token. Generate a new token for each user."
+            ),
             CommandStatus.NoAdminRemaining => new(
                 OrdoErrorCode.Rejected,
                 "The change was rejected, because no user would be left with the admin permission on all "

@@ -5,7 +5,6 @@ using Ordo.Server.Access;
 using Ordo.Server.Operations;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
-using static Ordo.Client.OrdoErrorCode;
 using static Ordo.Server.Operations.RequestFields;
 using Empty = Google.Protobuf.WellKnownTypes.Empty;
 

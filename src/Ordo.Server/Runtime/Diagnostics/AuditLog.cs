@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Encodings.Web;
+using Google.Protobuf;
 using Microsoft.Extensions.Logging;
 
 namespace Ordo.Server.Runtime;
@@ -7,7 +8,11 @@ namespace Ordo.Server.Runtime;
 /// <summary>What an administrative request applies to.</summary>
 /// <param name="Target">The name of a resource, a user or a member. Empty for the whole cluster.</param>
 /// <param name="Details">The arguments of the request. They must not include secrets or stored data.</param>
-internal sealed record AuditSubject(string Target, string Details = "");
+internal sealed record AuditSubject(string Target, string Details = "")
+{
+    /// <summary>A request whose JSON becomes the details, once its outcome is known.</summary>
+    public IMessage? Request { get; init; }
+}
 
 /// <summary>An administrative request that has ended.</summary>
 /// <param name="Action">The name of the rpc, such as <c>DeleteSequence</c>.</param>

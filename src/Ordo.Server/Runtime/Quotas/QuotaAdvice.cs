@@ -115,7 +115,7 @@ internal static class QuotaAdvice
 
         // Even if the cluster's reserve is full, the user's own limit may be the reason why a void needs it.
         return scope == QuotaScope.Cluster && user is not null
-            ? $"{advice} If the user has a limit, an admin can raise it with {FormatGrant(user)}."
+            ? $"{advice} If the user has a limit, an admin can raise it with {FormatQuotaCommand(user)}."
             : advice;
     }
 
@@ -128,29 +128,29 @@ internal static class QuotaAdvice
         scope == QuotaScope.User ? GetUserLimitAdvice(user) : "More memory does not raise this limit.";
 
     private static string GetUserLimitAdvice(string? user) =>
-        $"An admin can raise the user's limit with {FormatGrant(user)}.";
+        $"An admin can raise the user's limit with {FormatQuotaCommand(user)}.";
 
-    private static string FormatGrant(string? user) => $"'ordo user update {user} --quota-percent PERCENT'";
+    private static string FormatQuotaCommand(string? user) => $"'ordo user update {user} --quota-percent PERCENT'";
 
     private static string GetRemedy(QuotaResource resource) =>
         resource switch
         {
             QuotaResource.Sequences => "Delete sequences that are no longer needed with 'ordo seq delete NAME'.",
             QuotaResource.Keys =>
-                $"Keys are freed when they expire, or when their sequence or topic is removed. {ShortenKeyRetention} "
+                $"Keys are freed when they expire, or when their sequence or topic is deleted. {ShortenKeyRetention} "
                     + "Topics always keep their keys for 7 days. Requests without a key need no space for one.",
             QuotaResource.Registers =>
                 $"Archive numbers with {Archive} Unexpired idempotency keys and a small record of each period remain.",
             QuotaResource.ArchivedKeys => $"These keys are freed when their retention ends. {ShortenKeyRetention}",
             QuotaResource.VoidReserve => $"Archive the periods that have void numbers with {Archive}",
-            QuotaResource.Sessions => "Reuse clients, and close sessions that are no longer needed.",
+            QuotaResource.Sessions => "Reuse clients, and delete sessions that are no longer needed.",
             QuotaResource.Responses =>
                 "The cluster stores each response until the client confirms receiving it. HTTP clients confirm "
-                    + "responses with the Ordo-Lowest-Awaited header. For example, send 'Ordo-Lowest-Awaited: 8' to "
+                    + "responses with the Ordo-Lowest-Pending header. For example, send 'Ordo-Lowest-Pending: 8' to "
                     + "confirm the responses to requests 1 to 7.",
             QuotaResource.Topics => "Delete topics that are no longer needed with 'ordo topic delete NAME'.",
             QuotaResource.Consumers =>
-                "Delete consumers that are no longer needed with 'ordo consumer delete NAME CONSUMER'. Delete "
+                "Delete consumers that are no longer needed with 'ordo consumer delete TOPIC NAME'. Delete "
                     + "skipped messages with 'ordo topic trim NAME --before OFFSET'.",
             QuotaResource.Messages =>
                 "Limit a topic with 'ordo topic update NAME --max-bytes N', or delete it with 'ordo topic delete NAME'. The "

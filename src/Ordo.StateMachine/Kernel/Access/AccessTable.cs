@@ -84,8 +84,11 @@ internal sealed class AccessTable(Ledger ledger, SessionTable sessions) : StateM
             _ => false,
         };
 
+    private static bool HasSameToken(AccessUser first, AccessUser second) =>
+        first.TokenHash.Span.SequenceEqual(second.TokenHash.Span);
+
     private static bool HasSameSettings(AccessUser first, AccessUser second) =>
-        first.TokenHash.Span.SequenceEqual(second.TokenHash.Span)
+        HasSameToken(first, second)
         && first.Rules.SequenceEqual(second.Rules)
         && first.EffectiveQuotaPercent == second.EffectiveQuotaPercent;
 
@@ -162,6 +165,12 @@ internal sealed class AccessTable(Ledger ledger, SessionTable sessions) : StateM
         if (!user.IsClusterAdmin && !HasAdminBesides(user))
         {
             return CommandResult.FromStatus(CommandStatus.NoAdminRemaining);
+        }
+
+        // A shared token would identify only one of its users, which could lock out the last admin.
+        if (!user.TokenHash.IsEmpty && Users.Any(other => other.Name != user.Name && HasSameToken(other, user)))
+        {
+            return CommandResult.FromStatus(CommandStatus.TokenInUse);
         }
 
         _rows.Set(user.Name, new UserRow(user));

@@ -4,9 +4,9 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>Opens a client session. The payload of a success is <see cref="OpenedSession"/>.</summary>
-public sealed record OpenSessionCommand : Command
+public sealed record CreateSessionCommand : Command
 {
-    internal static CommandDefinition<OpenSessionCommand> Definition { get; } =
+    internal static CommandDefinition<CreateSessionCommand> Definition { get; } =
         new(kind: 16, Permission.None, static (_, ref _) => new());
 
     public override string? Validate() => null;
@@ -17,9 +17,9 @@ public sealed record OpenSessionCommand : Command
 }
 
 /// <summary>Ends a client session and discards its stored responses.</summary>
-public sealed record CloseSessionCommand(ulong SessionId) : Command
+public sealed record DeleteSessionCommand(ulong SessionId) : Command
 {
-    internal static CommandDefinition<CloseSessionCommand> Definition { get; } =
+    internal static CommandDefinition<DeleteSessionCommand> Definition { get; } =
         new(kind: 17, Permission.None, static (_, ref reader) => new(reader.ReadVarUInt64()));
 
     public override string? Validate() => SessionId == 0 ? "The session ID must be at least 1." : null;
@@ -58,7 +58,7 @@ public sealed record AcknowledgeResponsesCommand(ulong SessionId, ulong LowestPe
     }
 }
 
-/// <summary>The result of a successful <see cref="OpenSessionCommand"/>.</summary>
+/// <summary>The result of a successful <see cref="CreateSessionCommand"/>.</summary>
 /// <param name="SessionId">
 /// The ID of the new session. It is the log position of the command that opened the session, so it is never reused.
 /// </param>

@@ -53,8 +53,8 @@ internal sealed partial class SessionTable(
 
     public override void Register(ModuleRegistry registry)
     {
-        registry.AddCommand(OpenSessionCommand.Definition, OpenSession);
-        registry.AddCommand(CloseSessionCommand.Definition, CloseSession);
+        registry.AddCommand(CreateSessionCommand.Definition, OpenSession);
+        registry.AddCommand(DeleteSessionCommand.Definition, CloseSession);
         registry.AddCommand(AcknowledgeResponsesCommand.Definition, AcknowledgeResponses);
         registry.AddResults(OpenedSession.Definition);
     }
@@ -72,7 +72,7 @@ internal sealed partial class SessionTable(
     }
 
     /// <summary>Opens a session. The log position of the current command becomes the session ID.</summary>
-    private CommandResult OpenSession(OpenSessionCommand command, CommandContext context)
+    private CommandResult OpenSession(CreateSessionCommand command, CommandContext context)
     {
         if (FreeSpaceForSession(context) is { } quotaRejection)
         {
@@ -90,7 +90,7 @@ internal sealed partial class SessionTable(
         return CommandResult.Ok(new OpenedSession(context.LogPosition));
     }
 
-    private CommandResult CloseSession(CloseSessionCommand command, CommandContext context)
+    private CommandResult CloseSession(DeleteSessionCommand command, CommandContext context)
     {
         if (!TryFindLiveSession(command.SessionId, context, out var session))
         {

@@ -6,9 +6,9 @@ namespace Ordo.StateMachine;
 
 /// <summary>Creates a lease that the sender owns. The payload of a success is <see cref="GrantedLease"/>.</summary>
 /// <param name="PasswordHash">The SHA-256 hash of a password for <see cref="ResumeLeaseCommand"/>, or empty.</param>
-public sealed record GrantLeaseCommand(long TtlMs, ReadOnlyMemory<byte> PasswordHash = default) : Command
+public sealed record CreateLeaseCommand(long TtlMs, ReadOnlyMemory<byte> PasswordHash = default) : Command
 {
-    internal static CommandDefinition<GrantLeaseCommand> Definition { get; } =
+    internal static CommandDefinition<CreateLeaseCommand> Definition { get; } =
         new(kind: 112, Permission.None, static (_, ref reader) =>
             new(reader.ReadVarInt64(), reader.ReadLengthPrefixedBytes().ToArray())
         );
@@ -29,7 +29,7 @@ public sealed record GrantLeaseCommand(long TtlMs, ReadOnlyMemory<byte> Password
     }
 }
 
-/// <summary>Works like <see cref="GrantLeaseCommand"/>, but the member has chosen the ID at random.</summary>
+/// <summary>Works like <see cref="CreateLeaseCommand"/>, but the member has chosen the ID at random.</summary>
 /// <remarks>
 /// A ZooKeeper client needs its session ID before it sends its credentials. With this command, the member can promise
 /// an ID first, and write to the log only after the client has authenticated.
@@ -159,9 +159,9 @@ public sealed record ResumeLeaseCommand(
 /// If a cluster admin closes the lease of another user, the effect is that of <see cref="RevokeLeaseCommand"/>.
 /// </remarks>
 /// <param name="ConnectionWrite">The command's place among the writes of the lease's connection, if it has one.</param>
-public sealed record CloseLeaseCommand(ulong LeaseId, ConnectionWrite? ConnectionWrite = null) : Command
+public sealed record DeleteLeaseCommand(ulong LeaseId, ConnectionWrite? ConnectionWrite = null) : Command
 {
-    internal static CommandDefinition<CloseLeaseCommand> Definition { get; } =
+    internal static CommandDefinition<DeleteLeaseCommand> Definition { get; } =
         new(kind: 115, Permission.None, static (_, ref reader) =>
             new(reader.ReadVarUInt64(), StateMachine.ConnectionWrite.ReadOptional(ref reader))
         )

@@ -4,7 +4,7 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>The result of a successful <see cref="GrantLeaseCommand"/>.</summary>
+/// <summary>The result of a successful <see cref="CreateLeaseCommand"/>.</summary>
 public sealed record GrantedLease(ulong LeaseId) : ResultPayload
 {
     internal static ResultDefinition Definition { get; } =

@@ -63,7 +63,7 @@ internal sealed class LeaseTable(ModuleServices services) : StateModule, ILeases
 
     public override void Register(ModuleRegistry registry)
     {
-        registry.AddCommand(GrantLeaseCommand.Definition, (command, context) =>
+        registry.AddCommand(CreateLeaseCommand.Definition, (command, context) =>
             Grant(context.LogPosition, command.TtlMs, command.PasswordHash, context)
         );
         registry.AddCommand(GrantLeaseWithIdCommand.Definition, (command, context) =>
@@ -71,7 +71,7 @@ internal sealed class LeaseTable(ModuleServices services) : StateModule, ILeases
         );
         registry.AddCommand(RenewLeasesCommand.Definition, Renew);
         registry.AddCommand(ResumeLeaseCommand.Definition, Resume);
-        registry.AddCommand(CloseLeaseCommand.Definition, Close);
+        registry.AddCommand(DeleteLeaseCommand.Definition, Close);
         registry.AddCommand(RevokeLeaseCommand.Definition, (command, context) => Revoke(command.LeaseId, context));
         registry.AddCommand(ExpireLeaseCommand.Definition, Expire);
         registry.AddResults(GrantedLease.Definition, RenewedLeases.Definition);
@@ -188,7 +188,7 @@ internal sealed class LeaseTable(ModuleServices services) : StateModule, ILeases
         return CommandResult.Ok();
     }
 
-    private CommandResult Close(CloseLeaseCommand command, CommandContext context)
+    private CommandResult Close(DeleteLeaseCommand command, CommandContext context)
     {
         if (command.ConnectionWrite is { } write && AdmitWrite(command.LeaseId, write, context) is { } rejection)
         {

@@ -34,10 +34,6 @@ public sealed record NumberTemplate(DateOnly DocumentDate, string Prefix, int Mi
         return text + CheckDigits.Compute(CheckDigitKind, text) + TextAfterCheckDigits;
     }
 
-    /// <summary>Formats a range of numbers, one per line. A format cannot contain a line break.</summary>
-    public string FormatRangeAsLines(long first, long last) =>
-        first == last ? Format(first) : string.Join('\n', FormatRange(first, last));
-
     public IEnumerable<string> FormatRange(long first, long last)
     {
         // The loop counts the previous ID, so that it also ends if the last ID is long.MaxValue.

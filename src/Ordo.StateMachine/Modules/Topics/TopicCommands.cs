@@ -67,7 +67,7 @@ public sealed record PublishCommand(
         yield return ("messages", (long)Messages.Count);
         if (ExpectedOffset is { } expected)
         {
-            yield return ("expectOffset", expected);
+            yield return ("expectedOffset", expected);
         }
     }
 

@@ -59,7 +59,7 @@ internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
         registry.AddCommand(SweepTreeCommand.Definition, (_, context) => Sweep(context));
         registry.AddPreparer(UpdateTreeCommand.Definition, DraftUpdate);
         registry.AddPreparer(SweepTreeCommand.Definition, (_, context, workLimit) => DraftSweep(context, workLimit));
-        registry.AddPreparer(CloseLeaseCommand.Definition, PrepareClose);
+        registry.AddPreparer(DeleteLeaseCommand.Definition, PrepareClose);
         registry.AddPreparer(ExpireLeaseCommand.Definition, PrepareExpiry);
         registry.AddResults(UpdatedTree.Definition, FailedTreeOperation.Definition);
         registry.AddView<ITreeView>(this);
@@ -243,7 +243,7 @@ internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
         return CommandResult.Ok();
     }
 
-    private bool PrepareClose(CloseLeaseCommand command, CommandContext context, long workLimit) =>
+    private bool PrepareClose(DeleteLeaseCommand command, CommandContext context, long workLimit) =>
         !_leases.TryFindUsable(command.LeaseId, context, out _)
         || DraftLeaseRemoval(command.LeaseId, context, workLimit);
 

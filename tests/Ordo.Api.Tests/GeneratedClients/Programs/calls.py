@@ -58,7 +58,7 @@ lease = leases.CreateLease(leases_pb2.CreateLeaseRequest(ttl={"seconds": 3600}))
 locks = locks_pb2_grpc.LockServiceStub(channel)
 grant = locks.AcquireLock(locks_pb2.AcquireLockRequest(name="job", lease_id=lease.id))
 
-tree = tree_pb2_grpc.TreeServiceStub(channel)
+tree = tree_pb2_grpc.NodeServiceStub(channel)
 fence = {"lock_name": grant.name, "token": grant.token}
 node = tree.CreateNode(tree_pb2.CreateNodeRequest(path="/app", data=b"on", fence=fence))
 assert tree.GetNode(tree_pb2.GetNodeRequest(path=node.path)).data == b"on"

@@ -17,7 +17,7 @@ internal static class DeadLetterHeaders
     private const string Topic = Prefix + "topic";
     private const string TopicId = Prefix + "topic-id";
     private const string Offset = Prefix + "offset";
-    private const string TimeMs = Prefix + "time-ms";
+    private const string PublishedAt = Prefix + "published-at";
     private const string Consumer = Prefix + "consumer";
     private const string Attempts = Prefix + "attempts";
     private const string Error = Prefix + "error";
@@ -26,6 +26,10 @@ internal static class DeadLetterHeaders
     /// Keeps the headers of a message that is already a dead letter when it fails. Older ones are dropped.
     /// </summary>
     private const string PreviousPrefix = Prefix + "previous-";
+
+    private const string TimeOfDayFormat = "HH:mm:ss.fff'Z'";
+
+    private static readonly DateOnly UnixEpoch = new(1970, 1, 1);
 
     public static bool IsReserved(string name) => name.StartsWith(Prefix, StringComparison.Ordinal);
 
@@ -41,7 +45,7 @@ internal static class DeadLetterHeaders
         headers[Topic] = command.TopicName;
         headers[TopicId] = Format((long)delivery.TopicId);
         headers[Offset] = Format(message.Offset);
-        headers[TimeMs] = Format(message.PublishedAtMs);
+        headers[PublishedAt] = FormatTime(message.PublishedAtMs);
         headers[Consumer] = command.ConsumerName;
         headers[Attempts] = Format(command.Attempts.Count);
         headers[Error] = command.Attempts.Error;
@@ -64,7 +68,7 @@ internal static class DeadLetterHeaders
         var original = deadLetter.Message with
         {
             Offset = Parse(Offset),
-            PublishedAtMs = Parse(TimeMs),
+            PublishedAtMs = ParseTime(headers.GetValueOrDefault(PublishedAt)),
             EncodedHeaders = MessageHeaders.Encode(ReplacePrefix(remaining, PreviousPrefix, Prefix)),
         };
         return new Delivery(original, (ulong)Parse(TopicId), deadLetter.AckId);
@@ -85,6 +89,31 @@ internal static class DeadLetterHeaders
                 header.Key.StartsWith(from, StringComparison.Ordinal) ? to + header.Key[from.Length..] : header.Key,
             header => header.Value
         );
+
+    /// <summary>Formats a time as in RFC 3339. The state machine may not use the types that can read a clock.</summary>
+    private static string FormatTime(long unixMs)
+    {
+        var (days, ms) = Math.DivRem(Math.Clamp(unixMs, 0, CommandCodec.MaxUnixTimeMs), TimeSpan.MillisecondsPerDay);
+        var date = UnixEpoch.AddDays((int)days).ToString("O", CultureInfo.InvariantCulture);
+        var time = new TimeOnly(ms * TimeSpan.TicksPerMillisecond);
+        return date + "T" + time.ToString(TimeOfDayFormat, CultureInfo.InvariantCulture);
+    }
+
+    private static long ParseTime(string? text)
+    {
+        var culture = CultureInfo.InvariantCulture;
+        if (
+            text?.Split('T') is not [var dateText, var timeText]
+            || !DateOnly.TryParseExact(dateText, "O", culture, DateTimeStyles.None, out var date)
+            || !TimeOnly.TryParseExact(timeText, TimeOfDayFormat, culture, DateTimeStyles.None, out var time)
+        )
+        {
+            return 0;
+        }
+
+        var days = date.DayNumber - UnixEpoch.DayNumber;
+        return (days * TimeSpan.MillisecondsPerDay) + (time.Ticks / TimeSpan.TicksPerMillisecond);
+    }
 
     private static string Format(long number) => number.ToString(CultureInfo.InvariantCulture);
 }

@@ -1,7 +1,7 @@
 namespace Ordo.Client;
 
 /// <summary>The changes that one transaction made to the watched nodes, or a notice that changes are unknown.</summary>
-public sealed record TreeChangeSet
+public sealed record NodeChangeSet
 {
     /// <summary>The log position after which a new watch can continue.</summary>
     public long Position { get; init; }
