@@ -120,7 +120,7 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
         await PostAsync("topics/events/messages", "hello");
         var error = await FillAsync(CreateConsumerAsync);
         Assert.Contains("maximum count", error, StringComparison.Ordinal);
-        Assert.Contains("'ordo consumer delete NAME CONSUMER'", error, StringComparison.Ordinal);
+        Assert.Contains("'ordo consumer delete TOPIC NAME'", error, StringComparison.Ordinal);
 
         await RunAsync("consumer delete events consumer-0");
 

@@ -148,7 +148,7 @@ public sealed class TlsTests
             ("ORDO_CERTIFICATE_KEY", "foreign/shop.key")
         );
         (await RunAsync(foreign, "seq", "ls")).AssertFailedWithOneErrorLine(
-            ExitCodes.Rejected,
+            ExitCodes.Unavailable,
             "not issued by the cluster's CA"
         );
 

@@ -161,6 +161,7 @@ public sealed class ConsumerTests
         var value = new string('x', MessageHeaders.MaxBytes - MessageHeaders.OverheadBytes - 1);
         var headers = new Dictionary<string, string> { ["h"] = value };
         var attempts = new DeliveryAttempts(int.MaxValue, new string('€', DeliveryAttempts.MaxErrorLength));
+        _driver.WallClockMs = 1_798_761_599_123;
         _driver.Require(new PublishCommand("t", [new(new byte[TopicRules.MaxMessageBytes], "a/b", headers)]));
         var original = Fetch()[^1];
 
@@ -171,6 +172,11 @@ public sealed class ConsumerTests
         var (message, topicId, _) = Assert.Single(Fetch());
         Assert.Equal((original.TopicId, 4, "a/b"), (topicId, message.Offset, message.ContentType));
         Assert.Equal(headers, message.DecodeHeaders());
+        Assert.Equal(original.Message.PublishedAtMs, message.PublishedAtMs);
+        Assert.Equal(
+            "2026-12-31T23:59:59.123Z",
+            Assert.Single(DeadLetters).DecodeHeaders()["ordo-dead-letter-published-at"]
+        );
         Assert.True(original.Message.Data.Span.SequenceEqual(message.Data.Span));
     }
 

@@ -21,7 +21,7 @@ public sealed class EtcdHealthTests
             $$"""{"name":"etcd","endpoints":["{{etcd.CommaSeparatedClientEndpoints}}"],"healthy":true}""",
             status.GetProperty("backend").GetRawText()
         );
-        Assert.False(status.TryGetProperty("leader", out _));
+        Assert.Equal(JsonValueKind.Null, status.GetProperty("leader").ValueKind);
 
         await etcd.KillServerAsync(0);
         Assert.False(await member.IsReadyAsync());

@@ -32,9 +32,9 @@ public sealed class CheckpointEndpointsTests
         using var loaded = await client.GetAsync("/v1/topics/state/checkpoint", TestContext.Current.CancellationToken);
         Assert.Equal("2", Assert.Single(loaded.Headers.GetValues("Ordo-Offset")));
         Assert.Equal(saved, await loaded.Content.ReadAsByteArrayAsync(TestContext.Current.CancellationToken));
-        Assert.Equal(HttpStatusCode.Conflict, await SaveCheckpointAsync(client, "state", 1, []));
-        Assert.Equal(HttpStatusCode.NotFound, await SaveCheckpointAsync(client, "state", 4, []));
-        Assert.Equal(HttpStatusCode.NoContent, await SaveCheckpointAsync(client, "state", 3, []));
+        Assert.Equal(HttpStatusCode.Conflict, await SaveCheckpointAsync(client, "state", 1, [1]));
+        Assert.Equal(HttpStatusCode.NotFound, await SaveCheckpointAsync(client, "state", 4, [1]));
+        Assert.Equal(HttpStatusCode.NoContent, await SaveCheckpointAsync(client, "state", 3, [1]));
 
         var outOfRange = await api.GetAsync("/v1/topics/state/messages?offset=1");
         Assert.Equal("offset-out-of-range", outOfRange.ErrorCode);

@@ -43,7 +43,7 @@ public sealed class TopicEndpointsTests(SingleMemberFixture member) : IClassFixt
     [InlineData("""{"maxAge":"3s"}""", "Unknown field 'maxAge'. Allowed fields: name, retention, clear.")]
     [InlineData("""{"retention":{"maxMessages":-3}}""", "Invalid maxMessages '-3'.")]
     [InlineData("""{"retention":{"maxMessages":0}}""", "must be positive")]
-    [InlineData("""{"retention":{"maxBytes":1},"clear":["max-bytes"]}""", "that it also sets")]
+    [InlineData("""{"retention":{"maxBytes":1},"clear":["max-bytes"]}""", "does not also set it")]
     [InlineData("""{"clear":["all"]}""", "Use one of max-messages, max-bytes, max-age.")]
     public async Task Rejects_invalid_retention_settings(string body, string detail)
     {

@@ -124,6 +124,6 @@ public sealed class MemberHttpClient(int id, string address) : IDisposable
 
     private async Task<bool> IsLeaderAsync() =>
         await TrySendAsync(HttpMethod.Get, "v1/cluster") is { StatusCode: HttpStatusCode.OK } response
-        && response.BodyJson.TryGetProperty("leader", out var leader)
+        && response.BodyJson.GetProperty("leader") is { ValueKind: JsonValueKind.Number } leader
         && leader.GetInt32() == MemberId;
 }

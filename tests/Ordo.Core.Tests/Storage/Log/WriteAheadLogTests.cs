@@ -263,13 +263,13 @@ public sealed class WriteAheadLogTests
         var disk = WalTestHelpers.CreateDiskWithRecords(records: 100);
         var name = disk.ListFiles()[1];
         var bytes = disk.ReadAllBytes(name);
-        new FileFormatHeader(FileFormatHeader.WalSegmentFormat.Magic, 9).Write(bytes);
+        new FileFormatHeader(FileFormatHeader.WalSegmentFormat.Magic, 1000).Write(bytes);
         disk.SetFileContent(name, bytes);
         var operationsBefore = disk.MutatingOperationCount;
         var exception = Assert.Throws<FormatTooNewException>(() => WalTestHelpers.OpenLog(disk));
         Assert.Equal(name, exception.FileName);
         Assert.Equal(
-            (9U, 8U, operationsBefore),
+            (1000U, 9U, operationsBefore),
             (exception.FoundVersion, exception.MaxSupportedVersion, disk.MutatingOperationCount)
         );
     }
