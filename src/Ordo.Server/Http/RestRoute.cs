@@ -46,7 +46,7 @@ internal sealed record RestRoute(string Method, string Pattern, Operation Operat
     public bool IsWrite => !HttpMethods.IsGet(Method);
 
     /// <summary>Whether a success has status 201, unless the response says that the resource already existed.</summary>
-    public bool IsCreation => Operation.Rpc.Name.StartsWith("Create", StringComparison.Ordinal);
+    public bool IsCreation { get; } = Operation.Rpc.Name.StartsWith("Create", StringComparison.Ordinal);
 
     /// <summary>Creates a route that responds with the reply as JSON, or with status 204 if that is empty.</summary>
     public static RestRoute Route<TRequest, TReply>(

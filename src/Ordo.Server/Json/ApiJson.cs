@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.Json;
 using Google.Protobuf.Reflection;
 using Ordo.Protocol.V1;
@@ -15,9 +16,13 @@ internal static class ApiJson
     public const string ContentType = "application/json";
     public const string Base64Suffix = "Base64";
 
+    private static readonly ConcurrentDictionary<MessageDescriptor, FieldDescriptor[]> FieldsByType = new();
+
     /// <summary>Returns the fields of a message without the fence and the session, which are HTTP headers.</summary>
-    public static IEnumerable<FieldDescriptor> GetFields(MessageDescriptor type) =>
-        type.Fields.InDeclarationOrder().Where(field => !field.Is<Fence>() && !field.Is<SessionRequest>());
+    public static FieldDescriptor[] GetFields(MessageDescriptor type) =>
+        FieldsByType.GetOrAdd(type, static message =>
+            [.. message.Fields.InDeclarationOrder().Where(field => !field.Is<Fence>() && !field.Is<SessionRequest>())]
+        );
 
     public static bool Is<TMessage>(this FieldDescriptor field) =>
         field.FieldType == FieldType.Message && field.MessageType.ClrType == typeof(TMessage);
@@ -26,12 +31,10 @@ internal static class ApiJson
     public static FieldDescriptor GetMapValue(FieldDescriptor map) => map.MessageType.FindFieldByName("value");
 
     /// <summary>Whether a field is null instead of absent. Monitoring scripts rely on finding <c>leader</c>.</summary>
-    public static bool IsNullIfUnset(FieldDescriptor field) =>
-        field.ContainingType == Cluster.Descriptor && field.FieldNumber == Cluster.LeaderFieldNumber;
+    public static bool IsNullIfUnset(FieldDescriptor field) => field.FullName == "ordo.v1.Cluster.leader";
 
     /// <summary>Whether a list is absent instead of empty. That keeps the response for plain IDs short.</summary>
-    public static bool IsAbsentIfEmpty(FieldDescriptor field) =>
-        field.ContainingType == NextResponse.Descriptor && field.FieldNumber == NextResponse.NumbersFieldNumber;
+    public static bool IsAbsentIfEmpty(FieldDescriptor field) => field.FullName == "ordo.v1.NextResponse.numbers";
 
     /// <summary>Returns the values of an enum without the unspecified one, which JSON expresses by absence.</summary>
     public static IEnumerable<Enum> GetValues(EnumDescriptor type) =>

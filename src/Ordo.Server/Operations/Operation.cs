@@ -42,7 +42,7 @@ internal abstract class Operation(Type requestType)
 
     /// <summary>Whether at least some requests work without a quorum.</summary>
     public bool SupportsLocalReads =>
-        IsAlwaysLocal || (Rpc.InputType.FindFieldByName("read_level") is not null && Permission <= Permission.Read);
+        IsAlwaysLocal || (RequestFieldsByName.ContainsKey("read_level") && Permission <= Permission.Read);
 
     /// <summary>
     /// Whether calls are admitted even if the caller's other calls have used up its share. That is for operations that
@@ -55,6 +55,10 @@ internal abstract class Operation(Type requestType)
     /// request may be invalid.
     /// </summary>
     public Func<IMessage, AccessUser?, AuditSubject?>? Audit { get; init; }
+
+    /// <remarks>Protobuf's own lookup by name allocates a string each time.</remarks>
+    protected Dictionary<string, FieldDescriptor> RequestFieldsByName =>
+        field ??= Rpc.InputType.Fields.InDeclarationOrder().ToDictionary(item => item.Name);
 
     /// <summary>Calls the visitor with the request and reply types of this operation.</summary>
     public abstract void Accept(IOperationVisitor visitor);
@@ -93,7 +97,7 @@ internal abstract class Operation<TRequest>() : Operation(typeof(TRequest))
 
     /// <summary>Returns a field that many requests have, or the default value if this request lacks it.</summary>
     protected T? GetField<T>(TRequest request, string name) =>
-        Rpc.InputType.FindFieldByName(name)?.Accessor.GetValue((IMessage)request!) is T value ? value : default;
+        RequestFieldsByName.GetValueOrDefault(name)?.Accessor.GetValue((IMessage)request!) is T value ? value : default;
 
     protected ReadLevel GetLevel(TRequest request) =>
         IsAlwaysLocal ? ReadLevel.Local : GetField<ReadLevel>(request, "read_level");

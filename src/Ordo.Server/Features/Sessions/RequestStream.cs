@@ -186,7 +186,9 @@ internal sealed class RequestStream(IDuplexStream<ExecuteRequest, ExecuteRespons
     private static long EstimateBytes(RequestItem item, Command command) =>
         item switch
         {
-            { Publish: { } publish } => BytesPerItem + MessageOperations.EstimateBytes(publish),
+            { Publish: { } publish } => BytesPerItem
+                + (CallMemory.CopiesPerMessage * command.PayloadSizeBytes)
+                + MessageOperations.EstimateObjectBytes(publish),
             { Next: { HasDate: true } next } => BytesPerItem
                 + (BytesPerNumber * Math.Min(next.Count, RegisterCommand.MaxNumbersPerCommand)),
             _ => BytesPerItem + (CallMemory.CopiesPerMessage * command.PayloadSizeBytes),

@@ -1,6 +1,5 @@
 using Google.Protobuf;
 using Ordo.Protocol.V1;
-using Ordo.Server.Admission;
 using Ordo.Server.Operations;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
@@ -25,7 +24,7 @@ internal static class MessageOperations
     {
         ToCommand = request => new PublishCommand(
             request.Name,
-            request.Messages.Select(ToContent).ToArray(),
+            ToContents(request),
             CreateIfMissing: !request.MustExist,
             request.HasIdempotencyKey ? request.IdempotencyKey : null,
             request.HasExpectedOffset ? request.ExpectedOffset : null
@@ -58,10 +57,10 @@ internal static class MessageOperations
         Audit = AuditPolicy.Always,
     };
 
-    /// <summary>Returns how much memory messages hold until they have been published.</summary>
-    public static long EstimateBytes(PublishRequest request)
+    /// <summary>Returns how much memory messages hold besides their content.</summary>
+    public static long EstimateObjectBytes(PublishRequest request)
     {
-        var bytes = CallMemory.CopiesPerMessage * (long)request.CalculateSize();
+        long bytes = 0;
         for (var i = 0; i < request.Messages.Count; i++)
         {
             bytes += MessageObjectBytes + ((long)HeaderObjectBytes * request.Messages[i].Headers.Count);
@@ -88,8 +87,18 @@ internal static class MessageOperations
         return response;
     }
 
-    private static MessageContent ToContent(NewMessage message) =>
-        new(message.Data.Memory, message.ContentType, message.Headers.Count == 0 ? null : message.Headers);
+    private static MessageContent[] ToContents(PublishRequest request)
+    {
+        var contents = new MessageContent[request.Messages.Count];
+        for (var i = 0; i < contents.Length; i++)
+        {
+            var message = request.Messages[i];
+            var headers = message.Headers.Count == 0 ? null : message.Headers;
+            contents[i] = new MessageContent(message.Data.Memory, message.ContentType, headers);
+        }
+
+        return contents;
+    }
 
     private static async Task<OperationResult<MessagePage>> ReadAsync(ReadMessagesRequest request, OperationCall call)
     {
