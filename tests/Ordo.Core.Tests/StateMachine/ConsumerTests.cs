@@ -161,7 +161,7 @@ public sealed class ConsumerTests
         var value = new string('x', MessageHeaders.MaxBytes - MessageHeaders.OverheadBytes - 1);
         var headers = new Dictionary<string, string> { ["h"] = value };
         var attempts = new DeliveryAttempts(int.MaxValue, new string('€', DeliveryAttempts.MaxErrorLength));
-        _driver.WallClockMs = 1_798_761_599_123;
+        _driver.SetWallClock(1_798_761_599_123);
         _driver.Require(new PublishCommand("t", [new(new byte[TopicRules.MaxMessageBytes], "a/b", headers)]));
         var original = Fetch()[^1];
 

@@ -9,6 +9,8 @@ internal sealed class ReloadingDriver
 
     public OrdoState State => _driver.State;
 
+    public void SetWallClock(long unixMs) => _driver.WallClockMs = unixMs;
+
     public CommandResult Apply(Command command)
     {
         var hash = State.ComputeHashExcludingApplyProgress();

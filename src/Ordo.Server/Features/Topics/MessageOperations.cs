@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Ordo.Protocol.V1;
+using Ordo.Server.Admission;
 using Ordo.Server.Operations;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
@@ -57,13 +58,15 @@ internal static class MessageOperations
         Audit = AuditPolicy.Always,
     };
 
-    /// <summary>Returns how much memory messages hold besides their content.</summary>
+    /// <summary>Returns how much memory messages hold besides their data and the text of headers.</summary>
     public static long EstimateObjectBytes(PublishRequest request)
     {
         long bytes = 0;
         for (var i = 0; i < request.Messages.Count; i++)
         {
-            bytes += MessageObjectBytes + ((long)HeaderObjectBytes * request.Messages[i].Headers.Count);
+            var message = request.Messages[i];
+            bytes += MessageObjectBytes + (CallMemory.CopiesPerMessage * message.ContentType.Length);
+            bytes += (long)HeaderObjectBytes * message.Headers.Count;
         }
 
         return bytes;
