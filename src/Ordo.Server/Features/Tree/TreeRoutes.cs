@@ -32,7 +32,7 @@ internal static class TreeRoutes
                 MaxJsonBytes = MaxBodyBytes,
             },
             Route(Delete, "/v1/nodes/{**path}", TreeOperations.Delete),
-            // Other verbs precede the path, because a node can have any name.
+            // Words such as "children" precede the path, because a node can have any name.
             Route(Get, "/v1/tree/children/{**path}", TreeOperations.ListChildren),
             Route(Get, "/v1/tree/subtree/{**path}", TreeOperations.GetSubtree),
             Route(Get, "/v1/tree/watch/{**path}", TreeOperations.Watch),
