@@ -133,10 +133,12 @@ internal sealed class CommandPacer(MemberId self, bool isEnabled)
 
     private static TimeSpan LimitPause(TimeSpan pause) => pause < MaxPause ? pause : MaxPause;
 
+    /// <remarks>A batch is not paced, because it consists of light commands.</remarks>
     private bool IsPaced(SourceQueue queue) =>
         queue.FirstWork > MaxLightWork
         && isEnabled
         && queue.Source.Class == CommandClass.Ordinary
+        && queue.First.Command is not BatchCommand
         && HasEstimate(queue);
 
     /// <summary>A command that has the default estimate and no payload usually turns out to be cheap.</summary>

@@ -44,7 +44,8 @@ internal sealed class FairCommandQueue(MemberOptions options, CommandPacer pacer
     public bool TryEnqueue(SubmitCommandInput input, OrdoState state)
     {
         var queue = GetQueue(CommandSource.Of(input, state));
-        if (queue.Count + queue.InFlightCount >= options.MaxPendingCommands || queue.Bytes >= options.MaxWaitingBytes)
+        var pendingCount = queue.WaitingRequestCount + queue.InFlightRequestCount;
+        if (pendingCount >= options.MaxPendingCommands || queue.Bytes >= options.MaxWaitingBytes)
         {
             return false;
         }

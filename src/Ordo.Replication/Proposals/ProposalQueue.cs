@@ -59,7 +59,7 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
     /// <summary>How many commands have no command number yet, except those that the pacer holds back.</summary>
     public int UnnumberedCount => _unnumberedCommands.ReadyCount;
 
-    /// <summary>How many commands were rejected because their source had used up its queue or its log space.</summary>
+    /// <summary>How many requests were rejected because their source had used up its queue or its log space.</summary>
     public long BusyRejectionCount { get; private set; }
 
     /// <summary>Whether a command is waiting for its number, and fits in the window.</summary>
@@ -113,7 +113,7 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
 
         if (!_unnumberedCommands.TryEnqueue(input, state))
         {
-            BusyRejectionCount++;
+            BusyRejectionCount += input.Command.RequestCount;
             return _busyFailure;
         }
 
@@ -353,14 +353,14 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
 
         if (!LogSpace.Admits(queue.Source, input.Command))
         {
-            BusyRejectionCount++;
+            BusyRejectionCount += input.Command.RequestCount;
             effects.CommandFailures.Add((input.Callback, LogSpace.ShareUsedFailure));
             return;
         }
 
         var number = _nextCommandNumber++;
         _numberedProposals.Add(new Proposal(number, input, queue, work));
-        queue.InFlightCount++;
+        queue.InFlightRequestCount += input.Command.RequestCount;
         _workInFlight += work;
         CommandCodec.Encode(
             _commandBuffer,
@@ -408,7 +408,7 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
         var first = _numberedProposals[_firstPendingProposalIndex];
         _numberedProposals[_firstPendingProposalIndex++] = default; // The slot must not keep the payload alive.
         _workInFlight -= first.Work;
-        first.Queue.InFlightCount--;
+        first.Queue.InFlightRequestCount -= first.Input.Command.RequestCount;
         if (_firstPendingProposalIndex == _numberedProposals.Count)
         {
             _numberedProposals.Clear();

@@ -14,8 +14,11 @@ internal sealed class SourceQueue(CommandSource source)
     /// <summary>The total payload of the waiting commands.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>How many commands have left the queue for the log, and are not applied yet.</summary>
-    public int InFlightCount { get; set; }
+    /// <summary>How many requests the waiting commands carry.</summary>
+    public int WaitingRequestCount { get; private set; }
+
+    /// <summary>How many requests have left the queue for the log, and are not applied yet.</summary>
+    public int InFlightRequestCount { get; set; }
 
     public SubmitCommandInput First => _commands.Peek().Input;
 
@@ -32,12 +35,14 @@ internal sealed class SourceQueue(CommandSource source)
         var bytes = input.Command.PayloadSizeBytes;
         _commands.Enqueue((input, bytes));
         Bytes += bytes;
+        WaitingRequestCount += input.Command.RequestCount;
     }
 
     public SubmitCommandInput Dequeue()
     {
         var (input, bytes) = _commands.Dequeue();
         Bytes -= bytes;
+        WaitingRequestCount -= input.Command.RequestCount;
         return input;
     }
 

@@ -126,15 +126,15 @@ public sealed class OrdoState : IStateView
             _ledger.Work.CountParsing(entry.Length);
         }
 
-        var command = ReadCommand(entry);
-        var origin = command.Header.Origin;
+        var command = ReadCommand(entry, out var header);
+        var origin = header.Origin;
         var outcome = _core.Origins.CheckForDuplicateOrOutOfOrder(origin);
         if (outcome != ApplyOutcome.Applied)
         {
             return new ApplyResult(outcome, origin, Result: default, Position);
         }
 
-        if (!TryPrepare(command, workLimit))
+        if (!TryPrepare(header, command, workLimit))
         {
             _pausedCommand = command.ToCommand();
             return null;
@@ -142,7 +142,7 @@ public sealed class OrdoState : IStateView
 
         _pausedCommand = null;
         _core.Origins.RecordApplied(origin);
-        var result = ExecuteAtNextPosition(command, events);
+        var result = ExecuteEntry(header, command, events);
         return new ApplyResult(ApplyOutcome.Applied, origin, result, Position);
     }
 
@@ -157,7 +157,7 @@ public sealed class OrdoState : IStateView
         }
 
         _core.SetClusterConfiguration(configuration);
-        AdvancePosition(ClusterTimeMs, CommandResult.Ok());
+        AdvancePosition(count: 1, ClusterTimeMs, CommandResult.Ok());
     }
 
     /// <summary>
@@ -173,7 +173,8 @@ public sealed class OrdoState : IStateView
         var origin = new Origin(new MemberId(1), Incarnation: 1, CommandNumber: 1);
         var writer = new ByteWriter();
         CommandCodec.Encode(writer, origin, ClusterTimeMs, sessionRequestId: null, command, wallClockMs);
-        return ExecuteAtNextPosition(ReadCommand(writer.WrittenSpan), events: null);
+        var encoded = ReadCommand(writer.WrittenSpan, out var header);
+        return ExecuteEntry(header, encoded, events: null);
     }
 
     /// <summary>Turns the state of a backup into the initial state of a new cluster.</summary>
@@ -224,6 +225,11 @@ public sealed class OrdoState : IStateView
         out CommandResult result
     )
     {
+        if (command is BatchCommand batch)
+        {
+            return TryFindStoredResults(batch, principal, out result);
+        }
+
         result = default;
         if (
             !_access.TryResolveUser(principal, out var user)
@@ -272,50 +278,93 @@ public sealed class OrdoState : IStateView
         Array.ForEach(_modules, static module => module.FinishLoading());
     }
 
-    private EncodedCommand ReadCommand(ReadOnlySpan<byte> entry) =>
-        EncodedCommand.TryRead(entry, Modules, out var command, _pausedCommand)
+    private bool TryFindStoredResults(BatchCommand batch, Principal principal, out CommandResult result)
+    {
+        result = default;
+        var results = new CommandResult[batch.Items.Count];
+        foreach (var (index, item) in batch.Items.Index())
+        {
+            if (!TryFindStoredResult(item.SessionRequestId, item.Command, principal, out results[index]))
+            {
+                return false;
+            }
+        }
+
+        result = CommandResult.Ok(new BatchResults(results));
+        return true;
+    }
+
+    private EncodedCommand ReadCommand(ReadOnlySpan<byte> entry, out CommandHeader header) =>
+        EncodedCommand.TryRead(entry, Modules, out header, out var command, _pausedCommand)
             ? command
             : throw new MalformedCommandException(Position, entry.Length);
 
     /// <summary>Continues to prepare a command. Returns true if the command is ready to be executed.</summary>
-    private bool TryPrepare(in EncodedCommand command, long workLimit)
+    private bool TryPrepare(in CommandHeader header, in EncodedCommand command, long workLimit)
     {
         if (
             Registry.FindPreparer(command.Definition) is not { } prepare
-            || !_access.TryResolveUser(command.Header.Principal, out var user)
+            || !_access.TryResolveUser(header.Principal, out var user)
             || user?.HasPermission(command.Definition.RequiredPermission, command.TargetName) == false
         )
         {
             return true;
         }
 
-        return prepare(command.ToCommand(), CreateContext(command, events: null) with { User = user }, workLimit);
+        return prepare(command.ToCommand(), CreateContext(header, events: null) with { User = user }, workLimit);
     }
 
-    private CommandContext CreateContext(in EncodedCommand command, List<StateEvent>? events) =>
-        new(Position + 1, Math.Max(ClusterTimeMs, command.Header.ClusterTimeMs))
+    private CommandContext CreateContext(in CommandHeader header, List<StateEvent>? events) =>
+        new(Position + 1, Math.Max(ClusterTimeMs, header.ClusterTimeMs))
         {
-            WallClockMs = command.Header.WallClockMs,
+            WallClockMs = header.WallClockMs,
             Events = events,
         };
 
-    private CommandResult ExecuteAtNextPosition(in EncodedCommand command, List<StateEvent>? events)
+    /// <summary>Executes one command at the next position, or the commands of a batch at consecutive ones.</summary>
+    private CommandResult ExecuteEntry(in CommandHeader header, in EncodedCommand command, List<StateEvent>? events)
     {
-        var context = CreateContext(command, events);
+        var context = CreateContext(header, events);
+        if (command.IsBatch)
+        {
+            return ExecuteBatch(header.Principal, command, context);
+        }
+
+        var result = ExecuteCommand(header.Principal, command, context);
+        AdvancePosition(count: 1, context.ClusterTimeMs, result);
+        return result;
+    }
+
+    private CommandResult ExecuteBatch(Principal sender, in EncodedCommand batch, CommandContext context)
+    {
+        var commands = new BatchReader(batch, Modules);
+        var results = new CommandResult[commands.Count];
+        for (var i = 0; i < results.Length; i++)
+        {
+            results[i] = ExecuteCommand(sender, commands.ReadNext(), context);
+            context = context with { LogPosition = context.LogPosition + 1 };
+        }
+
+        var result = CommandResult.Ok(new BatchResults(results));
+        AdvancePosition(results.Length, context.ClusterTimeMs, result);
+        return result;
+    }
+
+    private CommandResult ExecuteCommand(Principal sender, in EncodedCommand command, CommandContext context)
+    {
         _idempotencyKeys.RemoveExpired(context.ClusterTimeMs);
         foreach (var module in _modules)
         {
             module.RemoveExpired(context);
         }
 
-        var result = ExecuteIfAuthorized(command, context);
+        var result = ExecuteIfAuthorized(sender, command, context);
         _quotas.EndCommand();
-        AdvancePosition(context.ClusterTimeMs, result);
         return result;
     }
 
     /// <summary>Checks the sender's current permissions, and then executes the command.</summary>
-    private CommandResult ExecuteIfAuthorized(in EncodedCommand command, CommandContext context)
+    private CommandResult ExecuteIfAuthorized(Principal sender, in EncodedCommand command, CommandContext context)
     {
         var definition = command.Definition;
         if (definition.RequiredFeatureLevel > ClusterFeatureLevel)
@@ -323,7 +372,7 @@ public sealed class OrdoState : IStateView
             return CommandResult.Transient(CommandStatus.FeatureLevelTooLow);
         }
 
-        if (!_access.TryResolveUser(command.Header.Principal, out var user))
+        if (!_access.TryResolveUser(sender, out var user))
         {
             return CommandResult.FromStatus(CommandStatus.Unauthenticated);
         }
@@ -340,7 +389,7 @@ public sealed class OrdoState : IStateView
 
         context = context with { User = user };
         var registration = Registry.GetCommand(definition);
-        return command.Header.SessionRequestId is { } request
+        return command.SessionRequestId is { } request
             ? ExecuteInSession(request, registration, command, context)
             : ExecuteIfFenceHolds(registration, command, context);
     }
@@ -382,7 +431,7 @@ public sealed class OrdoState : IStateView
         CommandContext context
     )
     {
-        if (command.Header.Fence is not { } fence || GetView<ILockFenceView>().IsHeld(fence))
+        if (command.Fence is not { } fence || GetView<ILockFenceView>().IsHeld(fence))
         {
             return registration.Execute(command, context);
         }
@@ -405,17 +454,17 @@ public sealed class OrdoState : IStateView
     }
 
     /// <summary>
-    /// Increments the count of applied commands, and adds the result and the new content hash to the running hash that
+    /// Increases the count of applied commands, and adds the result and the new content hash to the running hash that
     /// members compare.
     /// </summary>
-    private void AdvancePosition(long clusterTimeMs, in CommandResult result)
+    private void AdvancePosition(int count, long clusterTimeMs, in CommandResult result)
     {
         _scratch.Clear();
         Registry.Results.Write(_scratch, result);
         _scratch.WriteUInt64(_ledger.ContentHash);
         _ledger.Work.CountParsing(_scratch.Length);
         var chainHash = Hash64.Compute(_scratch.WrittenSpan, _core.Progress.ResultChainHash);
-        _core.Progress = new ApplyProgressRow(Position + 1, clusterTimeMs, chainHash);
+        _core.Progress = new ApplyProgressRow(Position + (ulong)count, clusterTimeMs, chainHash);
     }
 }
 

@@ -10,14 +10,14 @@ namespace Ordo.Server.Features;
 
 /// <summary>
 /// Serves one stream of batched requests. A frame is one gRPC message, and an item is one request or reply in a frame.
-/// Each request becomes its own command.
+/// Consecutive small requests of a frame share one <see cref="BatchCommand"/>.
 /// </summary>
 /// <remarks>
 /// This is the hot path. One loop receives and submits items without waiting for their results. The event loop adds
 /// each result to the current reply frame. A second loop sends that frame, so replies that complete during a write are
 /// batched into the next one.
 /// </remarks>
-#pragma warning disable CA1001 // The semaphores own no handles, and results can arrive after the stream has ended.
+#pragma warning disable CA1001 // The semaphore owns no handle, and results can arrive after the stream has ended.
 internal sealed class RequestStream(IDuplexStream<ExecuteRequest, ExecuteResponse> stream, OperationCall call)
 #pragma warning restore CA1001
 {
@@ -40,19 +40,20 @@ internal sealed class RequestStream(IDuplexStream<ExecuteRequest, ExecuteRespons
     private const int MaxItemsPerReplyFrame = 1024;
     private const int MaxFormattedCharsPerReplyFrame = 1 << 20;
 
-    /// <summary>The memory of a command with a name and a key, or of a reply with an error message.</summary>
-    private const int BytesPerItem = 1024;
-
-    /// <summary>The memory of the longest formatted number, as a string and on the wire.</summary>
-    private const int BytesPerNumber = 400;
-
     /// <summary>Completes when the stream accepts no more items, and the member holds none of its commands.</summary>
     private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly SemaphoreSlim _outstandingItemSemaphore = new(MaxOutstandingItems);
     private readonly SemaphoreSlim _sendSignal = new(0);
     private readonly Lock _lock = new();
-    private readonly Queue<ReplyBatch> _fullBatches = new();
-    private ReplyBatch _currentBatch = new();
+    private readonly Queue<PendingFrame> _fullFrames = new();
+
+    /// <summary>The requests for the next command. Only the receive loop uses this list.</summary>
+    private readonly List<StreamRequest> _collected = [];
+
+    private PendingFrame _currentFrame = new();
+
+    /// <summary>Completes when the receive loop may continue after it has reached the limit of items.</summary>
+    private TaskCompletionSource? _capacityFreed;
+    private int _outstandingItemCount;
     private int _itemsAwaitingResultCount;
     private bool _hasStoppedAcceptingRequests;
 
@@ -129,6 +130,7 @@ internal sealed class RequestStream(IDuplexStream<ExecuteRequest, ExecuteRespons
                 );
             }
 
+            await WaitForCapacityAsync();
             await SubmitFrameAsync(frame);
         }
 
@@ -136,19 +138,34 @@ internal sealed class RequestStream(IDuplexStream<ExecuteRequest, ExecuteRespons
         return null;
     }
 
+    private Task WaitForCapacityAsync()
+    {
+        call.Cancellation.ThrowIfCancellationRequested();
+        lock (_lock)
+        {
+            if (_outstandingItemCount < MaxOutstandingItems)
+            {
+                return Task.CompletedTask;
+            }
+
+            _capacityFreed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            return _capacityFreed.Task.WaitAsync(call.Cancellation);
+        }
+    }
+
     private async ValueTask SubmitFrameAsync(ExecuteRequest frame)
     {
-        var (caller, cancellation) = (call.Caller, call.Cancellation);
+        var caller = call.Caller;
         var hasTriedToCatchUp = false;
         OperationError? catchUpError = null;
         foreach (var item in frame.Items)
         {
-            await _outstandingItemSemaphore.WaitAsync(cancellation);
-            var command = ToCommand(item);
-            var (permission, name) = (command.RequiredPermission, command.TargetName);
+            var request = StreamRequest.From(item);
+            var (permission, name) = (request.Command.RequiredPermission, request.Command.TargetName);
             var denial = caller.CheckPermission(permission, name);
             if (denial is not null && !hasTriedToCatchUp)
             {
+                SubmitCollected(frame);
                 denial = await caller.CheckPermissionCatchingUpIfDeniedAsync(permission, name);
                 hasTriedToCatchUp = true; // Refresh the user list only once for all items of a frame.
                 catchUpError = denial?.Code == OrdoErrorCode.Unavailable ? denial : null;
@@ -158,8 +175,17 @@ internal sealed class RequestStream(IDuplexStream<ExecuteRequest, ExecuteRespons
                 denial = catchUpError ?? denial;
             }
 
-            SubmitItem(frame, item, command, denial ?? Validate(item));
+            if ((denial ?? StreamRequest.Validate(item)) is { } rejection)
+            {
+                Reject(request, rejection);
+            }
+            else
+            {
+                Collect(frame, request, GetTrace(item));
+            }
         }
+
+        SubmitCollected(frame);
     }
 
     /// <summary>Ignores further items. The stream ends once all earlier items have their reply.</summary>
@@ -182,102 +208,119 @@ internal sealed class RequestStream(IDuplexStream<ExecuteRequest, ExecuteRespons
         }
     }
 
-    /// <summary>Returns how much memory an item holds until its reply has been sent.</summary>
-    private static long EstimateBytes(RequestItem item, Command command) =>
-        item switch
-        {
-            { Publish: { } publish } => BytesPerItem
-                + (CallMemory.CopiesPerMessage * command.PayloadSizeBytes)
-                + MessageOperations.EstimateObjectBytes(publish),
-            { Next: { HasDate: true } next } => BytesPerItem
-                + (BytesPerNumber * Math.Min(next.Count, RegisterCommand.MaxNumbersPerCommand)),
-            _ => BytesPerItem + (CallMemory.CopiesPerMessage * command.PayloadSizeBytes),
-        };
-
-    private static Command ToCommand(RequestItem item) =>
-        item switch
-        {
-            { Next: { } next } => SequenceOperations.ToNextCommand(next).WithFence(next.Fence),
-            { Publish: { } publish } => MessageOperations.Publish.ToCommand(publish).WithFence(publish.Fence),
-            { AcquireLock: { } acquire } => LockOperations.ToAcquireCommand(acquire).WithFence(acquire.Fence),
-            _ => LockOperations.Release.ToCommand(item.ReleaseLock).WithFence(item.ReleaseLock.Fence),
-        };
-
-    private static ResponseItem ToReply(ulong number, string name, in CommandResult result) =>
-        result.Payload switch
-        {
-            IssuedIds => new() { RequestNumber = number, Next = SequenceMapper.ToNextResponse(name, result) },
-            PublishedOffsets => new() { RequestNumber = number, Publish = MessageOperations.ToPublished(name, result) },
-            ClaimedLock claim => new()
-            {
-                RequestNumber = number,
-                AcquireLock = LockOperations.ToGrant(name, claim.Token),
-            },
-            _ => new() { RequestNumber = number, ReleaseLock = new() },
-        };
-
     /// <summary>Returns an upper bound. The last number of a range is the longest.</summary>
     private static int CountFormattedChars(ResponseItem reply) =>
         reply.Next?.Numbers is [.., var last] numbers ? numbers.Count * last.Length : 0;
 
-    private static OperationError? Validate(RequestItem item)
+    /// <summary>Adds a request to the next command. A large or traced request gets a command of its own.</summary>
+    private void Collect(ExecuteRequest frame, in StreamRequest request, ActivityContext trace)
     {
-        var violation = item switch
+        if (!request.Command.FitsInBatch || trace.TraceFlags.HasFlag(ActivityTraceFlags.Recorded))
         {
-            { Next.Session: not null } or { Publish.Session: not null } or { ReleaseLock.Session: not null } =>
-                "An item cannot have a session of its own. Set the session_id of the batch instead.",
-            { AcquireLock.Wait: not null } =>
-                "An item cannot wait for a lock. Set enqueue, and then call GetLockGrant.",
-            { Next: { } next } => SequenceOperations.ValidateNext(next),
-            _ => null,
-        };
-        return violation is null ? null : OperationError.Invalid(violation);
-    }
-
-    private void SubmitItem(ExecuteRequest frame, RequestItem item, Command command, OperationError? rejection)
-    {
-        SessionRequestId? session = !frame.HasSessionId
-            ? null
-            : new SessionRequestId(frame.SessionId, item.RequestNumber, frame.LowestPending);
-        lock (_lock)
-        {
-            if (_hasStoppedAcceptingRequests)
-            {
-                // The item is ignored, so release its semaphore slot here. A slot is normally released when the reply
-                // is sent, and leaked slots could block the receive loop forever.
-                _outstandingItemSemaphore.Release();
-                return;
-            }
-
-            _itemsAwaitingResultCount++;
-        }
-
-        // The call's own memory covers one small item, so even a user without free memory can release a lock.
-        var bytes = EstimateBytes(item, command);
-        var isOnlyItem = _outstandingItemSemaphore.CurrentCount == MaxOutstandingItems - 1;
-        bytes = isOnlyItem && bytes == BytesPerItem ? 0 : bytes;
-        if (rejection is not null || (bytes > 0 && call.Memory?.Reservation.TryAdd(bytes) == false))
-        {
-            call.Memory?.Reservation.Add(BytesPerItem);
-            new PendingItem(this, item.RequestNumber, command, BytesPerItem).Fail(
-                rejection ?? AdmissionControl.BusyError
-            );
+            SubmitCollected(frame);
+            Submit(frame, [request], trace);
             return;
         }
 
-        var pending = new PendingItem(this, item.RequestNumber, command, bytes);
-        var violation = call.Member.TrySubmit(
-            pending,
-            call.Caller.Principal,
-            command,
-            session,
-            call.Host.RequestTimeout,
-            GetTrace(item)
-        );
-        if (violation is not null)
+        _collected.Add(request);
+        if (_collected.Count == BatchCommand.MaxItems)
         {
-            pending.Fail(OperationError.Invalid(violation));
+            SubmitCollected(frame);
         }
+    }
+
+    private void SubmitCollected(ExecuteRequest frame)
+    {
+        if (_collected.Count > 0)
+        {
+            Submit(frame, [.. _collected], trace: default);
+            _collected.Clear();
+        }
+    }
+
+    private void Submit(ExecuteRequest frame, StreamRequest[] requests, ActivityContext trace)
+    {
+        if (!TryAccept(requests.Length, out var wasIdle))
+        {
+            return;
+        }
+
+        if (requests.Length > 1 && TrySubmitCommand(frame, requests, trace) is null)
+        {
+            return;
+        }
+
+        // The call's own memory covers one small item, so even a user without free memory can release a lock.
+        if (wasIdle && requests[0].Bytes == StreamRequest.BytesPerItem)
+        {
+            requests[0] = requests[0] with { Bytes = 0 };
+        }
+
+        // If a batch is invalid or needs too much memory, some of its requests may still succeed on their own.
+        foreach (var request in requests)
+        {
+            if (TrySubmitCommand(frame, [request], trace) is { } error)
+            {
+                EnqueueRejection(request, error);
+            }
+        }
+    }
+
+    /// <summary>Reserves memory for requests, and submits them as one command. An error has no effect.</summary>
+    private OperationError? TrySubmitCommand(ExecuteRequest frame, StreamRequest[] requests, ActivityContext trace)
+    {
+        var bytes = requests.Sum(static request => request.Bytes);
+        if (bytes > 0 && call.Memory?.Reservation.TryAdd(bytes) == false)
+        {
+            return AdmissionControl.BusyError;
+        }
+
+        var items = Array.ConvertAll(requests, request => new BatchItem(request.Command, GetSession(frame, request)));
+        var (command, session) = items is [var only] ? only : new BatchItem(new BatchCommand(items));
+        var callback = new ReplyCallback(this, requests);
+        var timeout = call.Host.RequestTimeout;
+        if (call.Member.TrySubmit(callback, call.Caller.Principal, command, session, timeout, trace) is { } violation)
+        {
+            call.Memory?.Reservation.Release(bytes);
+            return OperationError.Invalid(violation);
+        }
+
+        return null;
+    }
+
+    private static SessionRequestId? GetSession(ExecuteRequest frame, in StreamRequest request) =>
+        frame.HasSessionId ? new SessionRequestId(frame.SessionId, request.Number, frame.LowestPending) : null;
+
+    private void Reject(in StreamRequest request, OperationError error)
+    {
+        if (TryAccept(count: 1, out _))
+        {
+            EnqueueRejection(request, error);
+        }
+    }
+
+    /// <summary>Counts items that must get a reply. Returns false if the stream ignores them instead.</summary>
+    /// <param name="wasIdle">Whether the replies of all earlier items have been sent.</param>
+    private bool TryAccept(int count, out bool wasIdle)
+    {
+        lock (_lock)
+        {
+            wasIdle = _outstandingItemCount == 0;
+            if (_hasStoppedAcceptingRequests)
+            {
+                return false;
+            }
+
+            _outstandingItemCount += count;
+            _itemsAwaitingResultCount += count;
+            return true;
+        }
+    }
+
+    private void EnqueueRejection(in StreamRequest request, OperationError error)
+    {
+        call.Memory?.Reservation.Add(StreamRequest.BytesPerItem);
+        EnqueueReplies([request with { Bytes = StreamRequest.BytesPerItem }], [request.ToReply(error)]);
     }
 
     /// <summary>
@@ -291,34 +334,35 @@ internal sealed class RequestStream(IDuplexStream<ExecuteRequest, ExecuteRespons
             : default;
 
     /// <summary>
-    /// Adds a reply to the current frame, and wakes the send loop if it is the frame's first reply. This method usually
-    /// runs on the event loop.
+    /// Adds replies to the current frame, and wakes the send loop once for each frame that gets its first reply. This
+    /// method usually runs on the event loop.
     /// </summary>
-    private void EnqueueReply(ResponseItem reply, long reservedBytes)
+    private void EnqueueReplies(ReadOnlySpan<StreamRequest> requests, ReadOnlySpan<ResponseItem> replies)
     {
-        bool shouldSignal;
+        var newFrameCount = 0;
         lock (_lock)
         {
-            if (
-                _currentBatch.Frame.Items.Count == MaxItemsPerReplyFrame
-                || _currentBatch.FormattedChars > MaxFormattedCharsPerReplyFrame
-            )
+            for (var i = 0; i < replies.Length; i++)
             {
-                _fullBatches.Enqueue(_currentBatch);
-                _currentBatch = new ReplyBatch();
+                if (_currentFrame.IsFull)
+                {
+                    _fullFrames.Enqueue(_currentFrame);
+                    _currentFrame = new PendingFrame();
+                }
+
+                newFrameCount += _currentFrame.Message.Items.Count == 0 ? 1 : 0;
+                _currentFrame.Message.Items.Add(replies[i]);
+                _currentFrame.FormattedChars += CountFormattedChars(replies[i]);
+                _currentFrame.ReservedBytes += requests[i].Bytes;
             }
 
-            shouldSignal = _currentBatch.Frame.Items.Count == 0;
-            _currentBatch.Frame.Items.Add(reply);
-            _currentBatch.FormattedChars += CountFormattedChars(reply);
-            _currentBatch.ReservedBytes += reservedBytes;
-            _itemsAwaitingResultCount--;
+            _itemsAwaitingResultCount -= replies.Length;
             SignalIfDrained();
         }
 
-        if (shouldSignal)
+        if (newFrameCount > 0)
         {
-            _sendSignal.Release();
+            _sendSignal.Release(newFrameCount);
         }
     }
 
@@ -327,30 +371,30 @@ internal sealed class RequestStream(IDuplexStream<ExecuteRequest, ExecuteRespons
         while (true)
         {
             await _sendSignal.WaitAsync(cancellation);
-            ReplyBatch batch;
+            PendingFrame frame;
             bool isLast;
             lock (_lock)
             {
-                if (!_fullBatches.TryDequeue(out batch!))
+                if (!_fullFrames.TryDequeue(out frame!))
                 {
-                    batch = _currentBatch;
-                    _currentBatch = new ReplyBatch();
+                    frame = _currentFrame;
+                    _currentFrame = new PendingFrame();
                 }
 
                 isLast =
                     _hasStoppedAcceptingRequests
                     && _itemsAwaitingResultCount == 0
-                    && _fullBatches.Count == 0
-                    && _currentBatch.Frame.Items.Count == 0;
+                    && _fullFrames.Count == 0
+                    && _currentFrame.Message.Items.Count == 0;
             }
 
             // Count the items before writing. An in-process client receives this same object and may change it.
-            var itemCount = batch.Frame.Items.Count;
+            var itemCount = frame.Message.Items.Count;
             if (itemCount > 0)
             {
-                await stream.WriteAsync(batch.Frame, cancellation);
-                call.Memory?.Reservation.Release(batch.ReservedBytes);
-                _outstandingItemSemaphore.Release(itemCount);
+                await stream.WriteAsync(frame.Message, cancellation);
+                call.Memory?.Reservation.Release(frame.ReservedBytes);
+                OnRepliesSent(itemCount);
             }
 
             if (isLast)
@@ -360,33 +404,47 @@ internal sealed class RequestStream(IDuplexStream<ExecuteRequest, ExecuteRespons
         }
     }
 
-    private sealed class ReplyBatch
+    private void OnRepliesSent(int count)
     {
-        public ExecuteResponse Frame { get; } = new();
+        lock (_lock)
+        {
+            _outstandingItemCount -= count;
+            if (_outstandingItemCount < MaxOutstandingItems)
+            {
+                _capacityFreed?.TrySetResult();
+            }
+        }
+    }
+
+    private sealed class PendingFrame
+    {
+        public ExecuteResponse Message { get; } = new();
 
         public int FormattedChars { get; set; }
 
         public long ReservedBytes { get; set; }
+
+        public bool IsFull =>
+            Message.Items.Count == MaxItemsPerReplyFrame || FormattedChars > MaxFormattedCharsPerReplyFrame;
     }
 
-    private sealed class PendingItem(RequestStream owner, ulong number, Command command, long reservedBytes)
-        : ICommandCallback
+    private sealed class ReplyCallback(RequestStream owner, StreamRequest[] requests) : ICommandCallback
     {
         public void OnCompleted(in CommandResult result, ulong position)
         {
-            if (result.Status == CommandStatus.Ok)
+            var replies = new ResponseItem[requests.Length];
+            for (var i = 0; i < replies.Length; i++)
             {
-                owner.EnqueueReply(ToReply(number, command.TargetName, result), reservedBytes);
+                replies[i] = requests[i].ToReply(result.ForRequest(i));
             }
-            else
-            {
-                Fail(CommandErrors.FromResult(result, command));
-            }
+
+            owner.EnqueueReplies(requests, replies);
         }
 
-        public void OnFailed(in Failure failure) => Fail(OperationError.From(failure));
-
-        public void Fail(OperationError error) =>
-            owner.EnqueueReply(new ResponseItem { RequestNumber = number, Problem = error.ToProblem() }, reservedBytes);
+        public void OnFailed(in Failure failure)
+        {
+            var error = OperationError.From(failure);
+            owner.EnqueueReplies(requests, Array.ConvertAll(requests, request => request.ToReply(error)));
+        }
     }
 }

@@ -4,10 +4,10 @@ using Ordo.StateMachine;
 
 namespace Ordo.Server.Runtime;
 
-/// <summary>Records the duration of a command, and then passes its outcome to the caller.</summary>
+/// <summary>Records the duration of each request in a command, and then passes its outcome to the caller.</summary>
 internal sealed class CommandLatencyRecorder(
     ICommandCallback caller,
-    string operation,
+    Command command,
     Instant startedAt,
     MemberMetrics metrics
 ) : ICommandCallback
@@ -28,17 +28,21 @@ internal sealed class CommandLatencyRecorder(
 
     public void OnCompleted(in CommandResult result, ulong position)
     {
-        metrics.RecordRequestDuration(
-            operation,
-            result.Status == CommandStatus.Ok ? null : RejectedErrorType,
-            startedAt
-        );
+        for (var i = 0; i < command.RequestCount; i++)
+        {
+            Record(i, result.ForRequest(i).Status == CommandStatus.Ok ? null : RejectedErrorType);
+        }
+
         caller.OnCompleted(result, position);
     }
 
     public void OnFailed(in Failure failure)
     {
-        metrics.RecordRequestDuration(operation, GetErrorType(failure), startedAt);
+        for (var i = 0; i < command.RequestCount; i++)
+        {
+            Record(i, GetErrorType(failure));
+        }
+
         caller.OnFailed(failure);
     }
 
@@ -50,6 +54,12 @@ internal sealed class CommandLatencyRecorder(
             FailureKind.Rejected => RejectedErrorType,
             _ => "outcome-unknown",
         };
+
+    private void Record(int requestIndex, string? errorType)
+    {
+        var request = command is BatchCommand batch ? batch.Items[requestIndex].Command : command;
+        metrics.RecordRequestDuration(GetOperationName(request), errorType, startedAt);
+    }
 }
 
 /// <summary>Records the duration of a linearizable read, and then passes its outcome to the caller.</summary>

@@ -235,7 +235,7 @@ internal sealed class MemberHost : IAsyncDisposable
         var now = Clock.GetInstant();
         if (Metrics.IsRequestTimingEnabled)
         {
-            caller = new CommandLatencyRecorder(caller, CommandLatencyRecorder.GetOperationName(command), now, Metrics);
+            caller = new CommandLatencyRecorder(caller, command, now, Metrics);
         }
 
         if (trace.TraceFlags.HasFlag(ActivityTraceFlags.Recorded) && MemberTraceTimings.ActivitySource.HasListeners())

@@ -45,6 +45,12 @@ public abstract record Command
     /// </summary>
     public virtual long PayloadSizeBytes => 0;
 
+    /// <summary>How many requests of clients the command carries.</summary>
+    public virtual int RequestCount => 1;
+
+    /// <summary>Whether the command is of a kind that a <see cref="BatchCommand"/> accepts, and is small.</summary>
+    public virtual bool FitsInBatch => GetDefinition().IsBatchable;
+
     /// <inheritdoc cref="CommandDefinition.IsRenewal"/>
     public bool IsRenewal => GetDefinition().IsRenewal;
 

@@ -1,5 +1,7 @@
 using System;
+using System.Collections.Generic;
 using System.Diagnostics.CodeAnalysis;
+using System.Linq;
 using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
@@ -49,6 +51,11 @@ public static class CommandCodec
             throw new ArgumentException(error, nameof(command));
         }
 
+        if (command is BatchCommand && sessionRequestId is not null)
+        {
+            throw new ArgumentException("Only the commands of a batch can have a session.", nameof(sessionRequestId));
+        }
+
         var start = writer.Length;
         header.WriteTo(writer);
         command.WriteTo(writer);
@@ -90,7 +97,8 @@ public static class CommandCodec
         out bool notifiesAllMembers
     )
     {
-        var isValid = EncodedCommand.TryRead(bytes, modules, out var encoded) && encoded.Header.Origin == origin;
+        var isValid =
+            EncodedCommand.TryRead(bytes, modules, out var header, out var encoded) && header.Origin == origin;
         notifiesAllMembers = isValid && encoded.Definition.NotifiesAllMembers;
         return isValid;
     }
@@ -125,22 +133,26 @@ public static class CommandCodec
         ModuleSet? modules = null
     )
     {
-        if (!EncodedCommand.TryRead(bytes, modules ?? OrdoModules.Default, out var encoded))
+        modules ??= OrdoModules.Default;
+        if (!EncodedCommand.TryRead(bytes, modules, out var header, out var encoded))
         {
             envelope = null;
             return false;
         }
 
-        envelope = new CommandEnvelope(
-            encoded.Header.Origin,
-            encoded.Header.ClusterTimeMs,
-            encoded.Header.SessionRequestId,
-            encoded.ToCommand() with
+        var command = encoded.IsBatch
+            ? BatchReader.Decode(encoded, modules)
+            : encoded.ToCommand() with
             {
-                Fence = encoded.Header.Fence,
-            },
-            encoded.Header.WallClockMs,
-            encoded.Header.Principal
+                Fence = header.Fence,
+            };
+        envelope = new CommandEnvelope(
+            header.Origin,
+            header.ClusterTimeMs,
+            header.SessionRequestId,
+            command,
+            header.WallClockMs,
+            header.Principal
         );
         return true;
     }
@@ -154,4 +166,11 @@ public sealed record CommandEnvelope(
     Command Command,
     long WallClockMs = 0,
     Principal Principal = default
-);
+)
+{
+    /// <summary>Returns an envelope for each command of a batch, or else only this envelope.</summary>
+    public IEnumerable<CommandEnvelope> Unbatch() =>
+        Command is BatchCommand batch
+            ? batch.Items.Select(item => this with { Command = item.Command, SessionRequestId = item.SessionRequestId })
+            : [this];
+}

@@ -38,6 +38,12 @@ internal abstract class CommandDefinition(byte kind, Permission requiredPermissi
     public bool IsRenewal { get; init; }
 
     /// <summary>
+    /// Whether the command may be part of a <see cref="BatchCommand"/>. Such a command must belong to the initial
+    /// feature level, and cannot have <see cref="Command.ExtraPermissions"/> or a preparer.
+    /// </summary>
+    public bool IsBatchable { get; init; }
+
+    /// <summary>
     /// A function that validates the encoded bytes directly, or null. Only the most frequent commands set this
     /// property, to avoid allocating a command object. The module executes those commands with an
     /// <see cref="EncodedCommandHandler"/>.

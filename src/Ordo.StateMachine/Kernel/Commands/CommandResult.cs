@@ -1,4 +1,5 @@
 using System;
+using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
@@ -58,10 +59,22 @@ public readonly record struct CommandResult
             IsTransient = true,
         };
 
+    /// <summary>Returns the result of one of the <see cref="Command.RequestCount"/> requests of the command.</summary>
+    public CommandResult ForRequest(int index) => Payload is BatchResults batch ? batch.Results[index] : this;
+
     /// <summary>Returns the payload, whose type the caller knows from the command and the status.</summary>
     /// <exception cref="InvalidOperationException">The result has no payload of this type.</exception>
     public TPayload GetPayload<TPayload>()
         where TPayload : ResultPayload =>
         Payload as TPayload
         ?? throw new InvalidOperationException($"Expected a payload of type {typeof(TPayload).Name}, but got {this}.");
+
+    /// <remarks>The encoding omits <see cref="IsTransient"/>, because sessions never store such a result.</remarks>
+    internal void WriteTo(ByteWriter writer)
+    {
+        writer.WriteByte((byte)Status);
+        writer.WriteByte((byte)Replay);
+        writer.WriteByte(Payload?.GetDefinition().Kind ?? ResultCodec.NoPayloadKind);
+        Payload?.WriteFields(writer);
+    }
 }

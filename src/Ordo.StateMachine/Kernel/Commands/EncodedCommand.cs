@@ -4,10 +4,12 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>A valid command as it is stored in a log entry. The spans refer to the bytes of that entry.</summary>
+/// <summary>A command as it is stored in a log entry. The spans refer to the bytes of that entry.</summary>
 internal readonly ref struct EncodedCommand
 {
-    public CommandHeader Header { get; private init; }
+    public SessionRequestId? SessionRequestId { get; private init; }
+
+    public CommandFence? Fence { get; private init; }
 
     public CommandDefinition Definition { get; private init; }
 
@@ -24,9 +26,12 @@ internal readonly ref struct EncodedCommand
     public ReadOnlySpan<byte> Fields { get; private init; }
 
     /// <summary>
-    /// The command object that was decoded during validation. Null if the bytes were validated without decoding.
+    /// The command object that was decoded during validation. Null if the bytes were validated without decoding, or
+    /// are part of a batch.
     /// </summary>
     public Command? Decoded { get; private init; }
+
+    public bool IsBatch => Definition == BatchCommand.Definition;
 
     /// <summary>Reads and validates a whole log entry.</summary>
     /// <param name="decoded">The command that an earlier call has decoded from the same bytes, or null.</param>
@@ -34,65 +39,81 @@ internal readonly ref struct EncodedCommand
     public static bool TryRead(
         ReadOnlySpan<byte> bytes,
         ModuleSet modules,
+        out CommandHeader header,
         out EncodedCommand command,
         Command? decoded = null
     )
     {
-        command = default;
         var reader = new ByteReader(bytes);
-        var header = CommandHeader.Read(ref reader);
-        var body = bytes[reader.Position..];
-        var definition = modules.FindCommand(reader.ReadByte());
-        var targetName = reader.ReadLengthPrefixedBytes();
-        if (reader.HasFailed || definition is null || bytes.Length > CommandCodec.MaxCommandBytes)
-        {
-            return false;
-        }
-
-        var fields = bytes[reader.Position..];
-        var isValid = definition.ValidateInPlace is { } validate
-            ? validate(targetName, fields)
-            : decoded is not null || TryDecode(definition, targetName, fields, out decoded);
-
-        // A command may raise the feature level beyond what this build supports. Treat
-        // such a command as invalid. The member then stops at this entry, even if it could decode all later entries.
-        if (!isValid || (decoded is RaiseFeatureLevelCommand raise && raise.TargetLevel > modules.MaxFeatureLevel))
-        {
-            return false;
-        }
-
-        command = new EncodedCommand
-        {
-            Header = header,
-            Definition = definition,
-            Body = body,
-            TargetName = targetName,
-            Fields = fields,
-            Decoded = decoded,
-        };
-        return true;
+        header = CommandHeader.Read(ref reader);
+        var body = reader.ReadBytes(reader.RemainingBytes);
+        var isValid =
+            TrySplit(body, header.SessionRequestId, header.Fence, modules, out command)
+            && bytes.Length <= CommandCodec.MaxCommandBytes
+            && (decoded is not null || command.HasValidFields(modules, out decoded));
+        command = command with { Decoded = decoded };
+        return isValid;
     }
 
-    public Command ToCommand()
-    {
-        var reader = new ByteReader(Fields);
-        return Decoded ?? Definition.Decode(Encoding.UTF8.GetString(TargetName), ref reader);
-    }
-
-    private static bool TryDecode(
-        CommandDefinition definition,
-        ReadOnlySpan<byte> targetName,
-        ReadOnlySpan<byte> fields,
-        out Command command
+    /// <summary>Finds the kind, target name and fields in a body. It does not validate the last two.</summary>
+    /// <returns>False if the body is empty or truncated, or if its kind is unknown.</returns>
+    public static bool TrySplit(
+        ReadOnlySpan<byte> body,
+        SessionRequestId? sessionRequestId,
+        CommandFence? fence,
+        ModuleSet modules,
+        out EncodedCommand command
     )
     {
-        var name = Encoding.UTF8.GetString(targetName);
-        var reader = new ByteReader(fields);
-        command = definition.Decode(name, ref reader);
+        var reader = new ByteReader(body);
+        var definition = modules.FindCommand(reader.ReadByte());
+        command = new EncodedCommand
+        {
+            SessionRequestId = sessionRequestId,
+            Fence = fence,
+            Definition = definition!,
+            Body = body,
+            TargetName = reader.ReadLengthPrefixedBytes(),
+            Fields = body[reader.Position..],
+        };
+        return definition is not null && !reader.HasFailed;
+    }
+
+    /// <param name="decoded">The command, if validation had to decode it.</param>
+    public bool HasValidFields(ModuleSet modules, out Command? decoded)
+    {
+        decoded = null;
+        if (IsBatch)
+        {
+            return BatchReader.IsValid(this, modules);
+        }
+
+        if (Definition.ValidateInPlace is { } validate)
+        {
+            return validate(TargetName, Fields);
+        }
+
+        var name = Encoding.UTF8.GetString(TargetName);
+        var reader = new ByteReader(Fields);
+        decoded = Definition.Decode(name, ref reader);
+
+        // A command may raise the feature level beyond what this build supports. Treat such a command as invalid. The
+        // member then stops at this entry, even if it could decode all later entries.
+        if (decoded is RaiseFeatureLevelCommand raise && raise.TargetLevel > modules.MaxFeatureLevel)
+        {
+            return false;
+        }
 
         // Permissions are checked against the target name in the log entry, so the decoded command must have the same
         // name. Without this check, a user could get a cluster-wide command authorized by attaching the name of a
         // resource that the user administers.
-        return reader.IsFullyConsumed && command.TargetName == name && command.Validate() is null;
+        return reader.IsFullyConsumed && decoded.TargetName == name && decoded.Validate() is null;
+    }
+
+    /// <summary>Decodes a valid command that is not a batch.</summary>
+    public Command ToCommand()
+    {
+        var reader = new ByteReader(Fields);
+        return Decoded ?? Definition.Decode(Encoding.UTF8.GetString(TargetName), ref reader);
     }
 }

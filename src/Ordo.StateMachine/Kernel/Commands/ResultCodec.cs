@@ -9,7 +9,7 @@ namespace Ordo.StateMachine;
 /// </summary>
 internal sealed class ResultCodec
 {
-    private const byte NoPayloadKind = 0;
+    public const byte NoPayloadKind = 0;
 
     private readonly ResultDefinition?[] _definitionsByKind = new ResultDefinition?[byte.MaxValue + 1];
 
@@ -26,31 +26,18 @@ internal sealed class ResultCodec
         _definitionsByKind[definition.Kind] = definition;
     }
 
-    /// <remarks>
-    /// The encoding omits <see cref="CommandResult.IsTransient"/>, because sessions never store a transient result.
-    /// </remarks>
     /// <exception cref="InvalidOperationException">No module has registered the type of the payload.</exception>
     public void Write(ByteWriter writer, in CommandResult result)
     {
-        writer.WriteByte((byte)result.Status);
-        writer.WriteByte((byte)result.Replay);
-        if (result.Payload is not { } payload)
+        // Results pass through this method to be hashed, so a missing registration is detected on first use. Without
+        // the check, the mistake would show only when a session replays the result or a snapshot is loaded.
+        if (result.Payload?.GetDefinition() is { } definition && _definitionsByKind[definition.Kind] != definition)
         {
-            writer.WriteByte(NoPayloadKind);
-            return;
+            var name = result.Payload.GetType().Name;
+            throw new InvalidOperationException($"No module has registered the result type {name}.");
         }
 
-        // Check that a module has registered the payload type. Every result passes through this method to be hashed, so
-        // a missing registration is detected on first use. Without the check, the mistake would show only when a
-        // session replays the result or a snapshot is loaded.
-        var definition = payload.GetDefinition();
-        if (_definitionsByKind[definition.Kind] != definition)
-        {
-            throw new InvalidOperationException($"No module has registered the result type {payload.GetType().Name}.");
-        }
-
-        writer.WriteByte(definition.Kind);
-        payload.WriteFields(writer);
+        result.WriteTo(writer);
     }
 
     /// <summary>Reads what <see cref="Write"/> wrote. The reader fails if the result is malformed.</summary>

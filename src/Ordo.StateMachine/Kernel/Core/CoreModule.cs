@@ -43,7 +43,7 @@ internal sealed class CoreModule(Ledger ledger, int maxFeatureLevel) : StateModu
     public override void Register(ModuleRegistry registry)
     {
         registry.AddCommand(RaiseFeatureLevelCommand.Definition, RaiseFeatureLevel);
-        registry.AddResults(ReusedIdempotencyKey.Definition, SettingMismatch.Definition);
+        registry.AddResults(ReusedIdempotencyKey.Definition, SettingMismatch.Definition, BatchResults.Definition);
     }
 
     public void SetClusterConfiguration(ReadOnlySpan<byte> configuration) =>

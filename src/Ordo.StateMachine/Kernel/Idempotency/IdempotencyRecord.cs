@@ -66,8 +66,7 @@ internal readonly record struct IdempotencyRecord(
     public void WriteTo(ByteWriter writer)
     {
         writer.WriteByte(Kind);
-        writer.WriteUInt64((ulong)Key.Value);
-        writer.WriteUInt64((ulong)(Key.Value >> 64));
+        Key.WriteTo(writer);
         writer.WriteByte(QueueId);
         writer.WriteVarUInt64(Fingerprint);
         writer.WriteVarUInt64((ulong)First);
@@ -78,7 +77,7 @@ internal readonly record struct IdempotencyRecord(
     private static IdempotencyRecord Read(ref ByteReader reader) =>
         new(
             reader.ReadByte(),
-            new KeyDigest(new UInt128(lower: reader.ReadUInt64(), upper: reader.ReadUInt64())),
+            KeyDigest.Read(ref reader),
             reader.ReadByte(),
             reader.ReadVarUInt64(),
             (long)reader.ReadVarUInt64(),

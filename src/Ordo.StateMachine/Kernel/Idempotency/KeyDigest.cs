@@ -2,6 +2,7 @@ using System;
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
+using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
@@ -27,4 +28,35 @@ internal readonly record struct KeyDigest(UInt128 Value)
 
     /// <inheritdoc cref="Of(ReadOnlySpan{byte})"/>
     public static KeyDigest? Of(string key) => Of(Encoding.UTF8.GetBytes(key));
+
+    /// <summary>Writes the key of a command, followed by its digest unless the key is null.</summary>
+    /// <remarks>SHA-256 takes about as long as issuing an ID, so only the proposing member computes it.</remarks>
+    public static void WriteKey(ByteWriter writer, string? key)
+    {
+        key ??= "";
+        writer.WriteString(key);
+
+        // A valid key is ASCII, so it has one byte per character.
+        if (Of(writer.WrittenSpan[^key.Length..]) is { } digest)
+        {
+            digest.WriteTo(writer);
+        }
+    }
+
+    /// <summary>Reads what <see cref="WriteKey"/> wrote. The result is empty if the command has no key.</summary>
+    public static ReadOnlySpan<byte> ReadKey(scoped ref ByteReader reader, out KeyDigest? digest)
+    {
+        var key = reader.ReadLengthPrefixedBytes();
+        digest = key.IsEmpty ? null : Read(ref reader);
+        return key;
+    }
+
+    public static KeyDigest Read(ref ByteReader reader) =>
+        new(new UInt128(lower: reader.ReadUInt64(), upper: reader.ReadUInt64()));
+
+    public void WriteTo(ByteWriter writer)
+    {
+        writer.WriteUInt64((ulong)Value);
+        writer.WriteUInt64((ulong)(Value >> 64));
+    }
 }

@@ -76,6 +76,7 @@ internal sealed class ModuleRegistry
     /// <seealso cref="CommandDefinition.ValidateInPlace"/>
     public void AddInPlaceCommand(CommandDefinition definition, EncodedCommandHandler execute)
     {
+        ArgumentOutOfRangeException.ThrowIfEqual(definition.Kind, BatchCommand.Definition.Kind);
         var module = _modules[^1];
         if (_commandsByKind[definition.Kind] is { } existing)
         {

@@ -38,6 +38,8 @@ public sealed class ModuleSet
 
             _commandsByKind[definition.Kind] = definition;
         }
+
+        _commandsByKind[BatchCommand.Definition.Kind] = BatchCommand.Definition;
     }
 
     /// <summary>The highest feature level that a member with these modules supports.</summary>

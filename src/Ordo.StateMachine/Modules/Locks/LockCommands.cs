@@ -38,6 +38,7 @@ public sealed record AcquireLockCommand(
         )
         {
             NotifiesAllMembers = true,
+            IsBatchable = true,
         };
 
     public override string TargetName => LockName;
@@ -73,6 +74,7 @@ public sealed record ReleaseLockCommand(string LockName, ulong LeaseId) : Comman
         new(kind: 129, Permission.Write, static (name, ref reader) => new(name, reader.ReadVarUInt64()))
         {
             NotifiesAllMembers = true,
+            IsBatchable = true,
         };
 
     public override string TargetName => LockName;

@@ -42,7 +42,8 @@ public readonly record struct PeriodRule(PeriodKind Kind, int YearStartMonthDay 
     /// <summary>The name of the only period of a register whose numbering never restarts.</summary>
     public const string NeverResettingPeriodName = "all";
 
-    private const string IsoDateFormat = "yyyy-MM-dd";
+    /// <summary>The standard format for yyyy-MM-dd. .NET parses it much faster than the custom format.</summary>
+    private const string IsoDateFormat = "O";
 
     private const int JanuaryFirstMonthDay = 101;
 

@@ -207,7 +207,10 @@ public sealed record IssueNumbersCommand(
         )
         {
             ValidateInPlace = IssueNumbersFields.IsValid,
+            IsBatchable = true,
         };
+
+    public override bool FitsInBatch => Count <= BatchCommand.MaxRecordsPerItem;
 
     public override string? Validate() =>
         SequenceRules.ValidateName(RegisterName)

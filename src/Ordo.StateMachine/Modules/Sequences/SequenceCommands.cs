@@ -22,6 +22,7 @@ public sealed record NextIdsCommand(
         new(kind: 1, Permission.Write, static (name, ref reader) => NextIdsFields.Read(ref reader).ToCommand(name))
         {
             ValidateInPlace = NextIdsFields.IsValid,
+            IsBatchable = true,
         };
 
     public override string? Validate() =>
@@ -51,7 +52,7 @@ public sealed record NextIdsCommand(
     {
         writer.WriteVarUInt64((ulong)Count);
         writer.WriteBool(CreateIfMissing);
-        writer.WriteString(IdempotencyKey ?? "");
+        KeyDigest.WriteKey(writer, IdempotencyKey);
     }
 }
 
@@ -171,12 +172,15 @@ internal readonly ref struct NextIdsFields
     /// <summary>The idempotency key of the request, or empty if the request has none.</summary>
     public ReadOnlySpan<byte> IdempotencyKey { get; private init; }
 
+    public KeyDigest? IdempotencyKeyDigest { get; private init; }
+
     public static NextIdsFields Read(scoped ref ByteReader reader) =>
         new()
         {
             IdCount = reader.ReadBoundedVarInt32(SequenceRules.MaxIdsPerCommand),
             CreateIfMissing = reader.ReadBool(),
-            IdempotencyKey = reader.ReadLengthPrefixedBytes(),
+            IdempotencyKey = KeyDigest.ReadKey(ref reader, out var digest),
+            IdempotencyKeyDigest = digest,
         };
 
     public static bool IsValid(ReadOnlySpan<byte> name, ReadOnlySpan<byte> fields)

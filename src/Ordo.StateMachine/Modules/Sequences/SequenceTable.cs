@@ -55,7 +55,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         var reader = new ByteReader(command.Fields);
         var request = NextIdsFields.Read(ref reader);
         var sequence = _byName.Find(command.TargetName);
-        var key = KeyDigest.Of(request.IdempotencyKey);
+        var key = request.IdempotencyKeyDigest;
         if (
             sequence is { Numbering: null, IdempotencyKeys: { } keys }
             && keys.TryFind(key, context.ClusterTimeMs, out var keyRecord)

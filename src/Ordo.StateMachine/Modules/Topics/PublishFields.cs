@@ -17,6 +17,8 @@ internal readonly ref struct PublishFields
     /// <summary>The idempotency key of the request, or empty if the request has none.</summary>
     public ReadOnlySpan<byte> IdempotencyKey { get; private init; }
 
+    public KeyDigest? IdempotencyKeyDigest { get; private init; }
+
     public int MessageCount { get; private init; }
 
     /// <summary>The encoded messages. Read them with <see cref="MessageFields.Read"/>.</summary>
@@ -27,7 +29,8 @@ internal readonly ref struct PublishFields
         {
             ExpectedOffset = reader.ReadVarUInt64() is > 0 and var offset ? (long)offset : null,
             CreateIfMissing = reader.ReadBool(),
-            IdempotencyKey = reader.ReadLengthPrefixedBytes(),
+            IdempotencyKey = KeyDigest.ReadKey(ref reader, out var digest),
+            IdempotencyKeyDigest = digest,
             MessageCount = reader.ReadBoundedVarInt32(TopicRules.MaxMessagesPerPublish),
             Payload = reader.ReadBytes(reader.RemainingBytes),
         };

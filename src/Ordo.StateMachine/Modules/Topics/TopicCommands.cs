@@ -47,8 +47,12 @@ public sealed record PublishCommand(
         new(kind: 48, Permission.Write, static (name, ref reader) => PublishFields.Read(ref reader).ToCommand(name))
         {
             ValidateInPlace = PublishFields.IsValid,
+            IsBatchable = true,
             NotifiesAllMembers = true,
         };
+
+    public override bool FitsInBatch =>
+        Messages.Count <= BatchCommand.MaxRecordsPerItem && SumMessageSizes() <= BatchCommand.MaxPayloadBytesPerItem;
 
     public override string? Validate() =>
         TopicRules.ValidateName(TopicName)
@@ -71,16 +75,8 @@ public sealed record PublishCommand(
         }
     }
 
-    public override long EstimateWork(IStateView state)
-    {
-        long bytes = 0;
-        for (var i = 0; i < Messages.Count; i++)
-        {
-            bytes += Messages[i].SizeBytes;
-        }
-
-        return CommandWork.Simple + (CommandWork.PerItem * Messages.Count) + CommandWork.ForPayload(bytes);
-    }
+    public override long EstimateWork(IStateView state) =>
+        CommandWork.Simple + (CommandWork.PerItem * Messages.Count) + CommandWork.ForPayload(SumMessageSizes());
 
     internal override CommandDefinition GetDefinition() => Definition;
 
@@ -88,10 +84,11 @@ public sealed record PublishCommand(
     {
         writer.WriteVarUInt64((ulong)(ExpectedOffset ?? 0));
         writer.WriteBool(CreateIfMissing);
-        writer.WriteString(IdempotencyKey ?? "");
+        KeyDigest.WriteKey(writer, IdempotencyKey);
         writer.WriteVarUInt64((ulong)Messages.Count);
-        foreach (var message in Messages)
+        for (var i = 0; i < Messages.Count; i++)
         {
+            var message = Messages[i];
             writer.WriteString(message.ContentType);
             writer.WriteLengthPrefixedBytes(MessageHeaders.Encode(message.Headers));
             writer.WriteLengthPrefixedBytes(message.Data.Span);
@@ -112,11 +109,23 @@ public sealed record PublishCommand(
         }
     }
 
+    private long SumMessageSizes()
+    {
+        long bytes = 0;
+        for (var i = 0; i < Messages.Count; i++)
+        {
+            bytes += Messages[i].SizeBytes;
+        }
+
+        return bytes;
+    }
+
     private string? ValidateMessages()
     {
         long bytes = 0;
-        foreach (var message in Messages)
+        for (var i = 0; i < Messages.Count; i++)
         {
+            var message = Messages[i];
             if (message.Validate() is { } error)
             {
                 return error;

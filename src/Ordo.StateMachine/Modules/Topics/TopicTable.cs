@@ -125,7 +125,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
     {
         var fingerprint = request.IdempotencyKey.IsEmpty ? 0 : request.ComputeFingerprint();
         var topic = _topics.Find(name);
-        var key = KeyDigest.Of(request.IdempotencyKey);
+        var key = request.IdempotencyKeyDigest;
         if (topic?.IdempotencyKeys is { } keys && keys.TryFind(key, context.ClusterTimeMs, out var keyRecord))
         {
             return keyRecord.Fingerprint == fingerprint

@@ -1,0 +1,85 @@
+using System.Collections.Generic;
+using System.Diagnostics;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>Several small commands of one sender in one log entry. The payload is <see cref="BatchResults"/>.</summary>
+/// <remarks>
+/// A batch is not a transaction. It has the same effect as its commands would have in consecutive entries, so each of
+/// them gets its own position, permission check and result. It only saves the work that members do for each entry.
+/// </remarks>
+public sealed record BatchCommand(IReadOnlyList<BatchItem> Items) : Command
+{
+    /// <summary>The most commands in a batch. A member applies them without a pause, so this must be quick.</summary>
+    public const int MaxItems = 64;
+
+    /// <summary>The most messages or document numbers of a command that is still batched.</summary>
+    internal const int MaxRecordsPerItem = 16;
+
+    /// <summary>The largest total size of the messages of a command that is still batched.</summary>
+    internal const int MaxPayloadBytesPerItem = 1024;
+
+    /// <remarks>No module registers it, because reading a batch requires the commands of all modules.</remarks>
+    internal static CommandDefinition<BatchCommand> Definition { get; } =
+        new(kind: 33, Permission.None, static (_, ref _) => throw new UnreachableException("Use a BatchReader."))
+        {
+            NotifiesAllMembers = true,
+        };
+
+    public override int RequestCount => Items.Count;
+
+    public override long PayloadSizeBytes
+    {
+        get
+        {
+            long bytes = 0;
+            foreach (var item in Items)
+            {
+                bytes += item.Command.PayloadSizeBytes;
+            }
+
+            return bytes;
+        }
+    }
+
+    public override long EstimateWork(IStateView state)
+    {
+        long work = 0;
+        foreach (var item in Items)
+        {
+            work += item.Command.EstimateWork(state);
+        }
+
+        return work;
+    }
+
+    public override string? Validate()
+    {
+        if (Items.Count is < 1 or > MaxItems || Fence is not null)
+        {
+            return $"A batch must have 1 to {MaxItems} commands, and no fence of its own.";
+        }
+
+        foreach (var item in Items)
+        {
+            if (item.Validate() is { } error)
+            {
+                return error;
+            }
+        }
+
+        return null;
+    }
+
+    internal override CommandDefinition GetDefinition() => Definition;
+
+    internal override void WriteFields(ByteWriter writer)
+    {
+        writer.WriteVarUInt64((ulong)Items.Count);
+        foreach (var item in Items)
+        {
+            item.WriteTo(writer);
+        }
+    }
+}

@@ -1,0 +1,67 @@
+using System.Diagnostics;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>Reads the commands of an encoded <see cref="BatchCommand"/> without copying them.</summary>
+internal ref struct BatchReader
+{
+    private readonly ModuleSet _modules;
+    private ByteReader _fields;
+
+    public BatchReader(scoped in EncodedCommand batch, ModuleSet modules)
+    {
+        _modules = modules;
+        _fields = new ByteReader(batch.Fields);
+        Count = _fields.ReadBoundedVarInt32(BatchCommand.MaxItems);
+    }
+
+    public int Count { get; }
+
+    /// <summary>Returns whether a batch and all of its commands are complete and valid.</summary>
+    public static bool IsValid(in EncodedCommand batch, ModuleSet modules)
+    {
+        var reader = new BatchReader(batch, modules);
+        for (var remaining = reader.Count; remaining > 0; remaining--)
+        {
+            var isValid =
+                reader.TryRead(out var command)
+                && command.Definition.IsBatchable
+                && (command.SessionRequestId?.Validate() ?? command.Fence?.Validate()) is null
+                && command.HasValidFields(modules, out _);
+            if (!isValid)
+            {
+                return false;
+            }
+        }
+
+        return reader is { Count: > 0, _fields.IsFullyConsumed: true }
+            && batch is { TargetName.IsEmpty: true, SessionRequestId: null, Fence: null };
+    }
+
+    /// <summary>Decodes a valid batch.</summary>
+    public static BatchCommand Decode(in EncodedCommand batch, ModuleSet modules)
+    {
+        var reader = new BatchReader(batch, modules);
+        var items = new BatchItem[reader.Count];
+        for (var i = 0; i < items.Length; i++)
+        {
+            var command = reader.ReadNext();
+            items[i] = new BatchItem(command.ToCommand() with { Fence = command.Fence }, command.SessionRequestId);
+        }
+
+        return new BatchCommand(items);
+    }
+
+    /// <summary>Reads the next of the <see cref="Count"/> commands of a valid batch.</summary>
+    public EncodedCommand ReadNext() =>
+        TryRead(out var command) ? command : throw new UnreachableException("A malformed batch has passed validation.");
+
+    private bool TryRead(out EncodedCommand command)
+    {
+        SessionRequestId? session = _fields.ReadBool() ? SessionRequestId.Read(ref _fields) : null;
+        var fence = _fields.ReadBool() ? CommandFence.Read(ref _fields) : null;
+        var body = _fields.ReadBytes((int)_fields.ReadUInt32());
+        return EncodedCommand.TrySplit(body, session, fence, _modules, out command);
+    }
+}
