@@ -14,7 +14,7 @@ namespace Ordo.Cli;
 /// <remarks>Results go to standard output. Errors and all other messages go to standard error.</remarks>
 internal static class OrdoProgram
 {
-    private static readonly Dictionary<string, string> VerbAliases = new()
+    private static readonly Dictionary<string, string> SubcommandAliases = new()
     {
         ["get"] = "show",
         ["list"] = "ls",
@@ -178,7 +178,7 @@ internal static class OrdoProgram
 
         foreach (var subcommand in command.Subcommands)
         {
-            AddAliases(subcommand, VerbAliases.GetValueOrDefault(subcommand.Name));
+            AddAliases(subcommand, SubcommandAliases.GetValueOrDefault(subcommand.Name));
         }
     }
 }

@@ -144,9 +144,12 @@ public sealed class UsageTests
     [InlineData("node", "create get list update delete watch")]
     [InlineData("user", "create get list update delete")]
     [InlineData("context", "create get list update delete")]
-    [InlineData("lease", "get list delete")]
+    [InlineData("lease", "get list revoke")]
     [InlineData("lock", "get list watch")]
-    public void Resource_has_the_standard_verbs_with_their_aliases_and_examples(string resource, string verbs)
+    public void Resource_has_the_standard_subcommands_with_their_aliases_and_examples(
+        string resource,
+        string subcommands
+    )
     {
         var aliases = new Dictionary<string, string>
         {
@@ -156,11 +159,11 @@ public sealed class UsageTests
             ["delete"] = "rm",
         };
         Command_has_help_with_an_example(resource);
-        foreach (var verb in verbs.Split(' '))
+        foreach (var subcommand in subcommands.Split(' '))
         {
-            Command_has_help_with_an_example($"{resource} {verb}");
-            var parsed = OrdoProgram.Parse([resource, aliases.GetValueOrDefault(verb, verb), "--help"]);
-            Assert.Equal(verb, parsed.CommandResult.Command.Name);
+            Command_has_help_with_an_example($"{resource} {subcommand}");
+            var parsed = OrdoProgram.Parse([resource, aliases.GetValueOrDefault(subcommand, subcommand), "--help"]);
+            Assert.Equal(subcommand, parsed.CommandResult.Command.Name);
         }
     }
 
@@ -175,7 +178,11 @@ public sealed class UsageTests
     [InlineData("lock get ls", "get", "ls")]
     [InlineData("lock ls -- ls -l", "lock", "ls", "ls", "-l")]
     [InlineData("lock get --ttl 5s -- watch", "lock", "get", "watch")]
-    public void Verb_is_the_name_of_a_lock_if_a_command_follows(string line, string command, params string[] arguments)
+    public void Subcommand_is_the_name_of_a_lock_if_a_command_follows(
+        string line,
+        string command,
+        params string[] arguments
+    )
     {
         var result = OrdoProgram.Parse(line.Split(' ')).CommandResult;
 

@@ -192,7 +192,6 @@ public sealed class EntityFrameworkCrashTests : IAsyncLifetime
             var register = await _ordo
                 .GetSequence(numbers.Key)
                 .ListEntriesAsync(cancellationToken: TestCancellationToken)
-                .SelectMany(page => page.Entries)
                 .ToListAsync(TestCancellationToken);
             Assert.Equal(expected, register.Select(entry => entry.Number));
             Assert.DoesNotContain(register, entry => entry.VoidReason is not null);

@@ -87,7 +87,7 @@ public sealed class EntityFrameworkOperationsTests : IDisposable
         var second = await SaveAsync(application, month: 2);
         await WaitForErrorAsync(application, second, "memory");
         var page = await filler
-            .ListEntriesAsync(cancellationToken: TestCancellationToken)
+            .ListEntryPagesAsync(cancellationToken: TestCancellationToken)
             .FirstAsync(TestCancellationToken);
         await filler.ArchiveAllEntriesAsync(page.Position!.Value, cancellationToken: TestCancellationToken);
         Assert.Equal("2026/02/2", await WaitForNumberAsync(application, second));

@@ -70,6 +70,11 @@ public sealed class OperatorCommandTests
         Assert.Equal("ordo: the register has no matching numbers.", await GetNoticeAsync("seq register a"));
         (await RunAsync("next a --date 2026-12-31 --count 3")).AssertSuccess();
         Assert.Contains("--after '26-2'", await GetNoticeAsync("seq register a --limit 2"), StringComparison.Ordinal);
+        Assert.Contains(
+            "--after '26-2'",
+            await GetNoticeAsync("seq register a --limit 2 --csv"),
+            StringComparison.Ordinal
+        );
         Assert.Empty(await GetNoticeAsync("seq register a --after 26-2"));
         (await RunAsync("seq void a 2 --reason jam")).AssertFailedWithOneErrorLine(ExitCodes.Rejected, "--id 2");
         (await RunAsync("seq void a 26-2 --reason jam --fence job=1")).AssertFailedWithOneErrorLine(
@@ -205,6 +210,8 @@ public sealed class OperatorCommandTests
             "next a --date 2026-01-01",
             "seq register a --archive a.csv",
             "seq advance a --after A5",
+            "seq create b",
+            "seq advance b --after 5",
             "cluster transfer-leader 1",
             "backup saved",
             "backup verify saved",

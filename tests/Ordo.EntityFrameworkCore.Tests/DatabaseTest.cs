@@ -152,7 +152,7 @@ public abstract class DatabaseTest(PostgresFixture? postgres) : IAsyncLifetime
         var issued = await Member
             .Client.ListSequencesAsync()
             .SelectMany(sequence => Member.Client.GetSequence(sequence.Name).ListEntriesAsync())
-            .SelectMany(page => page.Entries.Select(entry => entry.Number))
+            .Select(entry => entry.Number)
             .ToListAsync();
         Assert.Equal(expected.OfType<string>().Order(), issued.Order());
     }

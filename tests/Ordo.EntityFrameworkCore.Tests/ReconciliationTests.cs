@@ -9,7 +9,7 @@ public abstract class ReconciliationTests(PostgresFixture? postgres) : DatabaseT
     {
         await App.SaveAsync(new Invoice());
         await App.SaveAsync(new Invoice());
-        await Sequence.ArchiveAllEntriesAsync((await Sequence.ListEntriesAsync().FirstAsync()).Position!.Value);
+        await Sequence.ArchiveAllEntriesAsync((await Sequence.ListEntryPagesAsync().FirstAsync()).Position!.Value);
         await App.SaveAsync(new Invoice { IsHidden = true });
         await App.SaveAsync(new Invoice { IsDraft = true });
         Member.Faults.DropResponses();
@@ -55,7 +55,7 @@ public abstract class ReconciliationTests(PostgresFixture? postgres) : DatabaseT
         );
 
         await sequence.NextNumberAsync(new DateOnly(2026, 1, 1));
-        await sequence.ArchiveAllEntriesAsync((await sequence.ListEntriesAsync().FirstAsync()).Position!.Value);
+        await sequence.ArchiveAllEntriesAsync((await sequence.ListEntryPagesAsync().FirstAsync()).Position!.Value);
         Assert.Equal([("2027-1", missing)], await ReconcileAsync(application));
     }
 

@@ -121,7 +121,7 @@ public abstract class RecoveryTests(PostgresFixture? postgres) : DatabaseTest(po
     public async Task Sequence_that_was_deleted_in_use_is_checked_again()
     {
         await App.SaveAsync(new Invoice());
-        await Sequence.ArchiveAllEntriesAsync((await Sequence.ListEntriesAsync().FirstAsync()).Position!.Value);
+        await Sequence.ArchiveAllEntriesAsync((await Sequence.ListEntryPagesAsync().FirstAsync()).Position!.Value);
         await Sequence.DeleteAsync();
         await App.SaveAsync(new Invoice());
 
@@ -132,7 +132,7 @@ public abstract class RecoveryTests(PostgresFixture? postgres) : DatabaseTest(po
     public async Task Sequence_that_was_recreated_without_a_format_keeps_documents_pending()
     {
         await App.SaveAsync(new Invoice());
-        await Sequence.ArchiveAllEntriesAsync((await Sequence.ListEntriesAsync().FirstAsync()).Position!.Value);
+        await Sequence.ArchiveAllEntriesAsync((await Sequence.ListEntryPagesAsync().FirstAsync()).Position!.Value);
         await Sequence.DeleteAsync();
         await Sequence.CreateAsync();
 

@@ -73,13 +73,10 @@ internal sealed class SequenceReconciler(DbContext context, ISequence sequence, 
         }
 
         await foreach (
-            var page in sequence.ListEntriesAsync(cancellationToken: cancellationToken).ConfigureAwait(false)
+            var entry in sequence.ListEntriesAsync(cancellationToken: cancellationToken).ConfigureAwait(false)
         )
         {
-            foreach (var entry in page.Entries)
-            {
-                _unmatchedEntries[entry.Number] = entry;
-            }
+            _unmatchedEntries[entry.Number] = entry;
         }
     }
 
@@ -106,7 +103,6 @@ internal sealed class SequenceReconciler(DbContext context, ISequence sequence, 
             // After a restore of Ordo, the entry can show another month or day than the row. A lookup accepts both.
             entry = await sequence
                 .ListEntriesAsync(new RegisterFilter { Number = number }, cancellationToken: cancellationToken)
-                .SelectMany(page => page.Entries)
                 .SingleAsync(cancellationToken)
                 .ConfigureAwait(false);
             _unmatchedEntries.Remove(entry.Number);

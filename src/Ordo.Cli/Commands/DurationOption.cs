@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Ordo.Server.Json;
+using Ordo.Client;
 
 namespace Ordo.Cli.Commands;
 
@@ -26,5 +26,5 @@ internal sealed class DurationOption : Option<TimeSpan?>
 
     /// <summary>Parses a duration of the API, or a number of seconds. Returns null if the text is invalid.</summary>
     public static TimeSpan? TryParse(string text) =>
-        TimeText.ParseDuration(text is [.., >= '0' and <= '9'] ? $"{text}s" : text)?.ToTimeSpan();
+        DurationParser.Parse(text is [.., >= '0' and <= '9'] ? $"{text}s" : text)?.ToTimeSpan();
 }

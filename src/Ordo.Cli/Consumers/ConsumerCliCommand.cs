@@ -108,7 +108,7 @@ internal static class ConsumerCliCommand
         });
     }
 
-    private static CliCommand CreateFetchCommand(string verb, string description, bool isWatching)
+    private static CliCommand CreateFetchCommand(string commandName, string description, bool isWatching)
     {
         var topicName = CreateTopicArgument("The topic.");
         var name = NameArgument.ForConsumer("The consumer.");
@@ -121,9 +121,9 @@ internal static class ConsumerCliCommand
         };
         var fence = new FenceOption();
         var command = new CliCommand(
-            verb,
+            commandName,
             $"{description} To acknowledge them, use --ack or 'ordo consumer acknowledge'.",
-            $"ordo consumer {verb} orders billing --limit 1 --ack"
+            $"ordo consumer {commandName} orders billing --limit 1 --ack"
         )
         {
             topicName,

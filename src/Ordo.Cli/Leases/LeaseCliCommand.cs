@@ -8,15 +8,15 @@ using Proto = Ordo.Protocol.V1;
 
 namespace Ordo.Cli.Leases;
 
-/// <summary><c>ordo lease</c>: shows and deletes leases.</summary>
+/// <summary><c>ordo lease</c>: shows and revokes leases.</summary>
 internal static class LeaseCliCommand
 {
     public static CliCommand Create() =>
-        new("lease", "Shows and deletes the leases with which clients hold locks.", "ordo lease list")
+        new("lease", "Shows and revokes the leases with which clients hold locks.", "ordo lease list")
         {
             CreateListCommand(),
             CreateGetCommand(),
-            CreateDeleteCommand(),
+            CreateRevokeCommand(),
         };
 
     private static CliCommand CreateListCommand()
@@ -48,19 +48,18 @@ internal static class LeaseCliCommand
         return command;
     }
 
-    private static CliCommand CreateDeleteCommand()
+    private static CliCommand CreateRevokeCommand()
     {
         var id = CreateIdArgument();
         var command = new CliCommand(
-            "delete",
-            "Ends a lease by revoking it. Its fencing tokens are rejected at once. Its locks are granted again only "
+            "revoke",
+            "Revokes a lease. Its fencing tokens are rejected at once. Its locks are granted again only "
                 + "after its TTL, because the holder may still be working.",
-            "ordo lease delete 42"
+            "ordo lease revoke 42"
         )
         {
             id,
         };
-        command.Aliases.Add("revoke");
         command.SetAction(async parsed =>
         {
             using var client = await parsed.ConnectAsync();
@@ -74,7 +73,7 @@ internal static class LeaseCliCommand
                 throw NotFound(leaseId);
             }
 
-            parsed.PrintResult($"deleted lease {leaseId}");
+            parsed.PrintResult($"revoked lease {leaseId}");
         });
         return command;
     }

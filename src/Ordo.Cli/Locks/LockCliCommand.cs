@@ -84,10 +84,14 @@ internal static class LockCliCommand
             }
         );
 
-    private static CliCommand CreateSubcommand(string verb, string description, Func<ParseResult, ILock, Task> action)
+    private static CliCommand CreateSubcommand(
+        string commandName,
+        string description,
+        Func<ParseResult, ILock, Task> action
+    )
     {
         var name = NameArgument.ForLock("The lock.");
-        var command = new CliCommand(verb, description, $"ordo lock {verb} nightly") { name };
+        var command = new CliCommand(commandName, description, $"ordo lock {commandName} nightly") { name };
         command.SetAction(async parsed =>
         {
             using var client = await parsed.ConnectAsync();

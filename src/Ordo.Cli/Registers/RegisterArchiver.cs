@@ -122,8 +122,8 @@ internal static class RegisterArchiver
         {
             using var output = new PendingFile(file, isSecret: true);
             await using var writer = new StreamWriter(output.Stream, bufferSize: BufferSizeInChars, leaveOpen: true);
-            var pages = sequence.ListEntriesAsync(new RegisterFilter { Period = period }, cancellationToken: stop);
-            var (listedAt, count) = await RegisterCsvFile.WriteAsync(pages, writer);
+            var pages = sequence.ListEntryPagesAsync(new RegisterFilter { Period = period }, cancellationToken: stop);
+            var (listedAt, count, _) = await RegisterCsvFile.WriteAsync(pages, writer);
             var position = listedAt ?? throw new IOException("The member did not send the position of the register.");
             await writer.FlushAsync(stop);
             if (earlierFiles.FirstOrDefault(earlier => HasContent(earlier, output.Stream)) is { } equalFile)

@@ -97,7 +97,7 @@ internal static class RegisterCommands
     }
 
     private static CliCommand CreatePeriodCommand(
-        string verb,
+        string commandName,
         string description,
         string newState,
         Func<ISequence, string, Task> change
@@ -109,7 +109,11 @@ internal static class RegisterCommands
             Description = "The period, such as 2025, 2025-Q4, 2025-12, 2025-W52 or 2025-12-31.",
             HelpName = "PERIOD",
         };
-        var command = new CliCommand(verb, description, $"ordo seq {verb} invoices 2025") { name, period };
+        var command = new CliCommand(commandName, description, $"ordo seq {commandName} invoices 2025")
+        {
+            name,
+            period,
+        };
         command.SetAction(async parsed =>
         {
             using var client = await parsed.ConnectAsync();

@@ -15,19 +15,21 @@ internal static class RegisterCsvFile
     /// <summary>Writes a register. Nothing is written if the read fails before its first page.</summary>
     /// <returns>
     /// The position in the cluster's log at which the register was read, and the number of entries written.
-    /// A filtered register has no position.
+    /// A filtered register has no position. If a limit ended the read, the result also says where to continue.
     /// </returns>
-    public static async Task<(long? Position, long Count)> WriteAsync(
+    public static async Task<(long? Position, long Count, string? NextAfter)> WriteAsync(
         IAsyncEnumerable<RegisterEntryPage> pages,
         TextWriter output,
         RegisterCsvFormat format = default
     )
     {
         long? position = null;
+        string? nextAfter = null;
         var hasHeader = false;
         long count = 0;
         await foreach (var page in pages)
         {
+            nextAfter = page.NextAfter;
             if (!hasHeader)
             {
                 await output.WriteAsync(format.Header);
@@ -43,7 +45,7 @@ internal static class RegisterCsvFile
             count += page.Entries.Count;
         }
 
-        return (position, count);
+        return (position, count, nextAfter);
     }
 
     /// <summary>Reads an archive, which is a CSV file of numbers that were moved out of a register.</summary>

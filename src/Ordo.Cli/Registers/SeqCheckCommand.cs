@@ -54,7 +54,7 @@ internal static partial class SeqCheckCommand
             var formats = (await sequence.GetAsync())?.Register?.Formats ?? [];
             var parser = new DocumentNumberParser([.. formats.Select(entry => entry.Format)]);
             var reconciliation = new RegisterReconciliation(parser.Parse(documents));
-            var pages = sequence.ListEntriesAsync(new RegisterFilter { Period = periodFilter });
+            var pages = sequence.ListEntryPagesAsync(new RegisterFilter { Period = periodFilter });
             await foreach (var entry in pages.SelectMany(page => page.Entries))
             {
                 reconciliation.CompareRowWithDocuments(RegisterCsvRow.From(entry));

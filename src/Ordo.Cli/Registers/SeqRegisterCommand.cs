@@ -105,13 +105,19 @@ internal static class SeqRegisterCommand
                 return;
             }
 
-            var pages = sequence.ListEntriesAsync(filter);
+            var pages = sequence.ListEntryPagesAsync(filter);
             if (parsed.GetValue(csv))
             {
                 // CSV is always UTF-8, regardless of the console's encoding.
                 await using var csvOutput = new StreamWriter(StandardOutput.OpenStream(), bufferSize: CsvBufferSize);
                 var format = new StateMachine.RegisterCsvFormat(parsed.GetValue(semicolons), parsed.GetValue(bom));
-                await RegisterCsvFile.WriteAsync(pages, csvOutput, format);
+                var (_, _, nextAfter) = await RegisterCsvFile.WriteAsync(pages, csvOutput, format);
+                await csvOutput.FlushAsync();
+                if (nextAfter is not null)
+                {
+                    PrintContinuation(nextAfter);
+                }
+
                 return;
             }
 
@@ -158,7 +164,7 @@ internal static class SeqRegisterCommand
         await output.FlushAsync();
         if (nextAfter is not null)
         {
-            StandardError.WriteLine($"more numbers may follow. To continue, use --after '{nextAfter}'.");
+            PrintContinuation(nextAfter);
         }
         else if (isEmpty)
         {
@@ -169,6 +175,9 @@ internal static class SeqRegisterCommand
             StandardError.WriteLine($"the register has no matching numbers.{hint}");
         }
     }
+
+    private static void PrintContinuation(string nextAfter) =>
+        StandardError.WriteLine($"more numbers may follow. To continue, use --after '{nextAfter}'.");
 
     private static bool MayHaveArchivedNumbers(RegisterInfo register) =>
         register.OmittedPeriodCount > 0 || register.Periods.Any(period => period.FirstRetainedId > period.Start);

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Globalization;
 using Ordo.Cli.Clients;
 using Ordo.Cli.Commands;
 using Ordo.Cli.Registers;
@@ -155,7 +156,8 @@ internal static class SeqCommand
         var after = CommonOptions.Text(
             "--after",
             "NUMBER",
-            "The last number in use. A document number affects only its own period and series."
+            "The last document number in use, which affects only its own period and series. For a sequence without "
+                + "a format, the last ID."
         );
         after.Required = true;
         var command = new CliCommand(
@@ -173,7 +175,12 @@ internal static class SeqCommand
             using var client = await parsed.ConnectAsync();
             var sequence = client.GetSequence(parsed.GetRequiredValue(name));
             var before = await sequence.GetAsync();
-            var result = await sequence.AdvanceAsync(parsed.GetRequiredValue(after));
+            var number = parsed.GetRequiredValue(after);
+            var result =
+                before is { Format: null }
+                && long.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var id)
+                    ? await sequence.AdvanceAsync(id)
+                    : await sequence.AdvanceAsync(number);
             parsed.PrintResult(
                 result.Changed
                     ? $"{sequence.Name} continues with {result.Next} instead of {result.PreviousNext}"

@@ -253,7 +253,7 @@ public interface IOrdoAdmin
     /// </remarks>
     /// <param name="name">The name of the sequence.</param>
     /// <param name="usedNumbers">
-    /// The highest number in use of every period and series, written as for <see cref="ISequence.AdvanceAsync"/>.
+    /// The highest number in use of every period and series, or the ID in decimal if the sequence has no format.
     /// There must be at least one. If one is missing or too low, the sequence can issue duplicates.
     /// </param>
     /// <param name="cancellationToken">Ends the wait. The change may still take effect.</param>

@@ -22,7 +22,7 @@ internal static class ConsumerCreation
         if (await topic.GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false) is null)
         {
             await topic
-                .WatchAsync(TopicStart.Oldest, cancellationToken)
+                .WatchAsync(TopicStart.Oldest, cancellationToken: cancellationToken)
                 .FirstAsync(cancellationToken)
                 .ConfigureAwait(false);
             start = StartOfAwaitedTopic;

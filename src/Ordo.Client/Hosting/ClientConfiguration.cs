@@ -1,4 +1,3 @@
-using System.Globalization;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Options;
 using Ordo.Client.Connections;
@@ -87,7 +86,6 @@ internal sealed class ClientConfiguration(string? serviceKey)
         options.UseSessions = section.GetValue(nameof(options.UseSessions), options.UseSessions);
     }
 
-    /// <remarks>.NET would read <c>5</c> as five days, and <c>00:05</c> as five minutes.</remarks>
     private TimeSpan? ReadDuration(IConfiguration section, string key)
     {
         if (section[key] is not { } text)
@@ -95,9 +93,8 @@ internal sealed class ClientConfiguration(string? serviceKey)
             return null;
         }
 
-        return text.AsSpan().Count(':') == 2 && TimeSpan.TryParse(text, CultureInfo.InvariantCulture, out var duration)
-            ? duration
-            : throw CreateError($"{Section}:{key} is '{text}'. Use hours, minutes and seconds, such as 00:00:05.");
+        return DurationParser.ParseSetting(text)
+            ?? throw CreateError($"{Section}:{key} is '{text}'. Use a duration such as 500ms, 30s or 5m.");
     }
 
     private Dictionary<string, string> ParseSettings(string connectionString)

@@ -78,7 +78,7 @@ internal static class RequestMapper
             Mode = (V1.NodeMode)options.Mode,
             Sequential = options.Sequential,
             Ttl = options.Ttl?.ToProto(),
-            Acl = { options.Acl.Select(ToProto) },
+            Acl = { options.Acl?.Select(ToProto) ?? [] },
         };
 
     public static V1.CreateSequenceRequest ToRequest(this SequenceOptions options, string name, V1.Fence? fence)

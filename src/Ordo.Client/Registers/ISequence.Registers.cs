@@ -36,19 +36,31 @@ public partial interface ISequence
         CancellationToken cancellationToken = default
     );
 
-    /// <summary>Reads the entries of the register. All pages show the register as it was at the same moment.</summary>
-    /// <remarks>The client's timeout applies to each page separately.</remarks>
+    /// <summary>Lists the entries of the register, as they all were at the same moment.</summary>
+    /// <remarks>The entries arrive in pages. The client's timeout applies to each page separately.</remarks>
     /// <param name="filter">The entries to read, or null for all that are not archived.</param>
     /// <param name="readLevel">The consistency of the read.</param>
     /// <param name="cancellationToken">Cancels the enumeration.</param>
-    /// <returns>At least one page, with the entries ordered by period, series and ID.</returns>
+    /// <returns>The entries, ordered by period, series and ID.</returns>
     /// <exception cref="OrdoRejectedException">
     /// The register, period or number does not exist, or entries were archived during the read.
     /// </exception>
     /// <exception cref="OrdoUnavailableException">
     /// No member responded in time, or the read was interrupted. Start again, because it cannot be resumed.
     /// </exception>
-    IAsyncEnumerable<RegisterEntryPage> ListEntriesAsync(
+    IAsyncEnumerable<RegisterEntry> ListEntriesAsync(
+        RegisterFilter? filter = null,
+        ReadLevel readLevel = ReadLevel.Linearizable,
+        CancellationToken cancellationToken = default
+    );
+
+    /// <summary>
+    /// Lists the same entries as <see cref="ListEntriesAsync"/> in pages. A page also has the position that archiving
+    /// needs, and says where to continue after a limit.
+    /// </summary>
+    /// <returns>At least one page.</returns>
+    /// <inheritdoc cref="ListEntriesAsync"/>
+    IAsyncEnumerable<RegisterEntryPage> ListEntryPagesAsync(
         RegisterFilter? filter = null,
         ReadLevel readLevel = ReadLevel.Linearizable,
         CancellationToken cancellationToken = default

@@ -75,7 +75,13 @@ internal sealed partial class SequenceHandle
         CancellationToken cancellationToken = default
     ) => VoidAsync(new VoidNumberRequest { Id = id, Reason = reason }, cancellationToken);
 
-    public IAsyncEnumerable<RegisterEntryPage> ListEntriesAsync(
+    public IAsyncEnumerable<RegisterEntry> ListEntriesAsync(
+        RegisterFilter? filter = null,
+        ReadLevel readLevel = ReadLevel.Linearizable,
+        CancellationToken cancellationToken = default
+    ) => ListEntryPagesAsync(filter, readLevel, cancellationToken).SelectMany(page => page.Entries);
+
+    public IAsyncEnumerable<RegisterEntryPage> ListEntryPagesAsync(
         RegisterFilter? filter = null,
         ReadLevel readLevel = ReadLevel.Linearizable,
         CancellationToken cancellationToken = default

@@ -450,7 +450,7 @@ internal sealed partial class Replica<TState>(
 
         // Read the checkpoint after the topic's offsets. In the opposite order, another replica could save a checkpoint
         // and cause trimming between the two reads, and the trimmed messages would appear to be lost.
-        var checkpoint = await topic.GetCheckpointAsync(cancellationToken).ConfigureAwait(false);
+        var checkpoint = await topic.GetCheckpointAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
         var cursor = checkpoint?.NextCursor ?? new TopicCursor(1, topicInfo.Id);
         try
         {
@@ -512,7 +512,11 @@ internal sealed partial class Replica<TState>(
     /// <summary>Applies messages as they arrive. Returns when a command cannot be applied.</summary>
     private async Task ApplyMessagesAsync(CancellationToken cancellationToken)
     {
-        await foreach (var message in topic.WatchAsync(_nextMessageCursor, cancellationToken).ConfigureAwait(false))
+        await foreach (
+            var message in topic
+                .WatchAsync(_nextMessageCursor, cancellationToken: cancellationToken)
+                .ConfigureAwait(false)
+        )
         {
             var isDue = _checkpointScheduler.RecordMessage(message);
             byte[]? verifiedState = null;

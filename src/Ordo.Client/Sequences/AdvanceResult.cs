@@ -1,6 +1,6 @@
 namespace Ordo.Client;
 
-/// <summary>The result of <see cref="ISequence.AdvanceAsync"/>.</summary>
+/// <summary>The result of advancing a sequence.</summary>
 public sealed record AdvanceResult
 {
     /// <summary>The name of the sequence.</summary>

@@ -162,9 +162,9 @@ public partial interface ISequence
 
     /// <summary>Makes the sequence continue after a number, for example the last one of an old system.</summary>
     /// <remarks>It never lowers a counter or resumes a suspended sequence. It needs the admin permission.</remarks>
-    /// <param name="after">
-    /// A formatted number such as <c>INV-2026-00041</c>, which selects its period and series. The series of the handle
-    /// is ignored. For a sequence without a format, pass an ID in decimal.
+    /// <param name="afterNumber">
+    /// A document number such as <c>INV-2026-00041</c>, which selects its period and series. The series of the handle
+    /// is ignored. The sequence must have a format.
     /// </param>
     /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
     /// <returns>The next number before and after the call.</returns>
@@ -172,7 +172,19 @@ public partial interface ISequence
     /// <exception cref="OrdoRejectedException">The sequence does not exist, or the number does not fit it.</exception>
     /// <exception cref="OrdoUnavailableException">The timeout expired, and nothing happened.</exception>
     /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect. A retry is safe.</exception>
-    Task<AdvanceResult> AdvanceAsync(string after, CancellationToken cancellationToken = default);
+    Task<AdvanceResult> AdvanceAsync(string afterNumber, CancellationToken cancellationToken = default);
+
+    /// <summary>Makes a sequence without a format continue after an ID.</summary>
+    /// <remarks>It never lowers a counter or resumes a suspended sequence. It needs the admin permission.</remarks>
+    /// <param name="afterId">The highest ID in use.</param>
+    /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
+    /// <returns>The next ID before and after the call.</returns>
+    /// <exception cref="OrdoRejectedException">
+    /// The sequence does not exist or has a format, or the ID is out of range.
+    /// </exception>
+    /// <exception cref="OrdoUnavailableException">The timeout expired, and nothing happened.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect. A retry is safe.</exception>
+    Task<AdvanceResult> AdvanceAsync(long afterId, CancellationToken cancellationToken = default);
 
     /// <summary>Reads the sequence's last issued ID and its definition, such as its step.</summary>
     /// <param name="readLevel">The consistency of the read.</param>

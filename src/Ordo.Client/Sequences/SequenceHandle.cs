@@ -111,24 +111,14 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
             OrdoErrorCode.SequenceNotFound
         );
 
-    public async Task<AdvanceResult> AdvanceAsync(string after, CancellationToken cancellationToken = default)
+    public Task<AdvanceResult> AdvanceAsync(string afterNumber, CancellationToken cancellationToken = default)
     {
-        ArgumentException.ThrowIfNullOrEmpty(after);
-        var reply = await client
-            .WriteInvoker.InvokeAsync(
-                static (member, request, call) => member.Sequences.AdvanceSequenceAsync(request, call),
-                new AdvanceSequenceRequest
-                {
-                    Name = name,
-                    Fence = Fence,
-                    After = after,
-                },
-                static (request, session) => request.Session = session,
-                cancellationToken
-            )
-            .ConfigureAwait(false);
-        return reply.ToModel();
+        ArgumentException.ThrowIfNullOrEmpty(afterNumber);
+        return AdvanceAsync(new AdvanceSequenceRequest { AfterNumber = afterNumber }, cancellationToken);
     }
+
+    public Task<AdvanceResult> AdvanceAsync(long afterId, CancellationToken cancellationToken = default) =>
+        AdvanceAsync(new AdvanceSequenceRequest { AfterId = afterId }, cancellationToken);
 
     public async Task<IdempotencyKeyInfo?> GetIdempotencyKeyAsync(
         string idempotencyKey,
@@ -237,4 +227,19 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
             () => client.ExecuteAsync(request, readResult, _declaration, cancellationToken),
             getFirstId
         );
+
+    private async Task<AdvanceResult> AdvanceAsync(AdvanceSequenceRequest request, CancellationToken cancellationToken)
+    {
+        request.Name = name;
+        request.Fence = Fence;
+        var reply = await client
+            .WriteInvoker.InvokeAsync(
+                static (member, request, call) => member.Sequences.AdvanceSequenceAsync(request, call),
+                request,
+                static (request, session) => request.Session = session,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return reply.ToModel();
+    }
 }

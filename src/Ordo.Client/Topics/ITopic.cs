@@ -99,6 +99,7 @@ public interface ITopic
     /// Where to start. The default is the oldest retained message. The read waits for a missing topic to be created,
     /// unless it starts at an offset above 1, has a topic ID, or this handle was created with <c>mustExist</c>.
     /// </param>
+    /// <param name="readLevel">The consistency of the first read on each member.</param>
     /// <param name="cancellationToken">Cancels the read.</param>
     /// <returns>The messages in order. The enumeration ends only with an exception, such as a cancellation.</returns>
     /// <exception cref="OrdoRejectedException">
@@ -112,6 +113,7 @@ public interface ITopic
     /// </exception>
     IAsyncEnumerable<TopicMessage> WatchAsync(
         TopicStart start = default,
+        ReadLevel readLevel = ReadLevel.Linearizable,
         CancellationToken cancellationToken = default
     );
 
@@ -121,6 +123,7 @@ public interface ITopic
     /// <param name="wait">
     /// How long to wait if there is no message yet, up to 5 minutes. This time is added to the call's timeout.
     /// </param>
+    /// <param name="readLevel">The consistency of the read.</param>
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <returns>The page. It is empty if no message arrived in time.</returns>
     /// <exception cref="ArgumentException">An argument is outside its limits.</exception>
@@ -133,6 +136,7 @@ public interface ITopic
         TopicStart start = default,
         int limit = 1000,
         TimeSpan wait = default,
+        ReadLevel readLevel = ReadLevel.Linearizable,
         CancellationToken cancellationToken = default
     );
 
@@ -236,8 +240,12 @@ public interface ITopic
     Task SaveCheckpointAsync(TopicCheckpoint checkpoint, CancellationToken cancellationToken = default);
 
     /// <summary>Downloads the newest checkpoint.</summary>
+    /// <param name="readLevel">The consistency of the read.</param>
     /// <param name="cancellationToken">Cancels the read.</param>
     /// <returns>The checkpoint, or null if there is none.</returns>
     /// <exception cref="OrdoUnavailableException">No member completed the read before the timeout.</exception>
-    Task<TopicCheckpoint?> GetCheckpointAsync(CancellationToken cancellationToken = default);
+    Task<TopicCheckpoint?> GetCheckpointAsync(
+        ReadLevel readLevel = ReadLevel.Linearizable,
+        CancellationToken cancellationToken = default
+    );
 }

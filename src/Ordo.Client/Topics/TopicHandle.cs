@@ -66,6 +66,7 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
 
     public async IAsyncEnumerable<TopicMessage> WatchAsync(
         TopicStart start = default,
+        ReadLevel readLevel = ReadLevel.Linearizable,
         [EnumeratorCancellation] CancellationToken cancellationToken = default
     )
     {
@@ -73,7 +74,7 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
 
         // Fetch the topic's ID first, and put it in the cursor. Otherwise, a watch that reconnects before its first
         // message could not detect that the topic was recreated in the meantime.
-        var topic = await GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
+        var topic = await GetAsync(readLevel, cancellationToken).ConfigureAwait(false);
         if (start.Cursor is { TopicId: null } && topic is not null)
         {
             next.TopicId = (ulong)topic.Id;
@@ -87,6 +88,7 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
                         Name = name,
                         Start = next,
                         MustExist = mustExist,
+                        ReadLevel = readLevel.ToProto(),
                         // After a reconnection, the end of the topic would be another offset.
                         ConfirmStart = next.HasLast || next.Since is not null,
                     }
@@ -109,6 +111,7 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
         TopicStart start = default,
         int limit = 1000,
         TimeSpan wait = default,
+        ReadLevel readLevel = ReadLevel.Linearizable,
         CancellationToken cancellationToken = default
     )
     {
@@ -124,6 +127,7 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
                     Start = position,
                     Limit = (uint)limit,
                     Wait = remaining,
+                    ReadLevel = readLevel.ToProto(),
                 },
                 wait,
                 cancellationToken
@@ -298,9 +302,12 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
             );
     }
 
-    public async Task<TopicCheckpoint?> GetCheckpointAsync(CancellationToken cancellationToken = default)
+    public async Task<TopicCheckpoint?> GetCheckpointAsync(
+        ReadLevel readLevel = ReadLevel.Linearizable,
+        CancellationToken cancellationToken = default
+    )
     {
-        var request = new GetCheckpointRequest { Name = name };
+        var request = new GetCheckpointRequest { Name = name, ReadLevel = readLevel.ToProto() };
         OrdoException? interruption = null;
         for (var attempt = 0; attempt < MaxCheckpointDownloads; attempt++)
         {

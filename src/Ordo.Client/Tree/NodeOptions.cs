@@ -18,8 +18,19 @@ public sealed record NodeOptions
     /// </summary>
     public TimeSpan? Ttl { get; init; }
 
-    /// <summary>The access control list. If it is empty, <c>world:anyone</c> gets all permissions.</summary>
-    public IReadOnlyList<NodeAclEntry> Acl { get; init; } = [];
+    /// <summary>The access control list. If it is null, <c>world:anyone</c> gets all permissions.</summary>
+    /// <exception cref="ArgumentException">The list is empty.</exception>
+    public IReadOnlyList<NodeAclEntry>? Acl
+    {
+        get;
+        init =>
+            field = value is []
+                ? throw new ArgumentException(
+                    "The ACL is empty. Add an entry, or use null to give world:anyone all permissions.",
+                    nameof(value)
+                )
+                : value;
+    }
 
     /// <summary>Whether to create missing ancestors first, as empty persistent nodes that no ACL restricts.</summary>
     /// <remarks>The ancestors remain if the node cannot be created. A transaction cannot use this option.</remarks>

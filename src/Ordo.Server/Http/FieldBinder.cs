@@ -2,6 +2,7 @@ using System.Collections;
 using System.Globalization;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
+using Ordo.Client;
 using Ordo.Server.Json;
 using Duration = Google.Protobuf.WellKnownTypes.Duration;
 using Timestamp = Google.Protobuf.WellKnownTypes.Timestamp;
@@ -34,7 +35,7 @@ internal static class FieldBinder
             FieldType.Enum => ApiJson
                 .GetValues(field.EnumType)
                 .FirstOrDefault(choice => ApiJson.GetName(choice) == text),
-            _ when field.Is<Duration>() => TimeText.ParseDuration(text),
+            _ when field.Is<Duration>() => DurationParser.Parse(text),
             _ when field.Is<Timestamp>() => TimeText.ParseTime(text),
             _ => null,
         };
@@ -48,8 +49,9 @@ internal static class FieldBinder
             : null;
 
     /// <summary>Sets a field, or appends to it if it is a list.</summary>
+    /// <param name="wasSent">Whether the client has sent the current value, even if it is the default.</param>
     /// <exception cref="BindingException">The value contradicts another part of the request.</exception>
-    public static void Set(IMessage message, FieldDescriptor field, object value)
+    public static void Set(IMessage message, FieldDescriptor field, object value, bool wasSent = false)
     {
         var current = field.Accessor.GetValue(message);
         if (current is IList list)
@@ -63,7 +65,7 @@ internal static class FieldBinder
             throw BindingException.Invalid($"Send either '{other.JsonName}' or '{field.JsonName}', but not both.");
         }
 
-        var isSet = field.HasPresence ? field.Accessor.HasValue(message) : !IsDefault(current);
+        var isSet = field.HasPresence ? field.Accessor.HasValue(message) : wasSent || !IsDefault(current);
         if (isSet && !value.Equals(current))
         {
             throw BindingException.Invalid($"The request has different values for '{field.JsonName}'. Send it once.");

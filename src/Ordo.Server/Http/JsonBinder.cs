@@ -3,6 +3,7 @@ using System.Text.Json;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Microsoft.AspNetCore.Http;
+using Ordo.Protocol.V1;
 using Ordo.Server.Admission;
 using Ordo.Server.Json;
 
@@ -13,19 +14,30 @@ namespace Ordo.Server.Http;
 /// Null counts as absent, also for the whole body, because generated clients send it for what the caller has not set.
 /// An unknown field is an error, because ignoring a misspelled condition could change data.
 /// </remarks>
-internal static class JsonBinder
+internal sealed class JsonBinder
 {
+    private readonly HashSet<FieldDescriptor> _sentFields = [];
+
+    /// <returns>The fields that have a value in the body, at any depth.</returns>
     /// <exception cref="BindingException">The JSON is malformed, too large, or does not match the fields.</exception>
-    public static void Bind(HttpRequest http, byte[] json, IMessage request, IEnumerable<FieldDescriptor> fields)
+    public static IReadOnlySet<FieldDescriptor> Bind(
+        HttpRequest http,
+        byte[] json,
+        IMessage request,
+        IEnumerable<FieldDescriptor> fields
+    )
     {
         try
         {
             RequestBody.Reserve(http, ((long)RequestBody.CopiesPerJsonBody * json.Length) + EstimateObjectBytes(json));
             using var document = JsonDocument.Parse(json, new JsonDocumentOptions { AllowDuplicateProperties = false });
+            var binder = new JsonBinder();
             if (document.RootElement.ValueKind != JsonValueKind.Null)
             {
-                BindObject(document.RootElement, request, fields);
+                binder.BindObject(document.RootElement, request, fields);
             }
+
+            return binder._sentFields;
         }
         catch (Exception failure) when (failure is JsonException or InvalidOperationException)
         {
@@ -56,7 +68,7 @@ internal static class JsonBinder
             : throw BindingException.Invalid("The body has too many values. Split it into several requests.");
     }
 
-    private static IMessage BindObject(JsonElement json, IMessage message, IEnumerable<FieldDescriptor> fields)
+    private IMessage BindObject(JsonElement json, IMessage message, IEnumerable<FieldDescriptor> fields)
     {
         foreach (var property in json.EnumerateObject())
         {
@@ -70,13 +82,14 @@ internal static class JsonBinder
             if (property.Value.ValueKind != JsonValueKind.Null)
             {
                 BindField(property, message, field);
+                _sentFields.Add(field);
             }
         }
 
         return message;
     }
 
-    private static void BindField(JsonProperty property, IMessage message, FieldDescriptor field)
+    private void BindField(JsonProperty property, IMessage message, FieldDescriptor field)
     {
         if (field.IsMap)
         {
@@ -92,6 +105,16 @@ internal static class JsonBinder
             {
                 FieldBinder.Set(message, field, ReadValue(item, field));
             }
+
+            // The operation cannot tell an empty list from an omitted one, which opens the node to everyone.
+            if (message is CreateNodeRequest { Acl.Count: 0 } && field.FieldNumber == CreateNodeRequest.AclFieldNumber)
+            {
+                throw BindingException.InvalidValue(
+                    field.JsonName,
+                    "[]",
+                    "at least one entry, or omit it to give world:anyone all permissions"
+                );
+            }
         }
         else
         {
@@ -100,7 +123,7 @@ internal static class JsonBinder
         }
     }
 
-    private static object ReadValue(JsonElement json, FieldDescriptor field) =>
+    private object ReadValue(JsonElement json, FieldDescriptor field) =>
         (json.ValueKind, field.FieldType) switch
         {
             (JsonValueKind.Object, _) when FieldBinder.IsObject(field) => BindObject(

@@ -1,3 +1,4 @@
+using System.Collections.Frozen;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Microsoft.AspNetCore.Http;
@@ -59,12 +60,13 @@ internal sealed class RequestBinder
     public async ValueTask<IMessage> BindAsync(HttpRequest http)
     {
         var request = FieldBinder.CreateMessage(_route.Operation.Rpc.InputType);
+        IReadOnlySet<FieldDescriptor> bodyFields = FrozenSet<FieldDescriptor>.Empty;
         if (_route is { IsWrite: true, HasRawBody: false })
         {
             var json = await RequestBody.ReadJsonAsync(http, _maxJsonBytes);
             if (json.Length > 0)
             {
-                JsonBinder.Bind(http, json, request, Fields);
+                bodyFields = JsonBinder.Bind(http, json, request, Fields);
             }
         }
 
@@ -72,7 +74,7 @@ internal sealed class RequestBinder
         Headers?.Bind(http.Headers, request);
         if (http.QueryString.HasValue)
         {
-            BindQuery(http.Query, request);
+            BindQuery(http.Query, request, bodyFields);
         }
 
         return request;
@@ -113,7 +115,7 @@ internal sealed class RequestBinder
         }
     }
 
-    private void BindQuery(IQueryCollection query, IMessage request)
+    private void BindQuery(IQueryCollection query, IMessage request, IReadOnlySet<FieldDescriptor> bodyFields)
     {
         foreach (var (name, values) in query)
         {
@@ -140,7 +142,8 @@ internal sealed class RequestBinder
             var message = parameter.Parent is null ? request : GetOrCreate(request, parameter.Parent);
             foreach (var text in values)
             {
-                FieldBinder.Set(message, parameter.Field, FieldBinder.Parse(parameter.Field, text ?? ""));
+                var value = FieldBinder.Parse(parameter.Field, text ?? "");
+                FieldBinder.Set(message, parameter.Field, value, wasSent: bodyFields.Contains(parameter.Field));
             }
         }
     }

@@ -19,6 +19,10 @@ internal sealed class CommandOperation<TRequest, TReply> : UnaryOperation<TReque
     public Func<Command, SessionRequest?, OperationCall, ValueTask<OperationError?>> Authorize { get; init; } =
         static (command, _, call) => call.CheckExtraPermissionAsync(command);
 
+    /// <summary>Checks a part of the request that the command does not record, in a linearizable read.</summary>
+    /// <remarks>The state can change between this check and the command.</remarks>
+    public Func<TRequest, IStateView, OperationError?>? CheckState { get; init; }
+
     /// <summary>Creates the reply from a successful result. By default, the reply is empty.</summary>
     public Func<TRequest, CommandResult, OperationResult<TReply>> ToReply { get; init; } =
         static (_, _) => new TReply();
@@ -55,6 +59,11 @@ internal sealed class CommandOperation<TRequest, TReply> : UnaryOperation<TReque
             return denial;
         }
 
+        if (CheckState is not null && await CheckStateAsync(request, command, call) is { IsError: true } check)
+        {
+            return check.Error;
+        }
+
         var result = await call.SubmitAsync(command, session);
         if (result.IsError)
         {
@@ -70,6 +79,14 @@ internal sealed class CommandOperation<TRequest, TReply> : UnaryOperation<TReque
         call.Memory?.HoldReply(call.GetReplyBytes(reply));
         return true;
     }
+
+    private ValueTask<OperationResult<bool>> CheckStateAsync(TRequest request, Command command, OperationCall call) =>
+        call.ReadAsync<bool>(
+            command.RequiredPermission,
+            command.TargetName,
+            Protocol.V1.ReadLevel.Linearizable,
+            state => CheckState!(request, state) is { } error ? error : true
+        );
 
     private ValueTask<OperationResult<TReply>> CompleteAsync(TRequest request, TReply reply, OperationCall call) =>
         call.ReadAfterCommandAsync(state => CompleteReply!(request, reply, state, call).Value ?? reply);

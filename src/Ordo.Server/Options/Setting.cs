@@ -3,6 +3,7 @@ using System.ComponentModel.DataAnnotations;
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using Microsoft.Extensions.Configuration;
+using Ordo.Client;
 
 namespace Ordo.Server.Options;
 
@@ -107,7 +108,7 @@ internal sealed class Setting<TRoot>
 
         if (_property.PropertyType == typeof(TimeSpan))
         {
-            return SettingText.ParseDuration(text);
+            return DurationParser.ParseSetting(text);
         }
 
         try

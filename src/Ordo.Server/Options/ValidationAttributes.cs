@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using Ordo.Client;
 using Ordo.Server.Backends.Etcd;
 using Ordo.Server.ZooKeeper;
 using Ordo.Shared;
@@ -12,8 +13,8 @@ internal sealed class DurationAttribute(string minimum, string maximum)
 {
     public override bool IsValid(object? value) =>
         value is TimeSpan duration
-        && duration >= SettingText.ParseDuration(minimum)
-        && duration <= SettingText.ParseDuration(maximum);
+        && duration >= DurationParser.ParseSetting(minimum)
+        && duration <= DurationParser.ParseSetting(maximum);
 }
 
 [AttributeUsage(AttributeTargets.Property)]

@@ -20,7 +20,7 @@ public sealed class DependencyInjectionTests
         using var host = BuildHost(
             services => services.AddOrdoClient(),
             ("Ordo:Endpoints:0", harness.FakeMembers[0].Address),
-            ("Ordo:Timeout", "00:01:00")
+            ("Ordo:Timeout", "1m")
         );
         await host.StartAsync(TestContext.Current.CancellationToken);
         var client = host.Services.GetRequiredService<IOrdoClient>();
@@ -67,6 +67,7 @@ public sealed class DependencyInjectionTests
         "1.00:00:00",
         "Ordo:StallTimeout is 1.00:00:00, which is out of range. Use 00:00:00.1000000 to 00:10:00."
     )]
+    [InlineData("Ordo:Timeout", "5", "Ordo:Timeout is '5'. Use a duration such as 500ms, 30s or 5m.")]
     public async Task Invalid_options_fail_host_startup(string key, string value, string expectedError)
     {
         using var host = BuildHost(services => services.AddOrdoClient(), (key, value));

@@ -183,7 +183,9 @@ internal static class ReadmeSamples
     {
         #region Cursor stored in a database
         // On the first run, loadCursor returns new TopicCursor().
-        await foreach (var message in prices.WatchAsync(start: await loadCursor(), cancellationToken))
+        await foreach (
+            var message in prices.WatchAsync(start: await loadCursor(), cancellationToken: cancellationToken)
+        )
         {
             await using var transaction = await database.BeginTransactionAsync(cancellationToken);
             await processMessage(message, transaction);
@@ -243,7 +245,7 @@ internal static class ReadmeSamples
         await invoices.ClosePeriodAsync("2025");
 
         long position = 0;
-        await foreach (var page in invoices.ListEntriesAsync(new RegisterFilter { Period = "2025" }))
+        await foreach (var page in invoices.ListEntryPagesAsync(new RegisterFilter { Period = "2025" }))
         {
             await saveDurably(page.Entries);
             position = page.Position!.Value; // It is set, because the period is the only filter.

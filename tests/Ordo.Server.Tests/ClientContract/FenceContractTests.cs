@@ -77,7 +77,7 @@ public abstract class FenceContractTests : IClassFixture<ClientContractFixture>
         await AssertStaleAsync(fenced.CreateAsync(cancellationToken: Cancellation));
         await AssertStaleAsync(fenced.CreateAsync(Format, Cancellation));
         await AssertStaleAsync(fenced.UpdateAsync(new() { KeyRetention = TimeSpan.FromDays(1) }, Cancellation));
-        await AssertStaleAsync(fenced.AdvanceAsync("41", Cancellation));
+        await AssertStaleAsync(fenced.AdvanceAsync(41, Cancellation));
         await AssertStaleAsync(fenced.UpdateAsync(new() { Format = Format.Format }, Cancellation));
         await AssertStaleAsync(fenced.VoidNumberAsync("INV-2026-00001", "mistake", Cancellation));
         await AssertStaleAsync(fenced.ClosePeriodAsync("2026", Cancellation));

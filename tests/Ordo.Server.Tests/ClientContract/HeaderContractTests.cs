@@ -25,7 +25,7 @@ public sealed class HeaderContractTests(ClientContractFixture clients) : IClassF
             await topic.PublishAsync(WithHeader("other"), "key", cancellationToken: TestToken)
         );
         Assert.Equal(OrdoErrorCode.KeyReused, rejection.ErrorCode);
-        var message = await topic.WatchAsync(1, TestToken).FirstAsync(TestToken);
+        var message = await topic.WatchAsync(1, cancellationToken: TestToken).FirstAsync(TestToken);
         Assert.Equal(
             ("é", original.TraceId, "a=b"),
             (message.Headers["H"], message.TraceContext.TraceId, message.TraceContext.TraceState)
@@ -48,7 +48,7 @@ public sealed class HeaderContractTests(ClientContractFixture clients) : IClassF
         {
             var batch = Enumerable.Repeat(new NewMessage(new byte[messageBytes]), 1000).ToList();
             var offsets = await topic.PublishAsync(batch, cancellationToken: TestToken);
-            return await topic.WatchAsync(offsets.Last, TestToken).FirstAsync(TestToken);
+            return await topic.WatchAsync(offsets.Last, cancellationToken: TestToken).FirstAsync(TestToken);
         }
     }
 

@@ -106,7 +106,7 @@ public sealed class RegisterContractTests(ClientContractFixture clients) : IClas
         var token = TestCancellationToken;
         var invoices = await CreateFormattedSequenceAsync(transport, "archive");
         await invoices.NextNumbersAsync(LastDayOfYear, 700, "batch", token);
-        var outdated = await invoices.ListEntriesAsync(cancellationToken: token).FirstAsync(token);
+        var outdated = await invoices.ListEntryPagesAsync(cancellationToken: token).FirstAsync(token);
         Assert.Equal(
             new VoidedNumberInfo
             {
@@ -123,13 +123,17 @@ public sealed class RegisterContractTests(ClientContractFixture clients) : IClas
         );
         Assert.Equal(OrdoErrorCode.RegisterChanged, rejection.ErrorCode);
 
-        var pages = await invoices.ListEntriesAsync(cancellationToken: token).ToListAsync(token);
+        var pages = await invoices.ListEntryPagesAsync(cancellationToken: token).ToListAsync(token);
         Assert.True(pages.Count > 1);
         Assert.Equal(700, pages.Sum(page => page.Entries.Count));
+        Assert.Equal(
+            pages.SelectMany(page => page.Entries),
+            await invoices.ListEntriesAsync(cancellationToken: token).ToListAsync(token)
+        );
         var filtered = await invoices
             .ListEntriesAsync(new RegisterFilter { FromId = 1237, ToId = 1237 }, cancellationToken: token)
             .ToListAsync(token);
-        var entry = Assert.Single(filtered.SelectMany(page => page.Entries));
+        var entry = Assert.Single(filtered);
         Assert.Equal(
             ("INV-2026-01237", LastDayOfYear, "batch", "jam"),
             (entry.Number, entry.Date, entry.IdempotencyKey, entry.VoidReason)
@@ -223,7 +227,7 @@ public sealed class RegisterContractTests(ClientContractFixture clients) : IClas
         Assert.Equal((all.Entries[0], null), (onlyNorth.Entries.Single(), onlyNorth.Position));
 
         ValueTask<RegisterEntryPage> ReadAsync(ISequence sequence, RegisterFilter? filter = null) =>
-            sequence.ListEntriesAsync(filter, cancellationToken: token).SingleAsync(token);
+            sequence.ListEntryPagesAsync(filter, cancellationToken: token).SingleAsync(token);
     }
 
     [Theory]

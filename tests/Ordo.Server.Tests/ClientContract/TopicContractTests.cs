@@ -144,7 +144,7 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
 
         var outOfRange = await Assert.ThrowsAsync<OrdoOffsetOutOfRangeException>(async () =>
             await ReadNextMessageAsync(
-                topic.WatchAsync(1, TestCancellationToken).GetAsyncEnumerator(TestCancellationToken)
+                topic.WatchAsync(1, cancellationToken: TestCancellationToken).GetAsyncEnumerator(TestCancellationToken)
             )
         );
         Assert.Equal((null, new TopicCursor(3, created.Id)), (outOfRange.CheckpointOffset, outOfRange.ResumeCursor));
@@ -158,7 +158,7 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
         await Assert.ThrowsAsync<OrdoOffsetOutOfRangeException>(async () =>
             await ReadNextMessageAsync(
                 topic
-                    .WatchAsync(outOfRange.ResumeCursor, TestCancellationToken)
+                    .WatchAsync(outOfRange.ResumeCursor, cancellationToken: TestCancellationToken)
                     .GetAsyncEnumerator(TestCancellationToken)
             )
         );
@@ -191,7 +191,7 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
     public async Task Multipart_checkpoint_round_trips(Transport transport)
     {
         var topic = clients.GetClient(transport).GetTopic($"checkpoints-{transport}");
-        Assert.Null(await topic.GetCheckpointAsync(TestCancellationToken));
+        Assert.Null(await topic.GetCheckpointAsync(cancellationToken: TestCancellationToken));
         await topic.PublishAsync(
             [new("1"u8.ToArray()), new("2"u8.ToArray())],
             cancellationToken: TestCancellationToken
@@ -202,9 +202,11 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
             new TopicCheckpoint { Offset = 1, Data = new byte[] { 7 } },
             TestCancellationToken
         );
-        var last = await topic.WatchAsync(2, TestCancellationToken).FirstAsync(TestCancellationToken);
+        var last = await topic
+            .WatchAsync(2, cancellationToken: TestCancellationToken)
+            .FirstAsync(TestCancellationToken);
         await topic.SaveCheckpointAsync(last, state, TestCancellationToken);
-        var checkpoint = await topic.GetCheckpointAsync(TestCancellationToken);
+        var checkpoint = await topic.GetCheckpointAsync(cancellationToken: TestCancellationToken);
         Assert.Equal((2, 3), (checkpoint!.Offset, checkpoint.NextCursor.Offset));
         Assert.True(state.AsSpan().SequenceEqual(checkpoint.Data.Span));
         Assert.Equal(
@@ -258,7 +260,7 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
         var topic = clients.GetClient(transport).GetTopic($"later-{transport}-{isConsumer}");
         var messages = isConsumer
             ? topic.GetConsumer("billing").ConsumeAsync(TestCancellationToken)
-            : topic.WatchAsync(1, TestCancellationToken);
+            : topic.WatchAsync(1, cancellationToken: TestCancellationToken);
         var first = messages.FirstAsync(TestCancellationToken).AsTask();
         for (var roundTrip = 0; roundTrip < 20; roundTrip++)
         {
@@ -276,12 +278,12 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
     {
         var topic = clients.GetClient(transport).GetTopic($"beyond-{transport}");
         var missing = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
-            await topic.WatchAsync(3, TestCancellationToken).FirstAsync(TestCancellationToken)
+            await topic.WatchAsync(3, cancellationToken: TestCancellationToken).FirstAsync(TestCancellationToken)
         );
         Assert.Equal(OrdoErrorCode.TopicNotFound, missing.ErrorCode);
         await topic.PublishAsync("one", cancellationToken: TestCancellationToken);
         var outOfRange = await Assert.ThrowsAsync<OrdoOffsetOutOfRangeException>(async () =>
-            await topic.WatchAsync(3, TestCancellationToken).FirstAsync(TestCancellationToken)
+            await topic.WatchAsync(3, cancellationToken: TestCancellationToken).FirstAsync(TestCancellationToken)
         );
         Assert.Contains("beyond the end", outOfRange.Message, StringComparison.Ordinal);
         Assert.Equal(1, outOfRange.ResumeCursor.Offset);
@@ -310,7 +312,7 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
                 TestCancellationToken
             )
         );
-        Assert.Null(await topic.GetCheckpointAsync(TestCancellationToken));
+        Assert.Null(await topic.GetCheckpointAsync(cancellationToken: TestCancellationToken));
     }
 
     [Theory]

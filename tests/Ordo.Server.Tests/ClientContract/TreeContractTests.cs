@@ -169,6 +169,7 @@ public sealed class TreeContractTests(ClientContractFixture clients) : IClassFix
             },
         ];
         var secret = $"{root}/secret";
+        Assert.Throws<ArgumentException>(() => new NodeOptions { Acl = [] });
         await client.GetNode(secret).CreateAsync(Utf8("x"), new() { Acl = acl }, Cancellation);
         var open = $"{root}/open";
         await client.GetNode(open).CreateAsync(cancellationToken: Cancellation);

@@ -20,7 +20,7 @@ public sealed class FailoverTests : IAsyncLifetime
         ["sessionless write"] = client =>
             Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => client.GetSequence("ids").NextAsync().AsTask()),
         ["backup"] = client => client.Admin.BackupAsync(Stream.Null),
-        ["register listing"] = client => client.GetSequence("invoices").ListEntriesAsync().ToListAsync().AsTask(),
+        ["register listing"] = client => client.GetSequence("invoices").ListEntryPagesAsync().ToListAsync().AsTask(),
         ["checkpoint download"] = client => client.GetTopic("news").GetCheckpointAsync(),
         ["checkpoint upload"] = client =>
             client.GetTopic("news").SaveCheckpointAsync(new TopicCheckpoint { Offset = 1, Data = new byte[1] }),

@@ -57,7 +57,9 @@ public sealed class SingleMemberFixture : IAsyncLifetime
         await _server.StartAsync();
         await _server.MemberStartedTask;
         var server = (TestServer)_server.Services.GetRequiredService<IServer>();
-        Api = new TestApiClient(server.CreateClient());
+        Api = new TestApiClient(
+            new HttpClient(new DocumentedErrorHandler(server.CreateHandler())) { BaseAddress = server.BaseAddress }
+        );
         await TestCluster.WaitUntilReadyAsync(_server);
     }
 

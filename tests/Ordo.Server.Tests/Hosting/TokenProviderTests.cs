@@ -65,7 +65,7 @@ public sealed class TokenProviderTests : IAsyncLifetime
         await _admin.GetTopic("news").PublishAsync("before", cancellationToken: Cancellation);
         await using var messages = _client
             .GetTopic("news")
-            .WatchAsync(1, Cancellation)
+            .WatchAsync(1, cancellationToken: Cancellation)
             .GetAsyncEnumerator(Cancellation);
         Assert.True(await messages.MoveNextAsync());
 

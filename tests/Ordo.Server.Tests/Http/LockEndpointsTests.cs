@@ -1,4 +1,4 @@
-using Ordo.Server.Json;
+using Ordo.Client;
 using Ordo.Server.Tests.Hosting;
 using Ordo.StateMachine;
 using static Ordo.Server.Tests.Http.LockRequests;
@@ -31,7 +31,7 @@ public sealed class LockEndpointsTests(SingleMemberFixture member) : IClassFixtu
         async Task<TimeSpan> GetRemainingAsync()
         {
             var holder = (await _api.GetLockAsync("countdown"))["holders"]![0]!;
-            return TimeText.ParseDuration((string)holder["remainingTtl"]!)!.ToTimeSpan();
+            return DurationParser.Parse((string)holder["remainingTtl"]!)!.ToTimeSpan();
         }
     }
 

@@ -367,6 +367,11 @@ public sealed class NextIdEndpointTests(SingleMemberFixture member) : IClassFixt
         "?mustExist=false"
     )]
     [InlineData(
+        """{"mustExist":false}""",
+        "The request has different values for 'mustExist'. Send it once.",
+        "?mustExist=true"
+    )]
+    [InlineData(
         """{"idempotencyKey":"a"}""",
         "The request has different values for 'idempotencyKey'. Send it once.",
         "",

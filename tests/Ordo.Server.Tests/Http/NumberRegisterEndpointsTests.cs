@@ -155,7 +155,11 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
         const long last = long.MaxValue - 5;
         foreach (var year in new[] { 2026, 2027 })
         {
-            var advanced = await _api.SendAsync("POST", $"{path}/advance", $$"""{"after":"V-{{year}}-{{last}}"}""");
+            var advanced = await _api.SendAsync(
+                "POST",
+                $"{path}/advance",
+                $$"""{"afterNumber":"V-{{year}}-{{last}}"}"""
+            );
             Assert.Equal($"V-{year}-{last + 1}", (string?)advanced.BodyJson["next"]);
             await PostNextNumberAsync($$"""{"date":"{{year}}-12-31"}""", "large");
         }
@@ -253,10 +257,24 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
     [InlineData("POST", "/archive", """{"position":1,"allPeriods":false}""")]
     [InlineData("POST", "/void", """{"number":"261","id":261,"reason":"jam"}""")]
     [InlineData("POST", "/void", """{"reason":"jam"}""")]
-    [InlineData("POST", "/advance", """{"after":261}""")]
+    [InlineData("POST", "/advance", "{}")]
+    [InlineData("POST", "/advance", """{"afterNumber":"261","afterId":261}""")]
+    [InlineData("POST", "/advance", """{"afterNumber":261}""")]
     [InlineData("PATCH", "", """{"keyRetention":"1s","fromPeriod":"2027"}""")]
     public async Task Unclear_request_is_rejected(string method, string route, string body) =>
         Assert.Equal("invalid", (await _api.SendAsync(method, $"/v1/sequences/unclear{route}", body)).ErrorCode);
+
+    [Theory]
+    [InlineData("{}", "afterId", "afterNumber")]
+    [InlineData("""{"format":"{yy}{id}","period":"year"}""", "afterNumber", "afterId")]
+    public async Task Advance_does_not_confuse_IDs_and_document_numbers(string options, string right, string wrong)
+    {
+        var path = $"/v1/sequences/{right}";
+        await _api.PutAsync(path, options);
+
+        Assert.Equal("format-mismatch", (await _api.PostAsync($"{path}/advance?{wrong}=269")).ErrorCode);
+        Assert.Equal("262", (string?)(await _api.PostAsync($"{path}/advance?{right}=261")).BodyJson["next"]);
+    }
 
     [Fact]
     public async Task Format_change_names_its_first_period()

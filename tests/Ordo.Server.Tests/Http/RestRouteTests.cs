@@ -77,7 +77,7 @@ public sealed partial class RestRouteTests(ListeningMemberFixture member) : ICla
     [Theory]
     [InlineData("resume", """{"used":{"numbers":["41"]}}""", true)]
     [InlineData("resume", """{"used":{"numbers":["41"],"hasMore":true}}""", true)]
-    [InlineData("advance", """{"after":"41"}""", true)]
+    [InlineData("advance", """{"afterId":41}""", true)]
     [InlineData("resume", """{"unused":true}""", false)]
     [InlineData("resume", """{"omitted":{"skip":41}}""", false)]
     public async Task Response_says_whether_an_active_sequence_changed(string route, string body, bool raises)

@@ -161,6 +161,11 @@ public sealed class SearchTests(SingleMemberFixture member) : IClassFixture<Sing
         }
 
         Assert.Equal(all[..501], await ReadAsync("/v1/sequences/r/register?limit=501", "number"));
+        const string Csv = "/v1/sequences/r/register?bom=true";
+        Assert.Equal(all[999], (await _api.GetAsync($"{Csv}&limit=1000")).GetHeader("Ordo-Next-After"));
+        Assert.Null((await _api.GetAsync($"{Csv}&limit=1000&after={all[999]}")).GetHeader("Ordo-Next-After"));
+        Assert.Equal("invalid", (await _api.GetAsync($"{Csv}&limit=1001")).ErrorCode);
+        await AssertPagesAsync("limit=1001", all);
         await AssertPagesAsync("limit=600", all);
         await AssertPagesAsync("limit=1&voided=true", voided);
         await AssertPagesAsync("limit=500&voided=false", [.. all.Except(voided)]);

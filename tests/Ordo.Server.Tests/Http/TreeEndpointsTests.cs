@@ -192,6 +192,7 @@ public sealed class TreeEndpointsTests(ListeningMemberFixture member) : IClassFi
     [InlineData("""{"update":{"path":"/a","dataBase64":"?"}}""", "Invalid dataBase64")]
     [InlineData("""{"update":{"path":"/a","dataBase64":"","data":"x"}}""", "different values")]
     [InlineData("""{"create":{"path":"/a","mode":"1"}}""", "Invalid mode")]
+    [InlineData("""{"create":{"path":"/a","acl":[]}}""", "Invalid acl")]
     public async Task Invalid_operation_is_rejected(string operation, string detail)
     {
         var response = await CommitAsync(_api, operation);

@@ -86,7 +86,7 @@ public sealed class OrdoTestMemberTopicTests : IAsyncLifetime
         await using var tally = await ScoresTopic.JoinAsync<Tally>(cancellationToken: TestCancellationToken);
         await tally.SubmitAsync(1, TestCancellationToken);
         await Eventually.TrueAsync("there is a checkpoint", async () =>
-            await ScoresTopic.GetCheckpointAsync(TestCancellationToken) is not null
+            await ScoresTopic.GetCheckpointAsync(cancellationToken: TestCancellationToken) is not null
         );
     }
 

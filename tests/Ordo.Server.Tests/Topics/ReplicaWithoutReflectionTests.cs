@@ -22,7 +22,7 @@ public sealed partial class ReplicaWithoutReflectionTests
         await first.SubmitAsync(new Deposit(5), "first", Cancellation);
         await first.SubmitAsync(new Deposit(2), Cancellation);
         await Eventually.TrueAsync("a checkpoint is saved", async () =>
-            await first.Topic.GetCheckpointAsync(Cancellation) is not null
+            await first.Topic.GetCheckpointAsync(cancellationToken: Cancellation) is not null
         );
 
         await using var second = await JoinAsync(member);

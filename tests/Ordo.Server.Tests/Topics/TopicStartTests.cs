@@ -43,7 +43,7 @@ public sealed class TopicStartTests : IAsyncLifetime
         var page = await News.ReadAsync(TopicStart.End, cancellationToken: TestToken);
         Assert.Equal((0, 4), (page.Messages.Count, page.NextCursor.Offset));
 
-        var first = News.WatchAsync(TopicStart.End, TestToken).FirstAsync(TestToken).AsTask();
+        var first = News.WatchAsync(TopicStart.End, cancellationToken: TestToken).FirstAsync(TestToken).AsTask();
         await Eventually.TrueAsync("the subscription gets a message", async () =>
         {
             await News.PublishAsync("new", cancellationToken: TestToken);
@@ -55,7 +55,7 @@ public sealed class TopicStartTests : IAsyncLifetime
     private async Task AssertStartsAtAsync(TopicStart start, long offset)
     {
         Assert.Equal(offset, (await News.ReadAsync(start, cancellationToken: TestToken)).Messages[0].Offset);
-        Assert.Equal(offset, (await News.WatchAsync(start, TestToken).FirstAsync(TestToken)).Offset);
+        Assert.Equal(offset, (await News.WatchAsync(start, cancellationToken: TestToken).FirstAsync(TestToken)).Offset);
         Assert.Equal(offset, (await News.GetConsumer("c").CreateAsync(start, TestToken)).NextOffset);
     }
 }

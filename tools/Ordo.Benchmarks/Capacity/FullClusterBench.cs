@@ -198,7 +198,7 @@ internal sealed record FullClusterBench(FillWorkload Workload, long ContainerByt
 
         await Task.Delay(TimeSpan.FromSeconds(2), stop);
         var page = await admin
-            .ListEntriesAsync(new RegisterFilter { Period = period }, cancellationToken: stop)
+            .ListEntryPagesAsync(new RegisterFilter { Period = period }, cancellationToken: stop)
             .FirstAsync(stop);
         await admin.ArchiveEntriesAsync(page.Position!.Value, period, stop);
         await admin.UpdateAsync(new SequenceUpdate { KeyRetention = retention }, stop);

@@ -65,7 +65,7 @@ internal static class TopicReadersBench
         var reading = Task.Run(
             async () =>
             {
-                await foreach (var message in reader.WatchAsync(1, stop))
+                await foreach (var message in reader.WatchAsync(1, cancellationToken: stop))
                 {
                     latencies.Add(
                         Stopwatch
@@ -111,7 +111,7 @@ internal static class TopicReadersBench
         for (var round = 0; round < 3; round++)
         {
             var startedAt = Stopwatch.GetTimestamp();
-            await foreach (var message in reader.WatchAsync(1, stop))
+            await foreach (var message in reader.WatchAsync(1, cancellationToken: stop))
             {
                 if (message.Offset == batches * batch.Length)
                 {
@@ -148,7 +148,9 @@ internal static class TopicReadersBench
                     {
                         var last = 0.0;
                         await foreach (
-                            var message in clients[index % clients.Count].GetTopic("crowd").WatchAsync(1, stop)
+                            var message in clients[index % clients.Count]
+                                .GetTopic("crowd")
+                                .WatchAsync(1, cancellationToken: stop)
                         )
                         {
                             Interlocked.Increment(ref received);

@@ -11,7 +11,7 @@ internal static class ConsumerWorkloads
         await using var api = new DotNetApi(client.Cluster, client.Cluster.Application);
         await using var messages = api
             .Client.GetTopic(topic.Name)
-            .WatchAsync(start: 1, client.Set.Aborted)
+            .WatchAsync(start: 1, cancellationToken: client.Set.Aborted)
             .GetAsyncEnumerator();
         await ConsumeAsync(client, topic, api, async deliveries =>
         {

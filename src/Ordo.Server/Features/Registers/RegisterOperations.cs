@@ -10,6 +10,9 @@ namespace Ordo.Server.Features;
 /// <summary>Reads and maintains the registers that record document numbers.</summary>
 internal static class RegisterOperations
 {
+    /// <summary>The highest limit for which all entries are sent in one part.</summary>
+    public const int MaxSinglePartLimit = 1000;
+
     /// <summary>Reads block the member's event loop. This many entries take a fraction of a millisecond.</summary>
     private const int EntriesPerRead = 500;
 
@@ -122,19 +125,28 @@ internal static class RegisterOperations
                 Series: ""
             };
         var remaining = request.HasLimit ? ToInt32(request.Limit) : int.MaxValue;
+        var isSinglePart = remaining <= MaxSinglePartLimit;
+        List<RegisterEntry> entries = [];
         while (!page.IsError)
         {
             var cursor = page.Value.NextCursor;
-            var entries = page.Value.Numbers.Take(remaining).Select(RegisterMapper.ToEntry).ToList();
-            var hasMore = !page.Value.IsLastPage || entries.Count < page.Value.Numbers.Count;
-            remaining -= entries.Count;
-            yield return new ListEntriesResponse
+            var count = Math.Min(remaining, page.Value.Numbers.Count);
+            entries.AddRange(page.Value.Numbers.Take(count).Select(RegisterMapper.ToEntry));
+            remaining -= count;
+            var hasMore = !page.Value.IsLastPage || count < page.Value.Numbers.Count;
+            var isComplete = !hasMore || remaining == 0;
+            if (isComplete || !isSinglePart)
             {
-                Entries = { entries },
-                Position = hasLimit || hasFilter ? 0 : cursor.AsOfLogPosition,
-                NextAfter = hasMore && remaining == 0 ? entries[^1].Number : "",
-            }.WithoutEmptyFields();
-            if (!hasMore || remaining == 0)
+                yield return new ListEntriesResponse
+                {
+                    Entries = { entries },
+                    Position = hasLimit || hasFilter ? 0 : cursor.AsOfLogPosition,
+                    NextAfter = hasMore && remaining == 0 ? entries[^1].Number : "",
+                }.WithoutEmptyFields();
+                entries.Clear();
+            }
+
+            if (isComplete)
             {
                 yield break;
             }

@@ -13,6 +13,7 @@ internal static class RegisterRoutes
 {
     private const string CsvContentType = "text/csv";
     private const string PositionHeader = "Ordo-Position";
+    private const string NextAfterHeader = "Ordo-Next-After";
 
     public static IEnumerable<RestRoute> All =>
         [
@@ -20,6 +21,8 @@ internal static class RegisterRoutes
             {
                 Description =
                     $"With `Accept: text/csv`, the response is CSV, and the header {PositionHeader} has the position. "
+                    + $"The header {NextAfterHeader} has `nextAfter`, percent-encoded, and `limit` can be at most "
+                    + $"{RegisterOperations.MaxSinglePartLimit}. "
                     + "For Excel, `bom` adds a UTF-8 byte order mark and `semicolons` replaces the commas. "
                     + "Both imply CSV.",
                 Flags = ["bom", "semicolons"],
@@ -85,11 +88,23 @@ internal static class RegisterRoutes
 
     private static Task<bool> SendCsvAsync(RestCall call, RegisterCsvFormat csv)
     {
+        // The headers are sent with the first part, but only the last part says whether more entries follow.
+        var limit = call.GetRequest<ListEntriesRequest>().Limit;
+        if (limit > RegisterOperations.MaxSinglePartLimit)
+        {
+            throw BindingException.InvalidValue(
+                "limit",
+                $"{limit}",
+                $"at most {RegisterOperations.MaxSinglePartLimit} for CSV, or omit it to export all entries"
+            );
+        }
+
         return call.SendPartsAsync(call.Stream(RegisterOperations.ListEntries), Start, Write);
 
         void Start(ListEntriesResponse first)
         {
             call.Response.Headers[PositionHeader] = first.HasPosition ? $"{first.Position}" : null;
+            call.Response.Headers[NextAfterHeader] = first.HasNextAfter ? Uri.EscapeDataString(first.NextAfter) : null;
             call.Response.ContentType = $"{CsvContentType}; charset=utf-8";
             Encoding.UTF8.GetBytes(csv.Header, call.Response.BodyWriter);
         }

@@ -82,7 +82,15 @@ internal static class SequenceOperations
 
     public static readonly CommandOperation<AdvanceSequenceRequest, AdvanceSequenceResponse> Advance = new()
     {
-        ToCommand = request => new AdvanceSequenceCommand(request.Name, request.After),
+        Validate = request =>
+            request.HasAfterNumber || request.HasAfterId
+                ? null
+                : "The request does not say where to continue. Send either afterNumber or afterId.",
+        CheckState = CheckAdvance,
+        ToCommand = request => new AdvanceSequenceCommand(
+            request.Name,
+            request.HasAfterId ? $"{request.AfterId}" : request.AfterNumber
+        ),
         ToReply = (request, result) => SequenceMapper.ToAdvanced(request.Name, result.GetPayload<AdvancedSequence>()),
         Audit = AuditPolicy.Always,
     };
@@ -188,6 +196,21 @@ internal static class SequenceOperations
         }
 
         return found;
+    }
+
+    /// <remarks>The command has one text for both fields, and a document number can consist of digits.</remarks>
+    private static OperationError? CheckAdvance(AdvanceSequenceRequest request, IStateView state)
+    {
+        var hasFormat = state.Registers.Summarize(request.Name) is not null;
+        if (hasFormat == request.HasAfterNumber || !state.Sequences.TryGet(request.Name, out _))
+        {
+            return null;
+        }
+
+        var message = hasFormat
+            ? $"The sequence '{request.Name}' has a format. Advance it after a document number, not an ID."
+            : $"The sequence '{request.Name}' has no format. Advance it after an ID, not a document number.";
+        return new OperationError(FormatMismatch, message);
     }
 
     private static OperationResult<NextResponse> FindKey(string name, string key, IStateView state)

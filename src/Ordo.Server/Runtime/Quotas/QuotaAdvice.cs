@@ -156,7 +156,7 @@ internal static class QuotaAdvice
                 "Limit a topic with 'ordo topic update NAME --max-bytes N', or delete it with 'ordo topic delete NAME'. The "
                     + "topic of a replica keeps its checkpoint and all later messages despite a limit.",
             QuotaResource.Leases =>
-                "End leases that are no longer needed with 'ordo lease delete ID'. An admin can find them with 'ordo "
+                "End leases that are no longer needed with 'ordo lease revoke ID'. An admin can find them with 'ordo "
                     + "lease list'. A revoked lease counts until its TTL has passed.",
             QuotaResource.Locks => "Release locks, or reduce the number of waiters. 'ordo lock list' lists them.",
             QuotaResource.Tree => "Delete nodes that are no longer needed with 'ordo node delete PATH'.",

@@ -59,7 +59,7 @@ async Task CallSequencesAsync()
     Assert.Equal(keyed.Last, (await ids.Keys["order/1"].GetAsync()).Last);
     await ids.PatchAsync(new() { KeyRetention = "1h" });
     Assert.Equal("3600s", (await ids.GetAsync()).KeyRetention);
-    Assert.False((await ids.Advance.PostAsync(new() { After = $"{keyed.Last}" })).Changed);
+    Assert.False((await ids.Advance.PostAsync(new() { AfterId = keyed.Last })).Changed);
     await ids.Resume.PostAsync(new() { Used = new() { Numbers = [$"{keyed.Last}"] } });
     await api.Cluster.ResumeNewNames.PostAsync(new() { AllSequencesCreated = true });
 

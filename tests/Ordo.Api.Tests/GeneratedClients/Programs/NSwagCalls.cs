@@ -50,7 +50,7 @@ async Task CallSequencesAsync()
     await api.UpdateSequenceAsync("ids", null, null, null, null, new() { KeyRetention = "1h" });
     Assert.Equal("3600s", (await api.GetSequenceAsync("ids", null)).KeyRetention);
     Assert.False(
-        (await api.AdvanceSequenceAsync("ids", null, null, null, null, new() { After = $"{keyed.Last}" })).Changed
+        (await api.AdvanceSequenceAsync("ids", null, null, null, null, new() { AfterId = keyed.Last })).Changed
     );
     await api.ResumeSequenceAsync(
         "ids",

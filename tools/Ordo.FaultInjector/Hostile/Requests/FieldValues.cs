@@ -9,7 +9,7 @@ internal sealed class FieldValues(Scene scene, string role, string target, Mutat
     public const string Date = "2026-01-01";
 
     private readonly bool _usesRegister =
-        ContainsAny(target, "register", "preview", "void", "period", "archive", "format")
+        ContainsAny(target, "register", "preview", "void", "period", "archive", "format", "afterNumber")
         || (mutation.UsesRegister && ContainsAny(target, "sequence", "next"));
 
     // Removals get spare objects, so that the other requests stay valid.
@@ -90,7 +90,7 @@ internal sealed class FieldValues(Scene scene, string role, string target, Mutat
             "numbers" => "1",
             "period" when ContainsAny(target, "period") => "all",
             "reason" => "hostile",
-            "after" when ContainsAny(target, "advance") => "1",
+            "afterNumber" => _usesRegister ? "1" : null,
             "scheme" => "world",
             "id" => "anyone",
             "date" => _usesRegister ? Date : null,
@@ -104,6 +104,7 @@ internal sealed class FieldValues(Scene scene, string role, string target, Mutat
             "leaseId" when ContainsAny(target, "tree", "nodes") => IsEphemeral ? Lease : null,
             "id" when _usesRegister => 1,
             "leaseId" or "id" or "ids" => Lease,
+            "afterId" => _usesRegister ? null : 1,
             "afterPosition" => mutation.Number ?? scene.VictimSession.LastZxid,
             "token" or "requestNumber" => 1,
             "lowestPending" when ContainsAny(target, "acknowledge") => 1,

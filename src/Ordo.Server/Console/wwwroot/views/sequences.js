@@ -206,7 +206,7 @@ function advanceSequence({ name, format, suspended }) {
   openDialog({
     title: `Advance ${name}`,
     description: 'The sequence will never issue the numbers that it passes. This cannot be undone.',
-    fields: { after: { label: 'Continue after', required: true, hint } },
+    fields: { [format ? 'afterNumber' : 'afterId']: { label: 'Continue after', required: true, hint } },
     confirmText: name,
     submitText: 'Advance',
     run: async json => {

@@ -1,0 +1,31 @@
+using Ordo.Client;
+using Ordo.Server.Tests.Hosting;
+
+namespace Ordo.Server.Tests.Topics;
+
+/// <summary>Tests the read level of the client's topic reads.</summary>
+public sealed class LocalTopicReadTests
+{
+    [Fact]
+    [Kind(TestKind.RealTime)] // The members hold an election over real sockets.
+    public async Task Local_reads_need_no_quorum()
+    {
+        var token = TestContext.Current.CancellationToken;
+        await using var cluster = new TestCluster(3);
+        await cluster.StartAllAsync();
+        await using var client = cluster.CreateClient(1);
+        var topic = client.GetTopic("news");
+        await topic.PublishAsync("first", cancellationToken: token);
+        await topic.SaveCheckpointAsync(new TopicCheckpoint { Offset = 1, Data = new byte[1] }, token);
+
+        // This linearizable read makes sure that member 1 has applied both writes.
+        await cluster.GetHost(1).ReadAsync(_ => true, local: false, Eventually.DefaultTimeout);
+        await cluster.StopMemberAsync(2);
+        await cluster.StopMemberAsync(3);
+
+        var page = await topic.ReadAsync(readLevel: ReadLevel.Local, cancellationToken: token);
+        Assert.Equal("first", Assert.Single(page.Messages).Text);
+        Assert.Equal("first", (await topic.WatchAsync(1, ReadLevel.Local, token).FirstAsync(token)).Text);
+        Assert.Equal(1, (await topic.GetCheckpointAsync(ReadLevel.Local, token))?.Offset);
+    }
+}
