@@ -12,16 +12,18 @@ public sealed class LocalTopicReadTests
     {
         var token = TestContext.Current.CancellationToken;
         await using var cluster = new TestCluster(3);
-        await cluster.StartAllAsync();
-        await using var client = cluster.CreateClient(1);
+        var leader = await cluster.StartAllAsync();
+
+        // Closing a session would need a quorum.
+        await using var client = cluster.CreateClient(leader, useSessions: false);
         var topic = client.GetTopic("news");
         await topic.PublishAsync("first", cancellationToken: token);
         await topic.SaveCheckpointAsync(new TopicCheckpoint { Offset = 1, Data = new byte[1] }, token);
 
-        // This linearizable read makes sure that member 1 has applied both writes.
-        await cluster.GetHost(1).ReadAsync(_ => true, local: false, Eventually.DefaultTimeout);
-        await cluster.StopMemberAsync(2);
-        await cluster.StopMemberAsync(3);
+        foreach (var follower in Enumerable.Range(1, 3).Except([leader]))
+        {
+            await cluster.StopFollowerAsync(follower);
+        }
 
         var page = await topic.ReadAsync(readLevel: ReadLevel.Local, cancellationToken: token);
         Assert.Equal("first", Assert.Single(page.Messages).Text);
