@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Ordo.Raft;
 using Ordo.Replication;
+using Ordo.StateMachine;
 using Ordo.Storage;
 
 namespace Ordo.Cli.Wal;
@@ -28,7 +29,10 @@ internal sealed class JsonWalPrinter(TextWriter output) : WalPrinter
             json.WriteStartArray("entries");
             foreach (var entry in content.PersistBatch.Entries.Span)
             {
-                WriteEntry(json, entry);
+                foreach (var envelope in DecodeCommands(entry))
+                {
+                    WriteEntry(json, entry, envelope);
+                }
             }
 
             json.WriteEndArray();
@@ -56,9 +60,8 @@ internal sealed class JsonWalPrinter(TextWriter output) : WalPrinter
     protected override void WriteCorruption(LogErrorItem problem) =>
         WriteItem("corruption", problem, json => json.WriteString("error", problem.Error.Message));
 
-    private static void WriteEntry(Utf8JsonWriter json, RaftEntry entry)
+    private static void WriteEntry(Utf8JsonWriter json, RaftEntry entry, CommandEnvelope? envelope)
     {
-        var envelope = DecodeCommand(entry);
         json.WriteStartObject();
         json.WriteNumber("index", entry.Index.Value);
         json.WriteNumber("term", entry.Term.Value);

@@ -1,11 +1,13 @@
 using System.Text;
 using Ordo.Raft;
 using Ordo.Replication;
+using Ordo.StateMachine;
 using Ordo.Storage;
 
 namespace Ordo.Cli.Wal;
 
 /// <summary>Prints one line for each segment, record and entry, indented below its parent.</summary>
+/// <remarks>A batch gets one line for each of its commands, and all these lines have the same index.</remarks>
 internal sealed class TextWalPrinter(TextWriter output) : WalPrinter
 {
     protected override void WriteSegment(ScannedSegment segment) =>
@@ -26,7 +28,10 @@ internal sealed class TextWalPrinter(TextWriter output) : WalPrinter
         );
         foreach (var entry in content.PersistBatch.Entries.Span)
         {
-            output.WriteLine($"    entry {entry.Index} term {entry.Term}: {FormatEntry(entry)}");
+            foreach (var envelope in DecodeCommands(entry))
+            {
+                output.WriteLine($"    entry {entry.Index} term {entry.Term}: {FormatEntry(entry, envelope)}");
+            }
         }
     }
 
@@ -61,9 +66,8 @@ internal sealed class TextWalPrinter(TextWriter output) : WalPrinter
     protected override void WriteCorruption(LogErrorItem problem) =>
         output.WriteLine($"corruption in {problem.FileName} at byte {problem.Offset}");
 
-    private static string FormatEntry(RaftEntry entry)
+    private static string FormatEntry(RaftEntry entry, CommandEnvelope? envelope)
     {
-        var envelope = DecodeCommand(entry);
         var line = new StringBuilder(GetEntryKindName(entry, envelope));
         if (envelope is null)
         {

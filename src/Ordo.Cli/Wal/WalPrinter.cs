@@ -54,11 +54,13 @@ internal abstract partial class WalPrinter
     protected abstract void WriteCorruption(LogErrorItem problem);
 
     /// <summary>
-    /// Decodes the command of an entry. Returns null if the entry has no command, or if this version of Ordo cannot
-    /// decode the command.
+    /// Decodes the command of an entry, or each command of a batch. Returns a single null if the entry has no command,
+    /// or if this version of Ordo cannot decode the command.
     /// </summary>
-    protected static CommandEnvelope? DecodeCommand(RaftEntry entry) =>
-        entry.Kind == EntryKind.Command && CommandCodec.TryRead(entry.Command.Span, out var envelope) ? envelope : null;
+    protected static IEnumerable<CommandEnvelope?> DecodeCommands(RaftEntry entry) =>
+        entry.Kind == EntryKind.Command && CommandCodec.TryRead(entry.Command.Span, out var envelope)
+            ? [.. envelope.Unbatch()]
+            : [null];
 
     /// <summary>Returns a name such as <c>create-sequence</c>, which is derived from the command's type.</summary>
     protected static string GetEntryKindName(RaftEntry entry, CommandEnvelope? envelope) =>

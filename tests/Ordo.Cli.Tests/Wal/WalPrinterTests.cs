@@ -27,9 +27,9 @@ public sealed class WalPrinterTests
                 entry 1 term 3: no-op
                 entry 2 term 3: next-ids name=invoices count=5 key=order-1 origin=2/1/1 time=2026-11-21T00:00:00.000Z session=9/2/1
                 entry 3 term 3: create-sequence name=tickets start=100 step=10 keyRetentionMs=5000 origin=2/1/2 time=2026-11-21T00:00:00.000Z
-              record 3 at byte 224: tail marker (an empty record that confirms that record 2 was flushed)
-              record 4 at byte 256: 3 bytes that this version of Ordo cannot decode
-            the log ends in wal-0000000000000001.log at byte 296; the next record will be number 5
+              record 3 at byte 240: tail marker (an empty record that confirms that record 2 was flushed)
+              record 4 at byte 272: 3 bytes that this version of Ordo cannot decode
+            the log ends in wal-0000000000000001.log at byte 312; the next record will be number 5
             """,
             PrintAsText(CreateDiskWithSampleLog())
         );
@@ -54,9 +54,9 @@ public sealed class WalPrinterTests
     public void Reports_the_position_of_a_torn_tail_and_of_corruption()
     {
         var torn = CreateDiskWithSampleLog();
-        torn.FlipBits("wal-0000000000000001.log", 256 + 32, 1);
+        torn.FlipBits("wal-0000000000000001.log", 272 + 32, 1);
         Assert.EndsWith(
-            "at byte 256; the next record will be number 4; "
+            "at byte 272; the next record will be number 4; "
                 + "the member will discard a partly written record of 35 bytes when it next starts",
             PrintAsText(torn),
             StringComparison.Ordinal
@@ -95,7 +95,30 @@ public sealed class WalPrinterTests
         );
     }
 
-    private static void AssertPrinted(string expected, Command command)
+    [Fact]
+    public void Each_command_of_a_batch_is_printed_with_the_index_of_the_entry()
+    {
+        var fenced = new NextIdsCommand("b") { Fence = new CommandFence("job", 4) };
+        var batch = new BatchCommand([new(new NextIdsCommand("a"), new(9, 2, 1)), new(fenced, new(9, 3, 1))]);
+        AssertPrinted("next-ids name=a count=1", batch);
+        AssertPrinted("next-ids name=b count=1 fence=job=4", batch);
+
+        var lines = PrintLogToString(CreateDiskWithCommand(batch), output => new JsonWalPrinter(output)).Split('\n');
+        var entries = JsonDocument.Parse(lines[1]).RootElement.GetProperty("entries").EnumerateArray();
+        Assert.Equal(
+            [(1, 2), (1, 3)],
+            entries.Select(entry => (entry.GetProperty("index").GetInt32(), entry.GetProperty("request").GetInt32()))
+        );
+    }
+
+    private static void AssertPrinted(string expected, Command command) =>
+        Assert.Contains(
+            $"entry 1 term 3: {expected} origin=2/1/1",
+            PrintAsText(CreateDiskWithCommand(command)),
+            StringComparison.Ordinal
+        );
+
+    private static MemoryDisk CreateDiskWithCommand(Command command)
     {
         var disk = new MemoryDisk();
         using var log = WriteAheadLog.Open(
@@ -121,7 +144,7 @@ public sealed class WalPrinterTests
                 MemberMetadata.Empty
             )
         );
-        Assert.Contains($"entry 1 term 3: {expected} origin=2/1/1", PrintAsText(disk), StringComparison.Ordinal);
+        return disk;
     }
 
     private static string PrintAsText(MemoryDisk disk) => PrintLogToString(disk, output => new TextWalPrinter(output));

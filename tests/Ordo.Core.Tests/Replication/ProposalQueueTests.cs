@@ -29,6 +29,24 @@ public sealed class ProposalQueueTests
         _heavy = [.. Enumerable.Range(1, 3).Select(number => AddUser($"heavy{number}", Permission.Write))];
     }
 
+    [Fact]
+    public void The_pending_limit_counts_each_request_of_a_batch()
+    {
+        var sender = _light.TokenPrincipal;
+        var batch = new BatchCommand([.. Enumerable.Repeat(new BatchItem(NextId), BatchCommand.MaxItems)]);
+        var extra = new SubmitCommandInput(new ResultRecordingCallback(), batch, null, Instant.DistantFuture, sender);
+        var first = Submit(sender, batch);
+        Propose();
+        Flood(sender, batch, count: (CreateOptions().MaxPendingCommands / BatchCommand.MaxItems) - 1);
+
+        Assert.NotNull(_queue.EnqueueOrReject(extra, _state));
+        Assert.Equal(BatchCommand.MaxItems, _queue.BusyRejectionCount);
+
+        CountAppliedBefore(first);
+        Flood(sender, NextId, count: BatchCommand.MaxItems);
+        Assert.NotNull(_queue.EnqueueOrReject(extra, _state));
+    }
+
     [Theory]
     [InlineData("keep-alive", 6)]
     [InlineData("large message", 3)]

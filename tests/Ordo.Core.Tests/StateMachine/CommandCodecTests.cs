@@ -5,6 +5,10 @@ namespace Ordo.StateMachine.Tests;
 
 public sealed class CommandCodecTests
 {
+    /// <summary>The first 16 bytes of the SHA-256 hash of the key "k".</summary>
+    private const string KeyDigestHex = "8254C329A92850F6D539DD376F4816EE";
+    private const string KeyHex = "016B" + KeyDigestHex;
+
     [Fact]
     public void Every_command_round_trips() =>
         Prop.ForAll(CommandGenerators.EnvelopeGenerator.ToArbitrary(), envelope =>
@@ -47,7 +51,7 @@ public sealed class CommandCodecTests
     public void Encoding_matches_the_documented_format()
     {
         AssertEncodesToHexAndDecodesBack(
-            "01" + "02" + "03" + "E807" + "00" + "00" + "01" + "0161" + "05" + "01" + "016B",
+            "01" + "02" + "03" + "E807" + "00" + "00" + "01" + "0161" + "05" + "01" + KeyHex,
             new NextIdsCommand("a", 5, true, "k")
         );
         AssertEncodesToHexAndDecodesBack(
@@ -89,7 +93,7 @@ public sealed class CommandCodecTests
             new RaiseFeatureLevelCommand(1)
         );
         AssertEncodingAfterHeader(
-            "30" + "0161" + "07" + "01" + "016B" + "02" + "0174" + "0401680176" + "03010203" + "000000",
+            "30" + "0161" + "07" + "01" + KeyHex + "02" + "0174" + "0401680176" + "03010203" + "000000",
             new PublishCommand(
                 "a",
                 [
@@ -256,9 +260,21 @@ public sealed class CommandCodecTests
         );
 
     [Fact]
+    public void Batch_encoding_matches_the_documented_format()
+    {
+        const string releaseHex = "04000000" + "81" + "0161" + "07";
+        var release = new ReleaseLockCommand("a", 7);
+        var fenced = release with { Fence = new CommandFence("b", 4) };
+        AssertEncodingAfterHeader(
+            "2100" + "02" + "00" + "00" + releaseHex + "01070605" + "01016204" + releaseHex,
+            new BatchCommand([new(release), new(fenced, new SessionRequestId(7, 6, 5))])
+        );
+    }
+
+    [Fact]
     public void Front_end_and_state_machine_authorize_the_same_name() =>
         Prop.ForAll(CommandGenerators.EnvelopeGenerator.ToArbitrary(), envelope =>
-                EncodedCommand.TryRead(Encode(envelope), OrdoModules.Default, out var encoded)
+                EncodedCommand.TryRead(Encode(envelope), OrdoModules.Default, out _, out var encoded)
                 && System.Text.Encoding.ASCII.GetString(encoded.TargetName) == envelope.Command.TargetName
             )
             .CheckWithTestSeed();
@@ -347,7 +363,8 @@ public sealed class CommandCodecTests
     [InlineData("0102030000" + "00" + "01" + "0161" + "00" + "00" + "00")] // count 0
     [InlineData("0102030000" + "00" + "01" + "0161" + "A18D06" + "00" + "00")] // count 100,001
     [InlineData("0102030000" + "00" + "01" + "0161" + "01" + "02" + "00")] // a "create" flag that is neither 0 nor 1
-    [InlineData("0102030000" + "00" + "01" + "0161" + "01" + "00" + "0120")] // a space as key
+    [InlineData("0102030000" + "00" + "01" + "0161" + "01" + "00" + "0120" + KeyDigestHex)] // a space as key
+    [InlineData("0102030000" + "00" + "01" + "0161" + "01" + "00" + "016B")] // a key without its digest
     [InlineData("0102030000" + "00" + "02" + "0161" + "FFFFFFFFFFFFFFFFFF01" + "01" + "00")] // start above 2^63 - 1
     [InlineData("0102030000" + "00" + "02" + "0161" + "00" + "00" + "00")] // step 0
     [InlineData("0102030000" + "00" + "02" + "0161" + "00" + "8194EBDC03" + "00")] // step 1,000,000,001

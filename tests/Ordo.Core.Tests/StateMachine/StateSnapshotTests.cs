@@ -245,7 +245,8 @@ public sealed class StateSnapshotTests
         driver.Apply(new CreateSequenceCommand("c", StartId: 6));
         driver.Apply(new DeleteSequenceCommand("c"));
 
-        var digest = FormatUInt64AsHex(Hash64.Compute(Convert.FromHexString("01 026162 02 01 016B".Replace(" ", ""))));
+        var request = Convert.FromHexString($"01 026162 02 01 016B {KeyDigestHex}".Replace(" ", ""));
+        var digest = FormatUInt64AsHex(Hash64.Compute(request));
         AssertSnapshotRecordsHex(
             driver.State,
             SectionHeaderHex("core"),

@@ -215,7 +215,7 @@ public sealed class GrpcFailureTests
     [Fact]
     public async Task Member_keeps_serving_after_a_stream_with_pending_items_is_canceled()
     {
-        const int MaxPending = 5;
+        const int MaxPending = StateMachine.BatchCommand.MaxItems; // A batch is accepted or rejected as a whole.
         await using var cluster = new TestCluster(2)
         {
             ConfigureOptions = options => options with { MaxPendingRequests = MaxPending },

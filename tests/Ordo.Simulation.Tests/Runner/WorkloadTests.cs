@@ -14,6 +14,7 @@ public sealed class WorkloadTests
     public void Simulated_clusters_apply_every_kind_of_command_between_restarts_and_restores()
     {
         var missing = CounterModule.Modules.Commands.ToHashSet();
+        missing.Remove(BatchCommand.Definition); // The checkers see only the commands inside a batch.
         var counters = new SimulationCounters();
         for (ulong seed = 1; seed <= 10 && !IsComplete(); seed++)
         {
@@ -46,6 +47,29 @@ public sealed class WorkloadTests
                 missing.Remove(execution.Envelope.Command.GetDefinition());
             }
         }
+    }
+
+    [Fact]
+    [Tier(TestTier.Integration)]
+    public void Simulated_batches_contain_every_batchable_kind_of_command_and_retries_and_fences()
+    {
+        var batched = new List<CommandExecution>();
+        for (ulong seed = 1; seed <= 10 && !IsComplete(); seed++)
+        {
+            var profile = SimulationProfile.CreateRandom(new SeededRandom(seed), "locks") with { HasBatches = true };
+            var world = new Simulation.SimulationWorld(seed, profile) { CommandApplied = batched.Add };
+            var violation = InvariantViolationException.RunAndCaptureViolation(world.Run);
+            Assert.True(violation is null, $"seed {seed}: {violation}");
+            batched.RemoveAll(execution => execution.IndexInEntry == 0 || execution.Result.Status != CommandStatus.Ok);
+        }
+
+        Assert.True(IsComplete());
+
+        bool IsComplete() =>
+            batched.Exists(execution => execution.Envelope.Command.Fence is not null)
+            && batched.DistinctBy(execution => execution.Result.Replay).Count() == Enum.GetValues<ReplaySource>().Length
+            && batched.DistinctBy(execution => execution.Envelope.Command.GetDefinition()).Count()
+                == CounterModule.Modules.Commands.Count(definition => definition.IsBatchable);
     }
 
     [Fact]

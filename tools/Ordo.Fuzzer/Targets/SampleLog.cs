@@ -28,11 +28,16 @@ internal sealed class SampleLog
             CreateWithConsumers(),
             CreateWithReservations(),
             CreateWithUsers(),
+            CreateWithBatches(),
             .. Enumerable.Range(1, GeneratedLogCount).Select(Generate),
         ];
 
     /// <summary>Returns the origin that the next command needs if member 1 has sent all commands so far.</summary>
-    public static Origin GetNextOrigin(OrdoState state) => new(new MemberId(1), Incarnation: 1, state.Position + 1);
+    public static Origin GetNextOrigin(OrdoState state)
+    {
+        var member = new MemberId(1);
+        return new Origin(member, Incarnation: 1, state.GetLastAppliedCommandId(member).Number + 1);
+    }
 
     /// <summary>Uses the simulator's generator, which covers everything except leases, locks and the tree.</summary>
     private static SampleLog Generate(int seed)
@@ -211,6 +216,27 @@ internal sealed class SampleLog
         log.Append(new UpdateUserCommand("app", Rules: [new(Permission.Write, "/a")], QuotaPercent: 20));
         log.Append(new DeleteUserCommand("app"));
         log.Append(create);
+        return log;
+    }
+
+    /// <summary>Ends with retries, after the lock of their fence has been released.</summary>
+    private static SampleLog CreateWithBatches()
+    {
+        var log = new SampleLog();
+        log.Append(new CreateRegisterCommand("a", "{id}", new PeriodRule(PeriodKind.None)));
+        var session = log.Append(new CreateSessionCommand()).GetPayload<OpenedSession>().SessionId;
+        var lease = log.GrantLease();
+        var fence = new CommandFence("job", log.State.Position + 1);
+        BatchItem[] items =
+        [
+            new(new AcquireLockCommand("job", lease)),
+            new(new NextIdsCommand("b") { Fence = fence }, new SessionRequestId(session, 1, 1)),
+            new(new PublishCommand("t", [new MessageContent(new byte[1])], IdempotencyKey: "key") { Fence = fence }),
+            new(new IssueNumbersCommand("a", new DateOnly(2026, 5, 1), IdempotencyKey: "key")),
+            new(new ReleaseLockCommand("job", lease)),
+        ];
+        log.Append(new BatchCommand(items));
+        log.Append(new BatchCommand(items[1..]));
         return log;
     }
 

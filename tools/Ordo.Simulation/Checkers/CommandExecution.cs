@@ -7,6 +7,9 @@ namespace Ordo.Simulation;
 /// </summary>
 internal sealed record CommandExecution(ulong Position, CommandEnvelope Envelope, CommandResult Result)
 {
+    /// <summary>How many commands precede this one in its batch. They all have the same origin.</summary>
+    public int IndexInEntry { get; init; }
+
     /// <summary>
     /// Whether the command issued new IDs. This is false for a retry that received the IDs of an earlier attempt.
     /// </summary>

@@ -53,6 +53,11 @@ internal sealed class ExactlyOnceChecker
     /// </summary>
     public void CheckCommandNumberIsConsecutive(CommandExecution execution)
     {
+        if (execution.IndexInEntry > 0)
+        {
+            return; // A batch has only one number.
+        }
+
         var envelope = execution.Envelope;
         var incarnation = (envelope.Origin.Member, envelope.Origin.Incarnation);
         if (envelope.Origin.CommandNumber != _lastCommandNumberByIncarnation.GetValueOrDefault(incarnation) + 1)

@@ -6,8 +6,8 @@ namespace Ordo.Simulation;
 
 /// <summary>
 /// Holds the checkers of a run and their own copy of the state machine, called the reference state. The reference state
-/// applies each entry as soon as any member does. Each command yields a <see cref="CommandExecution"/>, with which the
-/// checkers compare responses and reads.
+/// applies each entry as soon as any member does, but applies the commands of a batch one by one. Each command yields a
+/// <see cref="CommandExecution"/>, with which the checkers compare responses and reads.
 /// </summary>
 internal sealed class InvariantCheckers
 {
@@ -19,6 +19,10 @@ internal sealed class InvariantCheckers
 
     private readonly Func<OrdoState> _createInitialState;
     private readonly OrdoState _referenceState;
+
+    /// <summary>Applies each batch as a whole, as the members do, and therefore has the same hashes.</summary>
+    private readonly OrdoState _batchedState;
+    private readonly SimulationCounters _counters;
     private readonly List<StateEvent> _referenceEvents = [];
     private readonly DocumentKeyChecker _documentKeyChecker;
     private readonly bool _membersStoreLogOnDisk;
@@ -39,6 +43,8 @@ internal sealed class InvariantCheckers
     {
         _createInitialState = () => restored?.Backup.LoadState() ?? new OrdoState(CounterModule.Modules);
         _referenceState = _createInitialState();
+        _batchedState = _createInitialState();
+        _counters = counters;
         StateConsistencyChecker = new StateConsistencyChecker(_referenceState.Position);
         _membersStoreLogOnDisk = usesLocalLog;
         DurabilityChecker = new DurabilityChecker();
@@ -50,7 +56,7 @@ internal sealed class InvariantCheckers
         TopicReadChecker = new TopicReadChecker(TopicOffsetChecker);
         ConsumerChecker = new ConsumerChecker(TopicOffsetChecker, counters);
         ReplicaStateChecker = new ReplicaStateChecker(TopicOffsetChecker);
-        StateConsistencyChecker.AddReferenceHash(_referenceState.Hash);
+        StateConsistencyChecker.AddReferenceHash(_batchedState.Hash);
         if (restored is not null)
         {
             // A restored cluster starts from a snapshot that takes the place of the first log entry. No member applies
@@ -152,12 +158,13 @@ internal sealed class InvariantCheckers
         {
             _referenceState.ApplyClusterConfiguration(entry.Command.Span);
             SnapshotEquivalenceChecker?.OnClusterConfigurationApplied(entry.Command.Span);
-            StateConsistencyChecker.AddReferenceHash(_referenceState.Hash);
+            _batchedState.ApplyClusterConfiguration(entry.Command.Span);
+            StateConsistencyChecker.AddReferenceHash(_batchedState.Hash);
         }
 
         if (entry.Kind == EntryKind.Command)
         {
-            ApplyCommandAndRunCheckers(entry, now);
+            ApplyCommandEntry(entry, now);
         }
     }
 
@@ -165,23 +172,60 @@ internal sealed class InvariantCheckers
     public void CheckOffsetOutOfRange(string topic, TopicCursor from, TopicPage page) =>
         RetentionChecker.CheckOffsetOutOfRange(from, page, _referenceState.Topics.Find(topic));
 
-    private void ApplyCommandAndRunCheckers(in RaftEntry entry, Instant now)
+    private void ApplyCommandEntry(in RaftEntry entry, Instant now)
     {
-        var firstEventIndex = _referenceEvents.Count;
-        var quotas = _referenceState.Quotas;
-        var usedBefore = quotas.TotalUsedBytes;
-        var applied = _referenceState.Apply(entry.Command.Span, _referenceEvents);
+        var applied = _batchedState.Apply(entry.Command.Span);
         if (applied.Outcome != ApplyOutcome.Applied)
         {
             return;
         }
 
-        StateConsistencyChecker.AddReferenceHash(_referenceState.Hash);
-        ClusterTimeChecker.OnCommandApplied(now, _referenceState.ClusterTimeMs);
         CommandCodec.TryRead(entry.Command.Span, out var envelope, CounterModule.Modules);
-        var execution = new CommandExecution(_referenceState.Position, envelope!, applied.Result);
+        StateConsistencyChecker.AddReferenceHash(_batchedState.Hash, envelope!.Command.RequestCount);
+        ClusterTimeChecker.OnCommandApplied(now, _batchedState.ClusterTimeMs);
+        foreach (var (index, command) in envelope.Unbatch().Index())
+        {
+            ApplyCommandAndRunCheckers(command, index, applied.Result, now);
+        }
+
+        BatchEquivalenceChecker.CheckState(_referenceState, _batchedState);
+        if (applied.Result.Payload is BatchResults batch)
+        {
+            _counters.BatchesApplied++;
+            _counters.ResultsReplayedInBatches += batch.Results.Count(result => result.IsReplayed);
+        }
+    }
+
+    /// <summary>Encodes a command with the number that it would have if its member had sent no batches.</summary>
+    private byte[] EncodeAsSeparateEntry(CommandEnvelope envelope)
+    {
+        var (origin, clusterTimeMs, session, command, wallClockMs, principal) = envelope;
+        var last = _referenceState.GetLastAppliedCommandId(origin.Member);
+        origin = origin with { CommandNumber = last.Incarnation == origin.Incarnation ? last.Number + 1 : 1 };
+        var writer = new ByteWriter();
+        CommandCodec.Encode(writer, origin, clusterTimeMs, session, command, wallClockMs, principal);
+        return writer.ToArray();
+    }
+
+    private void ApplyCommandAndRunCheckers(
+        CommandEnvelope envelope,
+        int indexInEntry,
+        in CommandResult entryResult,
+        Instant now
+    )
+    {
+        var firstEventIndex = _referenceEvents.Count;
+        var quotas = _referenceState.Quotas;
+        var usedBefore = quotas.TotalUsedBytes;
+        var bytes = EncodeAsSeparateEntry(envelope);
+        var result = _referenceState.Apply(bytes, _referenceEvents).Result;
+        var execution = new CommandExecution(_referenceState.Position, envelope, result)
+        {
+            IndexInEntry = indexInEntry,
+        };
+        BatchEquivalenceChecker.CheckResult(execution, entryResult);
         LockCheckers?.OnCommandApplied(execution, _referenceEvents[firstEventIndex..], _referenceState, now);
-        SnapshotEquivalenceChecker?.OnCommandApplied(entry.Command.Span, execution, _referenceState.Hash);
+        SnapshotEquivalenceChecker?.OnCommandApplied(bytes, execution, _referenceState.Hash);
         _documentKeyChecker.OnCommandApplied(execution, _referenceState.ClusterTimeMs);
         MemoryBudgetChecker.OnCommandApplied(execution, usedBefore, quotas.TotalUsedBytes, quotas.BudgetBytes);
         _onCommandApplied?.Invoke(execution);

@@ -11,13 +11,18 @@ namespace Ordo.Simulation;
 /// <param name="initialPosition">The position at which the cluster starts.</param>
 internal sealed class StateConsistencyChecker(ulong initialPosition = 0)
 {
-    private readonly List<StateHash> _referenceHashes = [];
+    /// <summary>The hash at each position. It is null inside a batch, where no member may stop.</summary>
+    private readonly List<StateHash?> _referenceHashes = [];
 
     /// <summary>
-    /// Records the expected state hash. Call this once for the initial state, and then after each executed command and
-    /// each configuration change.
+    /// Records the expected state hash. Call this once for the initial state, and then after each executed command,
+    /// batch and configuration change.
     /// </summary>
-    public void AddReferenceHash(StateHash hash) => _referenceHashes.Add(hash);
+    public void AddReferenceHash(StateHash hash, int commandCount = 1)
+    {
+        _referenceHashes.AddRange(new StateHash?[commandCount - 1]);
+        _referenceHashes.Add(hash);
+    }
 
     public void CheckHash(MemberId member, ulong position, StateHash hash)
     {

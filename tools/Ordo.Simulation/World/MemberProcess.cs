@@ -23,6 +23,7 @@ internal sealed class MemberProcess
     private readonly SeededRandom _random;
     private readonly EventOrderChecker _eventChecker;
     private readonly RequestCompletionChecker _requestChecker;
+    private readonly RequestBatcher _batcher;
     private readonly Dictionary<long, RequestAttempt> _pendingAttempts = [];
     private readonly List<Action> _actionsDeferredWhilePaused = [];
     private readonly List<RaftEntry> _entriesAppliedInStep = [];
@@ -49,6 +50,7 @@ internal sealed class MemberProcess
         _random = world.CreateNamedRandom($"process {host.MemberId} {world.Counters.ProcessStarts}");
         _eventChecker = world.Checkers.CreateEventOrderChecker(host.MemberId);
         _requestChecker = new RequestCompletionChecker(host.MemberId, _eventChecker.OnAnswer);
+        _batcher = new RequestBatcher(this, _random);
         Watches = new MemberWatches(_eventChecker);
     }
 
@@ -179,7 +181,14 @@ internal sealed class MemberProcess
     public void SubmitRequest(RequestAttempt attempt, MemberInput request)
     {
         _pendingAttempts[attempt.AttemptId] = attempt;
-        SubmitRequest(request);
+        if (_world.Profile.HasBatches && request is SubmitCommandInput { Command.FitsInBatch: true } command)
+        {
+            _batcher.Add(command);
+        }
+        else
+        {
+            SubmitRequest(request);
+        }
     }
 
     /// <summary>

@@ -36,6 +36,8 @@ internal sealed class SimulationCounters
     public long CommandsUnavailable;
     public long CommandsWithUnknownOutcome;
     public long ResultsReplayed;
+    public long BatchesApplied;
+    public long ResultsReplayedInBatches;
     public long LinearizableReadAttempts;
     public long LinearizableReadsSucceeded;
     public long LocalReads;

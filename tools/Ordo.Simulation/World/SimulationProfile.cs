@@ -127,6 +127,9 @@ internal sealed record SimulationProfile
     /// <summary>Whether some clients use leases, locks and the tree. Such runs allow less clock drift.</summary>
     public bool HasLockClients { get; init; }
 
+    /// <summary>Whether small commands pass through a <see cref="RequestBatcher"/>.</summary>
+    public bool HasBatches { get; init; }
+
     public required FaultTheme FaultTheme { get; init; }
 
     /// <summary>
@@ -195,6 +198,7 @@ internal sealed record SimulationProfile
                 ? random.NextInRange(10, 100) * CommandWork.PerItem
                 : MemberOptions.DefaultMaxWorkInFlight,
             MaxRetainedLogBytes = random.NextBool(0.3) ? random.NextInRange(10_000, 40_000) : long.MaxValue,
+            HasBatches = random.NextBool(0.5),
         };
     }
 

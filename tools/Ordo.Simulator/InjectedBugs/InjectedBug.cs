@@ -20,6 +20,7 @@ internal sealed record InjectedBug(string Name, string? FaultThemeName = null)
         new("recycled-record-accepted"),
         new("forwarded-again-without-origin"),
         new("published-again-after-a-retry"),
+        new("batch-shares-one-position", "locks"),
         new("retention-ignores-checkpoint"),
         new("acknowledgment-undoes-move"),
         new("replay-includes-other-consumers"),

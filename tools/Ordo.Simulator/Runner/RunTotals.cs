@@ -59,6 +59,7 @@ internal sealed class RunTotals
         nameof(SimulationCounters.FencedWritesApplied),
         nameof(SimulationCounters.FencedWritesRejected),
         nameof(SimulationCounters.FencedWritesReplayedAfterLoss),
+        nameof(SimulationCounters.ResultsReplayedInBatches),
         nameof(SimulationCounters.SessionsReattached),
         nameof(SimulationCounters.StaleResumesRejected),
         nameof(SimulationCounters.WritesRejectedAfterGap),

@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.Linq;
 using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
@@ -7,6 +8,10 @@ namespace Ordo.StateMachine;
 public sealed record BatchResults(IReadOnlyList<CommandResult> Results) : ResultPayload
 {
     internal static ResultDefinition Definition { get; } = new(kind: 6, Read);
+
+    public bool Equals(BatchResults? other) => other is not null && Results.SequenceEqual(other.Results);
+
+    public override int GetHashCode() => Results.Count;
 
     internal override ResultDefinition GetDefinition() => Definition;
 

@@ -269,7 +269,7 @@ public sealed class WriteAheadLogTests
         var exception = Assert.Throws<FormatTooNewException>(() => WalTestHelpers.OpenLog(disk));
         Assert.Equal(name, exception.FileName);
         Assert.Equal(
-            (1000U, 9U, operationsBefore),
+            (1000U, 10U, operationsBefore),
             (exception.FoundVersion, exception.MaxSupportedVersion, disk.MutatingOperationCount)
         );
     }

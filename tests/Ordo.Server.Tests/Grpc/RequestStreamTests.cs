@@ -1,0 +1,111 @@
+using System.Net;
+using Google.Protobuf;
+using Grpc.Core;
+using Grpc.Net.Client;
+using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.AspNetCore.TestHost;
+using Microsoft.Extensions.DependencyInjection;
+using Ordo.Protocol.V1;
+using Ordo.Server.Tests.Hosting;
+using static Ordo.Server.Tests.Access.TestUsers;
+
+namespace Ordo.Server.Tests.Grpc;
+
+/// <summary>The small requests of a frame share log entries, but otherwise stay independent.</summary>
+public sealed class RequestStreamTests : IAsyncLifetime
+{
+    private readonly SingleMemberFixture _member = new();
+
+    public ValueTask InitializeAsync() => _member.InitializeAsync();
+
+    public ValueTask DisposeAsync() => _member.DisposeAsync();
+
+    [Fact]
+    public async Task A_frame_of_256_requests_takes_four_log_entries()
+    {
+        var before = await GetAppliedIndexAsync();
+
+        var replies = await ExecuteAsync(Enumerable.Repeat(Next("a"), 256));
+
+        Assert.Equal(Enumerable.Range(1, 256), replies.Select(reply => (int)reply.Next.First));
+        Assert.Equal(before + 4, await GetAppliedIndexAsync());
+    }
+
+    [Fact]
+    public async Task Large_and_traced_requests_get_their_own_entries_and_keep_their_order()
+    {
+        var (small, large) = (Publish(bytes: 1), Publish(bytes: 2000));
+        var traced = new RequestItem(small) { TraceParent = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01" };
+        var before = await GetAppliedIndexAsync();
+
+        var replies = await ExecuteAsync([small, small, large, small, small, traced, small, small]);
+
+        Assert.Equal(Enumerable.Range(1, 8), replies.Select(reply => (int)reply.Publish.First));
+        Assert.Equal(before + 5, await GetAppliedIndexAsync());
+    }
+
+    [Fact]
+    public async Task Invalid_and_forbidden_requests_do_not_affect_their_neighbors()
+    {
+        var admin = await CreateUserAndGetAuthHeaderAsync(_member.Api, "root", "admin");
+        var (header, credential) = await CreateUserAndGetAuthHeaderAsync(_member.Api, "app", "write", admin);
+        var update = await _member.Api.PatchAsync("/v1/users/app", """{"permissions":{"write":["a"]}}""", admin);
+        Assert.Equal(HttpStatusCode.OK, update.Status);
+        string[] names = ["a", "a b", "a", "b", "a", "b", "a"];
+
+        var replies = await ExecuteAsync(names.Select(Next), [new(header, credential)]);
+
+        Assert.Equal(
+            ["1", "invalid", "2", "forbidden", "3", "forbidden", "4"],
+            replies.Select(reply => reply.Problem?.Code ?? $"{reply.Next.First}")
+        );
+    }
+
+    [Fact]
+    public async Task Metrics_count_each_request_of_a_batch_with_its_own_outcome()
+    {
+        var missing = Next("missing");
+        missing.Next.MustExist = true;
+        await _member.Api.GetAsync("/metrics");
+
+        await ExecuteAsync([Next("a"), missing, Publish(bytes: 1), Next("a")]);
+
+        const string Name = "ordo_request_duration_seconds_count";
+        var lines = (await _member.Api.GetAsync("/metrics")).BodyText.Split('\n');
+        Assert.Contains(Name + """{operation="next"} 2""", lines);
+        Assert.Contains(Name + """{operation="publish"} 1""", lines);
+        Assert.Contains(Name + """{error_type="rejected",operation="next"} 1""", lines);
+    }
+
+    private static RequestItem Next(string name) => new() { Next = new() { Name = name } };
+
+    private static RequestItem Publish(int bytes) =>
+        new()
+        {
+            Publish = new()
+            {
+                Name = "t",
+                Messages = { new NewMessage { Data = ByteString.CopyFrom(new byte[bytes]) } },
+            },
+        };
+
+    private async Task<long> GetAppliedIndexAsync() =>
+        (long)(await _member.Api.GetAsync("/v1/cluster")).BodyJson["members"]![0]!["appliedIndex"]!;
+
+    /// <summary>Sends the items as one frame, and returns their replies in the same order.</summary>
+    private async Task<List<ResponseItem>> ExecuteAsync(IEnumerable<RequestItem> items, Metadata? headers = null)
+    {
+        var cancellation = TestContext.Current.CancellationToken;
+        var server = (TestServer)_member.Services.GetRequiredService<IServer>();
+        using var channel = GrpcChannel.ForAddress(server.BaseAddress, new() { HttpHandler = server.CreateHandler() });
+        using var call = new SessionService.SessionServiceClient(channel).Execute(
+            headers,
+            cancellationToken: cancellation
+        );
+        var numbered = items.Select((item, index) => new RequestItem(item) { RequestNumber = (ulong)index + 1 });
+        await call.RequestStream.WriteAsync(new ExecuteRequest { Items = { numbered } }, cancellation);
+        await call.RequestStream.CompleteAsync();
+        var frames = await call.ResponseStream.ReadAllAsync(cancellation).ToListAsync(cancellation);
+        return [.. frames.SelectMany(frame => frame.Items).OrderBy(reply => reply.RequestNumber)];
+    }
+}
