@@ -45,7 +45,10 @@ internal sealed class FairCommandQueue(MemberOptions options, CommandPacer pacer
     {
         var queue = GetQueue(CommandSource.Of(input, state));
         var pendingCount = queue.WaitingRequestCount + queue.InFlightRequestCount;
-        if (pendingCount >= options.MaxPendingCommands || queue.Bytes >= options.MaxWaitingBytes)
+
+        // A batch must not be rejected forever because the limit is lower than its size.
+        var maxCount = Math.Max(options.MaxPendingCommands, input.Command.RequestCount);
+        if (pendingCount + input.Command.RequestCount > maxCount || queue.Bytes >= options.MaxWaitingBytes)
         {
             return false;
         }

@@ -107,12 +107,13 @@ public sealed class OrdoServeCluster : IAsyncDisposable
         });
 
     /// <summary>
-    /// Returns whether a log line is an unexpected warning. Warnings about a peer that has not started yet, and about a
-    /// late timer in Kestrel, depend only on how the processes were scheduled.
+    /// Returns whether a log line is an unexpected warning. Warnings about a peer that has not started yet, about a late
+    /// initialization, and about a late timer in Kestrel, depend only on how the processes were scheduled.
     /// </summary>
     public static bool IsUnexpectedWarningLogLine(string line) =>
         line.Contains(" warn: ", StringComparison.Ordinal)
         && !line.Contains(" has been unreachable for ", StringComparison.Ordinal)
+        && !line.Contains("This member is not initialized", StringComparison.Ordinal)
         && !line.Contains("thread pool starvation", StringComparison.Ordinal);
 
     /// <summary>Sets a section of <c>ordo.json</c>. A member reads the file when it starts.</summary>
