@@ -124,7 +124,7 @@ public sealed class BenchTests
     [Part(TestPart.Benchmarks)]
     [Kind(TestKind.Exclusive)]
     [InlineData(3, "bench", "next")]
-    [InlineData(6, "compare", "--systems", "ordo", "etcd")]
+    [InlineData(6, "compare", "--systems", "ordo", "etcd", "--workloads", "Ids")]
     public async Task Interrupt_stops_the_members_and_removes_their_data(int expectedProcesses, params string[] command)
     {
         if (command is ["compare", ..])

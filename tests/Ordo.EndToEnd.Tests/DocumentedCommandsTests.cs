@@ -74,7 +74,6 @@ public sealed partial class DocumentedCommandsTests
     [InlineData($"{BenchmarksCommandPrefix} readers")]
     [InlineData($"{BenchmarksCommandPrefix} embedded")]
     [InlineData($"{BenchmarksCommandPrefix} restart")]
-    [InlineData($"{BenchmarksCommandPrefix} numbers")]
     [InlineData($"{BenchmarksCommandPrefix} invoices")]
     public async Task Documented_benchmark_commands_run_with_shortened_durations(string commandPrefix)
     {
@@ -107,6 +106,7 @@ public sealed partial class DocumentedCommandsTests
     [Part(TestPart.Benchmarks)]
     [Kind(TestKind.Exclusive)]
     [InlineData("compare", "--callers 8 --rates 100 --warm-up-rounds 0 --rounds 1 --seconds 0.1", "No ID was lost")]
+    [InlineData("failover", "--rounds 1", "frozen")]
     [InlineData("scale", "--max-members 3 --rounds 1 --seconds 0.1", "No ID was lost")]
     [InlineData("full-cluster", "--container-mib 256 --rounds 1", "ready s")]
     [InlineData("topic-capacity", "--mebibytes 4 --turnovers 1", "ready s")]
@@ -116,7 +116,7 @@ public sealed partial class DocumentedCommandsTests
         string expectedText
     )
     {
-        Prerequisite.RequirePrograms("etcd", "redis-server", "java", "pg_config");
+        Prerequisite.RequirePrograms("etcd", "redis-server", "redis-benchmark", "wrk", "java", "pg_config");
         var documented = ReadShellBlocks("docs/reference/benchmarks.md")
             .SelectMany(block => block.Commands)
             .Select(command => command.Replace($"{BenchmarksCommandPrefix} ", "", StringComparison.Ordinal).Split(' '))

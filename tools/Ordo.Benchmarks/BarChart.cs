@@ -17,7 +17,17 @@ internal static class BarChart
     private const int BarHeight = 17;
 
     /// <summary>Okabe and Ito's palette, which readers with color blindness can distinguish.</summary>
-    private static readonly string[] Colors = ["#0072B2", "#56B4E9", "#009E73", "#E69F00", "#CC79A7", "#D55E00"];
+    private static readonly string[] Colors =
+    [
+        "#0072B2",
+        "#56B4E9",
+        "#009E73",
+        "#E69F00",
+        "#CC79A7",
+        "#D55E00",
+        "#F0E442",
+        "#000000",
+    ];
 
     public static Option<string> CreateDirectoryOption() =>
         new("--charts") { Description = "Write SVG charts to this directory.", HelpName = "DIR" };

@@ -33,32 +33,6 @@ internal static class BenchmarkCommands
         });
     }
 
-    public static CliCommand CreateRegisterNumberBenchCommand()
-    {
-        var command = new CliCommand(
-            "numbers",
-            "Compares document numbers that are recorded in a register with plain IDs, in alternating rounds.",
-            $"{CommandLinePrefix} numbers --callers 64 --rounds 15"
-        );
-        return BenchCommand.WithBenchmarkAction(command, defaultRounds: 3, async (_, options, json, stop) =>
-        {
-            using var directory = TemporaryDirectory.Create(options.DataDirectory, requireDisk: true);
-            await using var cluster = await TemporaryCluster.StartAsync(Path.Combine(directory.Path, "ordo"), 3, stop);
-            var members = BenchMember.FromCluster(cluster);
-            await using var ids = new OrdoWorkload(members, idsPerRequest: 1);
-            await using var numbers = new RegisterNumberWorkload(ids, members);
-            await BenchmarkComparison.MeasureAndPrintAsync(
-                options,
-                [
-                    new BenchmarkSeries("ids", ids, idsPerRequest: 1),
-                    new BenchmarkSeries("numbers", numbers, idsPerRequest: 1),
-                ],
-                json,
-                stop
-            );
-        });
-    }
-
     public static CliCommand CreateRegisterMemoryBenchCommand()
     {
         var command = new CliCommand(

@@ -17,27 +17,22 @@ internal sealed record CompareBench(
     TimeSpan RunDuration
 )
 {
+    public const string RunNamePrefix = "run-";
+    private const int MaxIndependentClients = 64;
+
     private int _runCount;
 
     public static CliCommand CreateCommand()
     {
-        ComparedSystem[] allSystems =
-        [
-            new OrdoSystem("ordo", OrdoEnsemble.Executable),
-            new OrdoSystem("ordo-on-etcd", OrdoEnsemble.Executable, usesEtcd: true),
-            new EtcdSystem(),
-            new ZooKeeperSystem(),
-            new PostgresSystem(),
-            new RedisSystem(),
-        ];
-        var systemNames = Array.ConvertAll(allSystems, system => system.Name);
+        var allSystems = CreateSystems();
+        var systemNames = allSystems.Select(system => system.Name).Distinct().ToArray();
         var systems = CreateListOption("--systems", "The systems.", systemNames).AcceptOnlyFromAmong(systemNames);
         var builds = CreateListOption<string>("--builds", "Other ordo executables to add to the comparison.", []);
         var workloads = CreateListOption("--workloads", "The workloads.", Enum.GetValues<Workload>())
             .AcceptOnlyFromAmong(Enum.GetNames<Workload>());
         var callers = CreateCountsOption(
             "--callers",
-            "The callers for IDs. Other workloads use the most.",
+            $"The callers for IDs. Other workloads use the most, and Clients uses up to {MaxIndependentClients}.",
             [1, 64, 256]
         );
         var rates = CreateCountsOption(
@@ -52,7 +47,7 @@ internal sealed record CompareBench(
         rates.Arity = ArgumentArity.ZeroOrMore;
         var command = new CliCommand(
             "compare",
-            "Compares Ordo with etcd, ZooKeeper, PostgreSQL and Redis. Separate the values of a list with spaces.",
+            "Compares Ordo with other systems. Separate the values of a list with spaces.",
             $"{BenchmarkCommands.CommandLinePrefix} compare",
             $"{BenchmarkCommands.CommandLinePrefix} compare --systems ordo etcd --workloads Ids Keyed"
         )
@@ -73,12 +68,13 @@ internal sealed record CompareBench(
             var selected = parsed
                 .GetRequiredValue(systems)
                 .Distinct()
-                .Select(name => allSystems.Single(system => system.Name == name));
+                .SelectMany(name => allSystems.Where(system => system.Name == name));
             var otherBuilds = parsed
                 .GetRequiredValue(builds)
-                .Select((path, index) => new OrdoSystem($"build-{index + 1}", path));
+                .SelectMany((path, index) => CreateOrdoSystems($"build-{index + 1}", path));
+            var needsSecured = parsed.GetRequiredValue(workloads).Contains(Workload.Secured);
             var bench = new CompareBench(
-                [.. selected, .. otherBuilds],
+                [.. selected.Concat(otherBuilds).Where(system => needsSecured || !system.IsSecured)],
                 parsed.GetRequiredValue(workloads),
                 parsed.GetRequiredValue(callers),
                 parsed.GetResult(rates) is { Implicit: false, Tokens.Count: 0 } ? [] : parsed.GetRequiredValue(rates),
@@ -92,6 +88,22 @@ internal sealed record CompareBench(
         });
         return command;
     }
+
+    private static ComparedSystem[] CreateSystems() =>
+        [
+            .. CreateOrdoSystems("ordo", OrdoEnsemble.Executable),
+            .. CreateOrdoSystems("ordo-on-etcd", OrdoEnsemble.Executable, usesEtcd: true),
+            new EtcdSystem(),
+            new ZooKeeperSystem(),
+            new DotNextSystem(),
+            new PostgresSystem(),
+            new RedisSystem(),
+            new RedisSystem { IsSecured = true },
+            new KestrelSystem(),
+        ];
+
+    private static ComparedSystem[] CreateOrdoSystems(string name, string? executable, bool usesEtcd = false) =>
+        [new OrdoSystem(name, executable, usesEtcd), new OrdoSystem(name, executable, usesEtcd) { IsSecured = true }];
 
     private static Option<T[]> CreateListOption<T>(string name, string description, T[] defaults) =>
         new(name)
@@ -125,7 +137,8 @@ internal sealed record CompareBench(
             foreach (var system in Systems)
             {
                 progress.Show($"starting {system.Name}");
-                var path = Directory.CreateDirectory(Path.Combine(directory.Path, system.Name)).FullName;
+                var folder = system.IsSecured ? $"{system.Name}-secured" : system.Name;
+                var path = Directory.CreateDirectory(Path.Combine(directory.Path, folder)).FullName;
                 versions.Add($"{system.Name} {await system.StartAsync(path, stop)}");
             }
 
@@ -133,7 +146,10 @@ internal sealed record CompareBench(
             {
                 var label = $"round {round} of {WarmUpRounds + Rounds}";
                 var roundReport = round > WarmUpRounds ? report : new ComparisonReport();
-                await RunRoundAsync(roundReport, text => progress.Show($"{label}: {text}"), stop);
+
+                // The first round that counts has the given order, which the report then keeps.
+                var order = int.IsOddInteger(round - WarmUpRounds) ? Systems : [.. Systems.Reverse()];
+                await RunRoundAsync(order, roundReport, text => progress.Show($"{label}: {text}"), stop);
             }
         }
         finally
@@ -141,39 +157,83 @@ internal sealed record CompareBench(
             await Task.WhenAll(Systems.Select(system => system.DisposeAsync().AsTask()));
         }
 
-        Console.Out.WriteLine(
-            $"{string.Join(", ", versions)}, .NET {Environment.Version}, {Environment.ProcessorCount} cores"
-        );
+        ReportHeader.Write(versions.Distinct());
         report.WriteThroughputTable();
+        report.WriteNumbersToKeyedRatios();
         report.WriteLatencyTable();
         report.WriteCharts(chartDirectory);
     }
 
-    private async Task RunRoundAsync(ComparisonReport report, Action<string> showProgress, CancellationToken stop)
+    private async Task RunRoundAsync(
+        IReadOnlyList<ComparedSystem> systems,
+        ComparisonReport report,
+        Action<string> showProgress,
+        CancellationToken stop
+    )
     {
         var closedLoopRuns =
             from workload in Workloads
-            from callers in workload == Workload.Ids ? CallerCounts : [CallerCounts.Max()]
-            from system in Systems
+            from callers in GetCallerCounts(workload)
+            from system in systems
+            where system.IsSecured == (workload == Workload.Secured)
             select (workload, callers, system);
         foreach (var (workload, callers, system) in closedLoopRuns)
         {
             showProgress($"{system.Name}, {workload}, {callers} callers");
-            if (await system.PrepareAsync(workload, $"run-{++_runCount}", callers, stop) is { } send)
+            var name = NewRunName();
+            if (await MeasureAsync(system, workload, name, callers, stop) is { } result)
             {
-                var run = new ClosedLoopRun(send, callers, system.GetResourceUsage);
-                report.Add(workload, system.Name, await run.MeasureAsync(RunDuration, stop));
+                report.Add(workload, system.Name, result);
+                await system.CleanUpAsync(workload, name, stop);
             }
         }
 
-        foreach (var (rate, system) in Rates.SelectMany(rate => Systems.Select(system => (rate, system))))
+        var fixedRateRuns =
+            from rate in Rates
+            from system in systems
+            where !system.IsSecured && !report.HasFallenBehind(system.Name, rate)
+            select (rate, system);
+        foreach (var (rate, system) in fixedRateRuns)
         {
-            if (!report.HasFallenBehind(system.Name, rate))
+            showProgress($"{system.Name}, {rate} IDs per second");
+            var name = NewRunName();
+            if (await system.PrepareAsync(Workload.Ids, name, callers: 1, stop) is { } send)
             {
-                showProgress($"{system.Name}, {rate} IDs per second");
-                var send = await system.PrepareAsync(Workload.Ids, $"run-{++_runCount}", callers: 1, stop);
-                report.Add(rate, system.Name, await new FixedRateRun(send!, rate).MeasureAsync(RunDuration, stop));
+                report.Add(rate, system.Name, await new FixedRateRun(send, rate).MeasureAsync(RunDuration, stop));
+                await system.CleanUpAsync(Workload.Ids, name, stop);
             }
         }
     }
+
+    /// <summary>Returns null if the system has no equivalent of the workload.</summary>
+    private async Task<LoadResult?> MeasureAsync(
+        ComparedSystem system,
+        Workload workload,
+        string name,
+        int callers,
+        CancellationToken stop
+    )
+    {
+        stop.ThrowIfCancellationRequested();
+        if (workload is Workload.Http or Workload.Health)
+        {
+            return await system.PrepareToolAsync(workload, name, stop) is { } tool
+                ? await tool.MeasureAsync(callers, RunDuration, system.GetResourceUsage)
+                : null;
+        }
+
+        return await system.PrepareAsync(workload, name, callers, stop) is { } send
+            ? await new ClosedLoopRun(send, callers, system.GetResourceUsage).MeasureAsync(RunDuration, stop)
+            : null;
+    }
+
+    private IReadOnlyList<int> GetCallerCounts(Workload workload) =>
+        workload switch
+        {
+            Workload.Ids => CallerCounts,
+            Workload.Clients => [Math.Min(CallerCounts.Max(), MaxIndependentClients)],
+            _ => [CallerCounts.Max()],
+        };
+
+    private string NewRunName() => $"{RunNamePrefix}{++_runCount}";
 }

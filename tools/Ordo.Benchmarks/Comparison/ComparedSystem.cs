@@ -2,7 +2,7 @@ using Ordo.Cli.Bench;
 
 namespace Ordo.Benchmarks.Comparison;
 
-/// <summary>A task that each system performs in its own usual way. Every request is a durable write.</summary>
+/// <summary>A task that each system performs in its own usual way.</summary>
 internal enum Workload
 {
     /// <summary>Gets the next value of one counter.</summary>
@@ -11,8 +11,20 @@ internal enum Workload
     /// <summary>Gets the next value of one counter, and stores a new idempotency key.</summary>
     Keyed,
 
-    /// <summary>Gets the next value of one counter over HTTP/1.1.</summary>
+    /// <summary>Gets a document number with a new idempotency key, and records it in a register.</summary>
+    Numbers,
+
+    /// <summary>Like <see cref="Keyed"/>, but each caller has its own client and connection.</summary>
+    Clients,
+
+    /// <summary>Like <see cref="Keyed"/>, but over TLS and as a user with limited permissions.</summary>
+    Secured,
+
+    /// <summary>Increments one counter with a <see cref="LoadTool"/>, over HTTP/1.1 or Redis's protocol.</summary>
     Http,
+
+    /// <summary>Requests the liveness endpoint with a <see cref="LoadTool"/>. This writes nothing.</summary>
+    Health,
 
     /// <summary>Appends a message of 100 bytes to one log.</summary>
     Messages,
@@ -35,9 +47,10 @@ internal abstract class ComparedSystem(string name) : IAsyncDisposable
 
     public string Name => name;
 
-    protected static byte[] Payload { get; } = new byte[100];
+    /// <summary>Whether the servers require TLS and credentials, and run only <see cref="Workload.Secured"/>.</summary>
+    public bool IsSecured { get; init; }
 
-    protected static HttpClient Http { get; } = new(new SocketsHttpHandler { UseProxy = false });
+    protected static byte[] Payload { get; } = new byte[100];
 
     /// <summary>Starts the servers, and returns their version. Disposal is required even if this fails.</summary>
     public abstract Task<string> StartAsync(string directory, CancellationToken stop);
@@ -51,6 +64,13 @@ internal abstract class ComparedSystem(string name) : IAsyncDisposable
         int callers,
         CancellationToken stop
     );
+
+    /// <summary>Replaces <see cref="PrepareAsync"/> for the workloads that use a <see cref="LoadTool"/>.</summary>
+    public virtual Task<LoadTool?> PrepareToolAsync(Workload workload, string name, CancellationToken stop) =>
+        Task.FromResult<LoadTool?>(null);
+
+    /// <summary>Frees the memory that a run has filled. This is not measured.</summary>
+    public virtual Task CleanUpAsync(Workload workload, string name, CancellationToken stop) => Task.CompletedTask;
 
     public abstract MemberResourceUsage GetResourceUsage();
 

@@ -56,8 +56,21 @@ internal sealed class ComparisonReport
         Console.Out.WriteLine(
             "The values are medians of the rounds. CPU time and allocated bytes (B) are per request, for all servers. "
                 + "The ratio divides the first system's rate by this system's in each round, and shows the quartiles. "
-                + "No ID was lost or duplicated."
+                + "No ID was lost or duplicated. The IDs of the Http workload are not checked."
         );
+    }
+
+    public void WriteNumbersToKeyedRatios()
+    {
+        foreach (var system in _closedLoopRuns.GroupBy(run => run.System))
+        {
+            var runs = system.ToLookup(run => run.Workload, run => run.Result);
+            if (runs.Contains(Workload.Numbers) && runs.Contains(Workload.Keyed))
+            {
+                var ratio = FormatThroughputRatioQuartiles([.. runs[Workload.Numbers]], [.. runs[Workload.Keyed]]);
+                Console.Out.WriteLine($"Numbers divided by Keyed in each round, for {system.Key}: {ratio}");
+            }
+        }
     }
 
     public void WriteLatencyTable()
@@ -104,14 +117,20 @@ internal sealed class ComparisonReport
             {
                 ids.Add(new Bar(callers == 1 ? "1 caller" : $"{callers} callers", system, rate));
             }
-            else
+            else if (workload != Workload.Health)
             {
-                others.Add(new Bar($"{workload}", system, rate));
+                others.Add(new Bar(callers == maxCallers ? $"{workload}" : $"{workload} ({callers})", system, rate));
             }
         }
 
         BarChart.Write(directory, "ids.svg", "Durable IDs per second (PostgreSQL and Redis are not replicated)", ids);
         BarChart.Write(directory, "workloads.svg", $"Requests per second with {maxCallers} callers", others);
+        BarChart.Write(
+            directory,
+            "keyed.svg",
+            $"Keyed IDs per second with {maxCallers} callers (PostgreSQL and Redis are not replicated)",
+            others.FindAll(bar => bar.Group == nameof(Workload.Keyed))
+        );
     }
 
     private static string FormatPerRequest(IEnumerable<LoadResult> runs, Func<MemberResourceUsage, double?> measure)

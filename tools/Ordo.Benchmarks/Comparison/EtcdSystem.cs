@@ -1,6 +1,3 @@
-using System.Globalization;
-using System.Net.Http.Json;
-using System.Text.Json;
 using Google.Protobuf;
 using Grpc.Net.Client;
 using Ordo.Benchmarks.Locks;
@@ -49,9 +46,6 @@ internal sealed class EtcdSystem() : ComparedSystem("etcd")
                 return _ => PutAsync(increment);
             case Workload.Keyed:
                 return async _ => (await store.TxnAsync(PutIfAbsent(NewKey()))).Header.Revision - startRevision;
-            case Workload.Http:
-                var url = new Uri($"http://{_channel!.Target}/v3/kv/put");
-                return async _ => await PostAsync(url, increment.Key) - startRevision;
             case Workload.Messages:
                 return _ => PutAsync(CreatePut($"{name}/{Interlocked.Increment(ref messageCount):D10}"));
             case Workload.Locks:
@@ -61,12 +55,21 @@ internal sealed class EtcdSystem() : ComparedSystem("etcd")
                         .Select(caller => _locks!.PrepareCallerAsync(caller, $"{name}-{caller}"))
                 );
                 return WithoutId(async caller => await (await locks[caller]()).DisposeAsync());
-            default:
+            case Workload.Tree:
                 return caller => PutAsync(CreatePut($"{name}/{caller}"));
+            default:
+                return null;
         }
 
         async ValueTask<long?> PutAsync(PutRequest put) =>
             (await store.PutAsync(put, cancellationToken: CancellationToken.None)).Header.Revision - startRevision;
+    }
+
+    public override Task<LoadTool?> PrepareToolAsync(Workload workload, string name, CancellationToken stop)
+    {
+        var body = $$"""{"key":"{{ByteString.CopyFromUtf8(name).ToBase64()}}"}""";
+        var put = new Wrk(HttpMethod.Post, $"http://{_channel!.Target}/v3/kv/put", body);
+        return Task.FromResult<LoadTool?>(workload == Workload.Http ? put : null);
     }
 
     public override MemberResourceUsage GetResourceUsage() => GetCpuUsage(_cluster!.ProcessIds);
@@ -90,16 +93,5 @@ internal sealed class EtcdSystem() : ComparedSystem("etcd")
             ModRevision = 0,
         };
         return new TxnRequest { Compare = { isAbsent }, Success = { new RequestOp { RequestPut = put } } };
-    }
-
-    private static async Task<long> PostAsync(Uri url, ByteString key)
-    {
-        using var request = new StringContent($$"""{"key":"{{key.ToBase64()}}"}""");
-        using var response = await Http.PostAsync(url, request);
-        var body = await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>();
-        return long.Parse(
-            body.GetProperty("header").GetProperty("revision").GetString()!,
-            CultureInfo.InvariantCulture
-        );
     }
 }
