@@ -45,6 +45,7 @@ public ref struct ByteReader(ReadOnlySpan<byte> bytes)
     public byte ReadByte() => ReadBytes(1) is [var value] ? value : (byte)0;
 
     /// <summary>Reads a byte that must be 0 or 1.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool ReadBool()
     {
         var value = ReadByte();
@@ -52,8 +53,10 @@ public ref struct ByteReader(ReadOnlySpan<byte> bytes)
         return value == 1;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public uint ReadUInt32() => ReadBytes(4) is { Length: 4 } span ? BinaryPrimitives.ReadUInt32LittleEndian(span) : 0;
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ulong ReadUInt64() => ReadBytes(8) is { Length: 8 } span ? BinaryPrimitives.ReadUInt64LittleEndian(span) : 0;
 
     /// <summary>Reads an unsigned LEB128 number. Fails if it exceeds 10 bytes or 64 bits.</summary>
@@ -99,6 +102,7 @@ public ref struct ByteReader(ReadOnlySpan<byte> bytes)
     }
 
     /// <summary>Reads a variable-length number that must be at most <paramref name="max"/>.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public int ReadBoundedVarInt32(int max)
     {
         var value = ReadVarUInt64();
@@ -111,6 +115,7 @@ public ref struct ByteReader(ReadOnlySpan<byte> bytes)
         return (int)value;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public ReadOnlySpan<byte> ReadLengthPrefixedBytes() => ReadBytes(ReadBoundedVarInt32(RemainingBytes));
 
     public string ReadString() => Encoding.UTF8.GetString(ReadLengthPrefixedBytes());

@@ -37,12 +37,14 @@ public sealed class ByteWriter(int capacity = 256)
         return span;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void WriteByte(byte value) => AppendSpan(1)[0] = value;
 
     public void WriteBool(bool value) => WriteByte(value ? (byte)1 : (byte)0);
 
     public void WriteUInt32(uint value) => BinaryPrimitives.WriteUInt32LittleEndian(AppendSpan(4), value);
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public void WriteUInt64(ulong value) => BinaryPrimitives.WriteUInt64LittleEndian(AppendSpan(8), value);
 
     /// <summary>Writes an unsigned number in 1 to 10 bytes (LEB128): small numbers are short.</summary>

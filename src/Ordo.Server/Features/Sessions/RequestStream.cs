@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.InteropServices;
 using Ordo.Client;
 using Ordo.Protocol.V1;
 using Ordo.Replication;
@@ -46,7 +47,7 @@ internal sealed class RequestStream(IDuplexStream<ExecuteRequest, ExecuteRespons
     private readonly Lock _lock = new();
     private readonly Queue<PendingFrame> _fullFrames = new();
 
-    /// <summary>The requests for the next command. Only the receive loop uses this list.</summary>
+    /// <summary>The requests that have yet to be submitted. Only the receive loop uses this list.</summary>
     private readonly List<StreamRequest> _collected = [];
 
     private PendingFrame _currentFrame = new();
@@ -212,7 +213,7 @@ internal sealed class RequestStream(IDuplexStream<ExecuteRequest, ExecuteRespons
     private static int CountFormattedChars(ResponseItem reply) =>
         reply.Next?.Numbers is [.., var last] numbers ? numbers.Count * last.Length : 0;
 
-    /// <summary>Adds a request to the next command. A large or traced request gets a command of its own.</summary>
+    /// <summary>Keeps a request for a batch. A large or traced request gets a command of its own.</summary>
     private void Collect(ExecuteRequest frame, in StreamRequest request, ActivityContext trace)
     {
         if (!request.Command.FitsInBatch || trace.TraceFlags.HasFlag(ActivityTraceFlags.Recorded))
@@ -223,19 +224,19 @@ internal sealed class RequestStream(IDuplexStream<ExecuteRequest, ExecuteRespons
         }
 
         _collected.Add(request);
-        if (_collected.Count == BatchCommand.MaxItems)
-        {
-            SubmitCollected(frame);
-        }
     }
 
+    /// <remarks>The commands are submitted back to back, so that they are likely to share a flush.</remarks>
     private void SubmitCollected(ExecuteRequest frame)
     {
-        if (_collected.Count > 0)
+        var collected = CollectionsMarshal.AsSpan(_collected);
+        for (var start = 0; start < collected.Length; start += BatchCommand.MaxItems)
         {
-            Submit(frame, [.. _collected], trace: default);
-            _collected.Clear();
+            var count = Math.Min(BatchCommand.MaxItems, collected.Length - start);
+            Submit(frame, collected.Slice(start, count).ToArray(), trace: default);
         }
+
+        _collected.Clear();
     }
 
     private void Submit(ExecuteRequest frame, StreamRequest[] requests, ActivityContext trace)

@@ -22,10 +22,7 @@ public sealed record BatchCommand(IReadOnlyList<BatchItem> Items) : Command
 
     /// <remarks>No module registers it, because reading a batch requires the commands of all modules.</remarks>
     internal static CommandDefinition<BatchCommand> Definition { get; } =
-        new(kind: 33, Permission.None, static (_, ref _) => throw new UnreachableException("Use a BatchReader."))
-        {
-            NotifiesAllMembers = true,
-        };
+        new(kind: 33, Permission.None, static (_, ref _) => throw new UnreachableException("Use a BatchReader."));
 
     public override int RequestCount => Items.Count;
 

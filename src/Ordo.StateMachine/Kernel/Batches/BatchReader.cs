@@ -39,6 +39,23 @@ internal ref struct BatchReader
             && batch is { TargetName.IsEmpty: true, SessionRequestId: null, Fence: null };
     }
 
+    /// <summary>
+    /// Returns whether a command of a valid batch has <see cref="CommandDefinition.NotifiesAllMembers"/>.
+    /// </summary>
+    public static bool NotifiesAllMembers(in EncodedCommand batch, ModuleSet modules)
+    {
+        var reader = new BatchReader(batch, modules);
+        for (var remaining = reader.Count; remaining > 0; remaining--)
+        {
+            if (reader.ReadNext().Definition.NotifiesAllMembers)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
     /// <summary>Decodes a valid batch.</summary>
     public static BatchCommand Decode(in EncodedCommand batch, ModuleSet modules)
     {

@@ -73,10 +73,9 @@ public static class CommandCodec
     {
         var reader = new ByteReader(command);
         var header = CommandHeader.Read(ref reader);
-        var writer = new ByteWriter(command.Length + sizeof(long));
-        (header with { ClusterTimeMs = timeMs }).WriteTo(writer);
-        writer.WriteBytes(command[reader.Position..]);
-        return writer.ToArray();
+        var newHeader = new ByteWriter(reader.Position + (2 * sizeof(long)));
+        (header with { ClusterTimeMs = timeMs }).WriteTo(newHeader);
+        return [.. newHeader.WrittenSpan, .. command[reader.Position..]];
     }
 
     /// <summary>
@@ -99,7 +98,7 @@ public static class CommandCodec
     {
         var isValid =
             EncodedCommand.TryRead(bytes, modules, out var header, out var encoded) && header.Origin == origin;
-        notifiesAllMembers = isValid && encoded.Definition.NotifiesAllMembers;
+        notifiesAllMembers = isValid && encoded.NotifiesAllMembers(modules);
         return isValid;
     }
 

@@ -110,6 +110,10 @@ internal readonly ref struct EncodedCommand
         return reader.IsFullyConsumed && decoded.TargetName == name && decoded.Validate() is null;
     }
 
+    /// <inheritdoc cref="CommandDefinition.NotifiesAllMembers"/>
+    public bool NotifiesAllMembers(ModuleSet modules) =>
+        IsBatch ? BatchReader.NotifiesAllMembers(this, modules) : Definition.NotifiesAllMembers;
+
     /// <summary>Decodes a valid command that is not a batch.</summary>
     public Command ToCommand()
     {

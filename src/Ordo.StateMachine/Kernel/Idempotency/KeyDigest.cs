@@ -13,6 +13,10 @@ namespace Ordo.StateMachine;
 /// </param>
 internal readonly record struct KeyDigest(UInt128 Value)
 {
+    /// <summary>Each thread reuses a hasher, because setting one up takes longer than hashing a key.</summary>
+    [ThreadStatic]
+    private static IncrementalHash? _hasher;
+
     /// <summary>Returns the digest of a key, or null if the key is empty.</summary>
     public static KeyDigest? Of(ReadOnlySpan<byte> key)
     {
@@ -22,7 +26,9 @@ internal readonly record struct KeyDigest(UInt128 Value)
         }
 
         Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
-        SHA256.HashData(key, hash);
+        var hasher = _hasher ??= IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        hasher.AppendData(key);
+        hasher.GetHashAndReset(hash);
         return new KeyDigest(BinaryPrimitives.ReadUInt128LittleEndian(hash));
     }
 

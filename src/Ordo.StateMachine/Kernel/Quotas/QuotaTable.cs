@@ -101,6 +101,11 @@ internal sealed class QuotaTable : StateModule, IQuotasView
         QuotaPriority? priority = null
     )
     {
+        if (IsFarFromLimits(resource, user, clusterGrowth))
+        {
+            return null;
+        }
+
         var effectivePriority = priority ?? MemoryBudget.GetPriority(resource);
         var owned = GetOwned(user);
         var used = owned.GetLimitedUsage(resource);
@@ -122,6 +127,13 @@ internal sealed class QuotaTable : StateModule, IQuotasView
                 : null;
         }
     }
+
+    /// <summary>Recognizes the common case, in which data fits whatever the shares of the users are.</summary>
+    private bool IsFarFromLimits(QuotaResource resource, AccessUser? user, QuotaUsage growth) =>
+        resource != QuotaResource.VoidReserve
+        && user is not { EffectiveQuotaPercent: < 100 }
+        && UsedReserveBytes + growth.MemoryBytes <= 0
+        && _total[resource].RecordCount + growth.RecordCount <= _limits.GetMaxCount(resource) / 2;
 
     /// <summary>Changes the usage of the cluster and of one owner.</summary>
     private void AddUsage(QuotaResource resource, ulong owner, QuotaUsage usage)
