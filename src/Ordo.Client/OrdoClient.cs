@@ -323,17 +323,6 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
         return request.CallerTask;
     }
 
-    /// <summary>Sends a request that fails after the stall timeout, unless backpressure has held it back.</summary>
-    /// <remarks>The stream's one timer checks the deadline, which is much cheaper than a timer for each call.</remarks>
-    internal ValueTask<TResult> ExecuteBrieflyAsync<TResult>(IMessage payload, ResultReader<TResult> readResult)
-    {
-        var seconds = Math.Min(_settings.StallTimeout.TotalSeconds, _settings.CallTimeout.TotalSeconds);
-        var deadline = _settings.Clock.GetTimestamp() + (long)(seconds * _settings.Clock.TimestampFrequency);
-        var request = PendingRequest<TResult>.Rent(payload, readResult, deadline, CancellationToken.None);
-        Submit(request);
-        return request.CallerTask;
-    }
-
     private async Task SubmitAfterDeclarationAsync<TResult>(
         PendingRequest<TResult> request,
         DeclarationState declaration

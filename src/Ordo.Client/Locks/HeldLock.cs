@@ -44,9 +44,13 @@ internal sealed class HeldLock(OrdoClient client, ClientLease lease, LockFence f
             var release = new ReleaseLockRequest { Name = fence.LockName, LeaseId = lease.Id };
 
             // Do not delay a shutdown for the whole call timeout if the cluster is unavailable.
-            return await client.ExecuteBrieflyAsync(release, static (_, _) => true).ConfigureAwait(false);
+            using var timeout = new CancellationTokenSource(client.Settings.StallTimeout, client.Settings.Clock);
+            return await client
+                .ExecuteAsync(release, static (_, _) => true, declaration: null, timeout.Token)
+                .ConfigureAwait(false);
         }
-        catch (Exception failure) when (failure is OrdoException or ObjectDisposedException)
+        catch (Exception failure)
+            when (failure is OrdoException or ObjectDisposedException or OperationCanceledException)
         {
             return false;
         }

@@ -11,14 +11,17 @@ internal sealed class LockHandle(OrdoClient client, string name, LockOptions opt
 
     public string Name => name;
 
-    public Task<IHeldLock> AcquireAsync(CancellationToken cancellationToken = default) =>
-        TryAcquireAsync(UnlimitedWait, cancellationToken)!;
+    public async Task<IHeldLock> AcquireAsync(CancellationToken cancellationToken = default) =>
+        (await TryAcquireAsync(UnlimitedWait, cancellationToken).ConfigureAwait(false))!;
 
-    public Task<IHeldLock?> TryAcquireAsync(TimeSpan wait = default, CancellationToken cancellationToken = default)
+    public async Task<IHeldLock?> TryAcquireAsync(
+        TimeSpan wait = default,
+        CancellationToken cancellationToken = default
+    )
     {
         wait = wait == Timeout.InfiniteTimeSpan || wait > UnlimitedWait ? UnlimitedWait : wait;
         ArgumentOutOfRangeException.ThrowIfLessThan(wait, TimeSpan.Zero);
-        return new LockAcquirer(client, name, options, wait).RunAsync(cancellationToken);
+        return await new LockAcquirer(client, name, options, wait).RunAsync(cancellationToken).ConfigureAwait(false);
     }
 
     public Task DeleteReservationsAsync(CancellationToken cancellationToken = default) =>

@@ -30,7 +30,8 @@ public interface ICommandCallback
     /// <param name="position">
     /// The command's position among all applied commands (see <see cref="IStateView.Position"/>). Sometimes the member
     /// answers without applying the command, for example from a snapshot. The value is then the current position of the
-    /// member's state. All events up to this position have been delivered.
+    /// member's state. All events up to this position have been delivered. A batch reports the position of its last
+    /// command.
     /// </param>
     void OnCompleted(in CommandResult result, ulong position);
 

@@ -44,11 +44,10 @@ internal sealed class FairCommandQueue(MemberOptions options, CommandPacer pacer
     public bool TryEnqueue(SubmitCommandInput input, OrdoState state)
     {
         var queue = GetQueue(CommandSource.Of(input, state));
-        var pendingCount = queue.WaitingRequestCount + queue.InFlightRequestCount;
 
-        // A batch must not be rejected forever because the limit is lower than its size.
-        var maxCount = Math.Max(options.MaxPendingCommands, input.Command.RequestCount);
-        if (pendingCount + input.Command.RequestCount > maxCount || queue.Bytes >= options.MaxWaitingBytes)
+        // The limits ignore the size of this command. Otherwise, later and smaller commands could overtake a batch.
+        var pendingCount = queue.WaitingRequestCount + queue.InFlightRequestCount;
+        if (pendingCount >= options.MaxPendingCommands || queue.Bytes >= options.MaxWaitingBytes)
         {
             return false;
         }

@@ -43,7 +43,7 @@ public sealed class ProposalQueueTests
         Assert.Equal(BatchCommand.MaxItems, _queue.BusyRejectionCount);
 
         CountAppliedBefore(first);
-        Flood(sender, NextId, count: 1);
+        Flood(sender, NextId, count: BatchCommand.MaxItems);
         Assert.NotNull(_queue.EnqueueOrReject(extra, _state));
     }
 

@@ -63,6 +63,37 @@ public sealed class BoundedWorkTests
     }
 
     [Fact]
+    public void A_batch_fits_in_a_step_while_each_of_its_commands_expires_messages()
+    {
+        _driver.Apply(new CreateTopicCommand("t", new TopicRetention { MaxAgeMs = StateMachineDriver.HourMs }));
+        FillAsTwoUsers(PublishBatch);
+        _driver.ClusterTimeMs += StateMachineDriver.DayMs;
+        var items = Enumerable.Repeat(new BatchItem(new NextIdsCommand("a")), BatchCommand.MaxItems);
+
+        AssertFitsInOneStep(new BatchCommand([.. items]), QuotaResource.Messages);
+    }
+
+    [Fact]
+    public void A_batch_fits_in_a_step_while_a_full_quota_rejects_each_of_its_messages()
+    {
+        _driver.Apply(new CreateTopicCommand("t", new TopicRetention { MaxAgeMs = StateMachineDriver.HourMs }));
+        FillAsTwoUsers(PublishBatch);
+        var limited = _driver.CreateOrUpdateUserWithPermission("c", Permission.Write, quotaPercent: 1);
+        _driver.SetBudget(1000);
+        _driver.ClusterTimeMs += StateMachineDriver.DayMs;
+        _driver.SenderPrincipal = limited.CertificatePrincipal;
+        var publish = new BatchItem(new PublishCommand("t", [new MessageContent(new byte[1])]));
+        var workBefore = _driver.State.WorkDone;
+
+        var result = _driver.Apply(new BatchCommand([.. Enumerable.Repeat(publish, BatchCommand.MaxItems)]));
+
+        Assert.All(result.GetPayload<BatchResults>().Results, item =>
+            Assert.Equal(QuotaScope.User, item.ExhaustedScope)
+        );
+        Assert.InRange(_driver.State.WorkDone - workBefore, 1, MemberOptions.DefaultMaxWorkPerStep);
+    }
+
+    [Fact]
     public void A_sweep_pauses_invisibly()
     {
         var create = new CreateNode("/", null, NodeLifetime.Ttl, IsSequential: true, TtlMs: 1);

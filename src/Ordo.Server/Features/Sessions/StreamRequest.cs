@@ -27,7 +27,7 @@ internal readonly record struct StreamRequest(ulong Number, Command Command, lon
         var violation = item switch
         {
             { Next.Session: not null } or { Publish.Session: not null } or { ReleaseLock.Session: not null } =>
-                "An item cannot have a session of its own. Set the session_id of the batch instead.",
+                "An item cannot have a session of its own. Set the session_id of the ExecuteRequest instead.",
             { AcquireLock.Wait: not null } =>
                 "An item cannot wait for a lock. Set enqueue, and then call GetLockGrant.",
             { Next: { } next } => SequenceOperations.ValidateNext(next),

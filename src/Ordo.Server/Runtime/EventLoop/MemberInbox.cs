@@ -89,6 +89,7 @@ internal sealed class MemberInbox
         _channel.Writer.TryWrite(input) ? ValueTask.CompletedTask : new ValueTask(PostWhenPossibleAsync(input));
 
     /// <summary>Moves inputs to a list until it has <paramref name="maxCount"/> items or the inbox is empty.</summary>
+    /// <remarks>Each request of a batch counts as an item.</remarks>
     public void Take(List<MemberInput> inputs, int maxCount)
     {
         while (inputs.Count < maxCount && _channel.Reader.TryRead(out var input))
@@ -160,9 +161,12 @@ internal sealed class MemberInbox
 
     private void TakeRequests(List<MemberInput> inputs, int maxCount)
     {
-        while (inputs.Count < maxCount && _turns.TryDequeue(out var requests))
+        var count = inputs.Count;
+        while (count < maxCount && _turns.TryDequeue(out var requests))
         {
-            inputs.Add(requests.Dequeue());
+            var input = requests.Dequeue();
+            inputs.Add(input);
+            count += input is SubmitCommandInput submit ? submit.Command.RequestCount : 1;
             if (requests.Count > 0)
             {
                 _turns.Enqueue(requests);
