@@ -106,7 +106,7 @@ internal sealed class JsonBinder
                 FieldBinder.Set(message, field, ReadValue(item, field));
             }
 
-            // The operation cannot tell an empty list from an omitted one, which opens the node to everyone.
+            // The operation cannot distinguish an empty list from an omitted one, which opens the node to everyone.
             if (message is CreateNodeRequest { Acl.Count: 0 } && field.FieldNumber == CreateNodeRequest.AclFieldNumber)
             {
                 throw BindingException.InvalidValue(

@@ -114,6 +114,32 @@ public sealed class EtcdSequencerTests
         Assert.False(sequencer.IsMemberLagging);
     }
 
+    [Fact]
+    public void Waits_for_as_many_requests_as_the_previous_put_contained()
+    {
+        var sequencer = CreateSequencer();
+        var committedAt = Now + TimeSpan.FromMilliseconds(2);
+        Propose(commandNumber: 1, requestCount: 20);
+        var (name, value) = sequencer.DequeueBatchToPut(Now)!.Value;
+        sequencer.OnBatchStored();
+        sequencer.AppendBatches([new EtcdKeyValue(name, CreateRevision: 10, ModRevision: 10, value)], committedAt);
+
+        Propose(commandNumber: 2, requestCount: 19);
+        Assert.Null(sequencer.DequeueBatchToPut(committedAt));
+
+        Propose(commandNumber: 3, requestCount: 1);
+        Assert.NotNull(sequencer.DequeueBatchToPut(committedAt));
+
+        void Propose(ulong commandNumber, int requestCount)
+        {
+            var writer = new ByteWriter();
+            var origin = new Origin(LocalMemberId, DefaultIncarnation, commandNumber);
+            var batch = new BatchCommand([.. Enumerable.Repeat(new BatchItem(new NextIdsCommand("a")), requestCount)]);
+            CommandCodec.Encode(writer, origin, timeMs: 0, sessionRequestId: null, batch);
+            sequencer.HandleRequest(new EtcdRequest.Propose(commandNumber, [writer.WrittenMemory]));
+        }
+    }
+
     private static EtcdSequencer CreateSequencer(ulong incarnation = DefaultIncarnation)
     {
         var sequencer = new EtcdSequencer(

@@ -8,8 +8,8 @@ namespace Ordo.Server.Backends.Etcd;
 /// </summary>
 /// <remarks>
 /// Clients often send their next request as soon as they receive a response. The next batch therefore waits for as many
-/// new commands as the previous batch contained. It waits no longer than the previous put took, so the added latency is
-/// at most that of one put.
+/// new requests as the previous batch contained. It waits no longer than the previous put took, so the added latency is
+/// at most that of one put. The policy counts requests, because one command can hold those of many callers.
 /// </remarks>
 internal sealed class EtcdBatchLingerPolicy
 {
@@ -20,24 +20,24 @@ internal sealed class EtcdBatchLingerPolicy
 
     private int _lastBatchSize;
     private Instant _lastSentAt;
-    private int _expectedCommandCount;
+    private int _expectedRequestCount;
     private Instant _lingerUntil;
 
     /// <summary>Returns the time until which to wait for more commands, or null to send the batch now.</summary>
     public Instant? GetLingerDeadline(Instant now, int pendingCount) =>
-        _expectedCommandCount >= MinCallersToLinger && pendingCount < _expectedCommandCount && now < _lingerUntil
+        _expectedRequestCount >= MinCallersToLinger && pendingCount < _expectedRequestCount && now < _lingerUntil
             ? _lingerUntil
             : null;
 
     /// <summary>Records that a batch was sent. After a full batch, the remaining commands do not wait.</summary>
-    public void OnBatchSent(Instant now, int commands, bool wasFull) =>
-        (_lastBatchSize, _lastSentAt) = (wasFull ? 0 : commands, now);
+    public void OnBatchSent(Instant now, int requests, bool wasFull) =>
+        (_lastBatchSize, _lastSentAt) = (wasFull ? 0 : requests, now);
 
     /// <summary>
     /// Records that the last batch was read back from etcd. The next batch now starts to wait for commands.
     /// </summary>
     public void OnBatchCommitted(Instant now, int pendingCount) =>
-        (_expectedCommandCount, _lingerUntil) = (
+        (_expectedRequestCount, _lingerUntil) = (
             _lastBatchSize + pendingCount,
             Instant.Min(now + (now - _lastSentAt), now + MaxLinger)
         );

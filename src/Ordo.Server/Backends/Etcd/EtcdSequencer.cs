@@ -66,6 +66,7 @@ internal sealed class EtcdSequencer
     // Identifies this member's oldest command that has not been read back from etcd yet.
     private ulong _firstUncommittedCommandNumber = 1;
 
+    private int _unbatchedRequestCount;
     private bool _isPutInFlight;
     private string? _inFlightBatchKey; // The batch that has been sent to etcd and has not been delivered yet.
 
@@ -196,9 +197,8 @@ internal sealed class EtcdSequencer
     public (string Name, ReadOnlyMemory<byte> Value)? DequeueBatchToPut(Instant now)
     {
         LingerUntil = Instant.DistantFuture;
-        var pendingCount = _unbatchedCommands.Count;
         if (
-            pendingCount == 0
+            _unbatchedCommands.Count == 0
             || _isPutInFlight
             || _inFlightBatchKey is not null
             || ClusterClock.EstimateClusterTimeMs(now) is not { } clusterTimeMs
@@ -207,7 +207,7 @@ internal sealed class EtcdSequencer
             return null;
         }
 
-        if (_lingerPolicy.GetLingerDeadline(now, pendingCount) is { } until)
+        if (_lingerPolicy.GetLingerDeadline(now, _unbatchedRequestCount) is { } until)
         {
             LingerUntil = until;
             return null;
@@ -215,7 +215,8 @@ internal sealed class EtcdSequencer
 
         var batchId = new EtcdBatchId(_selfId, _incarnation, FirstUnbatchedCommandNumber);
         var value = EtcdCommandBatchCodec.DequeueBatch(clusterTimeMs, _unbatchedCommands);
-        _lingerPolicy.OnBatchSent(now, pendingCount, wasFull: _unbatchedCommands.Count > 0);
+        _lingerPolicy.OnBatchSent(now, _unbatchedRequestCount, wasFull: _unbatchedCommands.Count > 0);
+        _unbatchedRequestCount = _unbatchedCommands.Sum(static command => CommandCodec.CountRequests(command.Span));
         (_isPutInFlight, _inFlightBatchKey) = (true, batchId.ToKey(value));
         return (_inFlightBatchKey, value);
     }
@@ -353,7 +354,7 @@ internal sealed class EtcdSequencer
         if (batch.RelativeKey == _inFlightBatchKey)
         {
             (_inFlightBatchKey, _firstUncommittedCommandNumber) = (null, FirstUnbatchedCommandNumber);
-            _lingerPolicy.OnBatchCommitted(now, _unbatchedCommands.Count);
+            _lingerPolicy.OnBatchCommitted(now, _unbatchedRequestCount);
         }
         else if (
             batchId.Member == _selfId
@@ -440,6 +441,7 @@ internal sealed class EtcdSequencer
         for (var i = (int)(_nextCommandNumber - propose.FirstCommandNumber); i < propose.Commands.Count; i++)
         {
             _unbatchedCommands.Enqueue(propose.Commands[i]);
+            _unbatchedRequestCount += CommandCodec.CountRequests(propose.Commands[i].Span);
             _nextCommandNumber++;
         }
     }

@@ -110,6 +110,20 @@ public static class CommandCodec
         return UserCommand.HasKind(reader.ReadByte());
     }
 
+    /// <summary>Returns the <see cref="Command.RequestCount"/> of a valid encoded command.</summary>
+    public static int CountRequests(ReadOnlySpan<byte> command)
+    {
+        var reader = new ByteReader(command);
+        CommandHeader.Read(ref reader);
+        if (reader.ReadByte() != BatchCommand.Definition.Kind)
+        {
+            return 1;
+        }
+
+        reader.ReadLengthPrefixedBytes(); // The target name.
+        return reader.ReadBoundedVarInt32(BatchCommand.MaxItems);
+    }
+
     /// <summary>Returns who sent a valid encoded command, and what sort it is, without decoding its fields.</summary>
     public static (Principal Sender, Permission RequiredPermission, bool IsRenewal) Classify(
         ReadOnlySpan<byte> command,
