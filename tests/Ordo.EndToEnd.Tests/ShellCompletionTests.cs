@@ -30,7 +30,7 @@ public sealed class ShellCompletionTests
     [InlineData("ordo lock job --n", "--no-wait")]
     [InlineData("ordo lock job --ho", "--hold-at-least")]
     [InlineData("ordo consumer re", "replay")]
-    [InlineData("ordo lease d", "delete")]
+    [InlineData("ordo lease rev", "revoke")]
     [InlineData("ordo node ", "create delete get list ls rm set show update watch")]
     [InlineData("ordo completion ", "bash pwsh zsh")]
     [InlineData("ordo serve --exit", "")]
