@@ -108,7 +108,7 @@ public sealed partial class DocumentedCommandsTests
     [InlineData("compare", "--callers 8 --rates 100 --warm-up-rounds 0 --rounds 1 --seconds 0.1", "No ID was lost")]
     [InlineData("failover", "--rounds 1", "frozen")]
     [InlineData("scale", "--max-members 3 --rounds 1 --seconds 0.1", "No ID was lost")]
-    [InlineData("full-cluster", "--container-mib 256 --rounds 1", "ready s")]
+    [InlineData("full-cluster", "--container-mib 512 --rounds 1", "ready s")]
     [InlineData("topic-capacity", "--mebibytes 4 --turnovers 1", "ready s")]
     public async Task Documented_long_benchmarks_run_with_smaller_loads(
         string name,
