@@ -189,14 +189,16 @@ internal sealed class OperationCall(OperationHost host, Caller caller, DateTime 
 
     /// <summary>Reserves memory for a reply. Returns false if the caller has used up its share.</summary>
     /// <remarks>It also rejects a large reply to an abandoned call, which saves encoding it.</remarks>
-    public bool TryHoldReply(object reply)
+    public bool TryHoldReply(object reply) => Memory is null || TryHoldReplyBytes(GetReplyBytes(reply));
+
+    /// <summary>Does the same as <see cref="TryHoldReply"/> for a reply that has not been built yet.</summary>
+    public bool TryHoldReplyBytes(long bytes)
     {
         if (Memory is null)
         {
             return true;
         }
 
-        var bytes = GetReplyBytes(reply);
         var isWasted = bytes > CallMemory.BaseBytes && Cancellation.IsCancellationRequested;
         return !isWasted && Memory.TryHoldReply(bytes);
     }

@@ -63,7 +63,7 @@ internal static class TreeOperations
     public static readonly ActionOperation<GetSubtreeRequest, GetSubtreeResponse> GetSubtree = new(Permission.None)
     {
         Validate = request => ValidatePath(request.Path),
-        Run = (request, call) => ReadAsync(call, read => read.GetSubtree(request.Path)),
+        Run = (request, call) => ReadAsync(call, read => read.GetSubtree(request.Path, call.TryHoldReplyBytes)),
     };
 
     public static readonly ActionOperation<ListChildrenRequest, ListChildrenResponse> ListChildren = new(

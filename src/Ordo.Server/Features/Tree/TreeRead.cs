@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Ordo.Protocol.V1;
+using Ordo.Server.Admission;
 using Ordo.Server.Operations;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
@@ -15,6 +16,9 @@ internal sealed class TreeRead(TreeVersion tree, ulong position, TreeAccess acce
 
     /// <summary>Once a list of changes has this size, it ends with the current transaction.</summary>
     private const int ChangePageBytes = 256 * 1024;
+
+    /// <summary>The memory of one node of a subtree, as objects and as JSON, without its data.</summary>
+    private const int BytesPerNode = 2048;
 
     public OperationResult<Node> Get(string path)
     {
@@ -32,10 +36,11 @@ internal sealed class TreeRead(TreeVersion tree, ulong position, TreeAccess acce
         return tree.Find(path) is { } node ? TreeMapper.ToNode(node, position) : TreeErrors.NodeNotFound(path);
     }
 
-    public OperationResult<GetSubtreeResponse> GetSubtree(string path)
+    /// <param name="tryReserve">Replaces the bytes reserved for the reply. Returns false if too few are free.</param>
+    public OperationResult<GetSubtreeResponse> GetSubtree(string path, Func<long, bool> tryReserve)
     {
         var root = Get(path);
-        return root.IsError ? root.Error : AddDescendants(new() { Nodes = { root.Value } });
+        return root.IsError ? root.Error : AddDescendants(new() { Nodes = { root.Value } }, tryReserve);
     }
 
     public OperationResult<ListChildrenResponse> ListChildren(ListChildrenRequest request)
@@ -102,11 +107,18 @@ internal sealed class TreeRead(TreeVersion tree, ulong position, TreeAccess acce
     private WatchNodeResponse CreateMissedReply() => new() { Position = position, Missed = true };
 
     /// <summary>Makes a breadth-first search, with the reply's list of nodes as the queue.</summary>
-    private OperationResult<GetSubtreeResponse> AddDescendants(GetSubtreeResponse reply)
+    private OperationResult<GetSubtreeResponse> AddDescendants(GetSubtreeResponse reply, Func<long, bool> tryReserve)
     {
         var bytes = reply.CalculateSize();
         for (var i = 0; i < reply.Nodes.Count; i++)
         {
+            // Reserve first, so that a caller without free memory cannot have large replies built and then discarded.
+            var childCount = Math.Min(reply.Nodes[i].Metadata.ChildCount, TreeRules.MaxOperations);
+            if (childCount > 0 && !tryReserve((reply.Nodes.Count + childCount) * BytesPerNode))
+            {
+                return AdmissionControl.BusyError;
+            }
+
             var parent = reply.Nodes[i].Path;
             foreach (var name in tree.EnumerateChildren(parent))
             {
