@@ -311,9 +311,10 @@ internal sealed partial class SimulationWorld
     /// Waits until every replaced member has caught up and become a voter. Clients keep sending requests meanwhile.
     /// </summary>
     /// <remarks>
-    /// A timeout is not an error if each message carries one entry and the network reorders messages. A follower then
-    /// rejects most pipelined messages, and may gain entries more slowly than the clients add them. That follower must
-    /// still catch up after the clients have stopped, which <see cref="WaitForConvergence"/> checks.
+    /// If the network reorders messages, a follower rejects most pipelined ones, and may receive data more slowly than
+    /// the clients add it. A timeout is then not an error in two cases. Either each message carries only one entry, or
+    /// the leader's log limit keeps restarting a snapshot transfer. The follower must still catch up after the clients
+    /// have stopped, which <see cref="WaitForConvergence"/> checks.
     /// </remarks>
     /// <returns>Whether all members are voters.</returns>
     public bool WaitUntilReplacedMembersAreVoters()
@@ -324,7 +325,11 @@ internal sealed partial class SimulationWorld
             RunUntil(EventQueue.Now + TimeSpan.FromMilliseconds(100));
         }
 
-        var mayBeSlowerThanClients = Profile is { MaxAppendBytes: 1, NetworkProfile.PreservesOrder: false };
+        var isTransferring =
+            EventQueue.Now - LastSnapshotChunkAt <= LivenessChecker.GetMaxStall(Profile.MinElectionTimeout);
+        var mayRestartTransfer = isTransferring && Profile.MaxRetainedLogBytes < long.MaxValue;
+        var mayBeSlowerThanClients =
+            !Profile.NetworkProfile.PreservesOrder && (Profile.MaxAppendBytes == 1 || mayRestartTransfer);
         if (MembershipFaults.ActiveFaultCount > 0 && !mayBeSlowerThanClients)
         {
             throw new InvariantViolationException(
