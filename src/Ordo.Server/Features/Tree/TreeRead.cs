@@ -17,7 +17,7 @@ internal sealed class TreeRead(TreeVersion tree, ulong position, TreeAccess acce
     /// <summary>Once a list of changes has this size, it ends with the current transaction.</summary>
     private const int ChangePageBytes = 256 * 1024;
 
-    /// <summary>The memory of one node of a subtree, as objects and as JSON, without its data.</summary>
+    /// <summary>The estimated memory of one node of a subtree, as objects and as JSON, without its data.</summary>
     private const int BytesPerNode = 2048;
 
     public OperationResult<Node> Get(string path)
@@ -112,7 +112,7 @@ internal sealed class TreeRead(TreeVersion tree, ulong position, TreeAccess acce
         var bytes = reply.CalculateSize();
         for (var i = 0; i < reply.Nodes.Count; i++)
         {
-            // Reserve first, so that a caller without free memory cannot have large replies built and then discarded.
+            // Reserve first, so that a caller without free memory is rejected before the children are built.
             var childCount = Math.Min(reply.Nodes[i].Metadata.ChildCount, TreeRules.MaxOperations);
             if (childCount > 0 && !tryReserve((reply.Nodes.Count + childCount) * BytesPerNode))
             {
