@@ -8,8 +8,7 @@ updates:
       nuget:
         update-types: [minor, patch]
   - package-ecosystem: npm
-    # A test requires these two manifests to use the same gRPC versions, so they are updated together.
-    directories: [/tests/Ordo.TestSupport/Node, /docs/guides/clients/node]
+    directories: [/tests/Ordo.TestSupport/Node, /clients/typescript]
     schedule:
       interval: weekly
     groups:

@@ -28,7 +28,7 @@ jobs:
         with:
           global-json-file: global.json
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: apt-get update && apt-get install --yes --no-install-recommends jq zip
+      - run: apt-get update && apt-get install --yes --no-install-recommends jq zip python3-{build,setuptools,wheel}
       - run: ./test
       # The commit can have several tags, so name the one that was pushed.
       - run: eng/release "${GITHUB_REF_NAME#v}" --require-all-platforms

@@ -2,3 +2,4 @@
 [assembly: Tier(TestTier.Integration)]
 [assembly: Kind(TestKind.RealTime)]
 [assembly: AssemblyFixture(typeof(Ordo.EndToEnd.Tests.SharedMember))]
+[assembly: AssemblyFixture(typeof(Ordo.EndToEnd.Tests.Clients.ClientPackages))]

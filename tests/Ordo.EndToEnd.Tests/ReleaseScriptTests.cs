@@ -42,6 +42,13 @@ public sealed class ReleaseScriptTests(ReleaseFixture release) : IDisposable
         Assert.Equivalent(expected, Directory.GetFiles(release.Folder, "*.nupkg"), strict: true);
     }
 
+    [Fact]
+    public void Release_includes_the_Python_and_npm_packages()
+    {
+        Assert.True(File.Exists(release[$"ordo_client-{Version}-py3-none-any.whl"]));
+        Assert.True(File.Exists(release[$"ordo-client-{Version}.tgz"]));
+    }
+
     /// <summary>Several packages use the internals of others, which can change in any version.</summary>
     [Fact]
     public void Packages_require_the_exact_version_of_other_Ordo_packages()

@@ -204,6 +204,7 @@ internal sealed class MemberWebHost(
         HttpOptionsHealthCheckMiddleware.Use(app);
         HeadRequestMiddleware.UseRoutingWithHeadAsGet(app);
         BrowserPolicyMiddleware.Use(app, options);
+        ClusterIdMiddleware.Use(app, host);
         CallerMiddleware.Use(app, app.Services.GetRequiredService<Authenticator>());
         ConnectionMiddleware.UseOwnership(app);
 

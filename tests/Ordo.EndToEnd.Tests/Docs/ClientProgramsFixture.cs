@@ -12,8 +12,6 @@ public sealed class ClientProgramsFixture : IDisposable
     /// </summary>
     private static readonly Dictionary<string, string> PrerequisiteCommandsByLanguage = new()
     {
-        ["Python"] = "python3 -c 'import grpc, google.protobuf' && command -v protoc && command -v grpc_python_plugin",
-        ["Node"] = $"command -v node && test -d {GrpcJs.NodeModulesDirectory}/@grpc/grpc-js",
         ["Java"] =
             "command -v javac && command -v protoc && command -v grpc_java_plugin && test -f /usr/share/java/grpc-netty.jar",
         ["Go"] =
@@ -35,7 +33,7 @@ public sealed class ClientProgramsFixture : IDisposable
 
         var folder = new TemporaryFolder();
         if (
-            PrerequisiteCommandsByLanguage.TryGetValue(section.Language.Split(' ')[^1], out var check)
+            PrerequisiteCommandsByLanguage.TryGetValue(section.Language, out var check)
             && (await RunShellCommandAsync(folder.Path, check)).ExitCode != 0
         )
         {
@@ -45,25 +43,10 @@ public sealed class ClientProgramsFixture : IDisposable
 
         _buildFoldersByLanguage[section.Language] = folder;
         File.CreateSymbolicLink(Path.Combine(folder.Path, "proto"), Path.Combine(Repository.Root, "proto"));
-        foreach (var file in section.SourceFilePaths)
-        {
-            File.Copy(
-                Path.Combine(Repository.Root, "docs", "guides", file),
-                Path.Combine(folder.Path, Path.GetFileName(file))
-            );
-        }
-
+        File.Copy(section.SourceFile, folder[Path.GetFileName(section.SourceFile)]);
         foreach (var command in section.ShellCommands.SkipLast(1))
         {
-            if (command == "npm install")
-            {
-                // eng/install-test-deps has installed the packages from a lock file, so the test needs no network.
-                Directory.CreateSymbolicLink(Path.Combine(folder.Path, "node_modules"), GrpcJs.NodeModulesDirectory);
-            }
-            else
-            {
-                (await RunShellCommandAsync(folder.Path, command)).AssertSuccess();
-            }
+            (await RunShellCommandAsync(folder.Path, command)).AssertSuccess();
         }
 
         return true;

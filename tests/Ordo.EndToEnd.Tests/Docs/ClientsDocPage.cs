@@ -3,51 +3,28 @@ using System.Text.RegularExpressions;
 namespace Ordo.EndToEnd.Tests.Docs;
 
 /// <summary>
-/// Parses <c>docs/guides/clients.md</c>. Each language's section contains a program, the commands that run it, and its
-/// output.
+/// Parses <c>docs/guides/clients.md</c>. Each language's section has an excerpt of a program, the commands that run
+/// it, and its output.
 /// </summary>
 internal static partial class ClientsDocPage
 {
     public static string MarkdownFilePath { get; } =
         System.IO.Path.Combine(Repository.Root, "docs", "guides", "clients.md");
 
-    /// <summary>The sections whose programs request IDs.</summary>
-    public static IReadOnlyList<LanguageSection> SequenceExampleSections { get; } =
-    [.. ParseSections().Where(section => section.ShellCommands.Count > 0 && !IsTopicSection(section))];
-
-    /// <summary>The sections whose programs use topics.</summary>
-    public static IReadOnlyList<LanguageSection> TopicExampleSections { get; } =
-    [.. ParseSections().Where(IsTopicSection)];
-
-    /// <summary>Returns the page's text, and the same text with its listings refreshed from the source files.</summary>
-    public static (string Actual, string Expected) ReadActualAndExpectedText()
-    {
-        var actual = File.ReadAllText(MarkdownFilePath);
-        return (
-            actual,
-            EmbeddedFileRegex()
-                .Replace(actual, match =>
-                    match.Groups["prefix"].Value
-                    + ReadSourceFile(match.Groups["file"].Value)
-                    + match.Groups["suffix"].Value
-                )
-        );
-    }
-
-    private static bool IsTopicSection(LanguageSection section) =>
-        section.Language.StartsWith("Messages", StringComparison.Ordinal);
-
-    private static string ReadSourceFile(string name) =>
-        File.ReadAllText(System.IO.Path.Combine(Repository.Root, "docs", "guides", name));
+    /// <summary>The sections that have a program in <c>docs/guides/clients</c>.</summary>
+    public static IReadOnlyList<LanguageSection> Sections { get; } =
+    [.. ParseSections().Where(section => section.ShellCommands.Count > 0)];
 
     private static IEnumerable<LanguageSection> ParseSections() =>
-        from Match sectionMatch in SectionRegex().Matches(ReadActualAndExpectedText().Actual)
+        from Match sectionMatch in SectionRegex().Matches(File.ReadAllText(MarkdownFilePath))
         let text = sectionMatch.Groups["text"].Value
         let runMatch = CommandsAndOutputRegex().Match(text)
+        let excerpt = ExcerptRegex().Match(text)
         let packages = DebianPackagesRegex().Match(text)
         select new LanguageSection(
             sectionMatch.Groups["name"].Value,
-            [.. EmbeddedFileRegex().Matches(text).Select(match => match.Groups["file"].Value)],
+            Repository.GetFullPath(excerpt.Groups["file"].Value),
+[.. excerpt.Groups["code"].Value.Split('\n', StringSplitOptions.TrimEntries).Except(["// …"])],
             packages.Groups["packages"].Value.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries),
             runMatch.Groups["commands"].Value.Split('\n', StringSplitOptions.RemoveEmptyEntries),
             runMatch.Groups["output"].Value.Split('\n', StringSplitOptions.RemoveEmptyEntries)
@@ -61,11 +38,11 @@ internal static partial class ClientsDocPage
     private static partial Regex SectionRegex();
 
     [GeneratedRegex(
-        @"^(?<prefix>\[docs/guides/(?<file>clients/[^\]]+)\]\(\k<file>\)\n\n```\w+\n).*?(?<suffix>^```$)",
+        @"\[(?<file>docs/guides/clients/[^\]]+)\]\S+\n\n```\w+\n(?<code>.*?)^```$",
         RegexOptions.Multiline | RegexOptions.Singleline | RegexOptions.ExplicitCapture,
         RegexDefaults.TimeoutMs
     )]
-    private static partial Regex EmbeddedFileRegex();
+    private static partial Regex ExcerptRegex();
 
     [GeneratedRegex(
         @"^```sh\n(?<commands>.*?)^```\n\n```\n(?<output>.*?)^```$",
@@ -83,13 +60,14 @@ internal static partial class ClientsDocPage
 
     /// <summary>The section for one language.</summary>
     /// <param name="Language">The name of the language, which is the title of the section.</param>
-    /// <param name="SourceFilePaths">The listed files, relative to the docs directory.</param>
+    /// <param name="SourceFile">The full path of the program.</param>
+    /// <param name="Excerpt">The lines of the program that the page shows, without their indentation.</param>
     /// <param name="DebianPackages">The required Debian packages.</param>
     /// <param name="ShellCommands">The documented commands. The last one runs the program.</param>
     /// <param name="ExpectedOutput">The program's output against a new cluster.</param>
     internal sealed record LanguageSection(
         string Language,
-        IReadOnlyList<string> SourceFilePaths,
+        string SourceFile, IReadOnlyList<string> Excerpt,
         IReadOnlyList<string> DebianPackages,
         IReadOnlyList<string> ShellCommands,
         IReadOnlyList<string> ExpectedOutput

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
-using System.Text.Json;
 using System.Text.Json.Nodes;
 
 namespace Ordo.EndToEnd.Tests.Docs;
@@ -12,70 +11,27 @@ namespace Ordo.EndToEnd.Tests.Docs;
 /// </summary>
 public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClassFixture<ClientProgramsFixture>
 {
-    public static TheoryData<string> SequenceExampleLanguages =>
-        [.. ClientsDocPage.SequenceExampleSections.Select(section => section.Language)];
-
-    public static TheoryData<string> LanguagesWithoutCompilation =>
-        [
-            .. ClientsDocPage
-                .SequenceExampleSections.Concat(ClientsDocPage.TopicExampleSections)
-                .Select(section => section.Language)
-                .Where(language => language is not ("Java" or "Go")),
-        ];
+    public static TheoryData<string> Languages =>
+        [.. ClientsDocPage.Sections.Select(section => section.Language)];
 
     [Fact]
     [Kind(TestKind.Deterministic)]
-    public void Embedded_code_matches_the_source_files()
-    {
-        var (actual, expected) = ClientsDocPage.ReadActualAndExpectedText();
-        if (Environment.GetEnvironmentVariable("ORDO_REWRITE") == "1")
-        {
-            File.WriteAllText(ClientsDocPage.MarkdownFilePath, expected);
-        }
-        else
-        {
-            Assert.Equal(expected, actual);
-        }
-
-        var docs = Path.Combine(Repository.Root, "docs", "guides");
-        var files = Directory
-            .GetFiles(Path.Combine(docs, "clients"), "*", SearchOption.AllDirectories)
-            .Where(file => Path.GetFileName(file) != "packages.lock.json")
-            .Select(file => Path.GetRelativePath(docs, file));
-        Assert.Equal(
-            files.Order(StringComparer.Ordinal),
-            ClientsDocPage
-                .SequenceExampleSections.Concat(ClientsDocPage.TopicExampleSections)
-                .SelectMany(section => section.SourceFilePaths)
-                .Order(StringComparer.Ordinal)
-        );
-    }
+    public void Excerpts_match_the_source_files() =>
+        Assert.All(ClientsDocPage.Sections, section => Assert.Empty(section.Excerpt.Except(File.ReadLines(section.SourceFile).Select(line => line.Trim()))));
 
     [Fact]
     [Kind(TestKind.Deterministic)]
     public void Documented_packages_match_the_installed_test_dependencies()
     {
-        static string ReadDependencies(params string[] package) =>
-            JsonDocument
-                .Parse(File.ReadAllText(Path.Combine([Repository.Root, .. package, "package.json"])))
-                .RootElement.GetProperty("dependencies")
-                .GetRawText();
-
-        Assert.Equal(
-            ReadDependencies("tests", "Ordo.TestSupport", "Node"),
-            ReadDependencies("docs", "guides", "clients", "node")
-        );
         var script = File.ReadAllText(Path.Combine(Repository.Root, "eng", "install-test-deps"));
-        var installed = ClientsDocPage
-            .SequenceExampleSections.Where(section => section.Language is "Python" or "Java" or "Go")
-            .SelectMany(section => section.DebianPackages)
-            .ToList();
-        Assert.NotEmpty(installed);
-        Assert.All(installed, package => Assert.Contains(package, script, StringComparison.Ordinal));
+        var documented = ClientsDocPage.Sections.SelectMany(section => section.DebianPackages).ToList();
+        Assert.NotEmpty(documented);
+        Assert.All(documented, package => Assert.Contains(package, script, StringComparison.Ordinal));
     }
 
     [Theory]
-    [MemberData(nameof(LanguagesWithoutCompilation))]
+    [InlineData(".NET")]
+[InlineData("curl")]
     public async Task Program_prints_the_documented_output(string language)
     {
         var section = await BuildProgramAsync(language);
@@ -98,17 +54,12 @@ public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClass
     [Theory]
     [Part(TestPart.ThirdParty)]
     [Kind(TestKind.Exclusive)]
-    [MemberData(nameof(SequenceExampleLanguages))]
+    [MemberData(nameof(Languages))]
     public async Task Program_loses_and_duplicates_no_ID_when_the_leader_is_killed(string language)
     {
         var section = await BuildProgramAsync(language);
         // Faster programs request more IDs, so that each is still running when the leader is killed.
-        var (idCount, idsBeforeKill) = language switch
-        {
-            "curl" => (200, 20),
-            "Python" or "Node" => (50_000, 2_000),
-            _ => (500_000, 2_000),
-        };
+        var (idCount, idsBeforeKill) = language == "curl" ? (200, 20) : (500_000, 2_000);
         await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes");
         var leader = await cluster.WaitForLeaderIdAsync();
         var leaderFirst = cluster.MemberClients.OrderBy(member => member.MemberId == leader ? 0 : 1).ToList();
@@ -183,7 +134,7 @@ public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClass
         await BuildProgramAsync("curl");
         var responseTask = SendTruncatedResponseAsync(listener);
         await AssertProgramFailsAsync(
-            ClientsDocPage.SequenceExampleSections.Single(section => section.Language == "curl"),
+            ClientsDocPage.Sections.Single(section => section.Language == "curl"),
             $"{listener.LocalEndpoint}",
             "OutcomeUnknown"
         );
@@ -206,7 +157,7 @@ public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClass
     private async Task AssertAllProgramsFailAsync(string server, Func<string, string> getErrorKind)
     {
         var assertions = new List<Task>();
-        foreach (var section in ClientsDocPage.SequenceExampleSections)
+        foreach (var section in ClientsDocPage.Sections)
         {
             if (await programs.TryBuildProgramAsync(section))
             {
@@ -238,7 +189,7 @@ public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClass
     private async Task<ClientsDocPage.LanguageSection> BuildProgramAsync(string language)
     {
         var section = ClientsDocPage
-            .SequenceExampleSections.Concat(ClientsDocPage.TopicExampleSections)
+            .Sections
             .Single(section => section.Language == language);
         Prerequisite.Require(
             await programs.TryBuildProgramAsync(section),

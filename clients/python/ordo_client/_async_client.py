@@ -1,0 +1,192 @@
+"""The asyncio client. The synchronous client runs the same methods, so they use only the members of BaseClient."""
+
+import base64
+import contextlib
+import datetime
+from collections.abc import AsyncGenerator, AsyncIterator, Mapping
+from typing import Self
+
+from . import _arguments as check
+from . import _readers
+from ._attempts import Retry
+from ._base_client import BaseClient
+from ._http import Request
+from ._invoker import Invoker
+from ._locks import AsyncHeldLock, BaseHeldLock, LockAcquirer
+from ._models import DocumentNumber, Json, LockFence, RegisterEntry, TopicCursor, TopicMessage, to_document_number
+from ._runtime import AsyncioRuntime
+
+
+class AsyncOrdoClient(BaseClient):
+    """A client for asyncio. Share one among all tasks of an event loop.
+
+    A call fails over to other members, and takes effect at most once. It raises a subclass of OrdoError if it fails,
+    and TypeError or ValueError for an invalid argument. A write that you cancel may still take effect.
+    """
+
+    _runtime_type = AsyncioRuntime
+
+    async def next_id(
+        self: BaseClient, sequence: str, *, idempotency_key: str | None = None, fence: LockFence | None = None
+    ) -> int:
+        """Returns the next ID. By default, the cluster creates a missing sequence, which starts at 1.
+
+        Args:
+            sequence: The name of the sequence, which has 1 to 200 letters, digits, ".", "_", ":" or "-".
+            idempotency_key: 1 to 200 visible ASCII characters. The same call with the same key gets the same result,
+                even in another process. By default, the cluster keeps a key for 7 days.
+            fence: The `fence` of a lock that must still be held when the cluster applies the write.
+        """
+        response = await _request_next(self._current.invoker, sequence, {}, idempotency_key, fence)
+        return int(response["first"])
+
+    async def next_range(
+        self: BaseClient,
+        sequence: str,
+        count: int,
+        *,
+        idempotency_key: str | None = None,
+        fence: LockFence | None = None,
+    ) -> range:
+        """Like next_id, but returns 1 to 100,000 consecutive IDs."""
+        query = {"count": check.integer("count", count, 1, 100_000)}
+        response = await _request_next(self._current.invoker, sequence, query, idempotency_key, fence)
+        return range(response["first"], response["last"] + 1, response.get("step", 1))
+
+    async def next_number(
+        self: BaseClient,
+        sequence: str,
+        date: datetime.date,
+        *,
+        series: str | None = None,
+        idempotency_key: str | None = None,
+        fence: LockFence | None = None,
+    ) -> DocumentNumber:
+        """Returns the next document number of a sequence that has a format. See next_id for the other arguments.
+
+        Args:
+            date: The date of the document, from 2001 to 2099. It selects the period.
+            series: Selects the counter if the format contains {series}.
+
+        Raises:
+            OrdoRejectedError: For example with "sequence-not-found", "period-closed" or "number-voided".
+        """
+        query = {"date": check.date("date", date).isoformat(), "series": check.series.optional("series", series)}
+        return to_document_number(await _request_next(self._current.invoker, sequence, query, idempotency_key, fence))
+
+    async def void_number(
+        self: BaseClient, sequence: str, number: str, reason: str, *, fence: LockFence | None = None
+    ) -> None:
+        """Records in the register that a number never became a document. The reason has up to 500 characters.
+
+        Raises:
+            OrdoRejectedError: For example with "not-found", or with "number-voided" if it is void already.
+        """
+        path = f"sequences/{check.name('sequence', sequence)}/void"
+        body = {"number": check.number("number", number), "reason": check.reason("reason", reason)}
+        request = Request("POST", path, body=body, fence=check.fence("fence", fence))
+        await self._current.invoker.call(request, Retry.IN_SESSION)
+
+    def list_entries(
+        self: BaseClient,
+        sequence: str,
+        *,
+        period: str | None = None,
+        series: str | None = None,
+        idempotency_key: str | None = None,
+    ) -> AsyncGenerator[RegisterEntry, None]:
+        """Yields the entries of a register that match all given filters. A period has a name such as "2026".
+
+        It reads 1,000 entries at a time, so a later entry can reflect a later state.
+        """
+        filters = {
+            "period": check.period.optional("period", period),
+            "series": check.series.optional("series", series),
+            "idempotencyKey": check.key.optional("idempotency_key", idempotency_key),
+        }
+        return _readers.list_entries(self._current.invoker, check.name("sequence", sequence), filters)
+
+    async def publish(
+        self: BaseClient,
+        topic: str,
+        data: bytes | str,
+        *,
+        content_type: str = "",
+        headers: Mapping[str, str] | None = None,
+        idempotency_key: str | None = None,
+        fence: LockFence | None = None,
+    ) -> int:
+        """Appends a message, and returns its offset. A missing topic is created. See next_id for the other arguments.
+
+        Args:
+            data: Up to 1,000,000 bytes. A str is encoded as UTF-8.
+            content_type: The media type, such as "application/json".
+            headers: Up to 8,192 bytes of metadata. Their names follow the rules for the names of sequences.
+        """
+        message = {
+            "dataBase64": base64.b64encode(check.data("data", data)).decode(),
+            "contentType": check.content_type("content_type", content_type),
+            "headers": check.headers("headers", headers),
+        }
+        request = Request("POST", f"topics/{check.name('topic', topic)}/publish", body={"messages": [message]})
+        response = await _write(self._current.invoker, request, idempotency_key, fence)
+        return int(response["first"])
+
+    def watch(self: BaseClient, topic: str, *, start: TopicCursor | None = None) -> AsyncGenerator[TopicMessage, None]:
+        """Yields each message once and in order, from `start` or from the oldest message, and then waits for more.
+
+        It waits for the topic to be created. Once it has begun, it also waits through outages.
+
+        Raises:
+            OrdoRejectedError: With "offset-out-of-range" if unread messages were trimmed, or the cursor is from a
+                topic that was recreated or restored.
+        """
+        return _readers.watch(self._current.invoker, check.name("topic", topic), check.cursor("start", start))
+
+    def consume(
+        self: BaseClient, topic: str, consumer: str, *, lock: BaseHeldLock | None = None
+    ) -> AsyncGenerator[TopicMessage, None]:
+        """Like watch, but the cluster stores the position under the name `consumer`. Delivery is at least once.
+
+        A message counts as processed when you request the next one. The position is stored after each page, about once
+        a second, and when the iterator is closed.
+
+        Args:
+            lock: A held lock that keeps other processes from handling the same messages. Once it is lost, the iterator
+                raises OrdoRejectedError with "stale-fencing-token".
+        """
+        if lock is not None and not isinstance(lock, BaseHeldLock):
+            check.fail(TypeError, "lock", lock, "a held lock")
+        topic, consumer = check.name("topic", topic), check.name("consumer", consumer)
+        return _readers.ConsumerReader(self._current.invoker, topic, consumer, lock).read()
+
+    @contextlib.asynccontextmanager
+    async def lock(self, name: str, *, ttl: float = 10, wait: float | None = None) -> AsyncIterator[AsyncHeldLock]:
+        """Like OrdoClient.lock, but for `async with`. A task renews the lock, so a blocked event loop can lose it."""
+        leases = self._current.leases
+        lease, fence = await LockAcquirer(leases, name, ttl, wait).acquire()
+        try:
+            yield AsyncHeldLock(lease, fence)
+        finally:
+            await leases.delete(lease)
+
+    async def aclose(self) -> None:
+        """Ends the client session, and closes the connections. Locks that are still held are lost."""
+        await self._close()
+
+    async def __aenter__(self) -> Self:
+        return self
+
+    async def __aexit__(self, *exception: object) -> None:
+        await self.aclose()
+
+
+async def _request_next(invoker: Invoker, sequence: str, query: Json, key: str | None, fence: LockFence | None) -> Json:
+    request = Request("POST", f"sequences/{check.name('sequence', sequence)}/next", query)
+    return await _write(invoker, request, key, fence)
+
+
+async def _write(invoker: Invoker, request: Request, key: str | None, fence: LockFence | None) -> Json:
+    request.query["idempotencyKey"] = check.key.optional("idempotency_key", key)
+    request.fence = check.fence("fence", fence)
+    return await invoker.call(request, Retry.IN_SESSION if key is None else Retry.BY_KEY)

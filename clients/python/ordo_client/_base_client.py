@@ -1,0 +1,74 @@
+"""The settings and the state of both clients."""
+
+from collections.abc import Callable
+
+from . import _arguments as check
+from ._invoker import Invoker
+from ._leases import Leases
+from ._runtime import Runtime
+from ._settings import FilePath, Settings, load_certificates
+
+
+class BaseClient:
+    _runtime_type: type[Runtime]
+
+    def __init__(
+        self,
+        connection_string: str,
+        *,
+        token: str | Callable[[], str] | None = None,
+        ca_certificate: FilePath | None = None,
+        certificate: FilePath | None = None,
+        certificate_key: FilePath | None = None,
+        allow_insecure_token: bool = False,
+        cluster_id: str | None = None,
+        timeout: float = 10,
+        stall_timeout: float = 2,
+    ) -> None:
+        """Checks the settings. The first call connects.
+
+        Args:
+            connection_string: "HOST:PORT,HOST:PORT" or "Endpoints=https://HOST:PORT;Token=TOKEN". The client discovers
+                the other members. All use TLS if one endpoint does, or if you pass a certificate.
+            token: The bearer token, or a function that returns the current one without blocking.
+            ca_certificate: A PEM file with the CAs that verify the members, instead of the system's trust store.
+            certificate: A PEM file with a certificate that authenticates the client.
+            certificate_key: An unencrypted PEM file with the private key of that certificate.
+            allow_insecure_token: Whether the token may be sent without TLS to addresses other than loopback.
+            cluster_id: The UUID of the expected cluster. By default, the client stays with the first that it reaches.
+            timeout: The seconds that a call may take, including its retries, from 0.01 to 600.
+            stall_timeout: The seconds after which the client leaves a member that does not respond, from 0.1 to 600.
+        """
+        ssl_context = load_certificates(ca_certificate, certificate, certificate_key)
+        self._settings = Settings(connection_string, token, ssl_context, allow_insecure_token, timeout, stall_timeout)
+        self._state = self._create_state(check.uuid.optional("cluster_id", cluster_id))
+
+    @property
+    def _current(self) -> "ClientState":
+        """Starts again after a fork. A child that used its parent's session could receive its parent's numbers."""
+        state = self._state
+        while state.invoker.runtime.is_obsolete():
+            state.invoker.check_open()
+            # No lock can be used here, because a thread of the parent may have held it. The first append wins.
+            state.successors.append(self._create_state(state.invoker.members.cluster_id))
+            state = self._state = state.successors[0]
+        return state
+
+    def _create_state(self, cluster_id: str | None) -> "ClientState":
+        return ClientState(Invoker(self._settings, self._runtime_type(self._settings.ssl_context), cluster_id))
+
+    async def _close(self) -> None:
+        state = self._state
+        state.invoker.is_closed = True
+        if not state.invoker.runtime.is_obsolete():
+            state.leases.end_all()
+            await state.invoker.close()
+
+
+class ClientState:
+    """What a client must not share with another process or event loop."""
+
+    def __init__(self, invoker: Invoker) -> None:
+        self.invoker = invoker
+        self.leases = Leases(invoker)
+        self.successors: list[ClientState] = []

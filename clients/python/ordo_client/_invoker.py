@@ -1,0 +1,143 @@
+"""Retries requests on all members. Deadlines are values of time.monotonic()."""
+
+import contextlib
+import functools
+import logging
+import random
+from collections.abc import Callable, Iterator
+from time import monotonic
+
+from ._attempts import Attempts, Retry, SessionEndedError
+from ._errors import OrdoError, OrdoUnavailableError
+from ._http import AttemptError, Request
+from ._members import Members
+from ._models import Json
+from ._runtime import Runtime
+from ._session import Session
+from ._settings import Settings
+
+POLL_WAIT = 2
+"""The seconds that one long poll waits. A frozen member is noticed only when its response is overdue."""
+MIN_ATTEMPT_TIME = 0.005
+INITIAL_DELAY = 0.01
+MAX_DELAY = 0.25
+
+logger = logging.getLogger("ordo_client")
+
+
+class Invoker:
+    def __init__(self, settings: Settings, runtime: Runtime, cluster_id: str | None) -> None:
+        self.settings = settings
+        self.runtime = runtime
+        self.members = Members(settings, runtime, cluster_id)
+        self._session: Session | None = None
+        self._last_result_at = 0.0
+        self.is_closed = False
+
+    async def call(self, request: Request, retry: Retry = Retry.HARMLESS) -> Json:
+        """Sends a request that the member answers at once. In a burst, it waits for its turn."""
+        self.check_open()
+        started_at = monotonic()
+        async with self.runtime.call_limiter:
+            # The wait does not count against the timeout as long as earlier calls get their results.
+            deadline = max(started_at, self._last_result_at) + self.settings.timeout
+            if retry is Retry.IN_SESSION:
+                response = await self._send_in_session(request, deadline)
+            else:
+                response = await self.send(request, deadline, retry)
+            self._last_result_at = monotonic()
+            return response
+
+    async def poll(self, request: Request, before_attempt: Callable[[], None] = lambda: None) -> Json:
+        """Sends a harmless request of an endless operation, and waits through outages."""
+        while True:
+            self.check_open()
+            before_attempt()
+            try:
+                return await self.send(request, monotonic() + self.settings.timeout + request.wait)
+            except OrdoUnavailableError as error:
+                logger.warning("Waiting for the cluster. %s", error)
+
+    async def clean_up(self, request: Request) -> None:
+        """Sends a harmless request whose failure the caller could not handle. It allows for one frozen member."""
+        with contextlib.suppress(OrdoError):
+            await self.send(request, monotonic() + min(self.settings.timeout, 2 * self.settings.stall_timeout))
+
+    async def send(
+        self,
+        request: Request,
+        deadline: float,
+        retry: Retry = Retry.HARMLESS,
+        get_session_headers: Callable[[], dict[str, str]] = dict,
+    ) -> Json:
+        """Tries the members in turn, until there is a result or the deadline passes."""
+        if self.runtime.is_obsolete():
+            raise RuntimeError("This iterator belongs to another process or event loop. Create a new one.")
+        token = self.settings.get_token()
+        credentials = {"Authorization": f"Bearer {token}"} if token else {}
+        attempts = Attempts(retry)
+
+        def get_timeout() -> float:
+            return max(MIN_ATTEMPT_TIME, min(self.settings.stall_timeout, deadline - monotonic()))
+
+        for delay in _delays_until(deadline):
+            address = self.members.addresses[0]
+            was_sent = False
+            try:
+                problem = await self.members.probe(address, credentials, get_timeout())
+                if problem is not None and retry is not Retry.HARMLESS:
+                    raise AttemptError("unavailable", problem)
+                was_sent = True
+                return await self.members.send(address, request, credentials | get_session_headers(), get_timeout())
+            except AttemptError as failure:
+                if error := attempts.record(address, failure, was_sent, self.members.addresses):
+                    raise error from None
+                if failure.code != "response-quota-exceeded":
+                    self.members.fail_over(address)
+            await self.runtime.sleep(delay)
+        raise attempts.to_timeout_error()
+
+    def check_open(self) -> None:
+        if self.is_closed:
+            raise RuntimeError("The Ordo client is closed. Create a new one.")
+
+    async def close(self) -> None:
+        session, self._session = self._session, None
+        # Calls in progress still need the session. It then expires by itself.
+        if session is not None and session.is_idle:
+            await self.clean_up(Request("DELETE", f"sessions/{session.id}"))
+        await self.runtime.close()
+
+    async def _send_in_session(self, request: Request, deadline: float) -> Json:
+        for delay in _delays_until(deadline):
+            session = await self._get_session(deadline)
+            number = session.begin_request()
+            if number is not None:
+                get_headers = functools.partial(session.get_headers, number)
+                try:
+                    return await self.send(request, deadline, Retry.IN_SESSION, get_headers)
+                except SessionEndedError:
+                    session.has_ended = True
+                finally:
+                    session.complete_request(number)
+            await self.runtime.sleep(delay)
+        raise OrdoUnavailableError(
+            "The request had no effect. Earlier calls used up its timeout, or the cluster keeps evicting the client's "
+            "session. Check the cluster's health and the user's quota."
+        )
+
+    async def _get_session(self, deadline: float) -> Session:
+        async with self.runtime.session_mutex:
+            session = self._session
+            if session is None or session.has_ended:
+                response = await self.send(Request("POST", "sessions"), deadline)
+                session = self._session = Session(response["id"])
+            return session
+
+
+def _delays_until(deadline: float) -> Iterator[float]:
+    """Yields the delay after each attempt, as an exponential backoff with jitter, while there is time for one."""
+    bound = INITIAL_DELAY
+    while (remaining := deadline - monotonic()) > MIN_ATTEMPT_TIME:
+        yield min(remaining, random.uniform(bound / 2, bound))
+        bound = min(2 * bound, MAX_DELAY)

@@ -1,0 +1,105 @@
+"""Acquires locks. Each acquisition has its own lease, so deleting that lease undoes it in any state."""
+
+import math
+from time import monotonic
+
+from . import _arguments as check
+from ._errors import OrdoRejectedError, OrdoUnavailableError
+from ._http import Request
+from ._invoker import POLL_WAIT, logger
+from ._leases import CHECK_INTERVAL, Lease, Leases
+from ._models import LockFence
+from ._runtime import run_blocking
+
+
+class BaseHeldLock:
+    def __init__(self, lease: Lease, fence: LockFence) -> None:
+        self._lease = lease
+        self.fence = fence
+        """Pass this to writes, or let your database check its token. A process can pause right after `is_held`."""
+
+    @property
+    def is_held(self) -> bool:
+        """Whether the lock is neither lost nor released. Once it is False, it stays False.
+
+        It reads the clock, so it is correct even right after a pause or a blocked event loop. It is False in a forked
+        child, because the lock stays with the parent.
+        """
+        return self._lease.is_valid
+
+    async def _wait_lost(self, timeout: float | None) -> bool:
+        deadline = math.inf if timeout is None else monotonic() + check.seconds("timeout", timeout, 0, math.inf)
+        while self.is_held and (remaining := deadline - monotonic()) > 0:
+            await self._lease.runtime.sleep(min(remaining, CHECK_INTERVAL))
+        return not self.is_held
+
+
+class HeldLock(BaseHeldLock):
+    """One acquisition of a lock by an OrdoClient."""
+
+    def wait_lost(self, timeout: float | None = None) -> bool:
+        """Returns True once the lock is lost or released, or False after `timeout` seconds."""
+        return run_blocking(self._wait_lost(timeout))
+
+
+class AsyncHeldLock(BaseHeldLock):
+    """One acquisition of a lock by an AsyncOrdoClient."""
+
+    async def wait_lost(self, timeout: float | None = None) -> bool:
+        """Returns True once the lock is lost or released, or False after `timeout` seconds."""
+        return await self._wait_lost(timeout)
+
+
+class LockAcquirer:
+    """Performs one acquisition, with as many leases as that takes."""
+
+    def __init__(self, leases: Leases, name: str, ttl: float, wait: float | None) -> None:
+        self._leases = leases
+        self._invoker = leases.invoker
+        self._name = check.name("name", name)
+        self._ttl = check.seconds("ttl", ttl, 1, 3600)
+        self._wait_until = math.inf if wait is None else monotonic() + check.seconds("wait", wait, 0, math.inf)
+        self._has_joined_queue = False
+
+    async def acquire(self) -> tuple[Lease, LockFence]:
+        while monotonic() < self._wait_until + self._invoker.settings.timeout:
+            try:
+                if grant := await self._try_with_new_lease():
+                    return grant
+            except OrdoRejectedError as error:
+                if error.code not in ("lease-not-found", "lock-not-held"):
+                    raise
+            except OrdoUnavailableError as error:
+                if not self._has_joined_queue or monotonic() >= self._wait_until:
+                    raise
+                logger.warning("Waiting for the cluster. %s", error)
+        raise OrdoUnavailableError(
+            f"The lock '{self._name}' was not acquired, because its leases expired before the cluster responded. "
+            "Check the cluster's health, or use a longer ttl."
+        )
+
+    async def _try_with_new_lease(self) -> tuple[Lease, LockFence] | None:
+        lease = await self._leases.create(self._ttl)
+        grant = None
+        try:
+            token = await self._request_token(lease)
+            # The response may have been delayed for so long that the lease has expired.
+            if token is not None and lease.is_valid:
+                grant = lease, LockFence(self._name, token)
+            return grant
+        finally:
+            if grant is None:
+                await self._leases.delete(lease)
+
+    async def _request_token(self, lease: Lease) -> int | None:
+        """Returns None if the lease ends during the wait."""
+        query = {"leaseId": lease.id, "enqueue": "true" if monotonic() < self._wait_until else None}
+        response = await self._invoker.call(Request("POST", f"locks/{self._name}/acquire", query))
+        self._has_joined_queue = True
+        while "token" not in response and lease.is_valid:
+            wait = min(POLL_WAIT, self._wait_until - monotonic())
+            if wait <= 0:
+                raise OrdoRejectedError(f"The lock '{self._name}' is still held. Wait longer, or retry.", "lock-held")
+            request = Request("GET", f"locks/{self._name}/grant", {"leaseId": lease.id}, wait=wait)
+            response = await self._invoker.send(request, monotonic() + wait + self._invoker.settings.timeout)
+        return response.get("token")

@@ -1,0 +1,80 @@
+"""Discovers the members of the cluster, and chooses the one that gets the requests."""
+
+import threading
+from time import monotonic
+
+from . import _http
+from ._errors import OrdoRejectedError
+from ._http import AttemptError, Request
+from ._models import Json
+from ._runtime import Runtime
+from ._settings import Settings, parse_address
+
+DISCOVERY_INTERVAL = 60
+CLUSTER_ID_CHECK_TIMEOUT = 0.5
+GET_CLUSTER = Request("GET", "cluster")
+
+
+class Members:
+    def __init__(self, settings: Settings, runtime: Runtime, cluster_id: str | None) -> None:
+        self._settings = settings
+        self._runtime = runtime
+        self._lock = threading.Lock()
+        self._discover_at: dict[str, float] = {}
+        self.cluster_id = cluster_id
+        self.addresses = list(dict.fromkeys(settings.addresses))
+        """All calls use the first address. One that fails moves to the end."""
+
+    async def send(self, address: str, request: Request, headers: dict[str, str], timeout: float) -> Json:
+        """Makes one attempt, which a member of another cluster rejects."""
+        if self.cluster_id is not None:
+            headers = {**headers, "Ordo-Cluster-Id": self.cluster_id}
+        return await _http.send(self._runtime, f"{self._settings.scheme}://{address}", request, headers, timeout)
+
+    async def probe(self, address: str, headers: dict[str, str], timeout: float) -> str | None:
+        """Reads the cluster's status, unless the member is known to work. Returns why it accepts no writes, or None.
+
+        A write to a member that is frozen or has no quorum would have an unknown outcome. A read does no harm.
+        """
+        if monotonic() < self._discover_at.get(address, 0):
+            return None
+        cluster = await self.send(address, GET_CLUSTER, headers, timeout)
+        backend = cluster.get("backend", {})
+        problem: str = backend.get("detail") or "It is not a working member of an Ordo cluster."
+        if "id" not in cluster or "members" not in cluster:
+            raise AttemptError("unavailable", problem)
+
+        advertised = [parse_address(member.get("address", "")) for member in cluster["members"]]
+        discovered = [other for other in advertised if other is not None and self._settings.allows(other)]
+        if self.cluster_id is None:
+            await self._check_other_endpoints(address, cluster["id"], discovered, headers)
+        with self._lock:
+            self.cluster_id = self.cluster_id or cluster["id"]
+            wanted = [address, *self._settings.addresses, *discovered]
+            self.addresses = [other for other in dict.fromkeys(self.addresses + wanted) if other in wanted]
+
+        if not backend.get("healthy"):
+            return problem
+        self._discover_at[address] = monotonic() + DISCOVERY_INTERVAL
+        return None
+
+    def fail_over(self, failed_address: str) -> None:
+        with self._lock:
+            self._discover_at.pop(failed_address, None)
+            self.addresses = sorted(self.addresses, key=lambda address: address == failed_address)
+
+    async def _check_other_endpoints(
+        self, address: str, cluster_id: str, members: list[str], headers: dict[str, str]
+    ) -> None:
+        """Fails if the endpoints belong to several clusters, because the client cannot know which one is meant."""
+        for other in set(self._settings.addresses) - {address, *members}:
+            try:
+                other_id = (await self.send(other, GET_CLUSTER, headers, CLUSTER_ID_CHECK_TIMEOUT)).get("id")
+            except AttemptError:
+                continue
+            if other_id not in (None, cluster_id):
+                raise OrdoRejectedError(
+                    f"The endpoints belong to different clusters: {address} is in {cluster_id}, but {other} is in "
+                    f"{other_id}. List the members of only one cluster, or pass cluster_id.",
+                    "cluster-mismatch",
+                )

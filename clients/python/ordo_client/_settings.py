@@ -1,0 +1,143 @@
+"""Parses the connection string, and decides whether the client uses TLS and who may receive its token.
+
+No error quotes a part of the connection string. After a typing mistake, any part can contain the token.
+"""
+
+import ipaddress
+import os
+import re
+import ssl
+from collections.abc import Callable
+
+import httpx
+
+from . import _arguments as check
+
+FilePath = str | os.PathLike[str]
+
+ENDPOINT = re.compile(r"(?ai)(?:https?://)?(?P<host>[\w.-]+|\[[0-9a-f:.]+\]):(?P<port>\d{1,5})/?")
+TOKEN = re.compile(r"[ -~]+")
+SYNTAX_ADVICE = "Use 'HOST:PORT,HOST:PORT' or 'Endpoints=https://HOST:PORT,https://HOST:PORT;Token=TOKEN'."
+
+
+class Settings:
+    """The validated arguments of a client's constructor, which documents them."""
+
+    def __init__(
+        self,
+        connection_string: str,
+        token: str | Callable[[], str] | None,
+        ssl_context: ssl.SSLContext | None,
+        allow_insecure_token: bool,
+        timeout: float,
+        stall_timeout: float,
+    ) -> None:
+        self.timeout = check.seconds("timeout", timeout, 0.01, 600)
+        self.stall_timeout = check.seconds("stall_timeout", stall_timeout, 0.1, 600)
+        self._allow_insecure_token = check.boolean("allow_insecure_token", allow_insecure_token)
+
+        endpoints, embedded_token = _parse_connection_string(connection_string)
+        if token is not None and embedded_token is not None:
+            raise ValueError("Invalid token, because connection_string has one too. Remove one of them.")
+        self._token = embedded_token or token
+        if not callable(self._token):
+            self.get_token()
+
+        if ssl_context is None and any(endpoint.lower().startswith("https://") for endpoint in endpoints):
+            ssl_context = ssl.create_default_context()
+        self.scheme = "http" if ssl_context is None else "https"
+        # Without a context, httpx would load its CAs for each connection, even one that does not use TLS.
+        self.ssl_context = ssl_context or ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        self.addresses = [self._check_endpoint(position, text) for position, text in enumerate(endpoints, 1)]
+
+    def get_token(self) -> str | None:
+        if self._token is None:
+            return None
+        token = self._token() if callable(self._token) else self._token
+        if not isinstance(token, str) or not TOKEN.fullmatch(token.strip()):
+            raise ValueError("Invalid token. Use one line of ASCII characters, or a function that returns one.")
+        return token.strip()
+
+    def allows(self, address: str) -> bool:
+        """Returns whether the client may connect to a configured or discovered address."""
+        return self._token is None or self.scheme == "https" or self._allow_insecure_token or _is_loopback(address)
+
+    def _check_endpoint(self, position: int, endpoint: str) -> str:
+        address = parse_address(endpoint)
+        if address is None:
+            raise ValueError(f"Invalid connection_string. Endpoint {position} is malformed. {SYNTAX_ADVICE}")
+        if not self.allows(address):
+            raise ValueError(
+                "Invalid connection_string. The token would be sent without TLS to an address other than loopback. "
+                "Put https:// before the address, or pass allow_insecure_token=True."
+            )
+        return address
+
+
+def parse_address(endpoint: str) -> str | None:
+    """Returns "host:port", or None if the endpoint is malformed."""
+    match = ENDPOINT.fullmatch(endpoint)
+    if match is None or not 0 < int(match["port"]) <= 65535:
+        return None
+    address = f"{match['host'].lower()}:{int(match['port'])}"
+    try:
+        httpx.URL(f"http://{address}").host.encode("idna")
+    except (httpx.InvalidURL, ValueError):
+        return None
+    return address
+
+
+def load_certificates(ca: FilePath | None, certificate: FilePath | None, key: FilePath | None) -> ssl.SSLContext | None:
+    """Returns None if no file is given."""
+    if certificate is None and key is not None:
+        raise ValueError("Invalid certificate_key, because certificate is missing. Pass both.")
+    if ca is None and certificate is None:
+        return None
+
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    try:
+        if ca is None:
+            context.load_default_certs()
+        else:
+            context.load_verify_locations(ca)
+    except (OSError, TypeError) as error:
+        raise ValueError(f"Invalid ca_certificate. Use the path of a PEM file. {error}") from None
+    try:
+        if certificate is not None:
+            context.load_cert_chain(certificate, key, password="")
+    except (OSError, TypeError) as error:
+        raise ValueError(
+            f"Invalid certificate or certificate_key. Use paths of unencrypted PEM files. {error}"
+        ) from None
+    return context
+
+
+def _parse_connection_string(text: object) -> tuple[list[str], str | None]:
+    """Returns the endpoints and the token."""
+    if not isinstance(text, str):
+        raise TypeError(f"Invalid connection_string of type {type(text).__name__}. {SYNTAX_ADVICE}")
+    values: dict[str, str] = {}
+    for position, part in enumerate(_split(text, ";"), 1):
+        name, value = part.split("=", 1) if "=" in part else ("endpoints", part)
+        name = name.strip().lower()
+        if name not in ("endpoints", "token") or name in values:
+            raise ValueError(f"Invalid connection_string. Setting {position} is unknown or repeated. {SYNTAX_ADVICE}")
+        values[name] = value.strip()
+
+    endpoints = _split(values.get("endpoints", ""), ",")
+    if not endpoints:
+        raise ValueError(f"Invalid connection_string. It has no endpoints. {SYNTAX_ADVICE}")
+    return endpoints, values.get("token") or None
+
+
+def _split(text: str, separator: str) -> list[str]:
+    return [part.strip() for part in text.split(separator) if part.strip()]
+
+
+def _is_loopback(address: str) -> bool:
+    host = address.rpartition(":")[0].strip("[]")
+    try:
+        return ipaddress.ip_address(host).is_loopback
+    except ValueError:
+        # Other names do not count, because they can resolve to another machine at any time.
+        return host == "localhost"

@@ -1,0 +1,99 @@
+"""Runs the commands of the conformance suite, which tests/Ordo.ClientDriver defines. Usage: driver.py sync|asyncio"""
+
+import asyncio
+import contextlib
+import datetime
+import inspect
+import itertools
+import sys
+from collections.abc import Generator
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any
+
+from ordo_client import AsyncOrdoClient, OrdoClient, OrdoError, OrdoRejectedError
+
+
+async def resolve(result: Any) -> Any:
+    return await result if inspect.isawaitable(result) else result
+
+
+async def take(items: Any, count: int) -> list[Any]:
+    if isinstance(items, Generator):
+        with contextlib.closing(items):
+            return list(itertools.islice(items, count))
+    async with contextlib.aclosing(items):
+        return [await anext(items) for _ in range(count)]
+
+
+class Driver:
+    def __init__(self, is_async: bool) -> None:
+        self.is_async = is_async
+        self.client: Any = None
+        self.held: Any = None
+        self.lock_scope = contextlib.AsyncExitStack()
+
+    async def run(self, command: list[str]) -> object:
+        client = self.client
+        match command:
+            case ["connect", connection_string, timeout, stall_timeout, *files]:
+                options: Any = dict(zip(["ca_certificate", "certificate", "certificate_key"], files))
+                options.update(timeout=int(timeout), stall_timeout=int(stall_timeout))
+                self.client = (AsyncOrdoClient if self.is_async else OrdoClient)(connection_string, **options)
+            case ["id", name, *key]:
+                return await resolve(client.next_id(name, idempotency_key=next(iter(key), None)))
+            case ["ids", name, count]:
+                ids = await self.request_concurrently(name, int(count))
+                return f"{len(set(ids))} {min(ids)} {max(ids)}"
+            case ["range", name, count]:
+                id_range = await resolve(client.next_range(name, int(count)))
+                return f"{id_range[0]} {id_range[-1]} {id_range.step}"
+            case ["number", name, date]:
+                issued = await resolve(client.next_number(name, datetime.date.fromisoformat(date)))
+                return f"{issued.number} {issued.id} {issued.date}"
+            case ["void", name, number, reason]:
+                await resolve(client.void_number(name, number, reason))
+            case ["register", name]:
+                listing = client.list_entries(name)
+                entries = [entry async for entry in listing] if self.is_async else listing
+                return " ".join(entry.void_reason or entry.number for entry in entries)
+            case ["publish", topic, data]:
+                return await resolve(client.publish(topic, bytes.fromhex(data), headers={"from": "Zoë"}))
+            case ["watch" | "consume" as verb, topic, count]:
+                reader = client.watch(topic) if verb == "watch" else client.consume(topic, "worker")
+                messages = await take(reader, int(count))
+                return " ".join(f"{item.offset}:{item.data.hex()}:{item.headers['from']}" for item in messages)
+            case ["lock", name, ttl, wait]:
+                enter: Any = self.lock_scope.enter_async_context if self.is_async else self.lock_scope.enter_context
+                self.held = await resolve(enter(client.lock(name, ttl=int(ttl), wait=int(wait))))
+            case ["fenced-id", name]:
+                return await resolve(client.next_id(name, fence=self.held.fence))
+            case ["is-held"]:
+                return "held" if self.held.is_held else "lost"
+            case ["wait-lost"]:
+                await resolve(self.held.wait_lost())
+            case ["release"]:
+                await self.lock_scope.aclose()
+            case _:
+                raise NotImplementedError(command)
+        return "ok"
+
+    async def request_concurrently(self, name: str, count: int) -> list[int]:
+        if self.is_async:
+            return list(await asyncio.gather(*(self.client.next_id(name) for _ in range(count))))
+        with ThreadPoolExecutor(16) as threads:
+            return list(threads.map(self.client.next_id, [name] * count))
+
+
+async def main() -> None:
+    driver = Driver(is_async=sys.argv[1] == "asyncio")
+    while line := await asyncio.to_thread(sys.stdin.readline):
+        try:
+            result = await driver.run(line.split())
+        except (OrdoError, ValueError) as error:
+            print(error, file=sys.stderr)
+            code = error.code if isinstance(error, OrdoError) else "invalid-argument"
+            result = f"rejected {code}" if isinstance(error, OrdoRejectedError) else code
+        print(result, flush=True)
+
+
+asyncio.run(main())

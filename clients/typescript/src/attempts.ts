@@ -1,0 +1,56 @@
+import { OrdoOutcomeUnknownError, OrdoRejectedError, OrdoUnavailableError } from './errors.js';
+import { storedRejections } from './session.js';
+import type { AttemptError } from './transport.js';
+
+/**
+ * Why a request is safe to send again. The caller of a harmless request does not need to know whether an attempt took
+ * effect. Reads and lease requests are examples.
+ */
+export type Retry = 'harmless' | 'by-key' | 'in-session';
+
+/** The session has ended, and no attempt of the request was executed in it. */
+export class SessionEndedError extends Error {}
+
+/** The failed attempts of one request, and what they prove about its outcome. */
+export class Attempts {
+  private mayHaveTakenEffect = false;
+  private readonly latest = new Map<string, AttemptError>();
+
+  constructor(private readonly retry: Retry) {}
+
+  /** Returns the error that ends the request, or undefined if another attempt may succeed. */
+  record(address: string, failure: AttemptError, wasSent: boolean, addresses: string[]): Error | undefined {
+    this.latest.set(address, failure);
+    if (failure.code === 'session-not-found') {
+      return this.mayHaveTakenEffect ? outcomeUnknown(failure.message) : new SessionEndedError();
+    }
+    if (failure.kind !== 'rejected') {
+      this.mayHaveTakenEffect ||= wasSent && failure.kind !== 'unavailable' && this.retry !== 'harmless';
+      return undefined;
+    }
+    if (failure.code === 'response-quota-exceeded') return undefined;
+    const isInOtherCluster = (other: string) => this.latest.get(other)?.code === 'cluster-mismatch';
+    if (isInOtherCluster(address) && !addresses.every(isInOtherCluster)) return undefined;
+
+    const appliesToAllAttempts = wasSent && this.retry === 'in-session' && storedRejections.has(failure.code);
+    return this.mayHaveTakenEffect && !appliesToAllAttempts
+      ? outcomeUnknown(`Its retry was rejected. ${failure.message}`)
+      : new OrdoRejectedError(failure.message, failure.code);
+  }
+
+  throwIfAborted(signal?: AbortSignal): void {
+    if (signal?.aborted) {
+      throw this.mayHaveTakenEffect ? outcomeUnknown('The call was aborted.', { cause: signal.reason }) : signal.reason;
+    }
+  }
+
+  toTimeoutError(): Error {
+    const reasons = [...this.latest].map(([address, failure]) => `${address}: ${failure.message}`);
+    const detail = ['No member returned a result in time.', ...reasons].join(' ');
+    return this.mayHaveTakenEffect ? outcomeUnknown(detail) : new OrdoUnavailableError(detail);
+  }
+}
+
+function outcomeUnknown(detail: string, options?: ErrorOptions): Error {
+  return new OrdoOutcomeUnknownError(`The request may have taken effect. ${detail}`, options);
+}

@@ -1,0 +1,185 @@
+import * as check from './arguments.js';
+import { Invoker } from './invoker.js';
+import { Leases } from './leases.js';
+import { LockAcquirer } from './locks.js';
+import * as readers from './readers.js';
+import type { NumberResponse, RangeResponse } from './responses.js';
+import { Settings } from './settings.js';
+import type { Query } from './transport.js';
+import type {
+  ClientOptions,
+  ConsumeOptions,
+  DocumentNumber,
+  HeldLock,
+  IdempotentWriteOptions,
+  IdRange,
+  ListEntriesOptions,
+  LockOptions,
+  NumberOptions,
+  PublishOptions,
+  RegisterEntry,
+  TopicMessage,
+  WatchOptions,
+  WriteOptions,
+} from './types.js';
+
+const callChecks = { signal: check.signal };
+const writeChecks = { ...callChecks, fence: check.fence };
+const idempotentWriteChecks = { ...writeChecks, idempotencyKey: check.key };
+
+/**
+ * A client of an Ordo cluster. Share one in the whole process.
+ *
+ * A call fails over to other members, and takes effect at most once. It throws a subclass of `OrdoError` if it fails,
+ * and `TypeError` or `RangeError` for an invalid argument. Names have 1 to 200 letters, digits, `.`, `_`, `:` or `-`.
+ */
+export class OrdoClient implements AsyncDisposable {
+  readonly #invoker: Invoker;
+  readonly #leases: Leases;
+
+  /**
+   * Checks the settings. The first call connects.
+   *
+   * @param connectionString `HOST:PORT,HOST:PORT` or `Endpoints=https://HOST:PORT;Token=TOKEN`. The client discovers
+   * the other members. All use TLS if one endpoint does, or if you set a certificate.
+   */
+  constructor(connectionString: string, options: ClientOptions = {}) {
+    this.#invoker = new Invoker(new Settings(connectionString, options));
+    this.#leases = new Leases(this.#invoker);
+  }
+
+  /** Returns the next ID. By default, the cluster creates a missing sequence, which starts at 1. */
+  async nextId(sequence: string, options: IdempotentWriteOptions = {}): Promise<bigint> {
+    check.name('sequence', sequence);
+    check.options(options, idempotentWriteChecks);
+    const { first } = await this.#write<RangeResponse>(`sequences/${sequence}/next`, options);
+    return BigInt(first);
+  }
+
+  /** Like {@link nextId}, but returns 1 to 100,000 consecutive IDs. */
+  async nextRange(sequence: string, count: number, options: IdempotentWriteOptions = {}): Promise<IdRange> {
+    check.name('sequence', sequence);
+    check.count('count', count);
+    check.options(options, idempotentWriteChecks);
+    const { first, last, step } = await this.#write<RangeResponse>(`sequences/${sequence}/next`, options, { count });
+    return { first: BigInt(first), last: BigInt(last), step: BigInt(step ?? 1) };
+  }
+
+  /**
+   * Returns the next document number of a sequence that has a format.
+   *
+   * @param date The date of the document, such as `2026-12-31`. It selects the period.
+   * @throws `OrdoRejectedError`, for example with `sequence-not-found`, `period-closed` or `number-voided`.
+   */
+  async nextNumber(sequence: string, date: string, options: NumberOptions = {}): Promise<DocumentNumber> {
+    check.name('sequence', sequence);
+    check.date('date', date);
+    check.options(options, { ...idempotentWriteChecks, series: check.series });
+    const query = { date, series: options.series };
+    const response = await this.#write<NumberResponse>(`sequences/${sequence}/next`, options, query);
+    return { number: response.number, id: BigInt(response.first), date: response.date };
+  }
+
+  /**
+   * Records in the register that a number never became a document. The reason has up to 500 characters.
+   *
+   * @throws `OrdoRejectedError`, for example with `not-found`, or with `number-voided` if it is void already.
+   */
+  async voidNumber(sequence: string, number: string, reason: string, options: WriteOptions = {}): Promise<void> {
+    check.name('sequence', sequence);
+    check.number('number', number);
+    check.reason('reason', reason);
+    check.options(options, writeChecks);
+    await this.#write(`sequences/${sequence}/void`, options, {}, { number, reason });
+  }
+
+  /** Yields the entries of a register. It reads 1,000 at a time, so a later entry can reflect a later state. */
+  listEntries(sequence: string, options: ListEntriesOptions = {}): AsyncGenerator<RegisterEntry, void> {
+    check.name('sequence', sequence);
+    check.options(options, { ...callChecks, period: check.period, series: check.series, idempotencyKey: check.key });
+    return readers.listEntries(this.#invoker, sequence, options);
+  }
+
+  /**
+   * Appends a message, and returns its offset. A missing topic is created.
+   *
+   * @param data Up to 1,000,000 bytes. A string is encoded as UTF-8.
+   */
+  async publish(topic: string, data: string | Uint8Array, options: PublishOptions = {}): Promise<bigint> {
+    check.name('topic', topic);
+    check.data('data', data);
+    check.options(options, { ...idempotentWriteChecks, contentType: check.contentType, headers: check.headers });
+    const bytes =
+      typeof data === 'string' ? Buffer.from(data) : Buffer.from(data.buffer, data.byteOffset, data.byteLength);
+    const message = {
+      dataBase64: bytes.toString('base64'),
+      contentType: options.contentType,
+      headers: { ...options.headers },
+    };
+    const { first } = await this.#write<RangeResponse>(`topics/${topic}/publish`, options, {}, { messages: [message] });
+    return BigInt(first);
+  }
+
+  /**
+   * Yields each message once and in order, and then waits for more.
+   *
+   * It waits for the topic to be created. Once it has begun, it also waits through outages.
+   *
+   * @throws `OrdoRejectedError` with `offset-out-of-range` if unread messages were trimmed, or the cursor is from a
+   * topic that was recreated or restored.
+   */
+  watch(topic: string, options: WatchOptions = {}): AsyncGenerator<TopicMessage, void> {
+    check.name('topic', topic);
+    check.options(options, { ...callChecks, start: check.cursor });
+    return readers.watch(this.#invoker, topic, options);
+  }
+
+  /**
+   * Like {@link watch}, but the cluster stores the position under the name `consumer`. Delivery is at least once.
+   *
+   * A message counts as processed when you request the next one. The position is stored after each page, about once a
+   * second, and when the loop ends.
+   */
+  consume(topic: string, consumer: string, options: ConsumeOptions = {}): AsyncGenerator<TopicMessage, void> {
+    check.name('topic', topic);
+    check.name('consumer', consumer);
+    check.options(options, { ...callChecks, lock: check.heldLock });
+    return readers.consume(this.#invoker, topic, consumer, options);
+  }
+
+  /**
+   * Acquires a lock, and renews it until it is released. A blocked event loop can lose it. It is not reentrant.
+   *
+   * Waiters are served in order. Once the caller is in the queue, it keeps waiting through outages. The signal ends
+   * only the wait.
+   *
+   * @throws `OrdoRejectedError` with `lock-held` if someone else still holds the lock after `waitMs`.
+   */
+  async lock(name: string, options: LockOptions = {}): Promise<HeldLock> {
+    check.name('name', name);
+    check.options(options, {
+      ...callChecks,
+      ttlMs: check.milliseconds(1000, 3_600_000),
+      waitMs: check.milliseconds(0, Infinity),
+    });
+    return await new LockAcquirer(this.#leases, name, options).acquire();
+  }
+
+  /** Ends the client session, and closes the connections. Locks that are still held are lost. */
+  async close(): Promise<void> {
+    this.#leases.endAll();
+    await this.#invoker.close();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  #write<T>(path: string, options: IdempotentWriteOptions, query?: Query, body?: object): Promise<T> {
+    const { idempotencyKey, fence, signal } = options;
+    return this.#invoker.call<T>(
+      { method: 'POST', path, query: { idempotencyKey, ...query }, body, fence, signal },
+      idempotencyKey === undefined ? 'in-session' : 'by-key',
+    );
+  }
+}

@@ -1,0 +1,4 @@
+/// <reference lib="esnext.disposable" preserve="true" />
+export { OrdoClient } from './client.js';
+export { OrdoError, OrdoOutcomeUnknownError, OrdoRejectedError, OrdoUnavailableError } from './errors.js';
+export type * from './types.js';

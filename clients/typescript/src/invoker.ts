@@ -1,0 +1,162 @@
+import { Attempts, SessionEndedError, type Retry } from './attempts.js';
+import { OrdoUnavailableError, warn } from './errors.js';
+import { Members } from './members.js';
+import { Session } from './session.js';
+import type { Settings } from './settings.js';
+import { AttemptError, Transport, type Headers, type Request } from './transport.js';
+import { Semaphore, sleep } from './waiting.js';
+
+/** How long one long poll waits. A frozen member is noticed only when its response is overdue. */
+export const pollWaitMs = 2000;
+const maxConcurrentCalls = 64;
+const minAttemptMs = 5;
+const initialDelayMs = 10;
+const maxDelayMs = 250;
+
+/** Retries requests on all members. Deadlines are values of `performance.now()`. */
+export class Invoker {
+  private readonly transport: Transport;
+  private readonly members: Members;
+  /** Keeps a burst of calls from opening a connection each. */
+  private readonly callLimiter = new Semaphore(maxConcurrentCalls);
+  private readonly sessionMutex = new Semaphore(1);
+  private session: Session | undefined;
+  private lastResultAt = 0;
+  private isClosed = false;
+
+  constructor(readonly settings: Settings) {
+    this.transport = new Transport(settings.secureContext);
+    this.members = new Members(settings, this.transport);
+  }
+
+  /** Sends a request that the member answers at once. In a burst, it waits for its turn. */
+  async call<T>(request: Request, retry: Retry = 'harmless'): Promise<T> {
+    this.checkOpen();
+    const startedAt = performance.now();
+    await this.callLimiter.acquire(request.signal);
+    try {
+      // The wait does not count against the timeout as long as earlier calls get their results.
+      const deadline = Math.max(startedAt, this.lastResultAt) + this.settings.timeoutMs;
+      const response =
+        retry === 'in-session'
+          ? await this.sendInSession<T>(request, deadline)
+          : await this.send<T>(request, deadline, retry);
+      this.lastResultAt = performance.now();
+      return response;
+    } finally {
+      this.callLimiter.release();
+    }
+  }
+
+  /** Sends a harmless request of an endless operation, and waits through outages. */
+  async poll<T>(request: Request, beforeAttempt?: () => void): Promise<T> {
+    while (true) {
+      this.checkOpen();
+      beforeAttempt?.();
+      try {
+        return await this.send<T>(request, performance.now() + this.settings.timeoutMs + (request.waitMs ?? 0));
+      } catch (error) {
+        if (!(error instanceof OrdoUnavailableError)) throw error;
+        warn('Waiting for the cluster.', error);
+      }
+    }
+  }
+
+  /** Sends a harmless request whose failure the caller could not handle. It allows for one frozen member. */
+  async cleanUp(request: Request): Promise<void> {
+    const timeoutMs = Math.min(this.settings.timeoutMs, 2 * this.settings.stallTimeoutMs);
+    await this.send(request, performance.now() + timeoutMs).catch(() => {});
+  }
+
+  /** Tries the members in turn, until there is a result or the deadline passes. */
+  async send<T>(
+    request: Request,
+    deadline: number,
+    retry: Retry = 'harmless',
+    getSessionHeaders: () => Headers = () => [],
+  ): Promise<T> {
+    const token = this.settings.getToken();
+    const credentials: Headers = token ? ['Authorization', `Bearer ${token}`] : [];
+    const attempts = new Attempts(retry);
+    const getTimeout = () =>
+      Math.max(minAttemptMs, Math.min(this.settings.stallTimeoutMs, deadline - performance.now()));
+
+    for (const delayMs of delaysUntil(deadline)) {
+      const address = this.members.addresses[0]!;
+      let wasSent = false;
+      try {
+        const problem = await this.members.probe(address, credentials, getTimeout(), request.signal);
+        if (problem !== undefined && retry !== 'harmless') throw new AttemptError('unavailable', problem);
+        attempts.throwIfAborted(request.signal);
+        wasSent = true;
+        return await this.members.send<T>(address, request, [...credentials, ...getSessionHeaders()], getTimeout());
+      } catch (failure) {
+        if (!(failure instanceof AttemptError)) throw failure;
+        const error = attempts.record(address, failure, wasSent, this.members.addresses);
+        if (error) throw error;
+        attempts.throwIfAborted(request.signal);
+        if (failure.code !== 'response-quota-exceeded') this.members.failOver(address);
+      }
+      await sleep(delayMs, request.signal);
+    }
+    throw attempts.toTimeoutError();
+  }
+
+  async close(): Promise<void> {
+    const session = this.session;
+    this.isClosed = true;
+    this.session = undefined;
+    // Calls in progress still need the session. It then expires by itself.
+    if (session?.isIdle) await this.cleanUp({ method: 'DELETE', path: `sessions/${session.id}` });
+    this.transport.close();
+  }
+
+  private checkOpen(): void {
+    if (this.isClosed) throw new Error('The Ordo client is closed. Create a new one.');
+  }
+
+  private async sendInSession<T>(request: Request, deadline: number): Promise<T> {
+    for (const delayMs of delaysUntil(deadline)) {
+      request.signal?.throwIfAborted();
+      const session = this.session ?? (await this.createSession(deadline, request.signal));
+      const number = session.beginRequest();
+      if (number !== undefined) {
+        try {
+          return await this.send<T>(request, deadline, 'in-session', () => session.getHeaders(number));
+        } catch (error) {
+          if (!(error instanceof SessionEndedError)) throw error;
+          if (this.session === session) this.session = undefined;
+        } finally {
+          session.completeRequest(number);
+        }
+      }
+      await sleep(delayMs, request.signal);
+    }
+    throw new OrdoUnavailableError(
+      "The request had no effect. Earlier calls used up its timeout, or the cluster keeps evicting the client's " +
+        "session. Check the cluster's health and the user's quota.",
+    );
+  }
+
+  private async createSession(deadline: number, signal?: AbortSignal): Promise<Session> {
+    await this.sessionMutex.acquire(signal);
+    try {
+      if (this.session === undefined) {
+        const { id } = await this.send<{ id: string }>({ method: 'POST', path: 'sessions', signal }, deadline);
+        this.session = new Session(id);
+      }
+      return this.session;
+    } finally {
+      this.sessionMutex.release();
+    }
+  }
+}
+
+/** Yields the delay after each attempt, as an exponential backoff with jitter, while there is time for one. */
+function* delaysUntil(deadline: number): Generator<number> {
+  for (let bound = initialDelayMs; ; bound = Math.min(2 * bound, maxDelayMs)) {
+    const remaining = deadline - performance.now();
+    if (remaining <= minAttemptMs) return;
+    yield Math.min(remaining, (bound * (1 + Math.random())) / 2);
+  }
+}

@@ -1,0 +1,74 @@
+import { OrdoRejectedError } from './errors.js';
+import type { ClusterResponse } from './responses.js';
+import { parseAddress, type Settings } from './settings.js';
+import { AttemptError, type Headers, type Request, type Transport } from './transport.js';
+
+const discoveryIntervalMs = 60_000;
+const clusterIdCheckTimeoutMs = 500;
+const getCluster: Request = { method: 'GET', path: 'cluster' };
+
+/** Discovers the members of the cluster, and chooses the one that gets the requests. */
+export class Members {
+  /** All calls use the first address. One that fails moves to the end. The list is never empty. */
+  addresses: string[];
+  private clusterId: string | undefined;
+  private readonly discoverAt = new Map<string, number>();
+
+  constructor(
+    private readonly settings: Settings,
+    private readonly transport: Transport,
+  ) {
+    this.addresses = [...new Set(settings.addresses)];
+    this.clusterId = settings.clusterId;
+  }
+
+  /** Makes one attempt, which a member of another cluster rejects. */
+  send<T>(address: string, request: Request, headers: Headers, timeoutMs: number): Promise<T> {
+    const pinned = this.clusterId === undefined ? headers : ['Ordo-Cluster-Id', this.clusterId, ...headers];
+    return this.transport.send(address, request, pinned, timeoutMs);
+  }
+
+  /**
+   * Reads the cluster's status, unless the member is known to work. Returns why it accepts no writes, or undefined.
+   *
+   * A write to a member that is frozen or has no quorum would have an unknown outcome. A read does no harm.
+   */
+  async probe(address: string, headers: Headers, timeoutMs: number, signal?: AbortSignal): Promise<string | undefined> {
+    if (performance.now() < (this.discoverAt.get(address) ?? 0)) return undefined;
+    const cluster = await this.send<ClusterResponse>(address, { ...getCluster, signal }, headers, timeoutMs);
+    const problem = cluster.backend?.detail || 'It is not a working member of an Ordo cluster.';
+    if (!cluster.id || !cluster.members) throw new AttemptError('unavailable', problem);
+
+    const discovered = cluster.members
+      .flatMap((member) => parseAddress(member.address ?? '') ?? [])
+      .filter((other) => this.settings.allows(other));
+    if (this.clusterId === undefined) await this.checkOtherEndpoints(address, cluster.id, discovered, headers);
+    this.clusterId ??= cluster.id;
+    const wanted = [address, ...this.settings.addresses, ...discovered];
+    this.addresses = [...new Set([...this.addresses, ...wanted])].filter((other) => wanted.includes(other));
+
+    if (!cluster.backend?.healthy) return problem;
+    this.discoverAt.set(address, performance.now() + discoveryIntervalMs);
+    return undefined;
+  }
+
+  failOver(failedAddress: string): void {
+    this.discoverAt.delete(failedAddress);
+    this.addresses = [...this.addresses.filter((address) => address !== failedAddress), failedAddress];
+  }
+
+  /** Fails if the endpoints belong to several clusters, because the client cannot know which one is meant. */
+  private async checkOtherEndpoints(address: string, id: string, members: string[], headers: Headers): Promise<void> {
+    for (const other of this.settings.addresses.filter((other) => other !== address && !members.includes(other))) {
+      const response = this.send<ClusterResponse>(other, getCluster, headers, clusterIdCheckTimeoutMs);
+      const otherId = (await response.catch(() => undefined))?.id;
+      if (otherId !== undefined && otherId !== id) {
+        throw new OrdoRejectedError(
+          `The endpoints belong to different clusters: ${address} is in ${id}, but ${other} is in ${otherId}. ` +
+            'List the members of only one cluster, or set clusterId.',
+          'cluster-mismatch',
+        );
+      }
+    }
+  }
+}

@@ -1,0 +1,112 @@
+// Reads registers and topics page by page.
+import type { Retry } from './attempts.js';
+import { isRejection, warn } from './errors.js';
+import { pollWaitMs, type Invoker } from './invoker.js';
+import { toMessage, toRegisterEntry, type ConsumerPage, type EntryPage, type MessagePage } from './responses.js';
+import type { Request } from './transport.js';
+import type { ConsumeOptions, ListEntriesOptions, RegisterEntry, TopicMessage, WatchOptions } from './types.js';
+import { sleep } from './waiting.js';
+
+const pageSize = 1000;
+const acknowledgeIntervalMs = 1000;
+
+export async function* listEntries(
+  invoker: Invoker,
+  sequence: string,
+  { signal, ...filters }: ListEntriesOptions,
+): AsyncGenerator<RegisterEntry, void> {
+  let after: string | undefined;
+  do {
+    const query = { ...filters, limit: pageSize, after };
+    const page = await invoker.call<EntryPage>({
+      method: 'GET',
+      path: `sequences/${sequence}/register`,
+      query,
+      signal,
+    });
+    for (const entry of page.entries) {
+      signal?.throwIfAborted();
+      yield toRegisterEntry(entry);
+    }
+    after = page.nextAfter;
+  } while (after !== undefined);
+}
+
+export async function* watch(
+  invoker: Invoker,
+  topic: string,
+  { start, signal }: WatchOptions,
+): AsyncGenerator<TopicMessage, void> {
+  const request: Request = { method: 'GET', path: `topics/${topic}/messages`, signal };
+  const firstQuery = { offset: start?.offset, topicId: start?.topicId };
+  let page = await callOnceTopicExists<MessagePage>(invoker, { ...request, query: firstQuery }, 'harmless');
+  while (true) {
+    for (const message of page.messages) {
+      signal?.throwIfAborted();
+      yield toMessage(message);
+    }
+    const query = { offset: page.nextOffset, topicId: page.topicId };
+    page = await invoker.poll<MessagePage>({ ...request, query, waitMs: pollWaitMs });
+  }
+}
+
+export async function* consume(
+  invoker: Invoker,
+  topic: string,
+  consumer: string,
+  { lock, signal }: ConsumeOptions,
+): AsyncGenerator<TopicMessage, void> {
+  const path = `topics/${topic}/consumers/${consumer}`;
+  const fence = lock?.fence;
+  const fetch: Request = { method: 'GET', path: `${path}/messages`, waitMs: pollWaitMs, signal };
+  const acknowledge: Request = { method: 'POST', path: `${path}/acknowledge`, fence };
+  const checkLock = () => lock?.lost.throwIfAborted();
+
+  await callOnceTopicExists(invoker, { method: 'PUT', path, fence, signal }, 'in-session');
+  // Covers the messages that the caller has processed, until they are acknowledged.
+  let ackId: string | undefined;
+  try {
+    while (true) {
+      const page = await invoker.poll<ConsumerPage>(fetch, checkLock);
+      const acknowledgeAt = performance.now() + acknowledgeIntervalMs;
+      // During a replay of dead letters, even an empty page must be acknowledged.
+      ackId = page.messages.length === 0 ? page.ackId : undefined;
+      for (const message of page.messages) {
+        signal?.throwIfAborted();
+        checkLock();
+        yield toMessage(message);
+        ackId = message.ackId;
+        if (performance.now() >= acknowledgeAt) break;
+      }
+      if (ackId !== undefined) {
+        await invoker.poll({ ...acknowledge, query: { ackId }, signal }, checkLock).catch(ignoreMove);
+        ackId = undefined;
+      }
+    }
+  } finally {
+    if (ackId !== undefined) await invoker.cleanUp({ ...acknowledge, query: { ackId } });
+  }
+}
+
+/** After a move, the next page starts at the consumer's new position. */
+function ignoreMove(error: unknown): void {
+  if (!isRejection(error, 'consumer-moved')) throw error;
+}
+
+/** A reader can start before the first publisher, which creates the topic. */
+async function callOnceTopicExists<T>(invoker: Invoker, request: Request, retry: Retry): Promise<T> {
+  while (true) {
+    try {
+      return await invoker.call<T>(request, retry);
+    } catch (error) {
+      request.signal?.throwIfAborted();
+      if (!isRejection(error, 'topic-not-found') || request.query?.topicId !== undefined) throw error;
+      if (request.query?.offset === undefined) {
+        warn('Waiting for the topic.', error);
+        // Starting at the oldest message would silently skip those that are trimmed before the next attempt.
+        request.query = { offset: 1 };
+      }
+    }
+    await sleep(pollWaitMs, request.signal);
+  }
+}

@@ -1,0 +1,47 @@
+import type { Headers } from './transport.js';
+
+/** The cluster rejects a number that is this far above the lowest pending one. */
+const windowSize = 1024;
+
+/** The session stores these results, so they apply to all attempts of a request. Others apply only to one attempt. */
+export const storedRejections = new Set([
+  'exhausted',
+  'format-mismatch',
+  'not-found',
+  'number-archived',
+  'number-voided',
+  'period-closed',
+  'sequence-deleted',
+  'sequence-not-found',
+  'sequence-suspended',
+  'stale-fencing-token',
+  'topic-not-found',
+]);
+
+/** Numbers the requests of a client session, in which the cluster executes each number at most once. */
+export class Session {
+  private nextNumber = 1;
+  private lowestPending = 1;
+  private readonly completed = new Set<number>();
+
+  constructor(readonly id: string) {}
+
+  get isIdle(): boolean {
+    return this.lowestPending === this.nextNumber;
+  }
+
+  /** Returns the number of a new request, or undefined until the oldest request has completed. */
+  beginRequest(): number | undefined {
+    return this.nextNumber - this.lowestPending < windowSize ? this.nextNumber++ : undefined;
+  }
+
+  completeRequest(number: number): void {
+    this.completed.add(number);
+    while (this.completed.delete(this.lowestPending)) this.lowestPending++;
+  }
+
+  getHeaders(number: number): Headers {
+    const lowest = String(this.lowestPending);
+    return ['Ordo-Session-Id', this.id, 'Ordo-Request-Number', String(number), 'Ordo-Lowest-Pending', lowest];
+  }
+}

@@ -1,0 +1,140 @@
+import http from 'node:http';
+import https from 'node:https';
+import type { SecureContext } from 'node:tls';
+import type { LockFence } from './types.js';
+
+export interface Request {
+  method: 'GET' | 'PUT' | 'POST' | 'DELETE';
+  /** The part of the path after `/v1/`. */
+  path: string;
+  query?: Query;
+  body?: object;
+  fence?: LockFence;
+  /** How long the member may wait for an event before it responds. */
+  waitMs?: number;
+  signal?: AbortSignal;
+}
+
+/** Parameters whose value is undefined are omitted. */
+export type Query = Record<string, string | number | bigint | boolean | undefined>;
+/** Alternating names and values. Node.js sends this form faster than an object. */
+export type Headers = string[];
+
+/** A failed attempt. Its `kind` and `code` are those of the HTTP API, also if no member has responded. */
+export class AttemptError extends Error {
+  constructor(
+    readonly kind: string,
+    detail: string,
+    readonly code = kind,
+  ) {
+    super(detail);
+  }
+}
+
+/**
+ * Makes one attempt at a request, and classifies its failure.
+ *
+ * It uses `node:http`, because `fetch` accepts no certificates, and does not tell whether it has sent a request.
+ */
+export class Transport {
+  readonly #agent: http.Agent;
+
+  constructor(secureContext: SecureContext | undefined) {
+    this.#agent = secureContext
+      ? new https.Agent({ keepAlive: true, secureContext })
+      : new http.Agent({ keepAlive: true });
+  }
+
+  /** Returns the body of a successful response, or throws `AttemptError`. */
+  send<T>(address: string, request: Request, headers: Headers, timeoutMs: number): Promise<T> {
+    const usesTls = this.#agent instanceof https.Agent;
+    const portSeparator = address.lastIndexOf(':');
+    const host = address.startsWith('[') ? address.slice(1, portSeparator - 1) : address.slice(0, portSeparator);
+    const body = request.body ? JSON.stringify(request.body) : '';
+    const allHeaders = ['Host', address, 'Content-Length', String(Buffer.byteLength(body)), ...headers];
+    if (body) allHeaders.push('Content-Type', 'application/json');
+    if (request.fence) allHeaders.push('Ordo-Fence', `${request.fence.lockName}=${request.fence.token}`);
+    const outgoing = (usesTls ? https : http).request({
+      agent: this.#agent,
+      host,
+      port: address.slice(portSeparator + 1),
+      method: request.method,
+      path: formatPath(request),
+      headers: allHeaders,
+      signal: request.signal,
+    });
+
+    return new Promise((resolve, reject) => {
+      let isConnected = outgoing.reusedSocket;
+      if (!isConnected) {
+        outgoing.once('socket', (socket) =>
+          socket.once(usesTls ? 'secureConnect' : 'connect', () => (isConnected = true)),
+        );
+      }
+
+      // After a blocked event loop, timers run before I/O. Give a response that has already arrived its turn.
+      const abandon = () => outgoing.destroy(new Error('The member did not respond in time'));
+      const timer = setTimeout(() => setImmediate(abandon), Math.ceil(timeoutMs + (request.waitMs ?? 0)));
+      const fail = (error: Error) => {
+        clearTimeout(timer);
+        reject(new AttemptError(isConnected ? 'outcome-unknown' : 'unavailable', describe(error)));
+      };
+
+      outgoing.on('error', fail);
+      outgoing.on('response', (response) => {
+        const chunks: Buffer[] = [];
+        response.on('error', fail);
+        response.on('data', (chunk: Buffer) => chunks.push(chunk));
+        response.on('end', () => {
+          clearTimeout(timer);
+          const result = parse(response.statusCode ?? 0, Buffer.concat(chunks).toString());
+          if (result instanceof AttemptError) reject(result);
+          else resolve(result as T);
+        });
+      });
+      outgoing.end(body);
+    });
+  }
+
+  /** Closes the idle connections now, and the others when their requests end. */
+  close(): void {
+    this.#agent.maxFreeSockets = 0;
+    for (const socket of Object.values(this.#agent.freeSockets).flat()) socket?.destroy();
+  }
+}
+
+export function formatDuration(milliseconds: number): string {
+  return `${Math.ceil(milliseconds)}ms`;
+}
+
+function formatPath({ path, query, waitMs }: Request): string {
+  let text = `/v1/${path}?int64=string`;
+  for (const [name, value] of Object.entries(query ?? {})) {
+    if (value !== undefined) text += `&${name}=${encodeURIComponent(String(value))}`;
+  }
+  return waitMs ? `${text}&wait=${formatDuration(waitMs)}` : text;
+}
+
+function parse(status: number, text: string): object | AttemptError {
+  const body = status === 204 ? {} : parseObject(text);
+  if (body && status < 300) return body;
+  if (body && 'kind' in body && 'detail' in body && 'code' in body) {
+    return new AttemptError(String(body.kind), String(body.detail), String(body.code));
+  }
+  // A proxy can report an error after it has forwarded the request.
+  return new AttemptError('outcome-unknown', `The response with status ${status} is not from Ordo.`);
+}
+
+function parseObject(text: string): object | null {
+  try {
+    const value: unknown = JSON.parse(text);
+    return typeof value === 'object' ? value : null;
+  } catch {
+    return null;
+  }
+}
+
+function describe(error: NodeJS.ErrnoException): string {
+  const description = `${error.message.trim() || error.code}.`;
+  return description.includes('certificate') ? `${description} Check the host name and caCertificate.` : description;
+}

@@ -1,0 +1,145 @@
+/** The credentials and timeouts of a client. */
+export interface ClientOptions {
+  /** The bearer token, or a function that returns the current one. */
+  token?: string | (() => string);
+  /** The path of a PEM file with the CAs that verify the members, instead of the CAs that Node.js trusts. */
+  caCertificate?: string;
+  /** The path of a PEM file with a certificate that authenticates the client. */
+  certificate?: string;
+  /** The path of an unencrypted PEM file with the private key of that certificate. */
+  certificateKey?: string;
+  /** Whether the token may be sent without TLS to addresses other than loopback. The default is false. */
+  allowInsecureToken?: boolean;
+  /** The UUID of the expected cluster. By default, the client stays with the first cluster that it reaches. */
+  clusterId?: string;
+  /** How long a call may take, including its retries, from 10 to 600,000. The default is 10,000. */
+  timeoutMs?: number;
+  /** When the client leaves a member that does not respond, from 100 to 600,000. The default is 2,000. */
+  stallTimeoutMs?: number;
+}
+
+export interface CallOptions {
+  /** Ends the call with the signal's reason. A write that was already sent ends with `OrdoOutcomeUnknownError`. */
+  signal?: AbortSignal;
+}
+
+export interface WriteOptions extends CallOptions {
+  /** The `fence` of a lock that must still be held when the cluster applies the write. */
+  fence?: LockFence;
+}
+
+export interface IdempotentWriteOptions extends WriteOptions {
+  /**
+   * 1 to 200 visible ASCII characters. The same call with the same key gets the same result, even in another process.
+   * By default, the cluster keeps a key for 7 days.
+   */
+  idempotencyKey?: string;
+}
+
+export interface NumberOptions extends IdempotentWriteOptions {
+  /** Selects the counter if the format contains `{series}`. */
+  series?: string;
+}
+
+/** Selects the entries of a register that match all given filters. */
+export interface ListEntriesOptions extends CallOptions {
+  /** Such as `2026` or `2026-12`. */
+  period?: string;
+  series?: string;
+  idempotencyKey?: string;
+}
+
+export interface PublishOptions extends IdempotentWriteOptions {
+  /** The media type, such as `application/json`. */
+  contentType?: string;
+  /** Up to 8,192 bytes of metadata. Their names follow the rules for the names of sequences. */
+  headers?: Record<string, string>;
+}
+
+export interface WatchOptions extends CallOptions {
+  /** The default is the oldest retained message. */
+  start?: TopicCursor;
+}
+
+export interface ConsumeOptions extends CallOptions {
+  /**
+   * A held lock that keeps other processes from handling the same messages. Once it is lost, the iterator throws
+   * `OrdoRejectedError` with `stale-fencing-token`.
+   */
+  lock?: HeldLock;
+}
+
+export interface LockOptions extends CallOptions {
+  /** When the lock of a dead holder is released, from 1,000 to 3,600,000. The default is 10,000. */
+  ttlMs?: number;
+  /** How long to wait for the lock. By default, there is no limit. */
+  waitMs?: number;
+}
+
+/** The IDs `first`, `first + step` and so on, up to and including `last`. */
+export interface IdRange {
+  readonly first: bigint;
+  readonly last: bigint;
+  readonly step: bigint;
+}
+
+/** A number from a sequence with a format. */
+export interface DocumentNumber {
+  /** The text for the document, such as `INV-2026-00017`. */
+  readonly number: string;
+  /** The counter within the period and series, such as `17n`. */
+  readonly id: bigint;
+  /** The date for the document. In a chronological sequence, it can be later than the requested date. */
+  readonly date: string;
+}
+
+/** An issued document number. Its `date` and `issuedAt` are undefined if they were lost in a restore. */
+export interface RegisterEntry {
+  readonly number: string;
+  readonly id: bigint;
+  readonly period?: string;
+  readonly series?: string;
+  readonly date?: string;
+  readonly issuedAt?: Date;
+  readonly idempotencyKey?: string;
+  /** It is undefined unless the number is void. */
+  readonly voidReason?: string;
+}
+
+/** Where a read continues. The topic's ID reveals whether the topic was recreated or restored in the meantime. */
+export interface TopicCursor {
+  readonly offset: bigint;
+  readonly topicId: bigint;
+}
+
+/** A message of a topic. Offsets start at 1, and have no gaps. */
+export interface TopicMessage {
+  readonly offset: bigint;
+  readonly data: Uint8Array;
+  /** The data, decoded as UTF-8. */
+  readonly text: string;
+  readonly contentType: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly publishedAt: Date;
+  /** The cursor of the following message. */
+  readonly nextCursor: TopicCursor;
+}
+
+/** Makes a write fail with `stale-fencing-token` unless the token still holds the lock. */
+export interface LockFence {
+  readonly lockName: string;
+  /** The fencing token. It is greater than the tokens of all earlier holders. */
+  readonly token: bigint;
+}
+
+/** One acquisition of a lock. It keeps the process running until it is released or lost. */
+export interface HeldLock extends AsyncDisposable {
+  /** Pass this to writes, or let your database check its token. A process can pause right after `isHeld`. */
+  readonly fence: LockFence;
+  /** Whether the lock is neither lost nor released. It reads the clock, so it is correct after a blocked event loop. */
+  readonly isHeld: boolean;
+  /** Aborts when `isHeld` becomes false. Its `aborted` and `throwIfAborted` read the clock too. */
+  readonly lost: AbortSignal;
+  /** Releases the lock, like disposal. If the cluster is unavailable, the lock expires by itself. */
+  release(): Promise<void>;
+}

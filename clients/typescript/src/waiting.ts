@@ -1,0 +1,43 @@
+import { setTimeout } from 'node:timers/promises';
+
+/** Waits, but returns early if the signal aborts. The caller decides what that means. */
+export async function sleep(milliseconds: number, signal?: AbortSignal): Promise<void> {
+  await setTimeout(Math.max(0, milliseconds), undefined, { signal }).catch(() => {});
+}
+
+/** A semaphore that serves its waiters in order. */
+export class Semaphore {
+  private readonly waiters = new Set<() => void>();
+
+  constructor(private available: number) {}
+
+  async acquire(signal?: AbortSignal): Promise<void> {
+    signal?.throwIfAborted();
+    if (this.available > 0) {
+      this.available--;
+      return;
+    }
+    await new Promise<void>((resolve, reject) => {
+      const admit = () => {
+        signal?.removeEventListener('abort', abort);
+        resolve();
+      };
+      const abort = () => {
+        this.waiters.delete(admit);
+        reject(signal?.reason);
+      };
+      signal?.addEventListener('abort', abort, { once: true });
+      this.waiters.add(admit);
+    });
+  }
+
+  release(): void {
+    const [admit] = this.waiters;
+    if (admit) {
+      this.waiters.delete(admit);
+      admit();
+    } else {
+      this.available++;
+    }
+  }
+}

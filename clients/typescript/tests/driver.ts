@@ -1,0 +1,69 @@
+// Runs the commands of the conformance suite, which tests/Ordo.ClientDriver defines.
+import { once } from 'node:events';
+import { createInterface } from 'node:readline';
+import { OrdoClient, OrdoError, OrdoRejectedError, type HeldLock, type TopicMessage } from 'ordo-client';
+
+let client: OrdoClient;
+let held: HeldLock;
+
+const toMs = (seconds: string) => Number(seconds) * 1000;
+
+async function take(messages: AsyncIterable<TopicMessage>, count: string): Promise<string> {
+  const texts = [];
+  for await (const { offset, data, headers } of messages) {
+    texts.push(`${offset}:${Buffer.from(data).toString('hex')}:${headers.from}`);
+    if (texts.length === Number(count)) break;
+  }
+  return texts.join(' ');
+}
+
+const commands: Record<string, (...words: string[]) => unknown> = {
+  connect(connectionString, timeout, stallTimeout, caCertificate, certificate, certificateKey) {
+    const timeouts = { timeoutMs: toMs(timeout), stallTimeoutMs: toMs(stallTimeout) };
+    client = new OrdoClient(connectionString, { ...timeouts, caCertificate, certificate, certificateKey });
+  },
+  id: (name, idempotencyKey) => client.nextId(name, { idempotencyKey }),
+  async ids(name, count) {
+    const ids = await Promise.all(Array.from({ length: Number(count) }, () => client.nextId(name)));
+    ids.sort((a, b) => Number(a - b));
+    return `${new Set(ids).size} ${ids[0]} ${ids.at(-1)}`;
+  },
+  async range(name, count) {
+    const { first, last, step } = await client.nextRange(name, Number(count));
+    return `${first} ${last} ${step}`;
+  },
+  async number(name, date) {
+    const issued = await client.nextNumber(name, date);
+    return `${issued.number} ${issued.id} ${issued.date}`;
+  },
+  void: (name, number, reason) => client.voidNumber(name, number, reason),
+  async register(name) {
+    const texts = [];
+    for await (const entry of client.listEntries(name)) texts.push(entry.voidReason ?? entry.number);
+    return texts.join(' ');
+  },
+  publish: (topic, data) => client.publish(topic, Buffer.from(data, 'hex'), { headers: { from: 'Zoë' } }),
+  watch: (topic, count) => take(client.watch(topic), count),
+  consume: (topic, count) => take(client.consume(topic, 'worker'), count),
+  async lock(name, ttl, wait) {
+    held = await client.lock(name, { ttlMs: toMs(ttl), waitMs: toMs(wait) });
+  },
+  'fenced-id': (name) => client.nextId(name, { fence: held.fence }),
+  'is-held': () => (held.isHeld ? 'held' : 'lost'),
+  async 'wait-lost'() {
+    if (!held.lost.aborted) await once(held.lost, 'abort');
+  },
+  release: () => held.release(),
+};
+
+for await (const line of createInterface(process.stdin)) {
+  const [verb, ...words] = line.trim().split(' ');
+  try {
+    console.log(String((await commands[verb](...words)) ?? 'ok'));
+  } catch (error) {
+    if (!(error instanceof OrdoError || error instanceof RangeError)) throw error;
+    console.error(error.message);
+    const code = error instanceof OrdoError ? error.code : 'invalid-argument';
+    console.log(error instanceof OrdoRejectedError ? `rejected ${code}` : code);
+  }
+}
