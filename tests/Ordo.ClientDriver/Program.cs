@@ -33,8 +33,12 @@ async Task<object> RunAsync(string[] command)
             return await client.GetSequence(name).NextAsync(key.FirstOrDefault());
         case ["ids", var name, var count]:
             var ids = new long[int.Parse(count)];
-            await Parallel.ForAsync(0, ids.Length, async (index, cancellation) =>
-                ids[index] = await client.GetSequence(name).NextAsync(cancellationToken: cancellation)
+            await Parallel.ForAsync(
+                0,
+                ids.Length,
+                new ParallelOptions { MaxDegreeOfParallelism = 64 },
+                async (index, cancellation) =>
+                    ids[index] = await client.GetSequence(name).NextAsync(cancellationToken: cancellation)
             );
             return $"{ids.Distinct().Count()} {ids.Min()} {ids.Max()}";
         case ["range", var name, var count]:

@@ -15,7 +15,8 @@ HEADER_OVERHEAD_BYTES = 32
 
 
 def fail(error: type[Exception], argument: str, value: object, expected: str) -> NoReturn:
-    raise error(f"Invalid {argument} {reprlib.repr(value)}. Use {expected}.")
+    found = f"of type {type(value).__name__}" if error is TypeError else reprlib.repr(value)
+    raise error(f"Invalid {argument} {found}. Use {expected}.")
 
 
 class TextCheck:
@@ -25,7 +26,7 @@ class TextCheck:
 
     def __call__(self, argument: str, value: object) -> str:
         if not isinstance(value, str):
-            fail(TypeError, argument, value, f"a str of {self._expected}")
+            fail(TypeError, argument, value, f"a str with {self._expected}")
         if not self._pattern.fullmatch(value):
             fail(ValueError, argument, value, self._expected)
         # A subclass, such as a member of an enum, could format itself as another text.

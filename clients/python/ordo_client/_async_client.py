@@ -34,7 +34,8 @@ class AsyncOrdoClient(BaseClient):
         Args:
             sequence: The name of the sequence, which has 1 to 200 letters, digits, ".", "_", ":" or "-".
             idempotency_key: 1 to 200 visible ASCII characters. The same call with the same key gets the same result,
-                even in another process. By default, the cluster keeps a key for 7 days.
+                even in another process. A key lasts 7 days by default. That of a document number also lasts until the
+                number is archived.
             fence: The `fence` of a lock that must still be held when the cluster applies the write.
         """
         response = await _request_next(self._current.invoker, sequence, {}, idempotency_key, fence)

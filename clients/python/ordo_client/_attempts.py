@@ -50,7 +50,13 @@ class Attempts:
     def to_timeout_error(self) -> OrdoError:
         reasons = [f"{address}: {failure}" for address, failure in self._latest.items()]
         detail = " ".join(["No member returned a result in time.", *reasons])
-        return _outcome_unknown(detail) if self._may_have_taken_effect else OrdoUnavailableError(detail)
+        if self._may_have_taken_effect:
+            return _outcome_unknown(detail)
+        # After a restore, some of the old addresses may be gone for good.
+        codes = {failure.code for failure in self._latest.values() if failure.is_from_member}
+        if codes == {"cluster-mismatch"}:
+            return OrdoRejectedError(detail, "cluster-mismatch")
+        return OrdoUnavailableError(detail)
 
     def _is_in_other_cluster(self, address: str) -> bool:
         return address in self._latest and self._latest[address].code == "cluster-mismatch"

@@ -36,7 +36,7 @@ class BaseClient:
             certificate_key: An unencrypted PEM file with the private key of that certificate.
             allow_insecure_token: Whether the token may be sent without TLS to addresses other than loopback.
             cluster_id: The UUID of the expected cluster. By default, the client stays with the first that it reaches.
-            timeout: The seconds that a call may take, including its retries, from 0.01 to 600.
+            timeout: The seconds for which a call is retried, from 0.01 to 600.
             stall_timeout: The seconds after which the client leaves a member that does not respond, from 0.1 to 600.
         """
         ssl_context = load_certificates(ca_certificate, certificate, certificate_key)

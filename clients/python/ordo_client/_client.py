@@ -2,8 +2,10 @@
 
 import contextlib
 import functools
+import inspect
 from collections.abc import AsyncGenerator, Awaitable, Callable, Generator, Iterator
-from typing import ParamSpec, Self, TypeVar
+from types import GenericAlias
+from typing import ParamSpec, Self, TypeVar, get_args
 
 from ._async_client import AsyncOrdoClient
 from ._base_client import BaseClient
@@ -27,6 +29,10 @@ def _blocking_iterator(method: Callable[P, AsyncGenerator[T, None]]) -> Callable
     def call(*args: P.args, **kwargs: P.kwargs) -> Generator[T, None, None]:
         return _iterate(method(*args, **kwargs))
 
+    # Otherwise, help() would show the return type of the asynchronous method.
+    signature = inspect.signature(method)
+    item_type = get_args(signature.return_annotation)[0]
+    vars(call)["__signature__"] = signature.replace(return_annotation=GenericAlias(Generator, (item_type, None, None)))
     return call
 
 

@@ -14,6 +14,9 @@ class OrdoRejectedError(OrdoError):
         super().__init__(message)
         self.code = code
 
+    def __str__(self) -> str:
+        return f"{self.args[0]} ({self.code})"
+
 
 class OrdoUnavailableError(OrdoError):
     """The request had no effect. It is safe to retry."""

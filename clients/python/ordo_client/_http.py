@@ -1,5 +1,6 @@
 """Makes one attempt at a request, and classifies its failure."""
 
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from urllib.parse import urlencode
 
@@ -20,6 +21,7 @@ class Request:
     fence: LockFence | None = None
     wait: float = 0
     """How many seconds the member may wait for an event before it responds."""
+    before_attempt: Callable[[], None] = lambda: None
 
 
 class AttemptError(Exception):
@@ -29,6 +31,7 @@ class AttemptError(Exception):
         super().__init__(detail)
         self.kind = kind
         self.code = code or kind
+        self.is_from_member = code != ""
 
 
 async def send(runtime: Runtime, origin: str, request: Request, headers: dict[str, str], timeout: float) -> Json:
@@ -71,7 +74,9 @@ def _parse(response: httpx.Response) -> Json:
     if isinstance(body, dict) and {"kind", "detail", "code"} <= body.keys():
         raise AttemptError(body["kind"], body["detail"], body["code"])
     # A proxy can report an error after it has forwarded the request.
-    raise AttemptError("outcome-unknown", f"The response with status {response.status_code} is not from Ordo.")
+    raise AttemptError(
+        "outcome-unknown", f"Unexpected response {response.status_code}: {response.text.strip()[:100]!r}"
+    )
 
 
 def _describe(error: Exception) -> str:

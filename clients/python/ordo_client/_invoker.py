@@ -4,11 +4,11 @@ import contextlib
 import functools
 import logging
 import random
-from collections.abc import Callable, Iterator
+from collections.abc import AsyncIterator, Callable, Iterator
 from time import monotonic
 
 from ._attempts import Attempts, Retry, SessionEndedError
-from ._errors import OrdoError, OrdoUnavailableError
+from ._errors import OrdoUnavailableError
 from ._http import AttemptError, Request
 from ._members import Members
 from ._models import Json
@@ -25,43 +25,56 @@ MAX_DELAY = 0.25
 logger = logging.getLogger("ordo_client")
 
 
+class CallQueue:
+    """Limits concurrent calls. The wait does not count against a call's timeout while earlier calls succeed."""
+
+    def __init__(self, runtime: Runtime, timeout: float) -> None:
+        self._limiter = runtime.create_limiter()
+        self._timeout = timeout
+        self._last_success_at = 0.0
+
+    @contextlib.asynccontextmanager
+    async def admit(self) -> AsyncIterator[float]:
+        """Provides the deadline of the call."""
+        started_at = monotonic()
+        async with self._limiter:
+            yield max(started_at, self._last_success_at) + self._timeout
+            self._last_success_at = monotonic()
+
+
 class Invoker:
     def __init__(self, settings: Settings, runtime: Runtime, cluster_id: str | None) -> None:
         self.settings = settings
         self.runtime = runtime
         self.members = Members(settings, runtime, cluster_id)
         self._session: Session | None = None
-        self._last_result_at = 0.0
+        self._calls = CallQueue(runtime, settings.timeout)
+        # A cleanup must not delay its caller for long, but allows for one frozen member.
+        self._cleanups = CallQueue(runtime, min(settings.timeout, 2 * settings.stall_timeout))
         self.is_closed = False
 
     async def call(self, request: Request, retry: Retry = Retry.HARMLESS) -> Json:
         """Sends a request that the member answers at once. In a burst, it waits for its turn."""
-        self.check_open()
-        started_at = monotonic()
-        async with self.runtime.call_limiter:
-            # The wait does not count against the timeout as long as earlier calls get their results.
-            deadline = max(started_at, self._last_result_at) + self.settings.timeout
+        async with self._calls.admit() as deadline:
+            self.check_usable()
             if retry is Retry.IN_SESSION:
-                response = await self._send_in_session(request, deadline)
-            else:
-                response = await self.send(request, deadline, retry)
-            self._last_result_at = monotonic()
-            return response
+                return await self._send_in_session(request, deadline)
+            return await self.send(request, deadline, retry)
 
-    async def poll(self, request: Request, before_attempt: Callable[[], None] = lambda: None) -> Json:
-        """Sends a harmless request of an endless operation, and waits through outages."""
+    async def poll(self, request: Request) -> Json:
+        """Sends a harmless request, and waits through outages. Its `before_attempt` can end the wait by raising."""
         while True:
-            self.check_open()
-            before_attempt()
+            self.check_usable()
             try:
                 return await self.send(request, monotonic() + self.settings.timeout + request.wait)
             except OrdoUnavailableError as error:
                 logger.warning("Waiting for the cluster. %s", error)
 
     async def clean_up(self, request: Request) -> None:
-        """Sends a harmless request whose failure the caller could not handle. It allows for one frozen member."""
-        with contextlib.suppress(OrdoError):
-            await self.send(request, monotonic() + min(self.settings.timeout, 2 * self.settings.stall_timeout))
+        """Sends a harmless request whose failure the caller could not handle."""
+        with contextlib.suppress(Exception):
+            async with self._cleanups.admit() as deadline:
+                await self.send(request, deadline)
 
     async def send(
         self,
@@ -71,8 +84,6 @@ class Invoker:
         get_session_headers: Callable[[], dict[str, str]] = dict,
     ) -> Json:
         """Tries the members in turn, until there is a result or the deadline passes."""
-        if self.runtime.is_obsolete():
-            raise RuntimeError("This iterator belongs to another process or event loop. Create a new one.")
         token = self.settings.get_token()
         credentials = {"Authorization": f"Bearer {token}"} if token else {}
         attempts = Attempts(retry)
@@ -81,6 +92,7 @@ class Invoker:
             return max(MIN_ATTEMPT_TIME, min(self.settings.stall_timeout, deadline - monotonic()))
 
         for delay in _delays_until(deadline):
+            request.before_attempt()
             address = self.members.addresses[0]
             was_sent = False
             try:
@@ -96,6 +108,11 @@ class Invoker:
                     self.members.fail_over(address)
             await self.runtime.sleep(delay)
         raise attempts.to_timeout_error()
+
+    def check_usable(self) -> None:
+        self.check_open()
+        if self.runtime.is_obsolete():
+            raise RuntimeError("This iterator belongs to another process or event loop. Create a new one.")
 
     def check_open(self) -> None:
         if self.is_closed:

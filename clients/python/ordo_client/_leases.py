@@ -54,7 +54,14 @@ class Leases:
 
     async def create(self, ttl: float) -> Lease:
         requested_at = monotonic()
-        response = await self.invoker.call(Request("POST", "leases", {"ttl": format_duration(ttl)}))
+
+        def note_time() -> None:
+            nonlocal requested_at
+            requested_at = monotonic()
+
+        # Each attempt creates its own lease, so the time before the successful attempt does not count.
+        request = Request("POST", "leases", {"ttl": format_duration(ttl)}, before_attempt=note_time)
+        response = await self.invoker.call(request)
         lease = Lease(self.invoker.runtime, response["id"], ttl, requested_at)
         with self._lock:
             self._leases.add(lease)

@@ -66,13 +66,12 @@ class LockAcquirer:
             try:
                 if grant := await self._try_with_new_lease():
                     return grant
+                logger.warning("The lease for the lock '%s' ended before the grant. Trying a new one.", self._name)
             except OrdoRejectedError as error:
                 if error.code not in ("lease-not-found", "lock-not-held"):
                     raise
             except OrdoUnavailableError as error:
-                if not self._has_joined_queue or monotonic() >= self._wait_until:
-                    raise
-                logger.warning("Waiting for the cluster. %s", error)
+                self._tolerate_outage(error)
         raise OrdoUnavailableError(
             f"The lock '{self._name}' was not acquired, because its leases expired before the cluster responded. "
             "Check the cluster's health, or use a longer ttl."
@@ -101,5 +100,14 @@ class LockAcquirer:
             if wait <= 0:
                 raise OrdoRejectedError(f"The lock '{self._name}' is still held. Wait longer, or retry.", "lock-held")
             request = Request("GET", f"locks/{self._name}/grant", {"leaseId": lease.id}, wait=wait)
-            response = await self._invoker.send(request, monotonic() + wait + self._invoker.settings.timeout)
+            try:
+                response = await self._invoker.send(request, monotonic() + wait + self._invoker.settings.timeout)
+            except OrdoUnavailableError as error:
+                self._tolerate_outage(error)
         return response.get("token")
+
+    def _tolerate_outage(self, error: OrdoUnavailableError) -> None:
+        """Only a caller who has reached the queue waits through an outage, so that wrong endpoints are an error."""
+        if not self._has_joined_queue or monotonic() >= self._wait_until:
+            raise error
+        logger.warning("Waiting for the cluster. %s", error)

@@ -28,7 +28,7 @@ async def list_entries(invoker: Invoker, sequence: str, filters: Json) -> AsyncG
 async def watch(invoker: Invoker, topic: str, start: TopicCursor | None) -> AsyncGenerator[TopicMessage, None]:
     path = f"topics/{topic}/messages"
     query = {} if start is None else {"offset": start.offset, "topicId": start.topic_id}
-    page = await _call_once_topic_exists(invoker, Request("GET", path, query), Retry.HARMLESS)
+    page = await _call_when_topic_exists(invoker, Request("GET", path, query), Retry.HARMLESS)
     while True:
         for message in page["messages"]:
             yield to_message(message)
@@ -46,15 +46,16 @@ class ConsumerReader:
         """Covers the messages that the caller has processed, until they are acknowledged."""
 
     async def read(self) -> AsyncGenerator[TopicMessage, None]:
-        await _call_once_topic_exists(self._invoker, Request("PUT", self._path, fence=self._fence), Retry.IN_SESSION)
-        fetch = Request("GET", f"{self._path}/messages", wait=POLL_WAIT)
+        await _call_when_topic_exists(self._invoker, Request("PUT", self._path, fence=self._fence), Retry.IN_SESSION)
+        fetch = Request("GET", f"{self._path}/messages", wait=POLL_WAIT, before_attempt=self._check_lock)
         try:
             while True:
-                page = await self._invoker.poll(fetch, self._check_lock)
+                page = await self._invoker.poll(fetch)
                 acknowledge_at = monotonic() + ACKNOWLEDGE_INTERVAL
                 # During a replay of dead letters, even an empty page must be acknowledged.
                 self._processed_ack_id = None if page["messages"] else page.get("ackId")
                 for message in page["messages"]:
+                    self._invoker.check_usable()
                     self._check_lock()
                     yield to_message(message)
                     self._processed_ack_id = message["ackId"]
@@ -68,7 +69,7 @@ class ConsumerReader:
     async def _acknowledge(self) -> None:
         try:
             if self._processed_ack_id is not None:
-                await self._invoker.poll(self._create_acknowledgment(), self._check_lock)
+                await self._invoker.poll(self._create_acknowledgment())
         except OrdoRejectedError as error:
             # After a move, the next page starts at the consumer's new position.
             if error.code != "consumer-moved":
@@ -76,7 +77,13 @@ class ConsumerReader:
         self._processed_ack_id = None
 
     def _create_acknowledgment(self) -> Request:
-        return Request("POST", f"{self._path}/acknowledge", {"ackId": self._processed_ack_id}, fence=self._fence)
+        return Request(
+            "POST",
+            f"{self._path}/acknowledge",
+            {"ackId": self._processed_ack_id},
+            fence=self._fence,
+            before_attempt=self._check_lock,
+        )
 
     def _check_lock(self) -> None:
         if self._lock is not None and not self._lock.is_held:
@@ -84,7 +91,7 @@ class ConsumerReader:
             raise OrdoRejectedError(message, "stale-fencing-token")
 
 
-async def _call_once_topic_exists(invoker: Invoker, request: Request, retry: Retry) -> Json:
+async def _call_when_topic_exists(invoker: Invoker, request: Request, retry: Retry) -> Json:
     """A reader can start before the first publisher, which creates the topic."""
     while True:
         try:

@@ -29,8 +29,6 @@ SINGLE_CONNECTION = httpx.Limits(max_connections=1, keepalive_expiry=60)
 
 
 class Runtime(ABC):
-    call_limiter: contextlib.AbstractAsyncContextManager[None]
-    """Keeps a burst of calls from opening a connection each."""
     session_mutex: contextlib.AbstractAsyncContextManager[None]
     """Is held while a call creates the client session."""
 
@@ -42,6 +40,10 @@ class Runtime(ABC):
     def is_obsolete(self) -> bool:
         """Returns whether the runtime belongs to the parent of this process, or to an event loop that has ended."""
         return self._process_id != os.getpid()
+
+    @abstractmethod
+    def create_limiter(self) -> contextlib.AbstractAsyncContextManager[None]:
+        """Returns a semaphore that keeps a burst of calls from opening a connection each."""
 
     @abstractmethod
     async def send(self, request: httpx.Request) -> httpx.Response:
@@ -83,9 +85,11 @@ class BlockingMutex:
 class BlockingRuntime(Runtime):
     def __init__(self, ssl_context: ssl.SSLContext) -> None:
         super().__init__(ssl_context)
-        self.call_limiter = contextlib.nullcontext()  # The number of threads is the limit.
         self.session_mutex = BlockingMutex()
         self._idle: list[httpx.HTTPTransport] = []
+
+    def create_limiter(self) -> contextlib.AbstractAsyncContextManager[None]:
+        return contextlib.nullcontext()  # The number of threads is the limit.
 
     async def send(self, request: httpx.Request) -> httpx.Response:
         transport = _pop(self._idle) or httpx.HTTPTransport(verify=self._ssl_context, limits=SINGLE_CONNECTION)
@@ -117,7 +121,6 @@ class BlockingRuntime(Runtime):
 class AsyncioRuntime(Runtime):
     def __init__(self, ssl_context: ssl.SSLContext) -> None:
         super().__init__(ssl_context)
-        self.call_limiter = asyncio.Semaphore(MAX_CONCURRENT_CALLS)
         self.session_mutex = asyncio.Lock()
         self._loop: asyncio.AbstractEventLoop | None = None
         self._idle: list[httpx.AsyncHTTPTransport] = []
@@ -126,10 +129,24 @@ class AsyncioRuntime(Runtime):
     def is_obsolete(self) -> bool:
         return super().is_obsolete() or (self._loop is not None and self._loop.is_closed())
 
+    def create_limiter(self) -> contextlib.AbstractAsyncContextManager[None]:
+        return asyncio.Semaphore(MAX_CONCURRENT_CALLS)
+
     async def send(self, request: httpx.Request) -> httpx.Response:
         self._loop = self._loop or asyncio.get_running_loop()
         if asyncio.get_running_loop() is not self._loop:
             raise RuntimeError("This AsyncOrdoClient is in use by another event loop. Create one client for each loop.")
+        # httpx can swallow a cancellation while it connects, so it must not run in the caller's task.
+        exchange = asyncio.create_task(self._exchange(request))
+        try:
+            await asyncio.wait([exchange])
+        except asyncio.CancelledError:
+            exchange.cancel()
+            exchange.add_done_callback(_ignore_failure)
+            raise
+        return exchange.result()
+
+    async def _exchange(self, request: httpx.Request) -> httpx.Response:
         transport = _pop(self._idle) or httpx.AsyncHTTPTransport(verify=self._ssl_context, limits=SINGLE_CONNECTION)
         is_reusable = False
         try:
@@ -158,6 +175,11 @@ class AsyncioRuntime(Runtime):
         await asyncio.gather(*self._tasks, return_exceptions=True)
         while transport := _pop(self._idle):
             await transport.aclose()
+
+
+def _ignore_failure(task: asyncio.Task[Any]) -> None:
+    if not task.cancelled():
+        task.exception()
 
 
 def _disable_nagle(response: httpx.Response) -> None:

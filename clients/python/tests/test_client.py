@@ -69,6 +69,12 @@ class RetryTests(unittest.TestCase):
             error: Any = attempts.record("a", AttemptError("rejected", "", code), True, ["a"])
             self.assertEqual(expected, pickle.loads(pickle.dumps(error)).code)
 
+    def test_restore_is_reported_even_if_an_old_member_is_gone(self) -> None:
+        attempts = Attempts(Retry.BY_KEY)
+        attempts.record("a", AttemptError("rejected", "", "cluster-mismatch"), False, ["a", "b"])
+        attempts.record("b", AttemptError("unavailable", "Connection refused."), False, ["a", "b"])
+        self.assertEqual("cluster-mismatch", attempts.to_timeout_error().code)
+
     def test_slow_request_holds_back_the_window(self) -> None:
         session = Session(1)
         session.begin_request()
@@ -148,6 +154,18 @@ class AsyncClientTests(unittest.IsolatedAsyncioTestCase):
         async with self.client.lock(self.name, ttl=2) as held:
             with OrdoClient(URL, timeout=TIMEOUT) as rival, rival.lock(self.name):
                 self.assertFalse(held.is_held)
+
+    async def test_cancellation_while_connecting_is_not_swallowed(self) -> None:
+        async def read() -> None:
+            await anext(self.client.watch(self.name))
+
+        for steps in range(100):
+            reader = asyncio.create_task(read())
+            for _ in range(steps % 25):
+                await asyncio.sleep(0)
+            reader.cancel()
+            await asyncio.wait([reader], timeout=TIMEOUT / 2)
+            self.assertTrue(reader.cancelled())
 
     async def test_canceled_waiter_leaves_the_queue(self) -> None:
         def count_waiters() -> Any:

@@ -15,7 +15,7 @@ function fail(error: new (message: string) => Error, argument: string, value: un
 
 function matching(pattern: RegExp, expected: string): Check {
   return (argument, value) => {
-    if (typeof value !== 'string') fail(TypeError, argument, value, `a string of ${expected}`);
+    if (typeof value !== 'string') fail(TypeError, argument, value, `a string with ${expected}`);
     if (!pattern.test(value)) fail(RangeError, argument, value, expected);
   };
 }

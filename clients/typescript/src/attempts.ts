@@ -47,7 +47,11 @@ export class Attempts {
   toTimeoutError(): Error {
     const reasons = [...this.latest].map(([address, failure]) => `${address}: ${failure.message}`);
     const detail = ['No member returned a result in time.', ...reasons].join(' ');
-    return this.mayHaveTakenEffect ? outcomeUnknown(detail) : new OrdoUnavailableError(detail);
+    if (this.mayHaveTakenEffect) return outcomeUnknown(detail);
+    // After a restore, some of the old addresses may be gone for good.
+    const responses = [...this.latest.values()].filter((failure) => failure.isFromMember);
+    const isMismatch = responses.length > 0 && responses.every(({ code }) => code === 'cluster-mismatch');
+    return isMismatch ? new OrdoRejectedError(detail, 'cluster-mismatch') : new OrdoUnavailableError(detail);
   }
 }
 

@@ -4,11 +4,10 @@ import { Members } from './members.js';
 import { Session } from './session.js';
 import type { Settings } from './settings.js';
 import { AttemptError, Transport, type Headers, type Request } from './transport.js';
-import { Semaphore, sleep } from './waiting.js';
+import { CallQueue, Semaphore, sleep } from './waiting.js';
 
 /** How long one long poll waits. A frozen member is noticed only when its response is overdue. */
 export const pollWaitMs = 2000;
-const maxConcurrentCalls = 64;
 const minAttemptMs = 5;
 const initialDelayMs = 10;
 const maxDelayMs = 250;
@@ -17,42 +16,32 @@ const maxDelayMs = 250;
 export class Invoker {
   private readonly transport: Transport;
   private readonly members: Members;
-  /** Keeps a burst of calls from opening a connection each. */
-  private readonly callLimiter = new Semaphore(maxConcurrentCalls);
+  private readonly calls: CallQueue;
+  private readonly cleanups: CallQueue;
   private readonly sessionMutex = new Semaphore(1);
   private session: Session | undefined;
-  private lastResultAt = 0;
   private isClosed = false;
 
   constructor(readonly settings: Settings) {
     this.transport = new Transport(settings.secureContext);
     this.members = new Members(settings, this.transport);
+    this.calls = new CallQueue(settings.timeoutMs);
+    // A cleanup must not delay its caller for long, but allows for one frozen member.
+    this.cleanups = new CallQueue(Math.min(settings.timeoutMs, 2 * settings.stallTimeoutMs));
   }
 
   /** Sends a request that the member answers at once. In a burst, it waits for its turn. */
-  async call<T>(request: Request, retry: Retry = 'harmless'): Promise<T> {
-    this.checkOpen();
-    const startedAt = performance.now();
-    await this.callLimiter.acquire(request.signal);
-    try {
-      // The wait does not count against the timeout as long as earlier calls get their results.
-      const deadline = Math.max(startedAt, this.lastResultAt) + this.settings.timeoutMs;
-      const response =
-        retry === 'in-session'
-          ? await this.sendInSession<T>(request, deadline)
-          : await this.send<T>(request, deadline, retry);
-      this.lastResultAt = performance.now();
-      return response;
-    } finally {
-      this.callLimiter.release();
-    }
+  call<T>(request: Request, retry: Retry = 'harmless'): Promise<T> {
+    return this.calls.run((deadline) => {
+      this.checkOpen();
+      return retry === 'in-session' ? this.sendInSession<T>(request, deadline) : this.send<T>(request, deadline, retry);
+    }, request.signal);
   }
 
-  /** Sends a harmless request of an endless operation, and waits through outages. */
-  async poll<T>(request: Request, beforeAttempt?: () => void): Promise<T> {
+  /** Sends a harmless request, and waits through outages. Its `beforeAttempt` can end the wait by throwing. */
+  async poll<T>(request: Request): Promise<T> {
     while (true) {
       this.checkOpen();
-      beforeAttempt?.();
       try {
         return await this.send<T>(request, performance.now() + this.settings.timeoutMs + (request.waitMs ?? 0));
       } catch (error) {
@@ -62,10 +51,9 @@ export class Invoker {
     }
   }
 
-  /** Sends a harmless request whose failure the caller could not handle. It allows for one frozen member. */
+  /** Sends a harmless request whose failure the caller could not handle. */
   async cleanUp(request: Request): Promise<void> {
-    const timeoutMs = Math.min(this.settings.timeoutMs, 2 * this.settings.stallTimeoutMs);
-    await this.send(request, performance.now() + timeoutMs).catch(() => {});
+    await this.cleanups.run((deadline) => this.send(request, deadline)).catch(() => {});
   }
 
   /** Tries the members in turn, until there is a result or the deadline passes. */
@@ -82,6 +70,7 @@ export class Invoker {
       Math.max(minAttemptMs, Math.min(this.settings.stallTimeoutMs, deadline - performance.now()));
 
     for (const delayMs of delaysUntil(deadline)) {
+      request.beforeAttempt?.();
       const address = this.members.addresses[0]!;
       let wasSent = false;
       try {

@@ -75,9 +75,17 @@ export class Leases {
   constructor(readonly invoker: Invoker) {}
 
   async create(ttlMs: number, signal?: AbortSignal): Promise<Lease> {
-    const requestedAt = performance.now();
+    // Each attempt creates its own lease, so the time before the successful attempt does not count.
+    let requestedAt = 0;
+    const beforeAttempt = () => (requestedAt = performance.now());
     const query = { ttl: formatDuration(ttlMs) };
-    const { id } = await this.invoker.call<{ id: string }>({ method: 'POST', path: 'leases', query, signal });
+    const { id } = await this.invoker.call<{ id: string }>({
+      method: 'POST',
+      path: 'leases',
+      query,
+      signal,
+      beforeAttempt,
+    });
     const lease = new Lease(id, ttlMs, requestedAt);
     this.leases.add(lease);
     if (!this.isRenewing) void this.keepAlive();

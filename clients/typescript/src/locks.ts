@@ -28,13 +28,10 @@ export class LockAcquirer {
       try {
         const held = await this.tryWithNewLease();
         if (held) return held;
+        warn(`The lease for the lock '${this.name}' ended before the grant.`, 'Trying a new one.');
       } catch (error) {
         this.options.signal?.throwIfAborted();
-        if (error instanceof OrdoUnavailableError && this.hasJoinedQueue && performance.now() < this.waitUntil) {
-          warn('Waiting for the cluster.', error);
-        } else if (!isRejection(error, 'lease-not-found', 'lock-not-held')) {
-          throw error;
-        }
+        if (!isRejection(error, 'lease-not-found', 'lock-not-held')) this.tolerateOutage(error);
       }
     }
     throw new OrdoUnavailableError(
@@ -69,9 +66,20 @@ export class LockAcquirer {
         throw new OrdoRejectedError(`The lock '${this.name}' is still held. Wait longer, or retry.`, 'lock-held');
       }
       const request: Request = { method: 'GET', path: `${path}/grant`, query: { leaseId: lease.id }, waitMs, signal };
-      grant = await this.invoker.send<Grant>(request, performance.now() + waitMs + this.invoker.settings.timeoutMs);
+      try {
+        grant = await this.invoker.send<Grant>(request, performance.now() + waitMs + this.invoker.settings.timeoutMs);
+      } catch (error) {
+        this.tolerateOutage(error);
+      }
     }
     return grant;
+  }
+
+  /** Only a caller who has reached the queue waits through an outage, so that wrong endpoints are an error. */
+  private tolerateOutage(error: unknown): void {
+    const mayWait = this.hasJoinedQueue && performance.now() < this.waitUntil;
+    if (!mayWait || !(error instanceof OrdoUnavailableError)) throw error;
+    warn('Waiting for the cluster.', error);
   }
 
   private createHeldLock(lease: Lease, token: bigint): HeldLock {

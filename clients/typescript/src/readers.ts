@@ -39,7 +39,7 @@ export async function* watch(
 ): AsyncGenerator<TopicMessage, void> {
   const request: Request = { method: 'GET', path: `topics/${topic}/messages`, signal };
   const firstQuery = { offset: start?.offset, topicId: start?.topicId };
-  let page = await callOnceTopicExists<MessagePage>(invoker, { ...request, query: firstQuery }, 'harmless');
+  let page = await callWhenTopicExists<MessagePage>(invoker, { ...request, query: firstQuery }, 'harmless');
   while (true) {
     for (const message of page.messages) {
       signal?.throwIfAborted();
@@ -58,16 +58,22 @@ export async function* consume(
 ): AsyncGenerator<TopicMessage, void> {
   const path = `topics/${topic}/consumers/${consumer}`;
   const fence = lock?.fence;
-  const fetch: Request = { method: 'GET', path: `${path}/messages`, waitMs: pollWaitMs, signal };
-  const acknowledge: Request = { method: 'POST', path: `${path}/acknowledge`, fence };
   const checkLock = () => lock?.lost.throwIfAborted();
+  const fetch: Request = {
+    method: 'GET',
+    path: `${path}/messages`,
+    waitMs: pollWaitMs,
+    signal,
+    beforeAttempt: checkLock,
+  };
+  const acknowledge: Request = { method: 'POST', path: `${path}/acknowledge`, fence, beforeAttempt: checkLock };
 
-  await callOnceTopicExists(invoker, { method: 'PUT', path, fence, signal }, 'in-session');
+  await callWhenTopicExists(invoker, { method: 'PUT', path, fence, signal }, 'in-session');
   // Covers the messages that the caller has processed, until they are acknowledged.
   let ackId: string | undefined;
   try {
     while (true) {
-      const page = await invoker.poll<ConsumerPage>(fetch, checkLock);
+      const page = await invoker.poll<ConsumerPage>(fetch);
       const acknowledgeAt = performance.now() + acknowledgeIntervalMs;
       // During a replay of dead letters, even an empty page must be acknowledged.
       ackId = page.messages.length === 0 ? page.ackId : undefined;
@@ -79,7 +85,7 @@ export async function* consume(
         if (performance.now() >= acknowledgeAt) break;
       }
       if (ackId !== undefined) {
-        await invoker.poll({ ...acknowledge, query: { ackId }, signal }, checkLock).catch(ignoreMove);
+        await invoker.poll({ ...acknowledge, query: { ackId }, signal }).catch(ignoreMove);
         ackId = undefined;
       }
     }
@@ -94,7 +100,7 @@ function ignoreMove(error: unknown): void {
 }
 
 /** A reader can start before the first publisher, which creates the topic. */
-async function callOnceTopicExists<T>(invoker: Invoker, request: Request, retry: Retry): Promise<T> {
+async function callWhenTopicExists<T>(invoker: Invoker, request: Request, retry: Retry): Promise<T> {
   while (true) {
     try {
       return await invoker.call<T>(request, retry);

@@ -1,4 +1,4 @@
-// No error in this file quotes a value. After a typing mistake, any of them can contain the token or a private key.
+// No error quotes the connection string or a path. After a mistake, they can contain the token or a private key.
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createSecureContext, type SecureContext } from 'node:tls';

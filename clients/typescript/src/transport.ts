@@ -13,6 +13,7 @@ export interface Request {
   /** How long the member may wait for an event before it responds. */
   waitMs?: number;
   signal?: AbortSignal;
+  beforeAttempt?: () => void;
 }
 
 /** Parameters whose value is undefined are omitted. */
@@ -22,12 +23,17 @@ export type Headers = string[];
 
 /** A failed attempt. Its `kind` and `code` are those of the HTTP API, also if no member has responded. */
 export class AttemptError extends Error {
+  readonly code: string;
+  readonly isFromMember: boolean;
+
   constructor(
     readonly kind: string,
     detail: string,
-    readonly code = kind,
+    code?: string,
   ) {
     super(detail);
+    this.code = code ?? kind;
+    this.isFromMember = code !== undefined;
   }
 }
 
@@ -84,7 +90,10 @@ export class Transport {
       outgoing.on('response', (response) => {
         const chunks: Buffer[] = [];
         response.on('error', fail);
-        response.on('data', (chunk: Buffer) => chunks.push(chunk));
+        response.on('data', (chunk: Buffer) => {
+          chunks.push(chunk);
+          timer.refresh();
+        });
         response.on('end', () => {
           clearTimeout(timer);
           const result = parse(response.statusCode ?? 0, Buffer.concat(chunks).toString());
@@ -122,7 +131,10 @@ function parse(status: number, text: string): object | AttemptError {
     return new AttemptError(String(body.kind), String(body.detail), String(body.code));
   }
   // A proxy can report an error after it has forwarded the request.
-  return new AttemptError('outcome-unknown', `The response with status ${status} is not from Ordo.`);
+  return new AttemptError(
+    'outcome-unknown',
+    `Unexpected response ${status}: ${JSON.stringify(text.trim().slice(0, 100))}`,
+  );
 }
 
 function parseObject(text: string): object | null {

@@ -12,9 +12,12 @@ export interface ClientOptions {
   allowInsecureToken?: boolean;
   /** The UUID of the expected cluster. By default, the client stays with the first cluster that it reaches. */
   clusterId?: string;
-  /** How long a call may take, including its retries, from 10 to 600,000. The default is 10,000. */
+  /** How long a call is retried, from 10 to 600,000. The default is 10,000. */
   timeoutMs?: number;
-  /** When the client leaves a member that does not respond, from 100 to 600,000. The default is 2,000. */
+  /**
+   * When the client leaves a member that does not respond, from 100 to 600,000. The default is 2,000. It includes the
+   * time to send a request, so raise it to publish large messages over a slow network.
+   */
   stallTimeoutMs?: number;
 }
 
@@ -31,7 +34,7 @@ export interface WriteOptions extends CallOptions {
 export interface IdempotentWriteOptions extends WriteOptions {
   /**
    * 1 to 200 visible ASCII characters. The same call with the same key gets the same result, even in another process.
-   * By default, the cluster keeps a key for 7 days.
+   * A key lasts 7 days by default. That of a document number also lasts until the number is archived.
    */
   idempotencyKey?: string;
 }

@@ -1,8 +1,31 @@
 import { setTimeout } from 'node:timers/promises';
 
+const maxConcurrentCalls = 64;
+
 /** Waits, but returns early if the signal aborts. The caller decides what that means. */
 export async function sleep(milliseconds: number, signal?: AbortSignal): Promise<void> {
   await setTimeout(Math.max(0, milliseconds), undefined, { signal }).catch(() => {});
+}
+
+/** Keeps a burst of calls from opening a connection each. */
+export class CallQueue {
+  private readonly limiter = new Semaphore(maxConcurrentCalls);
+  private lastSuccessAt = 0;
+
+  constructor(private readonly timeoutMs: number) {}
+
+  /** The wait does not count against the call's timeout while earlier calls succeed. */
+  async run<T>(call: (deadline: number) => Promise<T>, signal?: AbortSignal): Promise<T> {
+    const startedAt = performance.now();
+    await this.limiter.acquire(signal);
+    try {
+      const result = await call(Math.max(startedAt, this.lastSuccessAt) + this.timeoutMs);
+      this.lastSuccessAt = performance.now();
+      return result;
+    } finally {
+      this.limiter.release();
+    }
+  }
 }
 
 /** A semaphore that serves its waiters in order. */

@@ -1,10 +1,12 @@
 // Tests what is specific to Node.js. ORDO_URL must name a running member.
 import assert from 'node:assert/strict';
 import { randomBytes, randomUUID } from 'node:crypto';
+import { subscribe } from 'node:diagnostics_channel';
 import { once } from 'node:events';
 import { createServer, type RequestListener, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test, type TestContext } from 'node:test';
+import { setTimeout } from 'node:timers/promises';
 import { inspect } from 'node:util';
 import { OrdoClient, OrdoOutcomeUnknownError, type HeldLock } from 'ordo-client';
 
@@ -108,6 +110,15 @@ test('a lock is lost at once after a blocked event loop', async () => {
   assert.throws(() => signals[2].throwIfAborted(), { code: 'stale-fencing-token' });
 });
 
+test('a burst of locks and releases opens few connections', async () => {
+  await using client = new OrdoClient(url, { timeoutMs, stallTimeoutMs: timeoutMs });
+  let connections = 0;
+  subscribe('net.client.socket', () => connections++);
+  const locks = await Promise.all(Array.from({ length: 300 }, () => client.lock(randomUUID(), { ttlMs: 3_600_000 })));
+  await Promise.all(locks.map((held) => held.release()));
+  assert.ok(connections > 0 && connections <= 128, `${connections} connections`);
+});
+
 test('an aborted waiter leaves the queue', async () => {
   await using client = new OrdoClient(url, { timeoutMs });
   const name = randomUUID();
@@ -115,12 +126,12 @@ test('an aborted waiter leaves the queue', async () => {
   await using _held = await client.lock(name, { ttlMs: 3_600_000 });
   const controller = new AbortController();
   const waiter = client.lock(name, { ttlMs: 3_600_000, signal: controller.signal });
-  while (!(await hasWaiter()));
+  while (!(await hasWaiter())) await setTimeout(10);
 
   controller.abort();
 
   await assert.rejects(waiter, { name: 'AbortError' });
-  while (await hasWaiter());
+  while (await hasWaiter()) await setTimeout(10);
 });
 
 test('a watch continues at a cursor with empty and largest messages', async () => {

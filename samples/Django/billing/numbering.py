@@ -11,7 +11,7 @@ from .models import Invoice
 logger = logging.getLogger(__name__)
 
 # All threads share this client. It also works in the processes that a server such as Gunicorn forks.
-client = OrdoClient(settings.ORDO_CONNECTION_STRING)
+client = OrdoClient(settings.ORDO_CONNECTION_STRING, ca_certificate=settings.ORDO_CA_CERTIFICATE)
 
 
 def assign_number(invoice):

@@ -4,6 +4,7 @@ import os
 from pathlib import Path
 
 ORDO_CONNECTION_STRING = os.environ.get("ORDO", "127.0.0.1:7410,127.0.0.1:7420,127.0.0.1:7430")
+ORDO_CA_CERTIFICATE = os.environ.get("ORDO_CA")
 
 DATABASE_FILE = os.environ.get("DATABASE", Path(__file__).parent.parent / "billing.sqlite3")
 DATABASES = {"default": {"ENGINE": "django.db.backends.sqlite3", "NAME": DATABASE_FILE}}

@@ -94,7 +94,10 @@ public sealed class ConformanceTests(ClientPackages packages) : IAsyncLifetime
     [Fact]
     public async Task Write_takes_effect_once_if_its_response_is_dropped()
     {
-        await using var cluster = await OrdoServeCluster.StartAsync(1);
+        // A client leaves the relay if the member is ever unavailable, for example because its disk is slow.
+        await using var cluster = await OrdoServeCluster.StartAsync(1, prepare: cluster =>
+            cluster.UseLongElectionTimeouts()
+        );
         var member = cluster.GetMemberClient(1);
         await ForEachAsync(async driver =>
         {
@@ -126,8 +129,9 @@ public sealed class ConformanceTests(ClientPackages packages) : IAsyncLifetime
                 {
                     await driver.ConnectAsync(relay.Address, stallTimeout: 30);
                     await driver.RunAsync(first);
-                    relay.DropResponses();
+                    var dropped = relay.DropResponsesAsync();
                     result = driver.ExpectAsync(second, expected);
+                    await dropped;
                     await member.WaitForAsync(path, json =>
                         json.ToJsonString().Contains(effect, StringComparison.Ordinal)
                     );
@@ -147,11 +151,11 @@ public sealed class ConformanceTests(ClientPackages packages) : IAsyncLifetime
         // The IDs of sessions and leases are log positions.
         var member = cluster.GetMemberClient(1);
         var position = (int)(await member.CallAsync(HttpMethod.Post, "leases?ttl=1s"))!["id"]!;
-        var errors = await Task.WhenAll(
+        var problems = await Task.WhenAll(
             Enumerable.Range(1, position).Select(id => member.CallAsync(HttpMethod.Delete, $"sessions/{id}"))
         );
 
-        Assert.Contains(null, errors);
+        Assert.True(problems.Any(problem => problem is null), "No session was deleted.");
         await ExpectAsync("id NAME", "2");
     }
 
@@ -162,13 +166,13 @@ public sealed class ConformanceTests(ClientPackages packages) : IAsyncLifetime
         await using var cluster = await OrdoServeCluster.StartAsync(2);
         var member = cluster.GetMemberClient(1);
         using var relay = new ResponseDroppingRelay(member);
-        await ForEachAsync(driver => driver.ConnectAsync(relay.Address, timeout: 3, stallTimeout: 30));
-        await ForEachAsync(driver =>
-            Eventually.TrueAsync("the client is connected", async () => await driver.RunAsync("id NAME a") == "1")
-        );
+        await ForEachAsync(driver => Eventually.TrueAsync("the client is connected through the relay", async () =>
+            {
+                await driver.ConnectAsync(relay.Address, timeout: 3, stallTimeout: 30);
+                return await driver.RunAsync("id NAME a") == "1";
+            }));
 
-        relay.DropResponses();
-        await ExpectAsync("id NAME b", "outcome-unknown");
+        await Task.WhenAll(relay.DropResponsesAsync(), ExpectAsync("id NAME b", "outcome-unknown"));
         await ForEachAsync(driver => member.WaitForIdAsync(driver.Name, 2));
         await ForEachAsync(driver => driver.ConnectAsync(member.ApiAddress));
         await ExpectAsync("id NAME b", "2");
@@ -341,11 +345,29 @@ public sealed class ConformanceTests(ClientPackages packages) : IAsyncLifetime
         await ForEachAsync(driver => driver.ConnectAsync(member.Url, files: ca));
         await ExpectAsync("id NAME", "rejected unauthenticated");
 
-        await ForEachAsync(driver => driver.ConnectAsync(withToken, timeout: 1));
-        await ExpectAsync("id NAME", "unavailable");
-        var wrongName = withToken.Replace("127.0.0.1", "[::ffff:127.0.0.1]", StringComparison.Ordinal);
-        await ForEachAsync(driver => driver.ConnectAsync(wrongName, timeout: 1, files: ca));
-        await ExpectAsync("id NAME", "unavailable");
+        await ExpectTlsErrorAsync(withToken, files: "", "certificate");
+        await member.RunOrdoAsync("certs", "dev", "--out", "other");
+        await ExpectTlsErrorAsync(withToken, member.Folder["other/ca.pem"], "certificate");
+        await ExpectTlsErrorAsync(
+            withToken.Replace("https:", "http:", StringComparison.Ordinal),
+            files: "",
+            "https://"
+        );
+
+        // On a busy machine, an attempt can time out before it sees the actual error.
+        Task ExpectTlsErrorAsync(string connectionString, string files, string advice) =>
+            ForEachAsync(async driver =>
+            {
+                await driver.ConnectAsync(connectionString, timeout: 1, files: files);
+                var earlierCount = driver.Process.ErrorLines.Count;
+                await Eventually.TrueAsync($"the error of {driver.Name} mentions {advice}", async () =>
+                {
+                    await driver.ExpectAsync("id NAME", "unavailable");
+                    return driver
+                        .Process.ErrorLines.Skip(earlierCount)
+                        .Any(line => line.Contains(advice, StringComparison.Ordinal));
+                });
+            });
     }
 
     /// <summary>Waits until a lease that nobody renews has expired.</summary>

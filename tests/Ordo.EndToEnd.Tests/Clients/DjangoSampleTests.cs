@@ -15,6 +15,7 @@ public sealed class DjangoSampleTests(ClientPackages packages) : IDisposable
     }
 
     [Fact]
+    [Kind(TestKind.Exclusive)]
     public async Task Invoices_have_no_gap_after_rollbacks_and_crashes()
     {
         Python.RequirePackages("django");
@@ -35,8 +36,7 @@ public sealed class DjangoSampleTests(ClientPackages packages) : IDisposable
         await CrashAsync(relay.Address, async () =>
         {
             await member.WaitForIdAsync("django.invoices", 10);
-            relay.DropResponses();
-            await member.WaitForIdAsync("django.invoices", ReadInvoices().Count(row => row.Number is not null) + 1);
+            await relay.DropResponsesAsync();
         });
 
         // The site crashes at arbitrary moments, while the periodic command competes with it.
@@ -45,6 +45,7 @@ public sealed class DjangoSampleTests(ClientPackages packages) : IDisposable
             var target = ReadInvoices().Count + 20;
             await using var command = Start(member.ApiAddress, "number_invoices");
             await CrashAsync(member.ApiAddress, () => member.WaitForIdAsync("django.invoices", target));
+            (await command.WaitForResultAsync()).AssertSuccess();
         }
 
         await ManageAsync(member.ApiAddress, "number_invoices");

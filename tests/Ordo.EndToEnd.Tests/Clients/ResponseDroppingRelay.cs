@@ -8,6 +8,7 @@ internal sealed class ResponseDroppingRelay : IDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, TestPortAllocator.AllocateTcp());
     private readonly TaskCompletionSource _closed = new();
+    private readonly TaskCompletionSource _dropped = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly int _memberPort;
     private volatile bool _isDropping;
 
@@ -21,7 +22,12 @@ internal sealed class ResponseDroppingRelay : IDisposable
 
     public string Address { get; }
 
-    public void DropResponses() => _isDropping = true;
+    /// <summary>Begins to drop responses. The task completes when the first one has been dropped.</summary>
+    public Task DropResponsesAsync()
+    {
+        _isDropping = true;
+        return _dropped.Task.WaitAsync(Eventually.DefaultTimeout, TestContext.Current.CancellationToken);
+    }
 
     /// <summary>Closes the port and all connections.</summary>
     public void Dispose()
@@ -56,7 +62,11 @@ internal sealed class ResponseDroppingRelay : IDisposable
         var buffer = new byte[16 * 1024];
         while (await from.ReceiveAsync(buffer, CancellationToken.None) is > 0 and var count)
         {
-            if (!isResponse || !_isDropping)
+            if (isResponse && _isDropping)
+            {
+                _dropped.TrySetResult();
+            }
+            else
             {
                 await to.SendAsync(buffer.AsMemory(0, count), CancellationToken.None);
             }

@@ -24,7 +24,7 @@ internal static partial class ClientsDocPage
         select new LanguageSection(
             sectionMatch.Groups["name"].Value,
             Repository.GetFullPath(excerpt.Groups["file"].Value),
-[.. excerpt.Groups["code"].Value.Split('\n', StringSplitOptions.TrimEntries).Except(["// …"])],
+            [.. excerpt.Groups["code"].Value.Split('\n', StringSplitOptions.TrimEntries).Except(["// …"])],
             packages.Groups["packages"].Value.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries),
             runMatch.Groups["commands"].Value.Split('\n', StringSplitOptions.RemoveEmptyEntries),
             runMatch.Groups["output"].Value.Split('\n', StringSplitOptions.RemoveEmptyEntries)
@@ -67,7 +67,8 @@ internal static partial class ClientsDocPage
     /// <param name="ExpectedOutput">The program's output against a new cluster.</param>
     internal sealed record LanguageSection(
         string Language,
-        string SourceFile, IReadOnlyList<string> Excerpt,
+        string SourceFile,
+        IReadOnlyList<string> Excerpt,
         IReadOnlyList<string> DebianPackages,
         IReadOnlyList<string> ShellCommands,
         IReadOnlyList<string> ExpectedOutput

@@ -11,13 +11,14 @@ namespace Ordo.EndToEnd.Tests.Docs;
 /// </summary>
 public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClassFixture<ClientProgramsFixture>
 {
-    public static TheoryData<string> Languages =>
-        [.. ClientsDocPage.Sections.Select(section => section.Language)];
+    public static TheoryData<string> Languages => [.. ClientsDocPage.Sections.Select(section => section.Language)];
 
     [Fact]
     [Kind(TestKind.Deterministic)]
     public void Excerpts_match_the_source_files() =>
-        Assert.All(ClientsDocPage.Sections, section => Assert.Empty(section.Excerpt.Except(File.ReadLines(section.SourceFile).Select(line => line.Trim()))));
+        Assert.All(ClientsDocPage.Sections, section =>
+            Assert.Empty(section.Excerpt.Except(File.ReadLines(section.SourceFile).Select(line => line.Trim())))
+        );
 
     [Fact]
     [Kind(TestKind.Deterministic)]
@@ -26,12 +27,13 @@ public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClass
         var script = File.ReadAllText(Path.Combine(Repository.Root, "eng", "install-test-deps"));
         var documented = ClientsDocPage.Sections.SelectMany(section => section.DebianPackages).ToList();
         Assert.NotEmpty(documented);
+        Assert.Equal([".NET", "Java", "Go", "curl"], ClientsDocPage.Sections.Select(section => section.Language));
         Assert.All(documented, package => Assert.Contains(package, script, StringComparison.Ordinal));
     }
 
     [Theory]
     [InlineData(".NET")]
-[InlineData("curl")]
+    [InlineData("curl")]
     public async Task Program_prints_the_documented_output(string language)
     {
         var section = await BuildProgramAsync(language);
@@ -188,9 +190,7 @@ public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClass
 
     private async Task<ClientsDocPage.LanguageSection> BuildProgramAsync(string language)
     {
-        var section = ClientsDocPage
-            .Sections
-            .Single(section => section.Language == language);
+        var section = ClientsDocPage.Sections.Single(section => section.Language == language);
         Prerequisite.Require(
             await programs.TryBuildProgramAsync(section),
             $"the {language} tools that docs/guides/clients.md names"

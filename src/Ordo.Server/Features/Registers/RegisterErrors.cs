@@ -22,8 +22,9 @@ internal static class RegisterErrors
             ),
             CommandStatus.DateRequired => new(
                 OrdoErrorCode.FormatMismatch,
-                $"'{name}' issues document numbers, which need the date of the document. Call NextNumberAsync in "
-                    + ".NET, send a date such as 2026-12-31 over HTTP or gRPC, or use --date with 'ordo next'."
+                $"'{name}' issues document numbers, which need the date of the document. Call your client's "
+                    + "method for the next number, such as NextNumberAsync, send "
+                    + "a date such as 2026-12-31 over HTTP or gRPC, or use --date with 'ordo next'."
             ),
             CommandStatus.PeriodClosed => new(
                 OrdoErrorCode.PeriodClosed,
