@@ -146,3 +146,18 @@ tests:
             exp_annotations:
               summary: "The members of ordo have run 2 versions for a day."
               action: "Finish the upgrade. New features are unavailable until all members are upgraded."
+
+  - name: A backup counts for a day, even if its member restarts
+    interval: 1h
+    input_series:
+      - { series: 'ordo_backup_confirmed_seconds{job="ordo", instance="a"}', values: "0x9 36000x2 0x30" }
+      - { series: 'ordo_backup_confirmed_seconds{job="ordo", instance="b"}', values: "0x42" }
+    alert_rule_test:
+      - { alertname: OrdoBackupOld, eval_time: 35h }
+      - alertname: OrdoBackupOld
+        eval_time: 37h
+        exp_alerts:
+          - exp_labels: { job: ordo, severity: ticket }
+            exp_annotations:
+              summary: "No backup of cluster ordo has been stored in the last day."
+              action: "Check the log of the backup service or job. If there is none, schedule 'ordo backup'."

@@ -163,7 +163,16 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: "The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}."
-          action: "Replace the files set in tls:certificate and tls:key. The member reloads them without a restart."
+          action: "Renew it, for example with 'ordo cluster configure'. The member reloads it without a restart."
+
+      # A restarted member has forgotten its last backup, so the rule also looks at earlier samples.
+      - alert: OrdoBackupOld
+        expr: time() - max by (job) (max_over_time(ordo_backup_confirmed_seconds[25h])) > 25 * 3600
+        for: 1h
+        labels: { severity: ticket }
+        annotations:
+          summary: "No backup of cluster {{ $labels.job }} has been stored in the last day."
+          action: "Check the log of the backup service or job. If there is none, schedule 'ordo backup'."
 
       - alert: OrdoVersionMismatch
         expr: count by (job) (count by (job, version) (ordo_build_info)) > 1

@@ -28,6 +28,8 @@
   href: migration/README.md
 - name: Operations
   href: operations.md
+- name: Kubernetes
+  href: kubernetes.md
 - name: Web console
   href: console.md
 - name: Running on etcd

@@ -19,7 +19,7 @@ internal static class FileDescriptorLimit
     {
         const string name = "Max open files";
         const string path = "/proc/self/limits";
-        if (!File.Exists(path))
+        if (!OperatingSystem.IsLinux() || !File.Exists(path))
         {
             return int.MaxValue;
         }

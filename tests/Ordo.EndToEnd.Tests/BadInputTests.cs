@@ -32,8 +32,8 @@ public sealed class BadInputTests(SharedMember shared)
     [InlineData("Unexpected argument 'now'", "lock", "job", "now", "--", "true")]
     [InlineData("DATA or --file", "tree", "set", "/app", "text", "--file", "data")]
     [InlineData("needs --yes", "tree", "rm", "/app", "--recursive")]
-    [InlineData("--host must be a name or an address, without a port, not ''", "certs", "dev", "--host", "")]
-    [InlineData("--host must be a name or an address, without a port, not 'a b'", "certs", "dev", "--host", "a b")]
+    [InlineData("--host must be a name or an address, without a port, not ''", "certs", "create", "--host", "")]
+    [InlineData("--host must be a name or an address, without a port, not 'a b'", "certs", "create", "--host", "a b")]
     [InlineData("host:port", "bench", "next", "--server", "nowhere")]
     [InlineData("Omit --step", "seq", "create", "a", "--format", "{id}", "--step", "2")]
     [InlineData("year, quarter, month, week or day", "seq", "create", "a", "--format", "{id}", "--period", "hour")]
@@ -221,7 +221,7 @@ public sealed class BadInputTests(SharedMember shared)
         using var folder = new TemporaryFolder();
         var file = Path.Combine(folder.Path, present);
         await File.WriteAllTextAsync(file, "original", TestContext.Current.CancellationToken);
-        var certs = await TestChildProcess.RunOrdoAsync(folder.Path, "certs", "dev", "--out", ".");
+        var certs = await TestChildProcess.RunOrdoAsync(folder.Path, "certs", "create", "--out", ".");
         certs.AssertFailedWithOneErrorLine(1, $"{missing}' is missing");
         Assert.Equal("original", await File.ReadAllTextAsync(file, TestContext.Current.CancellationToken));
     }

@@ -205,7 +205,7 @@ public sealed class MembershipTests(SharedMember shared)
     {
         await using var cluster = await OrdoServeCluster.StartAsync(3);
         (
-            await TestChildProcess.RunOrdoAsync(cluster.WorkingDirectory, "certs", "dev", "--out", "certs")
+            await TestChildProcess.RunOrdoAsync(cluster.WorkingDirectory, "certs", "create", "--out", "certs")
         ).AssertSuccess();
         var path = Path.Combine(cluster.WorkingDirectory, "ordo.json");
         var file = JsonNode.Parse(await File.ReadAllTextAsync(path, TestContext.Current.CancellationToken))!;

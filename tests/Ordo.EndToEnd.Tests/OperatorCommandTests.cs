@@ -216,7 +216,7 @@ public sealed class OperatorCommandTests
             "backup saved",
             "backup verify saved",
             "restore saved --data restored",
-            "certs dev",
+            "certs create",
             "context create local",
             "user create boss --admin ", // The last argument is the empty prefix.
         ];

@@ -34,7 +34,7 @@ public sealed class OutputFileTests(SharedMember shared)
             ln -s real/inner linked
             for file in backup member.key contexts; do ln -s ../$file linked/$file; done
             ordo backup linked/backup
-            ordo certs dev --out linked
+            ordo certs create --out linked
             ORDO_CONTEXT_FILE=linked/contexts ordo context create local
             for file in backup member.key contexts; do test -L linked/$file -a -s real/$file; done
             """
@@ -62,7 +62,7 @@ public sealed class OutputFileTests(SharedMember shared)
             ordo next $NAME --date 2026-06-01
             fails_with 'needs a file' ordo seq register $NAME --archive member.pem
             ordo seq register $NAME --csv | grep ^N1
-            fails_with 'not a regular file' ordo certs dev --out .
+            fails_with 'not a regular file' ordo certs create --out .
             ORDO_CONTEXT_FILE=member.pem fails_with 'not a regular file' ordo context create local
             test -p member.pem -a "$(echo member.*)" = member.pem
             """
@@ -72,10 +72,10 @@ public sealed class OutputFileTests(SharedMember shared)
     public Task Replaced_file_keeps_its_owner_unless_anyone_could_have_created_it() =>
         RunAsRootAsync(
             """
-            ordo certs dev --out .
+            ordo certs create --out .
             chown 12:34 member.key
             chmod 640 member.key
-            ordo certs dev --out .
+            ordo certs create --out .
             test "$(stat -c '%u %g %a' member.key)" = '12 34 640'
             chmod 1777 .
             fails_with 'another user' ordo backup member.key
@@ -88,9 +88,9 @@ public sealed class OutputFileTests(SharedMember shared)
             """
             mkdir small
             mount -t tmpfs -o nr_blocks=5 none small # There is space for a new key, but not for its certificate.
-            ordo certs dev --out small
+            ordo certs create --out small
             before=$(cksum small/*)
-            fails_with 'No space left' ordo certs dev --out small
+            fails_with 'No space left' ordo certs create --out small
             echo > small/.filler
             fails_with 'No space left' ordo backup small/member.pem
             test "$(cksum small/*)" = "$before"

@@ -103,6 +103,8 @@ public sealed class ReleaseScriptTests(ReleaseFixture release) : IDisposable
     {
         var ordo = await ExtractAndVerifyArchiveAsync("linux-x64", runtime: "Runtime.NativeAOT");
 
+        await RunProgramAsync(ordo, "cluster", "configure", "127.0.0.1", "--out", "prod");
+        await RunProgramAsync("cmp", ordo, "prod/member-1/ordo");
         await VerifyProgramAsync(ordo);
         await RunEndToEndTestsAsync(ordo);
     }
@@ -191,7 +193,7 @@ public sealed class ReleaseScriptTests(ReleaseFixture release) : IDisposable
         Assert.True(File.Exists(_folder[$"{name}/LICENSE"]));
         Assert.Equal(
             platform.StartsWith("linux", StringComparison.Ordinal),
-            File.Exists(_folder[$"{name}/ordo.service"])
+            File.Exists(_folder[$"{name}/helm/alerts.yml"])
         );
         Assert.Contains(
             "google.protobuf/",

@@ -53,7 +53,7 @@ public sealed class TlsTests
         ).AssertSuccess();
 
         // The option replaces the system's trust store, and the host name is still checked.
-        await RunWithTrustedCertificateAsync("certs", "dev");
+        await RunWithTrustedCertificateAsync("certs", "create");
         (
             await RunWithTrustedCertificateAsync("seq", "ls", "--server", httpsUrl, "--ca", "ordo-certs/ca.pem")
         ).AssertFailedWithOneErrorLine(ExitCodes.Unavailable, "certificate chain");
@@ -119,8 +119,8 @@ public sealed class TlsTests
             ("ORDO_CERTIFICATE", folder["ordo-certs/shop.pem"]),
             ("ORDO_CERTIFICATE_KEY", folder["ordo-certs/shop.key"])
         );
-        await RunAsync(admin, "certs", "dev");
-        await RunAsync(admin, "certs", "dev", "--user", "shop");
+        await RunAsync(admin, "certs", "create");
+        await RunAsync(admin, "certs", "create", "--user", "shop");
         await using var member = TestChildProcess.StartOrdo(folder.Path, "serve", "--member", "1");
         (await RunAsync(admin, "cluster", "init")).AssertSuccess();
         (await CreateUserAsync()).AssertSuccess();
@@ -139,10 +139,10 @@ public sealed class TlsTests
             "Issue a certificate"
         );
 
-        await RunAsync(admin, "certs", "dev", "--user", "shop");
+        await RunAsync(admin, "certs", "create", "--user", "shop");
         (await RunAsync(shop, "seq", "ls")).AssertSuccess();
 
-        await RunAsync(admin, "certs", "dev", "--user", "shop", "--out", "foreign");
+        await RunAsync(admin, "certs", "create", "--user", "shop", "--out", "foreign");
         var foreign = CreateEnvironment(
             ("ORDO_CERTIFICATE", "foreign/shop.pem"),
             ("ORDO_CERTIFICATE_KEY", "foreign/shop.key")

@@ -50,6 +50,12 @@ internal static class BackupCommand
             1,
             100_000
         );
+        var verify = new Option<bool>("--verify")
+        {
+            Description =
+                "Load each backup as a restore would, before it replaces an older one. That needs about as much memory "
+                + "as a member. Otherwise, only the checksum of a file is verified.",
+        };
         var command = new CliCommand(
             "backup",
             "Writes a backup of the running cluster, or verifies one. It includes all sequences, topics and users.",
@@ -62,6 +68,7 @@ internal static class BackupCommand
             path,
             intervalOption,
             keep,
+            verify,
             VerifyBackupCommand.Create(),
         };
         command.SetAction(
@@ -86,7 +93,7 @@ internal static class BackupCommand
                 // A stream needs no cleanup and can block forever, so signals keep their default effect.
                 if (!isDirectory && OutputTarget.Resolve(destination) is { IsStream: true } stream)
                 {
-                    await BackUpToStreamAsync(parsed, stream);
+                    await BackUpToStreamAsync(parsed, stream, parsed.GetValue(verify));
                     return 0;
                 }
 
@@ -98,6 +105,7 @@ internal static class BackupCommand
                         destination,
                         isDirectory,
                         keepCount,
+                        parsed.GetValue(verify),
                         parsed.PrintResult
                     );
                     await (
@@ -122,14 +130,20 @@ internal static class BackupCommand
         string DestinationPath,
         bool IsDestinationDirectory,
         int? KeepCount,
+        bool ShouldLoad,
         Action<string, JsonObject> PrintResult
     );
 
     private static string GetDestination(ParseResult parsed, Argument<string> path) =>
         parsed.GetValue(path) ?? throw CommandException.Usage("FILE|DIR is missing; see 'ordo backup --help'.");
 
-    private static async Task BackUpToStreamAsync(ParseResult parsed, OutputTarget stream)
+    private static async Task BackUpToStreamAsync(ParseResult parsed, OutputTarget stream, bool shouldLoad)
     {
+        if (shouldLoad)
+        {
+            throw CommandException.Usage("--verify requires a regular file or a directory.");
+        }
+
         var path = stream.FullPath;
         if (stream.IsStandardOutput && parsed.WantsJson)
         {
@@ -189,7 +203,8 @@ internal static class BackupCommand
                     + FileNameSuffix
             )
             : job.DestinationPath;
-        var bytes = await WriteBackupFileAsync(job.Connection, file, stop);
+        var bytes = await WriteBackupFileAsync(job, file, stop);
+        await ConfirmAsync(job.Connection, stop);
         try
         {
             job.PrintResult($"wrote {file}, {bytes} bytes", new() { ["file"] = file, ["bytes"] = bytes });
@@ -203,6 +218,22 @@ internal static class BackupCommand
             throw new CommandException(
                 $"The backup '{file}' was written, but printing the result or deleting "
                     + $"older backups failed: {failure.Message}"
+            );
+        }
+    }
+
+    private static async Task ConfirmAsync(ConnectionSettings connection, CancellationToken stop)
+    {
+        try
+        {
+            using var client = ClientFactory.CreateForCommand(connection);
+            await ClientFactory.ConnectAsync(client, connection, stop);
+            await client.Admin.ConfirmBackupAsync(stop);
+        }
+        catch (OrdoException failure)
+        {
+            StandardError.WriteLine(
+                $"warning: The backup is complete, but the metrics do not show it. {failure.Message}"
             );
         }
     }
@@ -257,18 +288,22 @@ internal static class BackupCommand
     /// Downloads a backup to a temporary file, verifies and flushes it, and then renames it. A failed download
     /// therefore never replaces an existing backup.
     /// </summary>
-    private static async Task<long> WriteBackupFileAsync(
-        ConnectionSettings connection,
-        string file,
-        CancellationToken stop
-    )
+    private static async Task<long> WriteBackupFileAsync(BackupOptions job, string file, CancellationToken stop)
     {
         try
         {
             PosixDisk.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(file))!);
             using var output = new PendingFile(file, isSecret: true);
-            var bytes = await DownloadAsync(connection, output.Stream, stop);
-            BackupFile.ReadVerifiedClusterId(output.Stream);
+            var bytes = await DownloadAsync(job.Connection, output.Stream, stop);
+            if (job.ShouldLoad)
+            {
+                VerifyBackupCommand.Load(output.Stream, file);
+            }
+            else
+            {
+                BackupFile.ReadVerifiedClusterId(output.Stream);
+            }
+
             output.Commit();
             return bytes;
         }

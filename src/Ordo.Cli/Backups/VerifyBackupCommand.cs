@@ -53,35 +53,41 @@ internal static partial class VerifyBackupCommand
 
         using var progress = new ProgressLine();
         progress.Show($"checking {file.Length / 1_000_000} MB");
+        using var input = file.OpenRead();
+        var (clusterId, state) = Load(input, $"{file}");
+        var sequences = state
+            .Sequences.List("", int.MaxValue)
+            .Select(sequence => new SequenceSummary(
+                sequence.Name,
+                sequence.LastId,
+                state.Registers.Summarize(sequence.Name)?.LastNumber
+            ));
+        var topics = state
+            .Topics.List("", int.MaxValue)
+            .Select(topic => new TopicSummary(
+                topic.Name,
+                topic.LastOffset - topic.FirstRetainedOffset + 1,
+                topic.LastOffset
+            ));
+        return new BackupContents(
+            clusterId,
+            JsonOutput.FormatTime(DateTimeOffset.FromUnixTimeMilliseconds(state.ClusterTimeMs)),
+            input.Length,
+            [.. sequences],
+            [.. topics],
+            [.. state.AccessControl.Users.Select(user => user.Name)],
+            state.Registers.RetainedNumberCount,
+            state.IdempotencyKeyCount,
+            state.Tree.NodeCount
+        );
+    }
+
+    /// <summary>Loads a backup as a restore would.</summary>
+    public static (Guid ClusterId, OrdoState State) Load(Stream input, string file)
+    {
         try
         {
-            using var input = file.OpenRead();
-            var (clusterId, state) = BackupFile.Read(input);
-            var sequences = state
-                .Sequences.List("", int.MaxValue)
-                .Select(sequence => new SequenceSummary(
-                    sequence.Name,
-                    sequence.LastId,
-                    state.Registers.Summarize(sequence.Name)?.LastNumber
-                ));
-            var topics = state
-                .Topics.List("", int.MaxValue)
-                .Select(topic => new TopicSummary(
-                    topic.Name,
-                    topic.LastOffset - topic.FirstRetainedOffset + 1,
-                    topic.LastOffset
-                ));
-            return new BackupContents(
-                clusterId,
-                JsonOutput.FormatTime(DateTimeOffset.FromUnixTimeMilliseconds(state.ClusterTimeMs)),
-                input.Length,
-                [.. sequences],
-                [.. topics],
-                [.. state.AccessControl.Users.Select(user => user.Name)],
-                state.Registers.RetainedNumberCount,
-                state.IdempotencyKeyCount,
-                state.Tree.NodeCount
-            );
+            return BackupFile.Read(input);
         }
         catch (Exception failure)
             when (failure is InvalidDataException or StateCorruptException or SnapshotFormatException)

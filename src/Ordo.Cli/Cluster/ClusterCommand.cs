@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Ordo.Cli.Backups;
+using Ordo.Cli.Bundles;
 using Ordo.Cli.Commands;
 using Ordo.Client;
 using Ordo.CommandLine;
@@ -21,6 +22,7 @@ internal static class ClusterCommand
             "ordo cluster replace 2"
         )
         {
+            ConfigureCommand.Create(),
             InitCommand.Create(),
             CreateStatusCommand(),
             HealthCommand.Create(),
@@ -36,13 +38,6 @@ internal static class ClusterCommand
 
         return command;
     }
-
-    /// <summary>
-    /// Returns false for an unreachable member while the etcd backend is unhealthy. With that backend, members
-    /// exchange their status only through etcd. A missing status therefore does not prove that a member is down.
-    /// </summary>
-    internal static bool IsStatusKnown(ClusterInfo cluster, ClusterMember member) =>
-        member.Role != MemberRole.Unreachable || cluster.Backend is not { Healthy: false, Endpoints.Count: > 0 };
 
     private static CliCommand CreateStatusCommand()
     {
@@ -159,10 +154,10 @@ internal static class ClusterCommand
         var table = new TextTable("member", "role", "voter", "applied", "lag", "version", "address");
         foreach (var member in cluster.Members)
         {
-            var isKnown = IsStatusKnown(cluster, member);
+            var isKnown = member.Role != MemberRole.Unknown;
             table.AddRow(
                 $"{member.Id}",
-                isKnown ? ApiJson.GetName(member.Role) : "unknown",
+                ApiJson.GetName(member.Role),
                 member.Voter ? "yes" : "no",
                 isKnown ? $"{member.AppliedIndex}" : "-",
                 isKnown ? $"{member.Lag}" : "-",

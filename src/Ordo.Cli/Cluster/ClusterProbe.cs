@@ -26,11 +26,7 @@ internal static class ClusterProbe
         // If no server is listening, this call reports a single error that lists all of them.
         (await ClientFactory.ConnectAsync(connection)).Dispose();
         var members = connection.Servers.Select<ApiServerAddress, Func<Task<ClusterInfo>>>(server =>
-            () => CallAsync(connection, server, async client =>
-                {
-                    await client.ConnectAsync(retryFor: TimeSpan.Zero);
-                    return await client.GetClusterAsync();
-                })
+            () => FetchOwnStatusAsync(connection, server)
         );
         return await FetchMostCompleteStatusAsync(
             [.. members],
@@ -38,6 +34,14 @@ internal static class ClusterProbe
             TimeProvider.System
         );
     }
+
+    /// <summary>Returns the status as one particular member sees it.</summary>
+    public static Task<ClusterInfo> FetchOwnStatusAsync(ConnectionSettings connection, ApiServerAddress server) =>
+        CallAsync(connection, server, async client =>
+        {
+            await client.ConnectAsync(retryFor: TimeSpan.Zero);
+            return await client.GetClusterAsync();
+        });
 
     /// <summary>
     /// Returns whether any server completes a linearizable read, which proves that there is a quorum.
@@ -152,7 +156,7 @@ internal static class ClusterProbe
     /// </summary>
     private static int CountUnknowns(ClusterInfo cluster) =>
         cluster.Members.Count(member =>
-            member.Role is MemberRole.Unreachable or MemberRole.Awaited or MemberRole.Joining
+            member.Role is MemberRole.Unreachable or MemberRole.Unknown or MemberRole.Awaited or MemberRole.Joining
         )
         + (cluster.Backend is { Healthy: false } ? 1 : 0)
         + (ReachesQuorum(cluster) ? 0 : 2 + cluster.Members.Count);

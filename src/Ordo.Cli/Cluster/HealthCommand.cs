@@ -57,7 +57,7 @@ internal static class HealthCommand
                 hasQuorum && backend.Healthy,
                 $"{(hasQuorum ? "" : "No quorum. ")}{summary}. {backend.Detail}".TrimEnd(),
                 tolerance,
-                [.. ClusterWarnings.Find(cluster)]
+                [.. ClusterWarnings.Find(cluster), .. await CertificateCheck.FindWarningsAsync(connection, cluster)]
             );
         }
         catch (OrdoUnavailableException failure)

@@ -28,7 +28,12 @@ internal sealed class PermissionOptions
             + "read and write that subtree regardless of its ACLs."
     );
 
-    public Option[] All => [_read, _write, _admin];
+    private readonly Option<bool> _backup = new("--backup")
+    {
+        Description = "Let the user download backups, which contain all data. It allows no changes.",
+    };
+
+    public Option[] All => [_read, _write, _admin, _backup];
 
     /// <summary>Returns null if the user has given none of the options.</summary>
     public UserPermissions? Parse(ParseResult parsed) =>
@@ -38,6 +43,7 @@ internal sealed class PermissionOptions
                 Read = parsed.GetValue(_read) ?? [],
                 Write = parsed.GetValue(_write) ?? [],
                 Admin = parsed.GetValue(_admin) ?? [],
+                Backup = parsed.GetValue(_backup),
             }
             : null;
 

@@ -228,7 +228,7 @@ internal static class UserCommand
 
     private static TextTable ToTable(IEnumerable<UserInfo> users)
     {
-        var table = new TextTable("user", "read", "write", "admin", "token", "quota");
+        var table = new TextTable("user", "read", "write", "admin", "backup", "token", "quota");
         foreach (var user in users)
         {
             table.AddRow(
@@ -236,6 +236,7 @@ internal static class UserCommand
                 PermissionOptions.FormatPrefixes(user.Permissions.Read),
                 PermissionOptions.FormatPrefixes(user.Permissions.Write),
                 PermissionOptions.FormatPrefixes(user.Permissions.Admin),
+                user.Permissions.Backup ? "yes" : "",
                 user.HasToken ? "yes" : "no",
                 $"{user.QuotaPercent}%"
             );

@@ -246,6 +246,13 @@ public interface IOrdoAdmin
         CancellationToken cancellationToken = default
     );
 
+    /// <summary>Reports that you have stored a backup, which keeps the alert on old backups from firing.</summary>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    /// <returns>A task that completes when a member has recorded the time in its metrics.</returns>
+    /// <exception cref="OrdoRejectedException">The caller lacks the backup permission.</exception>
+    /// <exception cref="OrdoUnavailableException">No member responded in time.</exception>
+    Task ConfirmBackupAsync(CancellationToken cancellationToken = default);
+
     /// <summary>Resumes a sequence after a restore, in all its periods and series.</summary>
     /// <remarks>
     /// No counter moves back. The numbers also raise a sequence that is not suspended. They are sent in batches of

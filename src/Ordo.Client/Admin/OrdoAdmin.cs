@@ -146,6 +146,15 @@ internal sealed class OrdoAdmin(OrdoClient client) : IOrdoAdmin
         );
     }
 
+    public async Task ConfirmBackupAsync(CancellationToken cancellationToken = default) =>
+        await client
+            .UnaryInvoker.InvokeReadAsync(
+                static (member, request, call) => member.Cluster.ConfirmBackupAsync(request, call),
+                new ConfirmBackupRequest(),
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+
     public async Task<ClusterSettings> GetSettingsAsync(CancellationToken cancellationToken = default)
     {
         var reply = await client

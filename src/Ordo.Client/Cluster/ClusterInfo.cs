@@ -40,6 +40,9 @@ public sealed record ClusterInfo
     /// about the cluster and about your own user.
     /// </remarks>
     public IReadOnlyList<string> QuotaWarnings { get; init; } = [];
+
+    /// <summary>When the certificate of the responding member expires, or null without TLS.</summary>
+    public DateTimeOffset? CertificateExpiresAt { get; init; }
 }
 
 /// <summary>The log backend of a cluster, as one member sees it.</summary>

@@ -55,4 +55,7 @@ public enum MemberRole
 
     /// <summary>It has not sent its status recently.</summary>
     Unreachable = 7,
+
+    /// <summary>Its status cannot arrive, because etcd is not working. It may be running.</summary>
+    Unknown = 8,
 }

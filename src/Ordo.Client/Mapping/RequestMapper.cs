@@ -34,6 +34,7 @@ internal static class RequestMapper
             Read = { permissions.Read },
             Write = { permissions.Write },
             Admin = { permissions.Admin },
+            Backup = permissions.Backup,
         };
 
     public static V1.NodeAclEntry ToProto(this NodeAclEntry entry)

@@ -26,4 +26,7 @@ public sealed record UserPermissions
     /// users.
     /// </summary>
     public IReadOnlyList<string> Admin { get; init; } = [];
+
+    /// <summary>Whether the user may download backups, which contain all data. A cluster admin always may.</summary>
+    public bool Backup { get; init; }
 }

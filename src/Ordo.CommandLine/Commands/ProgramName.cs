@@ -9,7 +9,7 @@ public static class ProgramName
 {
     private const string DefaultName = "ordo";
 
-    public static string AsInvoked { get; } = ReadInvokedName();
+    public static string AsInvoked { get; } = OperatingSystem.IsLinux() ? ReadInvokedName() : DefaultName;
 
     /// <summary>The absolute path of this program, or null if the program was invoked without a path.</summary>
     public static string? FullPath { get; } =
@@ -27,7 +27,7 @@ public static class ProgramName
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            return DefaultName; // /proc/self/cmdline exists only on Linux.
+            return DefaultName; // /proc is not mounted.
         }
     }
 }

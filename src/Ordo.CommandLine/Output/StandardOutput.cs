@@ -17,22 +17,33 @@ public static class StandardOutput
 
     private const int BufferSizeInChars = 16 * 1024; // The buffer holds a few thousand IDs.
 
+    /// <summary>A Windows console needs UTF-16, and cannot be a broken pipe. All other targets get UTF-8.</summary>
+    private static bool IsWindowsConsole => OperatingSystem.IsWindows() && !Console.IsOutputRedirected;
+
     /// <summary>Replaces <see cref="Console.Out"/> with a writer that flushes after each call.</summary>
     public static void InstallAsConsoleOut()
     {
-        if (!OperatingSystem.IsWindows())
+        if (OperatingSystem.IsWindows())
+        {
+            // The default is a legacy code page. Unlike UTF-8, this value does not change the console for others.
+            Console.OutputEncoding = Encoding.Unicode;
+            if (Console.IsErrorRedirected)
+            {
+                Console.SetError(new StreamWriter(Console.OpenStandardError()) { AutoFlush = true });
+            }
+        }
+
+        if (!IsWindowsConsole)
         {
             Console.SetOut(CreateWriter(autoFlush: true));
         }
     }
 
     /// <summary>Opens a buffered writer for large output. The caller must flush it.</summary>
-    public static TextWriter OpenBuffered() =>
-        OperatingSystem.IsWindows() ? Console.Out : CreateWriter(autoFlush: false);
+    public static TextWriter OpenBuffered() => IsWindowsConsole ? Console.Out : CreateWriter(autoFlush: false);
 
     /// <summary>Opens an unbuffered stream for binary output.</summary>
-    public static Stream OpenStream() =>
-        OperatingSystem.IsWindows() ? Console.OpenStandardOutput() : new DescriptorStream(Descriptor);
+    public static Stream OpenStream() => new DescriptorStream(Descriptor);
 
     private static StreamWriter CreateWriter(bool autoFlush) =>
         new(
@@ -45,15 +56,21 @@ public static class StandardOutput
         };
 }
 
-/// <summary>Writes to a Unix file descriptor at its current offset, and leaves the descriptor open.</summary>
+/// <summary>Writes to a file descriptor at its current offset, and leaves the descriptor open.</summary>
 /// <remarks>
 /// This class does not use <see cref="FileStream"/>, which tracks its own offset. With separate offsets, two commands
-/// that are redirected to the same file would overwrite each other's output.
+/// that are redirected to the same file would overwrite each other's output. Windows has only the standard streams.
 /// </remarks>
 public sealed partial class DescriptorStream(int descriptor) : Stream
 {
     private const int InterruptedErrno = 4;
     private const int BrokenPipeErrno = 32;
+
+    /// <summary>The standard handles of Windows count down from this value.</summary>
+    private const int WindowsStandardInput = -10;
+
+    /// <summary>ERROR_BROKEN_PIPE, ERROR_NO_DATA and ERROR_PIPE_NOT_CONNECTED.</summary>
+    private static readonly int[] WindowsBrokenPipeErrors = [109, 232, 233];
 
     public override bool CanRead => false;
     public override bool CanSeek => false;
@@ -71,7 +88,9 @@ public sealed partial class DescriptorStream(int descriptor) : Stream
     {
         while (!buffer.IsEmpty)
         {
-            var written = NativeWrite(descriptor, buffer, (nuint)buffer.Length);
+            var written = OperatingSystem.IsWindows()
+                ? WriteOnWindows(buffer)
+                : NativeWrite(descriptor, buffer, (nuint)buffer.Length);
             if (written < 0)
             {
                 ThrowIfNotRetryable(Marshal.GetLastPInvokeError());
@@ -105,16 +124,45 @@ public sealed partial class DescriptorStream(int descriptor) : Stream
         }
         else if (error != InterruptedErrno)
         {
-            if (descriptor != StandardOutput.Descriptor)
-            {
-                throw new IOException(Marshal.GetPInvokeErrorMessage(error));
-            }
-
-            throw error == BrokenPipeErrno
-                ? new OutputClosedException()
-                : new IOException($"The standard output cannot be written: {Marshal.GetPInvokeErrorMessage(error)}");
+            throw CreateException(error, isBrokenPipe: error == BrokenPipeErrno);
         }
     }
+
+    private int WriteOnWindows(ReadOnlySpan<byte> buffer)
+    {
+        if (WriteFile(GetStdHandle(WindowsStandardInput - descriptor), buffer, buffer.Length, out var written, 0) != 0)
+        {
+            return written;
+        }
+
+        var error = Marshal.GetLastPInvokeError();
+        throw CreateException(error, WindowsBrokenPipeErrors.Contains(error));
+    }
+
+    private IOException CreateException(int error, bool isBrokenPipe)
+    {
+        var reason = Marshal.GetPInvokeErrorMessage(error);
+        if (descriptor != StandardOutput.Descriptor)
+        {
+            return new IOException(reason);
+        }
+
+        return isBrokenPipe
+            ? new OutputClosedException()
+            : new IOException($"The standard output cannot be written: {reason}");
+    }
+
+    [LibraryImport("kernel32")]
+    private static partial nint GetStdHandle(int number);
+
+    [LibraryImport("kernel32", SetLastError = true)]
+    private static partial int WriteFile(
+        nint file,
+        ReadOnlySpan<byte> buffer,
+        int length,
+        out int written,
+        nint overlapped
+    );
 
     [LibraryImport("libc", EntryPoint = "write", SetLastError = true)]
     private static partial nint NativeWrite(int descriptor, ReadOnlySpan<byte> buffer, nuint length);

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using System.Text;
 
 namespace Ordo.CommandLine;
 
@@ -110,6 +111,8 @@ public sealed class ChildProcess : IDisposable
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = captureStandardError,
+            StandardOutputEncoding = Encoding.UTF8,
+            StandardErrorEncoding = captureStandardError ? Encoding.UTF8 : null,
         };
         configureEnvironment?.Invoke(startInfo.Environment);
         try
@@ -134,17 +137,7 @@ public sealed class ChildProcess : IDisposable
         FormatCommandLine([ProgramName.AsInvoked, .. arguments]);
 
     /// <summary>Joins arguments into a shell command, and quotes them where necessary.</summary>
-    public static string FormatCommandLine(IEnumerable<string> arguments) =>
-        string.Join(
-            ' ',
-            arguments.Select(argument =>
-                argument.All(character =>
-                    char.IsAsciiLetterOrDigit(character) || "-_./:=+,".Contains(character, StringComparison.Ordinal)
-                )
-                    ? argument
-                    : $"'{argument.Replace("'", "'\\''", StringComparison.Ordinal)}'"
-            )
-        );
+    public static string FormatCommandLine(IEnumerable<string> arguments) => string.Join(' ', arguments.Select(Quote));
 
     /// <summary>Asks the child to shut down, and kills it if it does not exit in time.</summary>
     public async Task StopAsync()
@@ -164,6 +157,23 @@ public sealed class ChildProcess : IDisposable
     }
 
     public void Dispose() => _process.Dispose();
+
+    private static string Quote(string argument)
+    {
+        var safeSymbols = $"-_./:=+,{Path.DirectorySeparatorChar}";
+        if (
+            argument.All(character =>
+                char.IsAsciiLetterOrDigit(character) || safeSymbols.Contains(character, StringComparison.Ordinal)
+            )
+        )
+        {
+            return argument;
+        }
+
+        return OperatingSystem.IsWindows()
+            ? $"\"{argument}\""
+            : $"'{argument.Replace("'", "'\\''", StringComparison.Ordinal)}'";
+    }
 
     private void OnOutputLine(string? line)
     {

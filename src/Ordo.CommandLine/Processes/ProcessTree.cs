@@ -121,7 +121,7 @@ public sealed class ProcessTree : IDisposable
 
     /// <summary>Lists the children of a process. The result is empty on systems other than Linux.</summary>
     private static IEnumerable<int> ListChildIds(int processId) =>
-        ReadOrEmpty(() => Directory.GetDirectories($"/proc/{processId}/task"))
+        ReadOrEmpty(() => OperatingSystem.IsLinux() ? Directory.GetDirectories($"/proc/{processId}/task") : [])
             .SelectMany(thread => ReadOrEmpty(() => File.ReadAllLines($"{thread}/children")))
             .SelectMany(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
             .Select(id => int.Parse(id, CultureInfo.InvariantCulture));

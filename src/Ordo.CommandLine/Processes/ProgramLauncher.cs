@@ -51,7 +51,7 @@ internal static class ProgramLauncher
         IReadOnlyDictionary<string, string> variables
     )
     {
-        var startInfo = new ProcessStartInfo(commandLine[0], commandLine.Skip(1));
+        var startInfo = WindowsCommand.CreateStartInfo(commandLine);
         foreach (var (name, value) in variables)
         {
             startInfo.Environment[name] = value;

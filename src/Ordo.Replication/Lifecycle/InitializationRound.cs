@@ -17,17 +17,21 @@ namespace Ordo.Replication;
 /// </remarks>
 internal sealed class InitializationRound(IReadOnlyList<LifecycleEffect.ProbePeer> probes)
 {
+    private const string ConnectionAdvice =
+        "Check that each member runs at its address, and that no firewall blocks its peer port (usually 7412).";
+
     private readonly List<LifecycleEffect.ProbePeer> _pendingProbes = [.. probes];
     private readonly List<Handshake> _replies = [];
     private readonly List<string> _errors = [];
 
     public bool IsComplete => _pendingProbes.Count == 0;
 
-    /// <summary>Names the members that have not answered.</summary>
+    /// <summary>Names the members that have not answered, and says what to check.</summary>
     public IEnumerable<string> MissingAnswers =>
         _errors
             .Concat(_pendingProbes.Select(probe => $"Member {probe.Peer} has not answered."))
-            .Order(StringComparer.Ordinal);
+            .Order(StringComparer.Ordinal)
+            .Concat(_errors.Count + _pendingProbes.Count > 0 ? [ConnectionAdvice] : []);
 
     /// <summary>Whether this round waits for the probe. An equal probe of another round does not count.</summary>
     public bool IsWaitingFor(LifecycleEffect.ProbePeer probe) =>

@@ -164,7 +164,10 @@ public sealed partial class MemberLifecycle
             case InitializationStep.Commit commit:
                 initialization.HasRequestedExternalLog = true;
                 Effects.Enqueue(new LifecycleEffect.CreateExternalLog(commit.Proposal.ClusterId));
-                initialization.WaitForNextSurvey($"{Options.LogBackend.Name} has not confirmed the new cluster.", now);
+                initialization.WaitForNextSurvey(
+                    $"{Options.LogBackend.Name} has not confirmed the new cluster. If this lasts, see the member's log.",
+                    now
+                );
                 break;
             case InitializationStep.Refuse refusal:
                 Complete(initialization, new(InitializationOutcome.Refused, refusal.Reason));
@@ -221,7 +224,7 @@ public sealed partial class MemberLifecycle
             ? new(InitializationOutcome.Initialized, $"Initialized cluster {clusterId}.", clusterId)
             : new(
                 InitializationOutcome.AlreadyInitialized,
-                $"Cluster {clusterId} is already initialized. Nothing was changed.",
+                $"Cluster {clusterId} is already initialized, so nothing was changed. See 'ordo cluster status'.",
                 clusterId
             );
     }

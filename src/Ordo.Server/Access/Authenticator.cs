@@ -1,9 +1,9 @@
-using System.Buffers.Binary;
 using System.Net;
 using System.Security.Cryptography;
 using System.Text;
 using Ordo.Replication;
 using Ordo.Server.Operations;
+using Ordo.Server.Options;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 
@@ -46,13 +46,9 @@ internal sealed class Authenticator(
     public bool BelongsToCluster => host.ClusterId != Guid.Empty;
 
     public static AccessUser CreateFirstAdmin(string token) =>
-        new("admin", HashToken(token), [new AccessRule(Permission.Admin, "")]);
+        new("admin", AdminTokenSetting.GetHash(token), [new AccessRule(Permission.Admin, "")]);
 
     public static byte[] HashToken(string token) => SHA256.HashData(Encoding.UTF8.GetBytes(token));
-
-    /// <summary>Returns a short hash by which members compare their admin tokens, or null for no token.</summary>
-    public static uint? GetFingerprint(string token) =>
-        token.Length == 0 ? null : BinaryPrimitives.ReadUInt32LittleEndian(HashToken(token));
 
     /// <summary>Counts a failed authentication. Returns false if the address has exceeded its limit.</summary>
     public bool TryCountFailure(IPAddress? address) => throttle.TryCountFailureWithinLimit(address);

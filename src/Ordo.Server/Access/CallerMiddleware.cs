@@ -39,8 +39,10 @@ internal static class CallerMiddleware
     private static byte[]? HashBearerToken(HttpContext context)
     {
         var authorization = context.Request.Headers.Authorization.ToString();
-        return authorization.StartsWith(BearerPrefix, StringComparison.OrdinalIgnoreCase)
-            ? Authenticator.HashToken(authorization[BearerPrefix.Length..].Trim())
+        return
+            authorization.StartsWith(BearerPrefix, StringComparison.OrdinalIgnoreCase)
+            && authorization[BearerPrefix.Length..].Trim() is { Length: > 0 } token
+            ? Authenticator.HashToken(token)
             : null;
     }
 }

@@ -36,7 +36,7 @@ internal static class MemberHostFactory
             SelfId = options.MemberId,
             Members = [.. options.Members.Select(ToConfiguredMember)],
             DataDirectory = options.DataDirectory,
-            AdminTokenFingerprint = Authenticator.GetFingerprint(options.FirstAdminToken),
+            AdminTokenFingerprint = AdminTokenSetting.GetFingerprint(options.FirstAdminToken),
             SettingPrefix = options.SettingNamePrefixInMessages,
             LogBackend = CreateLogBackend(options),
             CertificateProvider = options.Certificate is { HasCa: true } certificate ? () => certificate.Current : null,

@@ -89,7 +89,10 @@ internal sealed class MemberWebHost(
             host,
             options.RequestDeadline,
             services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping
-        ));
+        )
+        {
+            GetCertificateExpiry = () => options.Certificate?.Current.OwnCertificateExpiresAt,
+        });
         builder.Services.AddSingleton(services => new ZooKeeperServer(
             host,
             options,

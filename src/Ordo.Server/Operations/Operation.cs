@@ -42,7 +42,8 @@ internal abstract class Operation(Type requestType)
 
     /// <summary>Whether at least some requests work without a quorum.</summary>
     public bool SupportsLocalReads =>
-        IsAlwaysLocal || (RequestFieldsByName.ContainsKey("read_level") && Permission <= Permission.Read);
+        IsAlwaysLocal
+        || (RequestFieldsByName.ContainsKey("read_level") && Permission is Permission.None or Permission.Read);
 
     /// <summary>
     /// Whether calls are admitted even if the caller's other calls have used up its share. That is for operations that

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Google.Protobuf;
@@ -20,6 +21,12 @@ namespace Ordo.Server.Operations;
 /// <param name="Stopping">Canceled just before the member stops, which ends all streams.</param>
 internal sealed record OperationHost(MemberHost Member, TimeSpan RequestTimeout, CancellationToken Stopping)
 {
+    /// <summary>The calls that are downloading a backup, by user ID. Those of cluster admins are not listed.</summary>
+    public ConcurrentDictionary<ulong, OperationCall> RunningBackups { get; } = new();
+
+    /// <summary>Returns when the certificate of the API port expires, or null without TLS.</summary>
+    public Func<DateTimeOffset?> GetCertificateExpiry { get; init; } = static () => null;
+
     public CleanupSubmitter Cleanup { get; } =
         new(
             async command =>

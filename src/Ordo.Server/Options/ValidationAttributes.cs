@@ -57,7 +57,9 @@ internal sealed class FourLetterCommandListAttribute()
     );
 
 internal sealed class OptionalTokenAttribute()
-    : TextRuleAttribute("a token of 20 characters or more", text => text.Length is 0 or >= 20);
+    : TextRuleAttribute("a token of 20 characters or more, or sha256: and its hash", text =>
+        text.Length == 0 || AdminTokenSetting.IsValid(text)
+    );
 
 internal sealed class OptionalHttpUrlAttribute()
     : TextRuleAttribute("a URL with http or https", text =>

@@ -10,6 +10,9 @@ namespace Ordo.Storage;
 public sealed class PosixDisk : IDisk
 {
     private const FileShare ShareAll = FileShare.ReadWrite | FileShare.Delete;
+
+    /// <summary>Windows can keep the name of a deleted file taken while it is open, so the file is renamed first.</summary>
+    private const string DeletedSuffix = ".deleted";
     private readonly string _directoryPath;
 
     /// <summary>Wraps a directory, which must exist before the first operation.</summary>
@@ -36,6 +39,7 @@ public sealed class PosixDisk : IDisk
         var names = RunMappingAccessDeniedToIOException(_directoryPath, path =>
             new DirectoryInfo(path).EnumerateFiles().Select(file => file.Name).ToList()
         );
+        names.RemoveAll(name => name.EndsWith(DeletedSuffix, StringComparison.Ordinal));
         names.Sort(StringComparer.Ordinal);
         return names;
     }
@@ -59,13 +63,31 @@ public sealed class PosixDisk : IDisk
         var target = GetPath(to);
         RunMappingAccessDeniedToIOException(GetPath(from), path =>
         {
-            File.Move(path, target, overwrite: true);
+            try
+            {
+                File.Move(path, target, overwrite: true);
+            }
+            catch (UnauthorizedAccessException) when (OperatingSystem.IsWindows() && File.Exists(target))
+            {
+                // Windows cannot move a file over an open one, such as a snapshot that is being sent.
+                var replaced = CreateDeletedPath();
+                File.Replace(path, target, replaced);
+                File.Delete(replaced);
+            }
+
             return true;
         });
     }
 
     public void DeleteFile(string name) => RunMappingAccessDeniedToIOException(GetPath(name), path =>
         {
+            if (OperatingSystem.IsWindows() && File.Exists(path))
+            {
+                var deleted = CreateDeletedPath();
+                File.Move(path, deleted);
+                path = deleted;
+            }
+
             File.Delete(path);
             return true;
         });
@@ -152,6 +174,8 @@ public sealed class PosixDisk : IDisk
 
     private SafeFileHandle OpenHandle(string name, FileMode mode, FileAccess access, FileShare share = ShareAll) =>
         RunMappingAccessDeniedToIOException(GetPath(name), path => File.OpenHandle(path, mode, access, share));
+
+    private string CreateDeletedPath() => GetPath($"{Guid.NewGuid():N}{DeletedSuffix}");
 
     private string GetPath(string name) =>
         Path.GetFileName(name) == name && name.Length > 0

@@ -144,8 +144,26 @@ public sealed class OrdoLauncherScriptTests : IDisposable
     }
 
     [Fact]
-    public async Task Keeps_only_the_last_two_builds_and_builds_in_use()
+    public async Task Concurrent_runs_build_once_without_flock()
     {
+        _sandbox.ImitateMacOS();
+
+        var results = await Task.WhenAll(Enumerable.Range(0, 6).Select(_ => _sandbox.RunScriptAsync()));
+
+        Assert.All(results, result => result.AssertSuccess());
+        Assert.Equal(1, DotnetPublishCallCount);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Keeps_only_the_last_two_builds_and_builds_in_use(bool imitatesMacOS)
+    {
+        if (imitatesMacOS)
+        {
+            _sandbox.ImitateMacOS();
+        }
+
         // The script deletes an old build unless a process has mapped one of the build's files into memory. The fake
         // program must therefore be a real binary. Use cat, which runs until its input is closed.
         File.Copy("/bin/cat", _sandbox.GetFullPath(FakeProgramSourcePath), overwrite: true);

@@ -31,6 +31,45 @@ internal sealed class ScriptSandbox : IDisposable
     /// <summary>Additional environment variables for the script.</summary>
     public Dictionary<string, string> EnvironmentVariables { get; } = new() { ["LC_ALL"] = "C" };
 
+    /// <summary>Limits the script to programs that macOS has too. It can only approximate their BSD versions.</summary>
+    public void ImitateMacOS()
+    {
+        string[] programs =
+        [
+            "awk",
+            "bash",
+            "cat",
+            "chmod",
+            "cp",
+            "dirname",
+            "env",
+            "find",
+            "grep",
+            "head",
+            "lsof",
+            "mkdir",
+            "mv",
+            "perl",
+            "readlink",
+            "rm",
+            "sort",
+            "tee",
+            "touch",
+            "tr",
+            "xargs",
+        ];
+        Prerequisite.RequirePrograms(programs);
+        WriteBashScript("bin/sed", "exec /usr/bin/sed --posix \"$@\"");
+        foreach (var program in programs)
+        {
+            File.CreateSymbolicLink(GetFullPath($"bin/{program}"), $"/usr/bin/{program}");
+        }
+
+        EnvironmentVariables["PATH"] = GetFullPath("bin");
+        EnvironmentVariables["OSTYPE"] = "darwin";
+        EnvironmentVariables["BASH_COMPAT"] = "3.2";
+    }
+
     /// <summary>Resolves a path relative to the sandbox root.</summary>
     public string GetFullPath(string relative) => Path.Combine(RootDirectory, relative);
 

@@ -16,9 +16,7 @@ public sealed class TestScriptTests : IDisposable
         "tests/Ordo.TestSupport/Framework/TestPart.cs"
     );
 
-    public TestScriptTests() =>
-        _sandbox.EnvironmentVariables["PATH"] =
-            $"{_sandbox.GetFullPath("bin")}:{Environment.GetEnvironmentVariable("PATH")}";
+    public TestScriptTests() => _sandbox.ImitateMacOS();
 
     public void Dispose() => _sandbox.Dispose();
 

@@ -15,26 +15,6 @@ public sealed class ClusterCommandTests
 
     private readonly TestClock _clock = new();
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void Silent_peer_is_unknown_while_etcd_is_down(bool isHealthy)
-    {
-        var cluster = NoLeader with
-        {
-            Backend = new ClusterBackend
-            {
-                Name = "etcd",
-                Endpoints = ["etcd:2379"],
-                Healthy = isHealthy,
-            },
-        };
-        Assert.Equal(
-            [true, isHealthy],
-            cluster.Members.Select(member => ClusterCommand.IsStatusKnown(cluster, member))
-        );
-    }
-
     [Fact]
     public async Task Status_queries_the_next_member_while_some_are_unreachable() =>
         Assert.Same(Healthy, await FetchAsync(Member(NoLeader), Member(UnreachableLeader), Member(Healthy), Member()));

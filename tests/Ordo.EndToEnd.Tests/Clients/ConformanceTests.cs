@@ -346,7 +346,7 @@ public sealed class ConformanceTests(ClientPackages packages) : IAsyncLifetime
         await ExpectAsync("id NAME", "rejected unauthenticated");
 
         await ExpectTlsErrorAsync(withToken, files: "", "certificate");
-        await member.RunOrdoAsync("certs", "dev", "--out", "other");
+        await member.RunOrdoAsync("certs", "create", "--out", "other");
         await ExpectTlsErrorAsync(withToken, member.Folder["other/ca.pem"], "certificate");
         await ExpectTlsErrorAsync(
             withToken.Replace("https:", "http:", StringComparison.Ordinal),

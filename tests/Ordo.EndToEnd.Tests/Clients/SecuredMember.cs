@@ -16,8 +16,8 @@ internal sealed class SecuredMember : IAsyncDisposable
     /// <summary>Returns a connection string with the user's token.</summary>
     public async Task<string> StartAsync()
     {
-        await RunOrdoAsync("certs", "dev", "--out", ".");
-        await RunOrdoAsync("certs", "dev", "--out", ".", "--user", "shop");
+        await RunOrdoAsync("certs", "create", "--out", ".");
+        await RunOrdoAsync("certs", "create", "--out", ".", "--user", "shop");
         var peerPort = _port + 2;
         File.WriteAllText(
             Folder["ordo.json"],

@@ -16,7 +16,7 @@ public sealed class ProxiesDocPageTests
         Prerequisite.Require(File.Exists(program), $"the package {proxy}");
         Prerequisite.RequirePrograms("curl");
         await using var cluster = await OrdoUpCluster.StartAsync();
-        await cluster.RunOrdoAndGetOutputAsync("certs", "dev", "--out", "certs", "--host", "localhost");
+        await cluster.RunOrdoAndGetOutputAsync("certs", "create", "--out", "certs", "--host", "localhost");
         var certificates = Path.Combine(cluster.WorkingDirectory, "certs");
         File.Copy(Path.Combine(certificates, "member.pem"), Path.Combine(certificates, "proxy.pem"));
         File.Copy(Path.Combine(certificates, "member.key"), Path.Combine(certificates, "proxy.pem.key"));

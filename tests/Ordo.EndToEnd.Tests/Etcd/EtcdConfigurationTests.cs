@@ -73,17 +73,10 @@ public sealed class EtcdConfigurationTests
         Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName)).FirstIssuedId);
         Assert.Equal(2, (await cluster.GetMemberClient(2).NextIdsAsync(SequenceName)).FirstIssuedId);
         await cluster.KillMemberAsync(1);
-        var result = await TestChildProcess.RunOrdoAsync(
-            cluster.WorkingDirectory,
-            "serve",
-            "--member",
-            "1",
-            "--set",
-            "etcd:user=ordo:wrong"
-        );
-        Assert.Equal(1, result.ExitCode);
-        Assert.Contains("authentication failed", result.ErrorLines[^1], StringComparison.Ordinal);
-        Assert.Contains("etcd:user", result.ErrorLines[^1], StringComparison.Ordinal);
+        var warning = await cluster
+            .StartMember(1, launcher: ["env", "ORDO_ETCD__USER=ordo:wrong"])
+            .WaitForErrorLineAsync(line => line.Contains("authentication failed", StringComparison.Ordinal));
+        Assert.Contains("(the etcd:user setting). The member keeps retrying.", warning, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Security.Cryptography;
 using System.Text.Json;
 
 namespace Ordo.EndToEnd.Tests.Etcd;
@@ -33,7 +34,7 @@ public sealed class EtcdHealthTests
     }
 
     [Fact]
-    public async Task Idle_member_is_not_ready_while_etcd_has_a_NOSPACE_alarm()
+    public async Task Idle_or_restarted_member_waits_while_etcd_has_a_NOSPACE_alarm()
     {
         await using var etcd = await EtcdTestCluster.StartAsync(quotaBytes: 1024 * 1024);
         await using var cluster = await OrdoServeCluster.StartAsync(1, prepare: cluster =>
@@ -45,12 +46,74 @@ public sealed class EtcdHealthTests
         await etcd.FillUntilNoSpaceAlarmAsync("unrelated-key");
         await WaitUntilBackendIsUnhealthyAsync(member, "NOSPACE");
 
+        await cluster.KillMemberAsync(1);
+        await cluster.StartMember(1).WaitForErrorLineAsync(line => line.Contains("NOSPACE", StringComparison.Ordinal));
+        await WaitUntilBackendIsUnhealthyAsync(member, "NOSPACE");
+
         await etcd.RunEtcdctlWithRetryAsync("del", "unrelated-key");
         await etcd.RunEtcdctlWithRetryAsync("compact", "--physical", $"{await etcd.GetLatestRevisionAsync()}");
         await etcd.RunEtcdctlWithRetryAsync("defrag");
         await etcd.RunEtcdctlWithRetryAsync("alarm", "disarm");
         await cluster.WaitUntilReadyAsync();
         Assert.Equal(2, (await member.NextIdsAsync(SequenceName)).FirstIssuedId);
+    }
+
+    [Fact]
+    public async Task Members_wait_while_etcd_denies_access_and_report_their_peers_as_unknown()
+    {
+        await using var etcd = await EtcdTestCluster.StartAsync();
+        await etcd.CreateUsersAndEnableAuthAsync("root:everything", "ordo:secret", prefix: "ordo/");
+        await using var cluster = await OrdoServeCluster.StartAsync(2, prepare: cluster =>
+            etcd.ConfigureAsOrdoBackend(cluster, ("user", "ordo:secret"))
+        );
+        var member = cluster.GetMemberClient(1);
+        Assert.Equal(1, await NextAsync(member, "before"));
+
+        await etcd.RunEtcdctlWithRetryAsync("role", "grant-permission", "cluster", "--prefix=true", "write", "ordo/");
+        await WaitUntilBackendIsUnhealthyAsync(member, "permission denied");
+        await member.WaitForAsync("cluster", json => (string?)json["members"]![1]!["role"] == "unknown");
+        await cluster.KillMemberAsync(2);
+        await cluster
+            .StartMember(2)
+            .WaitForErrorLineAsync(line => line.Contains("permission denied", StringComparison.Ordinal));
+
+        await etcd.RunEtcdctlWithRetryAsync(
+            "role",
+            "grant-permission",
+            "cluster",
+            "--prefix=true",
+            "readwrite",
+            "ordo/"
+        );
+        await cluster.WaitUntilReadyAsync();
+        Assert.Equal(2, await NextAsync(cluster.GetMemberClient(2), "after"));
+
+        static async Task<long?> NextAsync(MemberHttpClient member, string key) =>
+            (long?)(await member.CallAsync(HttpMethod.Post, $"sequences/a/next?idempotencyKey={key}"))!["first"];
+    }
+
+    [Fact]
+    [Part(TestPart.Variants)]
+    [Kind(TestKind.Exclusive)]
+    public async Task Member_catches_up_on_a_log_that_is_larger_than_its_heap()
+    {
+        await using var etcd = await EtcdTestCluster.StartAsync();
+        await using var cluster = await OrdoServeCluster.StartAsync(2, prepare: cluster =>
+            etcd.ConfigureAsOrdoBackend(cluster)
+        );
+        var writer = cluster.GetMemberClient(1);
+        await writer.CallAsync(HttpMethod.Put, "topics/large?maxMessages=1");
+        await cluster.KillMemberAsync(2);
+        for (var count = 0; count < 400; count++)
+        {
+            using var body = new ByteArrayContent(RandomNumberGenerator.GetBytes(1_000_000));
+            await writer.TrySendAsync(HttpMethod.Post, "v1/topics/large/messages", body);
+        }
+
+        cluster.StartMember(2, launcher: ["env", $"DOTNET_GCHeapHardLimit={192 << 20:x}"]);
+
+        await cluster.WaitUntilReadyAsync(2);
+        await cluster.GetMemberClient(2).WaitForAsync("topics/large", json => (long?)json["lastOffset"] > 300);
     }
 
     [Fact]

@@ -39,7 +39,7 @@ internal sealed class XunitTestKitHost : TestKitHost
             return;
         }
 
-        var message = $"This test needs {description}. eng/install-test-deps installs the required packages.";
+        var message = $"This test needs {description}. eng/install-test-deps --all installs the required packages.";
         Assert.False(TestRun.IsCi, message);
         Assert.Skip(message);
     }

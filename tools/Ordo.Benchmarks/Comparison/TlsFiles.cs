@@ -8,7 +8,7 @@ internal sealed record TlsFiles(string Certificate, string Key, string Ca)
 {
     public static async Task<TlsFiles> CreateAsync(string directory)
     {
-        string[] command = [.. ChildProcess.SelfLaunchCommand, "certs", "dev", "--host", "127.0.0.1", "--out", "."];
+        string[] command = [.. ChildProcess.SelfLaunchCommand, "certs", "create", "--host", "127.0.0.1", "--out", "."];
         (await TestChildProcess.RunAsync(directory, command[0], command[1..])).AssertSuccess();
         return new TlsFiles(
             Path.Combine(directory, "member.pem"),

@@ -150,7 +150,7 @@ internal sealed class HostileCluster(HostileOptions options) : IAsyncDisposable
         await TestChildProcess.RunCheckedAsync(
             options.Executable,
             "certs",
-            "dev",
+            "create",
             "--out",
             certificates,
             "--host",

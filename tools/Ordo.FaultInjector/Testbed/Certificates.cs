@@ -6,7 +6,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace Ordo.FaultInjector;
 
 /// <summary>Two CAs that take turns to sign the hosts' certificates. Clients always trust both.</summary>
-/// <remarks>Unlike those of <c>ordo certs dev</c>, the certificates stay valid when a clock jumps back.</remarks>
+/// <remarks>Unlike those of <c>ordo certs create</c>, the certificates stay valid when a clock jumps back.</remarks>
 internal sealed class Certificates
 {
     private static readonly Oid ServerAuthentication = new("1.3.6.1.5.5.7.3.1");

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography;
@@ -13,7 +14,7 @@ using Ordo.Shared;
 namespace Ordo.Server.Backends.Etcd;
 
 /// <summary>Connects to etcd. It prefers the leader, and fails over to the next server when a call fails.</summary>
-/// <remarks>Calls throw an <see cref="RpcException"/> only for errors that are not transient.</remarks>
+/// <remarks>Calls throw an <see cref="RpcException"/> only for errors other than outages and denials.</remarks>
 internal sealed partial class EtcdConnection : IDisposable
 {
     public const string QuotaExceededMessage =
@@ -28,6 +29,9 @@ internal sealed partial class EtcdConnection : IDisposable
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>Each retry logs in again, which costs etcd a slow password hash.</summary>
+    private static readonly TimeSpan DenialRetryDelay = TimeSpan.FromSeconds(1);
+
     private readonly EtcdBackendOptions _options;
     private readonly EtcdHealthTracker _health;
     private readonly TimeProvider _clock;
@@ -35,10 +39,12 @@ internal sealed partial class EtcdConnection : IDisposable
     private readonly CancellationToken _stopToken;
     private readonly Lock _outageLock = new();
     private readonly GrpcChannel[] _channels;
+    private readonly ConcurrentDictionary<string, Socket> _socketsByServerName = new();
     private readonly X509Certificate2? _clientCertificate;
     private ServerSelection _currentServer;
     private Metadata? _cachedRequestHeaders;
     private long _outageStartedAt = NoOutage;
+    private long _lastDeniedAt = NoOutage;
     private (ulong Leader, ServerSelection? From) _lastLeaderSearch;
 
     public EtcdConnection(
@@ -64,7 +70,7 @@ internal sealed partial class EtcdConnection : IDisposable
                         new GrpcChannelOptions
                         {
                             MaxReceiveMessageSize = null,
-                            HttpClient = new HttpClient(CreateHttpHandler(options, _clientCertificate, clock))
+                            HttpClient = new HttpClient(CreateHttpHandler(server))
                             {
                                 Timeout = Timeout.InfiniteTimeSpan,
                             },
@@ -102,6 +108,8 @@ internal sealed partial class EtcdConnection : IDisposable
                 $"Expected {DisplayName}, but the server does not offer the etcd API: "
                     + $"{detail.TrimEnd('.')}. Set etcd:servers to addresses with the client ports of etcd (2379 by "
                     + "default).",
+            "etcdserver: authentication is not enabled" =>
+                "Authentication is turned off in etcd. Turn it on, or remove the setting etcd:user.",
             var detail => $"etcd rejected a request: {detail}. If etcd requires authentication, configure this member "
                 + $"with an etcd user that may read and write keys with the prefix '{_options.KeyPrefix}' "
                 + "(the etcd:user setting).",
@@ -168,7 +176,7 @@ internal sealed partial class EtcdConnection : IDisposable
             {
                 hasResponse = await watch.ResponseStream.MoveNext(CancellationToken.None);
             }
-            catch (RpcException failure) when (IsTransient(failure))
+            catch (RpcException failure) when (IsTransient(failure) || IsDenial(failure))
             {
                 hasResponse = false; // If the failure persists, the next watch reports it.
             }
@@ -263,6 +271,12 @@ internal sealed partial class EtcdConnection : IDisposable
             RecordSuccess();
             return response;
         }
+        catch (RpcException failure) when (IsDenial(failure))
+        {
+            RecordDenial(failure);
+            await Task.Delay(DenialRetryDelay, _clock, _stopToken);
+            return null;
+        }
         catch (RpcException failure) when (IsTransient(failure))
         {
             _stopToken.ThrowIfCancellationRequested();
@@ -270,6 +284,10 @@ internal sealed partial class EtcdConnection : IDisposable
             if (await SwitchServerAsync(selection, (selection.ServerIndex + 1) % _channels.Length))
             {
                 RecordOutage(failure.Status, startedAt);
+                if (IsTimeout(failure.Status))
+                {
+                    Disconnect(selection.ServerIndex);
+                }
             }
 
             await Task.Delay(RetryDelay, _clock, _stopToken);
@@ -277,9 +295,28 @@ internal sealed partial class EtcdConnection : IDisposable
         }
     }
 
+    /// <summary>One name can stand for several servers. The next connection prefers another of its addresses.</summary>
+    private void Disconnect(int server)
+    {
+        if (_socketsByServerName.TryRemove(_options.Servers[server], out var socket))
+        {
+            socket.Dispose();
+        }
+    }
+
+    private void RecordDenial(RpcException denial)
+    {
+        lock (_outageLock)
+        {
+            _cachedRequestHeaders = null;
+            _lastDeniedAt = _clock.GetTimestamp();
+            _health.Set(EtcdProblem.AccessDenied, $"{DescribeError(denial)} The member keeps retrying.");
+        }
+    }
+
     private void RecordSuccess()
     {
-        if (Volatile.Read(ref _outageStartedAt) == NoOutage)
+        if (Volatile.Read(ref _outageStartedAt) == NoOutage && Volatile.Read(ref _lastDeniedAt) == NoOutage)
         {
             return;
         }
@@ -287,7 +324,16 @@ internal sealed partial class EtcdConnection : IDisposable
         lock (_outageLock)
         {
             _outageStartedAt = NoOutage;
-            if (_health.Clear(EtcdProblem.Unreachable))
+            var hasRecovered = _health.Clear(EtcdProblem.Unreachable);
+
+            // etcd may allow this call but deny others. Those would have been retried and denied again by now.
+            if (_lastDeniedAt != NoOutage && _clock.GetElapsedTime(_lastDeniedAt) > DenialRetryDelay + CallTimeout)
+            {
+                _lastDeniedAt = NoOutage;
+                hasRecovered |= _health.Clear(EtcdProblem.AccessDenied);
+            }
+
+            if (hasRecovered)
             {
                 LogOutageEnded(DisplayName);
             }
@@ -297,7 +343,7 @@ internal sealed partial class EtcdConnection : IDisposable
     /// <summary>Reports etcd as unreachable once all calls have failed for longer than an election takes.</summary>
     private void RecordOutage(Status failure, long startedAt)
     {
-        var reason = failure.StatusCode is StatusCode.DeadlineExceeded or StatusCode.Cancelled
+        var reason = IsTimeout(failure)
             ? "no answer in time"
             : failure.DebugException?.GetBaseException().Message ?? failure.Detail;
         lock (_outageLock)
@@ -345,6 +391,15 @@ internal sealed partial class EtcdConnection : IDisposable
                 or StatusCode.Unauthenticated
         || failure.Status.Detail is "etcdserver: revision of auth store is old" or "etcdserver: too many requests";
 
+    private static bool IsTimeout(Status status) =>
+        status.StatusCode is StatusCode.DeadlineExceeded or StatusCode.Cancelled;
+
+    /// <summary>Returns whether the call can succeed once an operator has changed the users or roles of etcd.</summary>
+    private static bool IsDenial(RpcException failure) =>
+        failure.StatusCode == StatusCode.PermissionDenied
+        || failure.Status.Detail.StartsWith("etcdserver: authentication ", StringComparison.Ordinal)
+        || failure.Status.Detail.StartsWith("etcdserver: user name ", StringComparison.Ordinal);
+
     /// <summary>
     /// Creates the headers for all calls. The "hasleader" header makes an etcd server fail the call if it has no
     /// leader. If an etcd user is configured, this method also logs in and adds the resulting token.
@@ -371,30 +426,26 @@ internal sealed partial class EtcdConnection : IDisposable
         return headers;
     }
 
-    private static SocketsHttpHandler CreateHttpHandler(
-        EtcdBackendOptions options,
-        X509Certificate2? certificate,
-        TimeProvider clock
-    )
+    private SocketsHttpHandler CreateHttpHandler(string server)
     {
         var tls = new SslClientAuthenticationOptions();
-        if (options.ServerCaFile.Length > 0)
+        if (_options.ServerCaFile.Length > 0)
         {
             var policy = new X509ChainPolicy
             {
                 TrustMode = X509ChainTrustMode.CustomRootTrust,
                 RevocationMode = X509RevocationMode.NoCheck,
             };
-            policy.CustomTrustStore.ImportFromPemFile(options.ServerCaFile);
+            policy.CustomTrustStore.ImportFromPemFile(_options.ServerCaFile);
             tls.CertificateChainPolicy = policy;
         }
 
-        if (certificate is not null)
+        if (_clientCertificate is not null)
         {
-            tls.ClientCertificates = [certificate];
+            tls.ClientCertificates = [_clientCertificate];
         }
 
-        var connector = new HostConnector(clock);
+        var connector = new HostConnector(_clock);
         return new SocketsHttpHandler
         {
             SslOptions = tls,
@@ -409,6 +460,11 @@ internal sealed partial class EtcdConnection : IDisposable
                     () => new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true },
                     cancellation
                 );
+                if (Uri.CheckHostName(context.DnsEndPoint.Host) == UriHostNameType.Dns)
+                {
+                    _socketsByServerName[server] = socket;
+                }
+
                 return new NetworkStream(socket, ownsSocket: true);
             },
             ConnectTimeout = CallTimeout,

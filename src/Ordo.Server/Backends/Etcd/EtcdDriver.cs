@@ -33,14 +33,6 @@ internal sealed class EtcdDriver : ILogBackendDriver
     private readonly EtcdHealthTracker _health;
 
     /// <summary>
-    /// Completes when the startup checks have found no sign that etcd was rolled back or has lost batches that this
-    /// member received earlier.
-    /// </summary>
-    private readonly TaskCompletionSource _etcdHistoryVerifiedSignal = new(
-        TaskCreationOptions.RunContinuationsAsynchronously
-    );
-
-    /// <summary>
     /// Completes when the member has caught up and is watching the log. The driver replaces this signal with an
     /// incomplete one when the member has to wait for a snapshot.
     /// </summary>
@@ -157,10 +149,10 @@ internal sealed class EtcdDriver : ILogBackendDriver
     /// </summary>
     private async Task RunReadBarrierLoopAsync()
     {
-        await _etcdHistoryVerifiedSignal.Task.WaitAsync(_stopSource.Token);
         while (true)
         {
             await _pendingReadSignal.WaitAsync(_stopSource.Token);
+            await _logCaughtUpSignal.Task.WaitAsync(_stopSource.Token);
 
             // An etcd whose database exceeds its quota rejects even read-only transactions. That error can be ignored,
             // because the member keeps requesting the barrier until the waiting reads time out.
@@ -176,22 +168,55 @@ internal sealed class EtcdDriver : ILogBackendDriver
         if (barrierIds.Count > 0)
         {
             var result = await _keyStore.ReadAsync(missingRanges, "floor");
-            _sequencer.Update(log => log.ConfirmReads(result, barrierIds));
+
+            // A member that is too far behind requests the barrier again.
+            if (!result.IsTruncated)
+            {
+                _sequencer.Update(log => log.ConfirmReads(result, barrierIds));
+            }
         }
     }
 
     /// <summary>Registers the member in etcd, passes it the existing log, and then watches for new batches.</summary>
     private async Task ReplicateAsync()
     {
+        await RetryWhileFullAsync(EnrollAsync);
+        await RetryWhileFullAsync(FollowLogAsync);
+    }
+
+    /// <summary>A full etcd rejects even read-only transactions. The maintenance loop clears the problem later.</summary>
+    private async Task RetryWhileFullAsync(Func<Task> work)
+    {
+        while (true)
+        {
+            try
+            {
+                await work();
+                return;
+            }
+            catch (RpcException failure) when (EtcdConnection.IsNoSpaceError(failure))
+            {
+                _health.Set(EtcdProblem.NoSpace, _connection.DescribeError(failure));
+                await Task.Delay(MaintenanceInterval, _context.Clock, _stopSource.Token);
+            }
+        }
+    }
+
+    private async Task EnrollAsync()
+    {
         await _enrollment.EnrollAsync(_sequencer.Query(log => log.LastBatchRevision));
         if (await _enrollment.DetectEtcdDataLossAsync(_sequencer.Query(log => log.LastBatchRevision)) is { } dataLoss)
         {
             _health.Set(EtcdProblem.Fatal, dataLoss.Message);
-            await SalvageLogAfterDataLossAsync();
+            await RetryWhileFullAsync(SalvageLogAfterDataLossAsync);
             throw dataLoss;
         }
 
         await _snapshotTransfer.ResetProgressAsync();
+    }
+
+    private async Task FollowLogAsync()
+    {
         for (var canResume = false; ; )
         {
             var caughtUpRevision =
@@ -260,16 +285,16 @@ internal sealed class EtcdDriver : ILogBackendDriver
                 "This member needs entries that have been trimmed from etcd to save space. It is waiting for a "
                     + "snapshot from another member instead. Make sure that another member is running."
             );
-            OnHistoryVerified();
+            _health.OnConnected();
             await _snapshotTransfer.FetchSnapshotAsync(_stopSource.Token);
-            _health.Clear(EtcdProblem.NotCaughtUp);
             return null;
         }
 
+        _health.Clear(EtcdProblem.NotCaughtUp);
         try
         {
             var hasPendingBatch = pendingKey is null || result[pendingKey]?.CreateRevision >= lastRevision;
-            if (hasPendingBatch && await TryDeliverLogAsync(lastRevision, result.Revision, OnHistoryVerified))
+            if (hasPendingBatch && await TryDeliverLogAsync(lastRevision, result.Revision, _health.OnConnected))
             {
                 return result.Revision;
             }
@@ -279,14 +304,6 @@ internal sealed class EtcdDriver : ILogBackendDriver
         catch (RpcException failure) when (IsRevisionMissing(failure))
         {
             return null;
-        }
-    }
-
-    private void OnHistoryVerified()
-    {
-        if (_etcdHistoryVerifiedSignal.TrySetResult())
-        {
-            _health.OnConnected();
         }
     }
 

@@ -51,15 +51,29 @@ internal sealed class EtcdExternalLog : IExternalLog
         ExternalLogState? previous = null;
         while (true)
         {
-            var state = await _registry.ReadAsync();
+            var state = await ReadStateAsync();
             _context.Report(state);
-            if (state is ExternalLogState.Occupied occupied && state != previous)
+            var problem = (state as ExternalLogState.Occupied)?.Reason
+                ?? (state as ExternalLogState.Unavailable)?.Reason;
+            if (problem is not null && state != previous)
             {
-                EtcdHealthTracker.LogProblem(_context.Logger, _context.LocalHandshake.From.Value, occupied.Reason);
+                EtcdHealthTracker.LogProblem(_context.Logger, _context.LocalHandshake.From.Value, problem);
             }
 
             previous = state;
             await Task.Delay(PollInterval, _context.Clock, _stopSource.Token);
+        }
+    }
+
+    private async Task<ExternalLogState> ReadStateAsync()
+    {
+        try
+        {
+            return await _registry.ReadAsync();
+        }
+        catch (RpcException failure) when (EtcdConnection.IsNoSpaceError(failure))
+        {
+            return new ExternalLogState.Unavailable(_connection.DescribeError(failure));
         }
     }
 
@@ -80,6 +94,14 @@ internal sealed class EtcdExternalLog : IExternalLog
         catch (Exception) when (_stopSource.IsCancellationRequested)
         {
             // DisposeAsync has canceled the work.
+        }
+        catch (RpcException failure) when (EtcdConnection.IsNoSpaceError(failure))
+        {
+            // The cluster was not created. The member tries again when a later poll finds the prefix empty.
+            var reason = _connection.DescribeError(failure);
+            EtcdHealthTracker.LogProblem(_context.Logger, _context.LocalHandshake.From.Value, reason);
+            _context.Report(new ExternalLogState.Unavailable(reason));
+            await Task.Delay(EtcdDriver.MaintenanceInterval, _context.Clock, CancellationToken.None);
         }
         catch (RpcException failure)
         {

@@ -10,6 +10,9 @@ internal enum EtcdProblem
     /// <summary>The member is about to stop.</summary>
     Fatal,
 
+    /// <summary>etcd has recently rejected the credentials or permissions of this member.</summary>
+    AccessDenied,
+
     /// <summary>No quorum of etcd has answered for several seconds.</summary>
     Unreachable,
 
@@ -58,7 +61,7 @@ internal sealed partial class EtcdHealthTracker(MemberId member, Action<LogBacke
 
             // Do not log a fatal error here, because the member logs that error when it stops. Log an outage only once,
             // even if its error text changes.
-            if (problem != EtcdProblem.Fatal && !(isKnown && problem == EtcdProblem.Unreachable))
+            if (problem != EtcdProblem.Fatal && !(isKnown && problem <= EtcdProblem.Unreachable))
             {
                 LogProblem(logger, member.Value, reason);
             }
@@ -83,11 +86,11 @@ internal sealed partial class EtcdHealthTracker(MemberId member, Action<LogBacke
     private void ReportHealth()
     {
         var outage = FindWorstProblem(upTo: EtcdProblem.Unreachable)
-            ?? (_isConnected ? null : EtcdLogBackend.ConnectingMessage);
+            ?? (_isConnected ? null : FindWorstProblem(upTo: EtcdProblem.NoSpace) ?? EtcdLogBackend.ConnectingMessage);
         var health = new LogBackendHealth(
             outage,
             CommandRejection: FindWorstProblem(upTo: EtcdProblem.PutRejected),
-            ReadRejection: FindWorstProblem(upTo: EtcdProblem.NotCaughtUp)
+            ReadRejection: FindWorstProblem(upTo: _isConnected ? EtcdProblem.NotCaughtUp : EtcdProblem.NoSpace)
         );
         report(health);
     }

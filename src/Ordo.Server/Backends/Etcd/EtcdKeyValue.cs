@@ -92,6 +92,9 @@ internal sealed record EtcdKeyValue(
 /// <summary>The keys that a read returned, all at the same revision.</summary>
 internal sealed record EtcdReadResult(long Revision, List<EtcdKeyValue> KeyValues)
 {
+    /// <summary>Whether a range has more keys than were returned.</summary>
+    public bool IsTruncated { get; init; }
+
     /// <summary>The etcd revision at which the log starts. Batches created before it may have been deleted.</summary>
     public long LogStartRevision => this["floor"]?.ValueAsNumber ?? 0;
 

@@ -42,7 +42,7 @@ internal sealed class PrefixedEtcdStore(EtcdConnection etcd, string prefix)
 
     /// <summary>
     /// Reads the keys and values for <paramref name="names"/>, and only the keys for <paramref name="keysOnlyRanges"/>.
-    /// All results come from the same revision.
+    /// All results come from the same revision. Each of those ranges is limited to one page.
     /// </summary>
     public async Task<EtcdReadResult> ReadAsync(List<EtcdKeyRange> keysOnlyRanges, params IEnumerable<string> names)
     {
@@ -58,7 +58,10 @@ internal sealed class PrefixedEtcdStore(EtcdConnection etcd, string prefix)
         return new EtcdReadResult(
             response.Header.Revision,
             [.. response.Responses.SelectMany(part => part.ResponseRange.Kvs).Select(ToEtcdKeyValue)]
-        );
+        )
+        {
+            IsTruncated = response.Responses.Any(part => part.ResponseRange.More),
+        };
     }
 
     /// <summary>Reads a range with its values, as it was at a revision.</summary>
@@ -211,6 +214,7 @@ internal sealed class PrefixedEtcdStore(EtcdConnection etcd, string prefix)
                 Key = ToFullKey(range.Start),
                 RangeEnd = ToFullKey(range.End),
                 KeysOnly = keysOnly,
+                Limit = keysOnly ? MaxPageKeys : 0,
             },
         };
 

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Google.Protobuf;
+using Google.Protobuf.WellKnownTypes;
 using Ordo.Protocol.V1;
 using Ordo.Replication;
 using Ordo.Server.Operations;
@@ -16,11 +17,56 @@ internal static class BackupOperations
 
     private const int MaxChunkBytes = 64 * 1024;
 
-    public static readonly ServerStreamOperation<BackupRequest, BackupResponse> Backup = new(Permission.Admin)
+    public static readonly ServerStreamOperation<BackupRequest, BackupResponse> Backup = new(Permission.Backup)
     {
-        Run = StreamBackupAsync,
+        Run = StreamWithinLimitsAsync,
         Audit = AuditPolicy.Always,
     };
+
+    /// <summary>A complete download proves nothing, because the client's disk may be full.</summary>
+    public static readonly ActionOperation<ConfirmBackupRequest, Empty> Confirm = new(Permission.Backup)
+    {
+        Run = ConfirmAsync,
+        Audit = AuditPolicy.Always,
+    };
+
+    private static async Task<OperationResult<Empty>> ConfirmAsync(ConfirmBackupRequest request, OperationCall call)
+    {
+        if (await call.Caller.CatchUpAndCheckPermissionAsync(Permission.Backup, "", call.Timeout) is { } denial)
+        {
+            return denial;
+        }
+
+        call.Member.Metrics.RecordBackup(call.Clock.GetUtcNow());
+        return new Empty();
+    }
+
+    /// <summary>A backup holds a thread and a snapshot, so only admins may download several at once.</summary>
+    private static async IAsyncEnumerable<OperationResult<BackupResponse>> StreamWithinLimitsAsync(
+        BackupRequest request,
+        OperationCall call,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
+    {
+        var user = call.Caller.User;
+        if (user is { IsClusterAdmin: false } && !call.Host.RunningBackups.TryAdd(user.Id, call))
+        {
+            yield return OperationError.Unavailable("This user is already downloading a backup. Retry later.");
+            yield break;
+        }
+
+        try
+        {
+            await foreach (var chunk in StreamBackupAsync(request, call, cancellation))
+            {
+                yield return call.Caller.CheckPermission(Permission.Backup, "") is { } denial ? denial : chunk;
+            }
+        }
+        finally
+        {
+            call.Host.RunningBackups.TryRemove(new(user?.Id ?? 0, call));
+        }
+    }
 
     private static async IAsyncEnumerable<OperationResult<BackupResponse>> StreamBackupAsync(
         BackupRequest request,
@@ -28,7 +74,7 @@ internal static class BackupOperations
         [EnumeratorCancellation] CancellationToken cancellation
     )
     {
-        var snapshot = await call.ReadAsync<StateSnapshot>(Permission.Admin, "", request.ReadLevel, state =>
+        var snapshot = await call.ReadAsync<StateSnapshot>(Permission.Backup, "", request.ReadLevel, state =>
             state.CreateSnapshot()
         );
         if (snapshot.IsError)

@@ -99,6 +99,7 @@ internal static class ClusterOperations
             SuspendedSequenceCount = call.Member.Metrics.Features.SuspendedSequenceCount,
             NewNamesSuspended = call.Member.Metrics.Features.AreNewNamesSuspended,
             QuotaWarnings = { ListQuotaWarnings(call) },
+            CertificateExpiresAt = call.Host.GetCertificateExpiry()?.ToTimestamp(),
         }.WithoutEmptyFields();
 
         Member ToMember(ClusterMemberInfo member) =>

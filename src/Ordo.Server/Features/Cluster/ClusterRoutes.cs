@@ -23,6 +23,7 @@ internal static class ClusterRoutes
             Route(Get, "/v1/cluster/quotas", ClusterOperations.GetQuotas),
             Route(Get, "/v1/cluster/settings", ClusterOperations.GetSettings),
             Route(Patch, "/v1/cluster/settings", ClusterOperations.UpdateSettings),
+            Route(Post, "/v1/cluster/backup/confirm", BackupOperations.Confirm),
             new(Get, "/v1/cluster/backup", BackupOperations.Backup, BackupAsync)
             {
                 ResponseContentTypes = [BinaryContentType],

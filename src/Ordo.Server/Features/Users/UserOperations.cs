@@ -132,6 +132,7 @@ internal static class UserOperations
             .. permissions.Read.Select(prefix => new AccessRule(Permission.Read, prefix)),
             .. permissions.Write.Select(prefix => new AccessRule(Permission.Write, prefix)),
             .. permissions.Admin.Select(prefix => new AccessRule(Permission.Admin, prefix)),
+            .. permissions.Backup ? [new AccessRule(Permission.Backup, "")] : Array.Empty<AccessRule>(),
         ];
 
     private static User ToUser(AccessUser user) =>
@@ -144,6 +145,7 @@ internal static class UserOperations
                 Read = { GetPrefixes(user, Permission.Read) },
                 Write = { GetPrefixes(user, Permission.Write) },
                 Admin = { GetPrefixes(user, Permission.Admin) },
+                Backup = GetPrefixes(user, Permission.Backup).Any(),
             },
             QuotaPercent = (uint)user.EffectiveQuotaPercent,
         };

@@ -42,7 +42,7 @@ internal sealed record ClusterStatus(
             info?.Term.Value ?? 0,
             [
                 .. entries.Select(entry =>
-                    CreateMemberInfo(entry, GetApiAddress(entry), info, unreachableBefore) with
+                    CreateMemberInfo(entry, GetApiAddress(entry), info, unreachableBefore, backend) with
                     {
                         SoftwareVersion =
                             entry.Id == info?.SelfId
@@ -71,7 +71,8 @@ internal sealed record ClusterStatus(
         MemberEntry entry,
         string address,
         LocalMemberInfo? info,
-        Instant unreachableBefore
+        Instant unreachableBefore,
+        LogBackendStatus backend
     )
     {
         var id = entry.Id;
@@ -117,7 +118,7 @@ internal sealed record ClusterStatus(
             id == info?.SelfId ? info.FlushTime : info?.PeerStatuses.GetValueOrDefault(id).Status?.FlushTime;
         return new ClusterMemberInfo(
             id.Value,
-            role,
+            role == MemberRole.Unreachable && backend.BlocksPeerStatus ? MemberRole.Unknown : role,
             entry.IsVoter,
             applied.Value,
             address,
@@ -149,7 +150,11 @@ internal sealed record ClusterStatus(
 /// </param>
 /// <param name="IsHealthy">Whether this member's log backend can commit commands.</param>
 /// <param name="Detail">Why the backend is not healthy, or an empty string.</param>
-internal sealed record LogBackendStatus(string Name, IReadOnlyList<string> Endpoints, bool IsHealthy, string Detail);
+internal sealed record LogBackendStatus(string Name, IReadOnlyList<string> Endpoints, bool IsHealthy, string Detail)
+{
+    /// <summary>Whether a silent peer may be running, because it reports through an external backend that fails.</summary>
+    public bool BlocksPeerStatus => !IsHealthy && Endpoints.Count > 0;
+}
 
 /// <summary>One member of the cluster.</summary>
 /// <param name="SoftwareVersion">The version from the member's last handshake, or empty if unknown.</param>

@@ -57,6 +57,7 @@ internal sealed class MemberMetrics : IDisposable
     private readonly Histogram<double> _flushDurationHistogram;
     private MemberStats? _statistics;
     private IReadOnlyList<(int Member, long Applied)> _peerAppliedIndexes = [];
+    private long _backupConfirmedAt;
     private long _flushCount;
     private long _flushedBytes;
     private long _flushMaxMicroseconds;
@@ -86,6 +87,12 @@ internal sealed class MemberMetrics : IDisposable
             "How long each flush of the log took, in seconds.",
             tags: null,
             DurationBuckets
+        );
+        Meter.CreateObservableGauge(
+            "ordo.backup.confirmed",
+            () => Volatile.Read(ref _backupConfirmedAt),
+            "s",
+            "When a client last told this process that it had stored a backup, in Unix seconds, or 0."
         );
         Meter.CreateObservableGauge(
             "ordo.build.info",
@@ -140,6 +147,8 @@ internal sealed class MemberMetrics : IDisposable
     public FeatureMetrics Features { get; } = new();
 
     public ConsumerMetrics Consumers { get; }
+
+    public void RecordBackup(DateTimeOffset time) => Volatile.Write(ref _backupConfirmedAt, time.ToUnixTimeSeconds());
 
     public void Dispose() => Meter.Dispose();
 

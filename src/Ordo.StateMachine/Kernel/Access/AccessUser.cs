@@ -6,7 +6,7 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>What a user may do. Each permission includes the lower ones.</summary>
+/// <summary>What a user may do. Admin includes all other permissions, and write includes read.</summary>
 public enum Permission : byte
 {
     /// <summary>No permission is needed. For example, every user may list the members or open a session.</summary>
@@ -23,6 +23,9 @@ public enum Permission : byte
     /// cluster's members and users.
     /// </summary>
     Admin = 3,
+
+    /// <summary>Take backups. This permission exists only for the whole cluster.</summary>
+    Backup = 4,
 }
 
 /// <summary>
@@ -35,7 +38,7 @@ public enum Permission : byte
 /// </remarks>
 public readonly record struct AccessRule(Permission Permission, string NamePrefix)
 {
-    internal bool IsForNames => !IsPath && !IsForConsumers;
+    internal bool IsForNames => Includes(Permission.Read) && !IsPath && !IsForConsumers;
 
     private bool IsPath => NamePrefix.StartsWith('/');
 
@@ -44,9 +47,14 @@ public readonly record struct AccessRule(Permission Permission, string NamePrefi
     /// <summary>Returns an error message if the rule is invalid, and otherwise null.</summary>
     public string? Validate()
     {
-        if (Permission is Permission.None or > Permission.Admin)
+        if (Permission == Permission.Backup)
         {
-            return "A permission must be read, write or admin.";
+            return NamePrefix.Length == 0 ? null : "The backup permission cannot have a prefix.";
+        }
+
+        if (Permission is not (Permission.Read or Permission.Write or Permission.Admin))
+        {
+            return "A permission must be read, write, admin or backup.";
         }
 
         if (IsPath)
@@ -64,9 +72,13 @@ public readonly record struct AccessRule(Permission Permission, string NamePrefi
         return NamePrefix.Length == 0 ? null : ResourceNameRules.Validate(NamePrefix, subject: "prefix");
     }
 
+    internal bool Includes(Permission permission) =>
+        Permission == permission
+        || (Permission, permission) is (Permission.Admin, _) or (Permission.Write, Permission.Read);
+
     internal bool Allows(Permission permission, ReadOnlySpan<char> name)
     {
-        if (Permission < permission)
+        if (!Includes(permission))
         {
             return false;
         }

@@ -21,7 +21,7 @@ public readonly record struct TreeAccess(AccessUser? User, AclIdentity Identity)
 
     /// <summary>Returns whether the user has a permission on at least one path.</summary>
     public bool HasPermissionAnywhere(Permission permission) =>
-        User is null || User.Rules.Any(rule => rule.Permission >= permission && rule.NamePrefix is "" or ['/', ..]);
+        User is null || User.Rules.Any(rule => rule.Includes(permission) && rule.NamePrefix is "" or ['/', ..]);
 
     /// <summary>Returns whether the user may read and watch a path.</summary>
     /// <remarks>Every user may read the configuration node, because Curator does so whenever it connects.</remarks>
@@ -35,7 +35,8 @@ public readonly record struct TreeAccess(AccessUser? User, AclIdentity Identity)
     /// This includes the ancestors of the user's subtrees, because clients check that a whole path exists.
     /// </remarks>
     public bool MayReadStat(string path) =>
-        MayRead(path) || User!.Rules.Any(rule => TreePath.IsInSubtree(rule.NamePrefix, path));
+        MayRead(path)
+        || User!.Rules.Any(rule => rule.Includes(Permission.Read) && TreePath.IsInSubtree(rule.NamePrefix, path));
 
     public bool BypassesAcl(string path) => Identity.IsSuperUser || User?.HasPermission(Permission.Admin, path) == true;
 

@@ -129,6 +129,23 @@ public sealed class PosixDiskTests
     }
 
     [Fact]
+    public void Open_file_can_be_replaced_and_deleted()
+    {
+        using var directory = new TemporaryFolder();
+        var disk = new PosixDisk(directory.Path);
+        AtomicFile.Save(disk, "file", [1]);
+        using var replaced = disk.OpenFile("file", FileAccess.Read);
+
+        AtomicFile.Save(disk, "file", [2, 2]);
+        using var deleted = disk.OpenFile("file", FileAccess.Read);
+        disk.DeleteFile("file");
+
+        Assert.Empty(disk.ListFiles());
+        Assert.Equal(replaced.Length + 1, deleted.Length);
+        disk.CreateFile("file").Dispose();
+    }
+
+    [Fact]
     public void Directory_lock_is_exclusive_until_released()
     {
         using var directory = new TemporaryFolder();

@@ -11,7 +11,7 @@ const roleTones = {
   unreachable: 'bad',
 };
 
-const isUp = member => !['unreachable', 'awaited'].includes(member.role);
+const isUp = member => !['unreachable', 'unknown', 'awaited'].includes(member.role);
 
 export const usesRaft = cluster => cluster.backend.endpoints.length === 0;
 

@@ -77,7 +77,7 @@ function permissionList({ permissions }) {
   const lines = ['admin', 'write', 'read']
     .filter(level => permissions[level].length > 0)
     .map(level => html`<div>${level} <code>${permissions[level].map(formatPrefix).join(' ')}</code></div>`);
-  return html`<div>${lines}</div>`;
+  return html`<div>${lines}${permissions.backup && html`<div>backup</div>`}</div>`;
 }
 
 /** Creates a user, or edits `user` if it is not null. `self` is the name of the signed-in user. */
@@ -100,6 +100,7 @@ function editUser(user, users, self) {
       read: prefixField('Read', user?.permissions.read),
       write: prefixField('Write', user?.permissions.write),
       admin: prefixField('Admin', isFirst ? [''] : user?.permissions.admin),
+      backup: { label: 'May download backups', type: 'checkbox', value: user?.permissions.backup },
       quotaPercent: {
         label: 'Quota in percent of the memory budget',
         type: 'integer',
@@ -108,7 +109,8 @@ function editUser(user, users, self) {
       ...(user && { hasNewToken: { label: 'Replace the token. The old one stops working.', type: 'checkbox' } }),
     },
     submitText: user ? 'Save' : 'Create',
-    run: async ({ name = user?.name ?? '', read, write, admin, quotaPercent, hasNewToken = true }, { signal }) => {
+    run: async (values, { signal }) => {
+      const { name = user?.name ?? '', read, write, admin, backup, quotaPercent, hasNewToken = true } = values;
       if (user) {
         await throwIfChanged(user, signal);
       }
@@ -116,6 +118,7 @@ function editUser(user, users, self) {
         read: parsePrefixes(read, user?.permissions.read),
         write: parsePrefixes(write, user?.permissions.write),
         admin: parsePrefixes(admin, user?.permissions.admin),
+        backup,
       };
       const method = user ? 'PATCH' : 'PUT';
       const save = tokenSha256 => send(method, userPath(name), { permissions, quotaPercent, tokenSha256 });

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Simulates hosts for a test. They share this machine's programs and one network (10.0.0.1 and up), but each has its
-# own systemd, files and processes. Run it with `unshare --fork --kill-child --pid --net --mount`, so that all hosts
-# stop when unshare exits.
+# Simulates hosts for a test. They share this machine's programs, but each has its own systemd, files, processes and
+# network namespace (10.0.0.1 and up). Run it with `unshare --fork --kill-child --pid --net --mount`, so that all
+# hosts stop when unshare exits.
 #
 # Usage: hosts.sh ROOTS CGROUPS COUNT ORDO DOTNET
 # ROOTS and CGROUPS are the parent directories of the hosts' file systems and control groups. COUNT is the number of
@@ -47,13 +47,19 @@ if (($# > 5)); then
   start_host "$6"
 fi
 mount --make-rprivate /
-ip link set lo up
+mount -t tmpfs none /run
+ip link add switch up type bridge
 for ((number = 1; number <= count; number++)); do
-  ip address add "10.0.0.$number/32" dev lo
+  ip netns add "host$number"
+  ip link add "port$number" up master switch type veth peer name eth0 netns "host$number"
+  ip -n "host$number" address add "10.0.0.$number/24" dev eth0
+  ip -n "host$number" link set eth0 up
+  ip -n "host$number" link set lo up
   mkdir "$cgroups/$number"
   (
     echo "$BASHPID" > "$cgroups/$number/cgroup.procs"
-    exec unshare --fork --pid --mount --uts --ipc --cgroup "$BASH" "$0" "$@" "$number"
+    exec nsenter --net="/run/netns/host$number" \
+      unshare --fork --pid --mount --uts --ipc --cgroup "$BASH" "$0" "$@" "$number"
   ) &
 done
 wait

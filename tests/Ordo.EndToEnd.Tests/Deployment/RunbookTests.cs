@@ -1,9 +1,8 @@
-using Ordo.EndToEnd.Tests.MultiHost;
+namespace Ordo.EndToEnd.Tests.Deployment;
 
-namespace Ordo.EndToEnd.Tests;
-
-/// <summary>Runs the runbooks in docs/guides/runbooks in sequence on three simulated hosts.</summary>
+/// <summary>Runs the runbooks in docs/guides/runbooks in sequence on simulated hosts.</summary>
 [Part(TestPart.Deployment)]
+[Kind(TestKind.Exclusive)]
 public sealed class RunbookTests
 {
     private const string ReleaseArchiveName = "ordo-0.1.0-linux-x64";
@@ -11,15 +10,17 @@ public sealed class RunbookTests
     [Fact]
     public async Task Every_runbook_succeeds()
     {
-        await using var testbed = await MultiHostTestbed.StartAsync(3);
-        await CreateReleaseArchiveAsync(testbed.GetHomeDirectory(1));
-        List<string>[] shellPreambles =
-        [
-            [],
-            [],
-            [],
-        ];
-        await new Runbook("three-machines").ExecuteAsync(testbed, shellPreambles);
+        await using var testbed = await MultiHostTestbed.StartAsync(Runbook.OperatorHost);
+        await CreateReleaseArchiveAsync(testbed.GetHomeDirectory(Runbook.OperatorHost));
+
+        var installation = Runbook.Read("three-machines");
+        var initIndex = installation.FindIndex(step => step.Command.Contains("cluster init", StringComparison.Ordinal));
+        Assert.InRange(initIndex + 1, 1, 10);
+        await Runbook.RunAsync(testbed, installation[..initIndex]);
+        await AssertBlockedPeerPortIsExplainedAsync(testbed);
+        await Runbook.RunAsync(testbed, installation[initIndex..]);
+        await AssertMistakesAreExplainedAsync(testbed);
+        await AssertMachineHasNoOtherSecretsAsync(testbed, 1);
         await AssertSystemdUnitValidAsync(testbed, 1);
         await AssertRestartsAfterKillAsync(testbed, 2);
         await AssertFailsWithInvalidConfigAsync(testbed, 3);
@@ -30,12 +31,13 @@ public sealed class RunbookTests
             "disk-full",
             "back-up-and-restore",
             "upgrade",
-            "certificate-expired",
+            "add-a-machine",
+            "renew-certificates",
             "everything-lost",
         ];
         foreach (var runbook in remainingRunbooks)
         {
-            await new Runbook(runbook).ExecuteAsync(testbed, shellPreambles);
+            await Runbook.RunAsync(testbed, Runbook.Read(runbook));
         }
 
         var pages = Directory
@@ -45,6 +47,48 @@ public sealed class RunbookTests
             remainingRunbooks.Append("three-machines").Order(StringComparer.Ordinal),
             pages.Order(StringComparer.Ordinal)
         );
+    }
+
+    private static async Task AssertBlockedPeerPortIsExplainedAsync(MultiHostTestbed testbed)
+    {
+        const string Rules =
+            "table ip blocked { chain input { type filter hook input priority 0; tcp dport 7412 drop; }; }";
+        (await testbed.RunShellOnHostAsync(3, $"nft '{Rules}'")).AssertSuccess();
+
+        var init = await testbed.RunShellOnHostAsync(
+            Runbook.OperatorHost,
+            "./ordo cluster init --context prod --timeout 8s"
+        );
+
+        Assert.NotEqual(0, init.ExitCode);
+        Assert.Matches("Member 3 .* no firewall blocks its peer port", init.ErrorLines[^1]);
+        TestContext.Current.TestOutputHelper!.WriteLine($"{init}");
+        (await testbed.RunShellOnHostAsync(3, "nft delete table ip blocked")).AssertSuccess();
+    }
+
+    private static async Task AssertMistakesAreExplainedAsync(MultiHostTestbed testbed)
+    {
+        (await testbed.RunShellOnHostAsync(Runbook.OperatorHost, "./ordo cluster init")).AssertFailedWithOneErrorLine(
+            ExitCodes.Rejected,
+            "already initialized"
+        );
+        (
+            await testbed.RunShellOnHostAsync(
+                Runbook.OperatorHost,
+                "./ordo cluster configure ordo1 ordo2 odro3 --out prod"
+            )
+        ).AssertFailedWithOneErrorLine(2, "'odro3' cannot be resolved");
+
+        await Runbook.RunAsync(testbed, new Runbook.Step(Runbook.OperatorHost, "scp -r prod/member-2 ordo1:"));
+        (await testbed.RunShellOnHostAsync(1, "sh member-2/install")).AssertFailedWithOneErrorLine(1, "own bundle");
+        Directory.Delete(testbed.GetPath(1, "/root/member-2"), recursive: true);
+    }
+
+    private static async Task AssertMachineHasNoOtherSecretsAsync(MultiHostTestbed testbed, int host)
+    {
+        var token = File.ReadAllText(testbed.GetPath(Runbook.OperatorHost, "/root/prod/admin.token")).Trim();
+        var search = await testbed.RunShellOnHostAsync(host, $"grep -rl -e 'PRIVATE KEY' -e {token} /root /etc /var");
+        Assert.Equal(["/etc/ordo/member.key"], search.OutputLines);
     }
 
     /// <summary>
@@ -81,14 +125,14 @@ public sealed class RunbookTests
         );
         var started = await testbed.RunShellOnHostAsync(
             host,
-            "cp /etc/ordo/ordo.env right; echo ORDO_MEMBER=9 > /etc/ordo/ordo.env; systemctl start ordo"
+            "cp -a /etc/ordo/ordo.json right; echo '{ \"typo\": 1 }' > /etc/ordo/ordo.json; systemctl start ordo"
         );
         Assert.NotEqual(0, started.ExitCode);
         Assert.Equal(["failed"], (await testbed.RunShellOnHostAsync(host, "systemctl is-failed ordo")).AssertSuccess());
         Assert.Contains((await testbed.RunShellOnHostAsync(host, "journalctl --unit=ordo")).AssertSuccess(), line =>
-            line.Contains("member is '9' (environment)", StringComparison.Ordinal)
+            line.Contains("typo", StringComparison.Ordinal)
         );
-        (await testbed.RunShellOnHostAsync(host, "mv right /etc/ordo/ordo.env; systemctl start ordo")).AssertSuccess();
+        (await testbed.RunShellOnHostAsync(host, "mv right /etc/ordo/ordo.json; systemctl start ordo")).AssertSuccess();
     }
 
     /// <summary>

@@ -1,8 +1,8 @@
 using System.Text.Json.Nodes;
 
-namespace Ordo.EndToEnd.Tests.Clients;
+namespace Ordo.EndToEnd.Tests;
 
-/// <summary>Observes a cluster without using any of the clients that are being tested.</summary>
+/// <summary>Observes a cluster over plain HTTP, and tolerates brief outages.</summary>
 internal static class MemberQueries
 {
     /// <summary>Sends a request, and repeats it while the member is unavailable.</summary>

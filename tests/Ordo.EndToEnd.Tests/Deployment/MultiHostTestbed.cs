@@ -1,10 +1,10 @@
 using System.Runtime.InteropServices;
 
-namespace Ordo.EndToEnd.Tests.MultiHost;
+namespace Ordo.EndToEnd.Tests.Deployment;
 
 /// <summary>
 /// Simulates several hosts with Linux namespaces. The hosts share this machine's programs, but each has its own
-/// systemd, files, processes and IP address. The addresses start at 10.0.0.1.
+/// systemd, files, processes and network namespace. Host 1 is <c>ordo1</c> at 10.0.0.1.
 /// </summary>
 internal sealed class MultiHostTestbed : IAsyncDisposable
 {
@@ -36,6 +36,12 @@ internal sealed class MultiHostTestbed : IAsyncDisposable
             Directory.CreateDirectory(Path.Combine(etc, "systemd", "system"));
             Directory.CreateDirectory(GetHomeDirectory(host));
             File.WriteAllText(Path.Combine(etc, "machine-id"), "");
+
+            // As on Debian, a host's own name resolves to a loopback address.
+            var names = Enumerable
+                .Range(1, count)
+                .Select(other => other == host ? $"127.0.1.1 ordo{host}" : $"10.0.0.{other} ordo{other}");
+            File.WriteAllLines(Path.Combine(etc, "hosts"), ["127.0.0.1 localhost", .. names]);
             foreach (var file in EtcUserAccountFileNames.Where(file => File.Exists($"/etc/{file}")))
             {
                 File.Copy($"/etc/{file}", Path.Combine(etc, file));
@@ -43,7 +49,7 @@ internal sealed class MultiHostTestbed : IAsyncDisposable
         }
 
         string[] unshareOptions = ["--fork", "--kill-child", "--pid", "--net", "--mount"];
-        var script = Path.Combine(Repository.Root, "tests", "Ordo.EndToEnd.Tests", "MultiHost", "hosts.sh");
+        var script = Path.Combine(Repository.Root, "tests", "Ordo.EndToEnd.Tests", "Deployment", "hosts.sh");
         var runtime = Path.GetFullPath(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "../../.."));
         _supervisorProcess = TestChildProcess.Start(
             "/",
@@ -62,8 +68,12 @@ internal sealed class MultiHostTestbed : IAsyncDisposable
     }
 
     /// <summary>A script that starts the built <c>ordo</c> and can be installed anywhere on a host.</summary>
-    public static string OrdoLauncherScriptText { get; } =
-        $"#!/bin/sh\nDOTNET_ROOT=/opt/dotnet exec /opt/ordo/{Path.GetFileName(Repository.OrdoExecutablePath)} \"$@\"\n";
+    /// <remarks>Like a released program, it puts itself into the bundles that it writes.</remarks>
+    public const string OrdoLauncherScriptText = """
+        #!/bin/sh
+        [ "$1 $2" = 'cluster configure' ] && set -- "$@" --program "$0"
+        DOTNET_ROOT=/opt/dotnet exec /opt/ordo/ordo "$@"
+        """;
 
     /// <summary>Starts the hosts. The test needs root, systemd, cgroup v2 and namespaces.</summary>
     public static async Task<MultiHostTestbed> StartAsync(int count)
@@ -103,7 +113,10 @@ internal sealed class MultiHostTestbed : IAsyncDisposable
     }
 
     /// <summary>Returns root's home directory on a host, which is where commands start.</summary>
-    public string GetHomeDirectory(int host) => Path.Combine(_hostFileSystemsFolder[$"{host}"], "root");
+    public string GetHomeDirectory(int host) => GetPath(host, "/root");
+
+    /// <summary>Returns where this machine stores a file of a host.</summary>
+    public string GetPath(int host, string path) => _hostFileSystemsFolder[$"{host}{path}"];
 
     /// <summary>Runs a shell script as root on a host. The script stops at the first failing command.</summary>
     public Task<ProcessResult> RunShellOnHostAsync(int host, string script)

@@ -1,0 +1,51 @@
+{{- /* This file renders nothing. Without these checks, pods would wait for a Secret without saying how to create it. */}}
+{{- define "ordo.requireSecret" }}
+  {{- $namespace := .root.Release.Namespace }}
+  {{- $data := (lookup "v1" "Secret" $namespace .name).data | default dict }}
+  {{- range .keys }}
+    {{- if not (get $data .) }}
+      {{- $problem := ternary "does not exist" (printf "has no value for '%s', so delete it" .) (empty $data) }}
+      {{- $command := printf "%skubectl -n %s create secret generic %s %s" $.before $namespace $.name $.options }}
+      {{- fail (printf "The Secret '%s' %s. %sCreate it with: %s" $.name $problem ($.advice | default "") $command) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+
+{{- if not (regexMatch "^[a-z0-9-]{1,45}$" (include "ordo.name" .)) }}
+  {{- fail "The name of the release is part of host names. Use at most 40 lowercase letters, digits or '-'." }}
+{{- end }}
+
+{{- /* Without a connection to Kubernetes, as in 'helm template', this lookup returns nothing instead of a list. */}}
+{{- if and .Values.checkSecrets (lookup "v1" "Secret" .Release.Namespace "") }}
+  {{- $token := dict "root" . "keys" (list "token") "options" "--from-file=token=/dev/stdin" }}
+  {{- $admin := dict "name" (include "ordo.secretName" (list . "admin")) "before" "openssl rand -hex 20 | " }}
+  {{- include "ordo.requireSecret" (merge $admin $token) }}
+
+  {{- if not .Values.tls.certManager }}
+    {{- $hosts := include "ordo.certificateHosts" . | replace " " "' '" }}
+    {{- include "ordo.requireSecret" (dict
+      "root" .
+      "name" (include "ordo.secretName" (list . "tls"))
+      "keys" (list "tls.crt" "tls.key" "ca.crt")
+      "advice" "If you run cert-manager, set tls.certManager=true instead. "
+      "before" (printf "ordo certs create --out certs --host '%s' && " $hosts)
+      "options" "--from-file=tls.crt=certs/member.pem,tls.key=certs/member.key,ca.crt=certs/ca.pem") }}
+  {{- end }}
+
+  {{- range $section, $permission := dict "backup" "--backup" "monitoring" "--read ''" }}
+    {{- if (get $.Values $section).enabled }}
+      {{- include "ordo.requireSecret" (merge (dict
+        "name" (include "ordo.secretName" (list $ $section))
+        "advice" (printf "Enable %s only after the cluster is initialized. " $section)
+        "before" (printf "%s user create %s %s | tr -d '\\n' | " (include "ordo.cli" $) $section $permission)) $token) }}
+    {{- end }}
+  {{- end }}
+
+  {{- $etcd := dict "caSecretName" "ca.crt" "certificateSecretName" "tls.crt tls.key" "userSecretName" "user" }}
+  {{- range $setting, $keys := $etcd }}
+    {{- with get $.Values.etcd $setting }}
+      {{- $options := printf "--from-file=%s=FILE" (replace " " "=FILE," $keys) }}
+      {{- include "ordo.requireSecret" (dict "root" $ "name" . "keys" (splitList " " $keys) "before" "" "options" $options) }}
+    {{- end }}
+  {{- end }}
+{{- end }}

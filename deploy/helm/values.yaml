@@ -1,0 +1,100 @@
+# NAME stands for the name of the release, with "ordo-" before it unless it starts with "ordo".
+
+image:
+  # Build the image with the Dockerfile of the release archive, and push it to your registry.
+  repository: ordo
+  # The default is the version of the chart.
+  tag: ""
+  pullSecrets: []
+
+# After the initialization, change this by one at a time, together with 'ordo cluster add' or 'ordo cluster remove'.
+members: 3
+# Raise this to retire the lowest members. With the etcd backend, the ID of a lost volume cannot be used again.
+firstMemberId: 1
+
+tls:
+  # A Secret with tls.crt, tls.key and ca.crt. The default is NAME-tls.
+  secretName: ""
+  # Lets cert-manager create and renew that Secret. It uses a CA of its own, because any server certificate from the
+  # CA can act as a member.
+  certManager: false
+  # Further DNS names by which clients reach the cluster.
+  extraHosts: []
+
+admin:
+  # A Secret whose key "token" has the first admin's token, of 20 characters or more. The default is NAME-admin.
+  secretName: ""
+
+# Fails an installation whose Secrets are missing. Turn it off if another tool creates them later.
+checkSecrets: true
+
+storage:
+  # A member needs space for three copies of its data, plus 100 MB.
+  size: 10Gi
+  className: ""
+
+# The memory budget for data follows from the memory limit. 2Gi holds about four million document numbers.
+resources:
+  requests: { cpu: 500m, memory: 2Gi }
+  limits: { memory: 2Gi }
+
+# No two members run on nodes that have the same value of this label. "" lets them share a node, for tests.
+antiAffinityKey: kubernetes.io/hostname
+nodeSelector: {}
+tolerations: []
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 1654
+  runAsGroup: 1654
+  fsGroup: 1654
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: { type: RuntimeDefault }
+
+etcd:
+  # With servers, such as https://etcd:2379, the log is stored in etcd. This cannot change after the initialization.
+  servers: []
+  # The default is NAMESPACE/NAME/.
+  prefix: ""
+  # A Secret whose key "ca.crt" verifies etcd.
+  caSecretName: ""
+  # A Secret with a client certificate in tls.crt and tls.key.
+  certificateSecretName: ""
+  # A Secret whose key "user" has name:password.
+  userSecretName: ""
+
+zookeeper:
+  # Opens port 7411 for ZooKeeper clients. It requires TLS too.
+  enabled: false
+
+monitoring:
+  # Adds a ServiceMonitor and alert rules for the Prometheus Operator.
+  enabled: false
+  # A Secret whose key "token" belongs to a user who may read all names, without a final line break.
+  # The default is NAME-monitoring.
+  secretName: ""
+  # The rules cover all Ordo clusters that a Prometheus scrapes, so only one release needs them.
+  rules: true
+  # The labels by which your Prometheus selects these objects.
+  labels: {}
+
+backup:
+  # Adds a CronJob that writes backups to a volume. It loads each one before it deletes an old one.
+  enabled: false
+  # A Secret whose key "token" belongs to a user with the backup permission. The default is NAME-backup.
+  secretName: ""
+  schedule: "0 2 * * *"
+  keep: 14
+  storage:
+    size: 10Gi
+    className: ""
+
+# Further settings for ordo.json. They are stored in a ConfigMap, so they must not be secret.
+settings:
+  # Use "::" if your pods have IPv6 addresses.
+  listen: "*"
+  cluster:
+    # DNS servers cache the absence of a new pod for up to 30 seconds. Until then, an existing cluster cannot reach it.
+    discoveryPeriod: 40s
+
+# Runs the pods without their members, so that you can restore a backup.
+maintenance: false

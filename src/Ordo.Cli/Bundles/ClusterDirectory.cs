@@ -1,0 +1,156 @@
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Ordo.Cli.Certificates;
+using Ordo.Cli.Files;
+using Ordo.Client;
+using Ordo.CommandLine;
+using Ordo.Server.Options;
+using Ordo.Storage;
+
+namespace Ordo.Cli.Bundles;
+
+/// <summary>The operator's files for one cluster: its CA, the admin's token, the settings and the bundles.</summary>
+/// <remarks>
+/// The operator may edit <c>ordo.json</c>, from which every run derives the bundles again.
+/// </remarks>
+internal sealed class ClusterDirectory(string path)
+{
+    private static readonly string[] EmbeddedFiles = ["install", "ordo.service", "ordo-backup.service"];
+    private static readonly JsonSerializerOptions Indented = new() { WriteIndented = true, NewLine = "\n" };
+    private static readonly JsonDocumentOptions Lenient = new()
+    {
+        CommentHandling = JsonCommentHandling.Skip,
+        AllowTrailingCommas = true,
+    };
+
+    public string Name => Path.GetFileName(Path.TrimEndingDirectorySeparator(path));
+
+    public CertificateAuthority Ca { get; } = new(path);
+
+    private string SettingsPath => Path.Combine(path, ClusterFile.FileName);
+
+    private string TokenPath => Path.Combine(path, "admin.token");
+
+    private string IdPath => Path.Combine(path, "id");
+
+    public string GetBundlePath(ClusterFileMember member) => Path.Combine(path, $"member-{member.Id}");
+
+    public string ReadAdminToken() => File.ReadAllText(TokenPath).Trim();
+
+    /// <summary>Returns the members of the previous run, or none if this is the first.</summary>
+    public IReadOnlyList<ClusterFileMember> LoadMembers()
+    {
+        // Files that someone else has put there must not become the cluster's secrets.
+        if (!File.Exists(SettingsPath))
+        {
+            return Directory.Exists(path) && Directory.EnumerateFileSystemEntries(path).Any()
+                ? throw new CommandException(
+                    $"'{path}' is not empty, and has no {ClusterFile.FileName}. Choose a new directory."
+                )
+                : [];
+        }
+
+        // The running members would accept neither a new CA nor a new token.
+        return Array.Find([Ca.KeyPath, TokenPath, IdPath], file => !File.Exists(file)) is { } missing
+            ? throw new CommandException(
+                $"'{missing}' is missing. Put it back, or use an empty directory for a new cluster."
+            )
+            : ClusterFile.Load(SettingsPath).Members;
+    }
+
+    /// <summary>Writes the settings, and a bundle with a new key for each member.</summary>
+    public void Write(IReadOnlyList<ClusterFileMember> members, string program)
+    {
+        PosixDisk.CreateDirectory(path);
+        if (!OperatingSystem.IsWindows())
+        {
+            File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        }
+
+        var previous = LoadMembers();
+        if (previous.Count == 0)
+        {
+            WriteText(IdPath, RandomNumberGenerator.GetHexString(8, lowercase: true));
+            WriteText(TokenPath, OrdoToken.Generate());
+        }
+
+        var settings = File.Exists(SettingsPath)
+            ? JsonNode.Parse(
+                File.ReadAllText(SettingsPath),
+                new JsonNodeOptions { PropertyNameCaseInsensitive = true },
+                Lenient
+            )!
+            : CreateSettings(members);
+        settings["cluster"]!["members"] = JsonSerializer.SerializeToNode(
+            members,
+            ClusterFileJsonContext.Default.Members
+        );
+        foreach (var member in members)
+        {
+            WriteBundle(member, settings.DeepClone(), program);
+        }
+
+        var removed = previous.Select(GetBundlePath).Except(members.Select(GetBundlePath));
+        foreach (var bundle in removed.Where(Directory.Exists))
+        {
+            Directory.Delete(bundle, recursive: true);
+        }
+
+        // Writing the file removes the operator's comments.
+        if (!members.SequenceEqual(previous))
+        {
+            WriteText(SettingsPath, settings.ToJsonString(Indented));
+        }
+    }
+
+    private JsonObject CreateSettings(IEnumerable<ClusterFileMember> members) =>
+        new()
+        {
+            ["cluster"] = new JsonObject(),
+            // A machine's own name often resolves to a loopback address there.
+            ["listen"] = members.Any(member => member.Address.Contains(':', StringComparison.Ordinal)) ? "::" : "*",
+            ["tls"] = new JsonObject
+            {
+                ["certificate"] = "/etc/ordo/member.pem",
+                ["key"] = "/etc/ordo/member.key",
+                ["ca"] = "/etc/ordo/ca.pem",
+            },
+            ["access"] = new JsonObject { ["adminToken"] = AdminTokenSetting.Conceal(ReadAdminToken()) },
+        };
+
+    private void WriteBundle(ClusterFileMember member, JsonNode settings, string program)
+    {
+        var bundle = GetBundlePath(member);
+        PosixDisk.CreateDirectory(bundle);
+        Ca.IssueForMember(Path.Combine(bundle, "member"), $"Ordo member {member.Id}", [member.Address]);
+        settings["member"] = member.Id;
+        WriteText(Path.Combine(bundle, ClusterFile.FileName), settings.ToJsonString(Indented));
+
+        // With this file, the install script refuses to turn an installed member into another one.
+        WriteText(
+            Path.Combine(bundle, "identity"),
+            $"member {member.Id} of configuration {File.ReadAllText(IdPath).Trim()}"
+        );
+
+        Copy(File.OpenRead(Ca.CertificatePath), Path.Combine(bundle, "ca.pem"));
+        Copy(File.OpenRead(program), Path.Combine(bundle, "ordo"));
+        foreach (var name in EmbeddedFiles)
+        {
+            Copy(typeof(ClusterDirectory).Assembly.GetManifestResourceStream(name)!, Path.Combine(bundle, name));
+        }
+    }
+
+    private static void WriteText(string file, string text) =>
+        Copy(new MemoryStream(Encoding.UTF8.GetBytes($"{text}\n")), file);
+
+    /// <summary>Writes a stream to a file, and closes the stream.</summary>
+    private static void Copy(Stream content, string file)
+    {
+        using var source = content;
+        using var target = new PendingFile(file, isSecret: true);
+        source.CopyTo(target.Stream);
+        target.Commit();
+    }
+}

@@ -1,0 +1,163 @@
+using System.CommandLine;
+using System.Net;
+using System.Net.Sockets;
+using System.Text.Json.Nodes;
+using Ordo.Cli.Commands;
+using Ordo.Cli.Contexts;
+using Ordo.CommandLine;
+using Ordo.Server.Options;
+
+namespace Ordo.Cli.Bundles;
+
+/// <summary><c>ordo cluster configure</c>: writes the files of a secured cluster. It contacts no member.</summary>
+internal static class ConfigureCommand
+{
+    public static CliCommand Create()
+    {
+        var hosts = new Argument<string[]>("hosts")
+        {
+            Description =
+                "The names or IP addresses of all machines, in the order of their member IDs. Write - in place of a "
+                + "member that you have removed. The default is the list from the previous run.",
+            HelpName = "HOST",
+        };
+        var output = new Option<DirectoryInfo>("--out")
+        {
+            Description = "The directory for this cluster. Its name becomes the name of the admin's context.",
+            HelpName = "DIR",
+            Required = true,
+        };
+        var program = new Option<FileInfo>("--program")
+        {
+            Description = "The file 'ordo' from the Linux release for the machines. The default is this program.",
+            HelpName = "FILE",
+        };
+        var command = new CliCommand(
+            "configure",
+            "Writes a CA, an admin context, and an installation bundle for each machine. Run it again to add a "
+                + "machine or to renew the certificates.",
+            "ordo cluster configure ordo1 ordo2 ordo3 --out prod",
+            "ordo cluster configure --out prod"
+        )
+        {
+            hosts,
+            output,
+            program,
+        };
+        command.SetAction(parsed =>
+            Run(
+                parsed,
+                new ClusterDirectory(parsed.GetRequiredValue(output).FullName),
+                parsed.GetValue(hosts) ?? [],
+                parsed.GetValue(program)
+            )
+        );
+        return command;
+    }
+
+    private static void Run(ParseResult parsed, ClusterDirectory directory, string[] hosts, FileInfo? program)
+    {
+        var previous = directory.LoadMembers();
+        var members = HostList.ToMembers(hosts, previous);
+        foreach (var added in members.Except(previous))
+        {
+            CheckResolvable(added.Address);
+        }
+
+        var programPath = FindProgram(program);
+        CheckContextName(directory, isNewCluster: previous.Count == 0);
+
+        directory.Write(members, programPath);
+        SaveContext(directory, members);
+
+        var bundles = members.Select(member => Path.GetRelativePath(".", directory.GetBundlePath(member))).ToList();
+        parsed.PrintResult(
+            Describe(directory, members, bundles),
+            new JsonObject { ["context"] = directory.Name, ["bundles"] = new JsonArray([.. bundles]) }
+        );
+    }
+
+    private static void CheckResolvable(string host)
+    {
+        try
+        {
+            Dns.GetHostAddresses(host);
+        }
+        catch (Exception failure) when (failure is SocketException or ArgumentException)
+        {
+            throw CommandException.Usage(
+                $"The host '{host}' cannot be resolved. Correct the name, add it to DNS, or use its IP address."
+            );
+        }
+    }
+
+    private static string FindProgram(FileInfo? given)
+    {
+        if (given is not null)
+        {
+            return given.Exists
+                ? given.FullName
+                : throw CommandException.Usage($"--program: there is no file '{given}'.");
+        }
+
+        var isSingleFile = !File.Exists(Path.Combine(AppContext.BaseDirectory, "ordo.dll"));
+        return OperatingSystem.IsLinux() && isSingleFile
+            ? Environment.ProcessPath!
+            : throw CommandException.Usage(
+                "This program cannot be copied to the machines, because it is not from a Linux release archive. "
+                    + "Unpack that archive, and pass its file 'ordo' with --program."
+            );
+    }
+
+    /// <summary>The context of another cluster may have the only copy of that cluster's admin token.</summary>
+    private static void CheckContextName(ClusterDirectory directory, bool isNewCluster)
+    {
+        var name = directory.Name;
+        if (StateMachine.ResourceNameRules.Validate(name, "context") is { } error)
+        {
+            throw CommandException.Usage($"The name of --out becomes the name of a context. {error}");
+        }
+
+        var existing = ContextFile.Load().Contexts.GetValueOrDefault(name);
+        if (existing is not null && (isNewCluster || existing.Ca != directory.Ca.CertificatePath))
+        {
+            throw new CommandException(
+                $"The context '{name}' exists, and is not from this directory. Pass its own directory to --out, "
+                    + $"choose another name for a new cluster, or save its token and run 'ordo context delete {name}'."
+            );
+        }
+    }
+
+    /// <summary>An existing context keeps its token, because the admin may have replaced the first one.</summary>
+    private static void SaveContext(ClusterDirectory directory, IEnumerable<ClusterFileMember> members) =>
+        ContextFile.Update(file =>
+        {
+            var servers = string.Join(',', members.Select(member => $"https://{member.UrlHost}:{member.ApiPort}"));
+            var existing = file.Contexts.GetValueOrDefault(directory.Name);
+            var context = existing
+                ?? new CliContext(Token: directory.ReadAdminToken(), Ca: directory.Ca.CertificatePath);
+            file.Contexts[directory.Name] = context with { Server = servers };
+            return file;
+        });
+
+    private static string Describe(
+        ClusterDirectory directory,
+        IEnumerable<ClusterFileMember> members,
+        List<string> bundles
+    )
+    {
+        var commands = members.Zip(bundles, (member, bundle) =>
+            $"  {ChildProcess.FormatCommandLine(["scp", "-r", bundle, $"{member.UrlHost}:"])}"
+            + $" && ssh -t {member.Address} sudo sh {Path.GetFileName(bundle)}/install"
+        );
+        string[] lines =
+        [
+            $"Wrote the bundles, and the admin's context '{directory.Name}'. Install each bundle on its machine:",
+            .. commands,
+            "If the cluster is new, then create it:",
+            $"  {ChildProcess.FormatOrdoCommandLine(["cluster", "init", "--context", directory.Name])}",
+            "Keep the directory private, and back it up. It has the CA's key and the admin's token.",
+        ];
+        return string.Join(Environment.NewLine, lines);
+    }
+}

@@ -1,0 +1,68 @@
+namespace Ordo.EndToEnd.Tests.Deployment;
+
+[Kind(TestKind.Deterministic)]
+public sealed class ConfigureCommandTests : IDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public async Task Second_run_renews_the_keys_and_keeps_the_CA_the_token_and_the_settings()
+    {
+        (await ConfigureAsync("10.0.0.1 10.0.0.2")).AssertSuccess();
+        string[] kept = ["ca.key", "ca.pem", "admin.token", "member-2/identity"];
+        var before = Array.ConvertAll(kept, Read);
+        string[] oldKeys = [Read("member-1/member.key"), Read("member-2/member.key")];
+        File.WriteAllText(_folder["prod/ordo.json"], Read("ordo.json").Insert(1, """ "log": { "level": "Debug" }, """));
+
+        (await ConfigureAsync("- 10.0.0.2 10.0.0.3")).AssertSuccess();
+
+        Assert.Equal(before, Array.ConvertAll(kept, Read));
+        Assert.False(Directory.Exists(_folder["prod/member-1"]));
+        Assert.Distinct([.. oldKeys, Read("member-2/member.key"), Read("member-3/member.key")]);
+        Assert.Contains("Debug", Read("member-3/ordo.json"), StringComparison.Ordinal);
+        Assert.DoesNotContain(Read("admin.token").Trim(), Read("member-3/ordo.json"), StringComparison.Ordinal);
+        Assert.Contains(
+            "\"https://10.0.0.2:7410,https://10.0.0.3:7410\"",
+            Read("../contexts.json"),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public async Task Mistake_changes_nothing()
+    {
+        (await ConfigureAsync("")).AssertFailedWithOneErrorLine(2, "List 1 to");
+        (await ConfigureAsync("10.0.0.1:7410")).AssertFailedWithOneErrorLine(2, "without a port");
+        (await ConfigureAsync("10.0.0.1 10.0.0.1")).AssertFailedWithOneErrorLine(2, "each host once");
+        Assert.Empty(_folder.FileAndFolderNames);
+
+        (await ConfigureAsync("10.0.0.1 10.0.0.2")).AssertSuccess();
+        var key = Read("member-1/member.key");
+        (await ConfigureAsync("10.0.0.2 10.0.0.1")).AssertFailedWithOneErrorLine(2, "earlier order");
+        (await ConfigureAsync("10.0.0.3")).AssertFailedWithOneErrorLine(2, "lacks member 2");
+        (await ConfigureAsync("10.0.0.3", "other/prod")).AssertFailedWithOneErrorLine(1, "The context 'prod' exists");
+        (await ConfigureAsync("10.0.0.3 10.0.0.4")).AssertFailedWithOneErrorLine(2, "new directory for a new cluster");
+        (await ConfigureAsync("10.0.0.3", ".")).AssertFailedWithOneErrorLine(1, "is not empty");
+        File.Delete(_folder["prod/ca.key"]);
+        (await ConfigureAsync("")).AssertFailedWithOneErrorLine(1, "ca.key' is missing");
+        Assert.Equal(key, Read("member-1/member.key"));
+    }
+
+    private string Read(string file) => File.ReadAllText(_folder[$"prod/{file}"]);
+
+    private Task<ProcessResult> ConfigureAsync(string hosts, string directory = "prod") =>
+        TestChildProcess.RunOrdoAsync(
+            _folder.Path,
+            [
+                "cluster",
+                "configure",
+                .. hosts.Split(' ', StringSplitOptions.RemoveEmptyEntries),
+                "--out",
+                directory,
+                "--program",
+                Repository.OrdoExecutablePath,
+            ]
+        );
+}

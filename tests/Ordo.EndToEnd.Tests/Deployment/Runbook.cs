@@ -1,0 +1,57 @@
+using System.Text.RegularExpressions;
+
+namespace Ordo.EndToEnd.Tests.Deployment;
+
+/// <summary>
+/// Reads a page of docs/guides/runbooks. HTML comments contain setup steps in the same syntax as the visible commands,
+/// such as <c>&lt;!-- ordo2# systemctl stop ordo --&gt;</c>.
+/// </summary>
+internal static partial class Runbook
+{
+    /// <summary>The machine of the prompt <c>you$</c>.</summary>
+    public const int OperatorHost = 5;
+
+    /// <summary>Returns one step for each execution of a command.</summary>
+    public static List<Step> Read(string name) =>
+        [
+            .. from Match match in StepRegex()
+                .Matches(File.ReadAllText(Repository.GetFullPath($"docs/guides/runbooks/{name}.md")))
+            from host in ParsePrompt(match.Groups["prompt"].Value)
+            select new Step(host, match.Groups["command"].Value, match.Groups["output"].Value.TrimEnd('\n')),
+        ];
+
+    public static async Task RunAsync(MultiHostTestbed testbed, params IEnumerable<Step> steps)
+    {
+        foreach (var step in steps)
+        {
+            // The hosts have no SSH server, so cp replaces scp.
+            var result = step.Command.Split(' ') is ["scp", .. var sources, [.., var target, ':']]
+                ? await TestChildProcess.RunAsync(
+                    testbed.GetHomeDirectory(step.Host),
+                    "cp",
+                    [.. sources, testbed.GetHomeDirectory(target - '0')]
+                )
+                : await testbed.RunShellOnHostAsync(step.Host, step.Command);
+            var hasExpectedOutput = step.Output.Length == 0 || string.Join('\n', result.OutputLines) == step.Output;
+            Assert.True(result.ExitCode == 0 && hasExpectedOutput, $"{step} failed. {result}");
+        }
+    }
+
+    private static int[] ParsePrompt(string prompt) =>
+        prompt switch
+        {
+            "you$" => [OperatorHost],
+            "each#" => [1, 2, 3],
+            _ => [prompt[^2] - '0'],
+        };
+
+    [GeneratedRegex(
+        @"^(<!-- )?(?<prompt>ordo\d\#|each\#|you\$) (?<command>.*?)( -->)?\n(?<output>((?!\w+[#$] |```|<!--|\n).*\n)*)",
+        RegexOptions.Multiline | RegexOptions.ExplicitCapture,
+        RegexDefaults.TimeoutMs
+    )]
+    private static partial Regex StepRegex();
+
+    /// <param name="Output">The expected output, or empty for any.</param>
+    internal sealed record Step(int Host, string Command, string Output = "");
+}
