@@ -1,7 +1,7 @@
 """Everything in which the synchronous client and the asyncio client differ.
 
 The rest of the package is written once, as coroutines that await only a Runtime. The methods of BlockingRuntime block
-their thread and never suspend. With that runtime, a coroutine therefore ends in its first step, and needs no event loop.
+their thread and never suspend. With that runtime, a coroutine ends in its first step, and needs no event loop.
 
 Each request has an httpx transport to itself. A shared pool inspects all its connections for each request, which makes
 it several times slower with many callers.

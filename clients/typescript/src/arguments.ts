@@ -1,4 +1,4 @@
-// Checks arguments against the cluster's limits. It checks their types too, because JavaScript callers have no compiler.
+// Checks arguments against the cluster's limits. It checks types too, because JavaScript callers have no compiler.
 import { inspect } from 'node:util';
 
 /** Throws an error that names the argument if its value is invalid. */

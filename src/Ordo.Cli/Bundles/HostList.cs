@@ -9,7 +9,7 @@ internal static class HostList
     private const string RemovedMember = "-";
 
     /// <summary>Known members keep their other settings, such as their ports.</summary>
-    /// <exception cref="CommandException">The list is invalid, or would drop or renumber a member by accident.</exception>
+    /// <exception cref="CommandException">The list is invalid, or would drop or renumber a member.</exception>
     public static IReadOnlyList<ClusterFileMember> ToMembers(string[] hosts, IReadOnlyList<ClusterFileMember> previous)
     {
         if (hosts.Length == 0 && previous.Count > 0)

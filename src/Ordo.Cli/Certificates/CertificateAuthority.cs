@@ -13,14 +13,14 @@ internal sealed class CertificateAuthority(string directory)
 {
     private const string ServerAuthOid = "1.3.6.1.5.5.7.3.1"; // RFC 5280, §4.2.1.12.
     private const string ClientAuthOid = "1.3.6.1.5.5.7.3.2";
-    private const int CaValidityDays = 30 * 365; // Replacing a CA affects every client, so it should outlive the cluster.
+    private const int CaValidityDays = 30 * 365; // Replacing a CA affects every client.
     private const int CertificateValidityDays = 397; // The maximum that browsers accept.
 
     public string CertificatePath => Path.Combine(directory, "ca.pem");
 
     public string KeyPath => Path.Combine(directory, "ca.key");
 
-    /// <summary>Writes a new key and its certificate to <paramref name="basePath"/> with the extensions .key and .pem.</summary>
+    /// <summary>Writes a new key and its certificate to BASEPATH.key and BASEPATH.pem.</summary>
     public void IssueForMember(string basePath, string name, IEnumerable<string> hosts) =>
         Issue(basePath, name, ["localhost", "127.0.0.1", .. hosts]);
 

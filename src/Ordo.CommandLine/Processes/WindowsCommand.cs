@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.ComponentModel;
 using System.Diagnostics;
 
@@ -8,7 +9,7 @@ namespace Ordo.CommandLine;
 internal static class WindowsCommand
 {
     /// <summary>cmd.exe interprets these characters in the arguments of a batch file, partly even in quotes.</summary>
-    private const string BatchSyntax = "\"%!^&|<>\r\n";
+    private static readonly SearchValues<char> BatchSyntax = SearchValues.Create("\"%!^&|<>\r\n");
 
     /// <exception cref="Win32Exception">There is no such program.</exception>
     /// <exception cref="CommandException">An argument could run another command.</exception>

@@ -165,7 +165,7 @@ public sealed partial class MemberLifecycle
                 initialization.HasRequestedExternalLog = true;
                 Effects.Enqueue(new LifecycleEffect.CreateExternalLog(commit.Proposal.ClusterId));
                 initialization.WaitForNextSurvey(
-                    $"{Options.LogBackend.Name} has not confirmed the new cluster. If this lasts, see the member's log.",
+                    $"{Options.LogBackend.Name} has not confirmed the new cluster. See the member's log.",
                     now
                 );
                 break;

@@ -1,6 +1,5 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
-using Ordo.Server.Access;
 using Ordo.Server.Backends;
 using Ordo.Server.Backends.Etcd;
 using Ordo.Server.Metrics;

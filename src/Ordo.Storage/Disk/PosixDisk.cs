@@ -11,7 +11,7 @@ public sealed class PosixDisk : IDisk
 {
     private const FileShare ShareAll = FileShare.ReadWrite | FileShare.Delete;
 
-    /// <summary>Windows can keep the name of a deleted file taken while it is open, so the file is renamed first.</summary>
+    /// <summary>Windows can block the name of a deleted file that is open, so the file is renamed first.</summary>
     private const string DeletedSuffix = ".deleted";
     private readonly string _directoryPath;
 

@@ -15,9 +15,8 @@ public sealed class ClientPackages : IDisposable
     ];
 
     private readonly TemporaryFolder _folder = new();
-    private readonly Lazy<Task> _installation;
-
-    public ClientPackages() => _installation = new Lazy<Task>(InstallOnceAsync);
+    private readonly Lock _lock = new();
+    private Task? _installation;
 
     public string PythonPath => _folder["venv/bin/python"];
 
@@ -36,7 +35,10 @@ public sealed class ClientPackages : IDisposable
     {
         Python.RequirePackages("httpx", "build", "setuptools", "wheel", "ensurepip");
         Prerequisite.Require(Directory.Exists(NodeModules), "the npm packages of clients/typescript");
-        return _installation.Value;
+        lock (_lock)
+        {
+            return _installation ??= InstallOnceAsync();
+        }
     }
 
     public void Dispose() => _folder.Dispose();

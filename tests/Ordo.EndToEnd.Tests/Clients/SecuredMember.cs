@@ -1,6 +1,6 @@
 namespace Ordo.EndToEnd.Tests.Clients;
 
-/// <summary>A member with TLS, the sequence <c>invoices</c>, and the user <c>shop</c>, who may write to all names.</summary>
+/// <summary>A member with TLS, the sequence <c>invoices</c>, and the user <c>shop</c>, who may write.</summary>
 internal sealed class SecuredMember : IAsyncDisposable
 {
     private const string AdminToken = "the-token-of-the-first-admin";

@@ -6,15 +6,13 @@ public sealed class WineFixture : IAsyncDisposable
     private static readonly string Output = Repository.GetFullPath("artifacts/windows");
 
     private readonly TemporaryFolder _prefix = new();
-    private readonly Lazy<Task> _preparation;
+    private Task? _preparation;
     private TestChildProcess? _server;
-
-    public WineFixture() => _preparation = new Lazy<Task>(PrepareOnceAsync);
 
     public Task PrepareAsync()
     {
         Prerequisite.RequirePrograms("wine", "wineserver");
-        return _preparation.Value;
+        return _preparation ??= PrepareOnceAsync();
     }
 
     /// <summary>Starts a shell script, which has a function for each program.</summary>

@@ -184,7 +184,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
         await RetryWhileFullAsync(FollowLogAsync);
     }
 
-    /// <summary>A full etcd rejects even read-only transactions. The maintenance loop clears the problem later.</summary>
+    /// <summary>A full etcd rejects even read-only transactions. The maintenance loop clears the problem.</summary>
     private async Task RetryWhileFullAsync(Func<Task> work)
     {
         while (true)

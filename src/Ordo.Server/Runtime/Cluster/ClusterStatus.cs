@@ -152,7 +152,7 @@ internal sealed record ClusterStatus(
 /// <param name="Detail">Why the backend is not healthy, or an empty string.</param>
 internal sealed record LogBackendStatus(string Name, IReadOnlyList<string> Endpoints, bool IsHealthy, string Detail)
 {
-    /// <summary>Whether a silent peer may be running, because it reports through an external backend that fails.</summary>
+    /// <summary>Whether a silent peer may be running, because it reports through a backend that fails.</summary>
     public bool BlocksPeerStatus => !IsHealthy && Endpoints.Count > 0;
 }
 

@@ -92,7 +92,7 @@ internal sealed class MemberMetrics : IDisposable
             "ordo.backup.confirmed",
             () => Volatile.Read(ref _backupConfirmedAt),
             "s",
-            "When a client last told this process that it had stored a backup, in Unix seconds, or 0."
+            "When a client last confirmed a stored backup to this process, in Unix seconds, or 0."
         );
         Meter.CreateObservableGauge(
             "ordo.build.info",

@@ -234,9 +234,14 @@ public sealed class PosixDiskTests
         Assert.Throws<IOException>(() => disk.OpenFile("folder"));
         var missing = new PosixDisk(Path.Combine(directory.Path, "nowhere"));
         Assert.Throws<DirectoryNotFoundException>(() => missing.ListFiles());
-        Assert.ThrowsAny<IOException>(missing.FlushDirectory);
-        Assert.ThrowsAny<IOException>(() => missing.FreeBytes);
         Assert.ThrowsAny<IOException>(() => missing.TryLockFile("lock"));
+
+        // Windows flushes no directories, and has free space per drive.
+        if (!OperatingSystem.IsWindows())
+        {
+            Assert.ThrowsAny<IOException>(missing.FlushDirectory);
+            Assert.ThrowsAny<IOException>(() => missing.FreeBytes);
+        }
     }
 
     [Fact]
