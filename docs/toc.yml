@@ -1,5 +1,5 @@
 - name: Getting started
-  href: getting-started/
+  href: tutorials/
 - name: Guides
   href: guides/
 - name: Reference

@@ -22,7 +22,7 @@ public sealed class DocsTests
                 "README.md",
                 "CONTRIBUTING.md",
                 "docs/reference/benchmarks.md",
-                "docs/getting-started/command-line.md",
+                "docs/tutorials/command-line.md",
             ])
             .SelectMany(page => MarkdownParser.GetShellCommands(ReadMarkdownFile(page)));
 

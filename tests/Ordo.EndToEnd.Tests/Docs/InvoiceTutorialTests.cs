@@ -23,7 +23,7 @@ public sealed partial class InvoiceTutorialTests(ReleaseFixture release) : IAsyn
     public async Task Tutorial_issues_invoices_embedded_and_then_on_a_cluster()
     {
         var page = await File.ReadAllTextAsync(
-            Repository.GetFullPath("docs/getting-started/invoice-api.md"),
+            Repository.GetFullPath("docs/tutorials/invoice-api.md"),
             TestCancellationToken
         );
         var steps = StepRegex().Matches(PortRegex().Replace(page, ReplacePort));
