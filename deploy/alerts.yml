@@ -6,7 +6,7 @@
 #   rule_files: [alerts.yml]
 #
 # Severity `page` needs immediate action, because requests are failing or another failure could cost the quorum.
-# Severity `ticket` can wait for working hours. See docs/guides/troubleshooting.md for remedies.
+# Severity `ticket` can wait for working hours.
 groups:
   - name: ordo
     rules:

@@ -1,4 +1,4 @@
-- name: Getting started
+- name: Tutorials
   href: tutorials/
 - name: Guides
   href: guides/

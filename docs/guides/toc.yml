@@ -1,44 +1,70 @@
-- name: Clients
-  href: clients.md
-- name: .NET client
-  href: ../../src/Ordo.Client/README.md
-- name: ASP.NET Core
-  href: aspnet-core.md
-- name: Document numbers
-  href: document-numbers.md
-- name: Entity Framework Core
-  href: entity-framework-core.md
-- name: Locks and leader election
-  href: locks.md
-- name: Consumers
-  href: consumers.md
-- name: The tree
-  href: tree.md
-- name: Embedding a member
-  href: embedding.md
-- name: Aspire
-  href: aspire.md
-- name: Testing your application
-  href: ../../src/Ordo.Testing/README.md
-- name: DistributedLock provider
-  href: ../../integrations/Ordo.DistributedLock/README.md
-- name: ZooKeeper clients
-  href: zookeeper.md
-- name: Migration
-  href: migration/README.md
-- name: Operations
-  href: operations.md
-- name: Kubernetes
-  href: kubernetes.md
-- name: Web console
-  href: console.md
-- name: Running on etcd
-  href: etcd.md
-- name: Security
-  href: security.md
-- name: Proxies
-  href: proxies.md
-- name: Backup and restore
-  href: runbooks/back-up-and-restore.md
-- name: Troubleshooting
-  href: troubleshooting.md
+- name: Use a feature
+  items:
+    - name: Document numbers
+      href: document-numbers.md
+    - name: Locks and leader election
+      href: locks.md
+    - name: Consumers
+      href: consumers.md
+    - name: The tree
+      href: tree.md
+- name: Connect your application
+  items:
+    - name: Clients
+      href: clients.md
+    - name: .NET client
+      href: ../../src/Ordo.Client/README.md
+    - name: Python client
+      href: ../../clients/python/README.md
+    - name: TypeScript client
+      href: ../../clients/typescript/README.md
+    - name: ZooKeeper clients
+      href: zookeeper.md
+    - name: ASP.NET Core
+      href: aspnet-core.md
+    - name: Entity Framework Core
+      href: entity-framework-core.md
+    - name: Aspire
+      href: aspire.md
+    - name: DistributedLock provider
+      href: ../../integrations/Ordo.DistributedLock/README.md
+    - name: Embedding a member
+      href: embedding.md
+    - name: Testing your application
+      href: ../../src/Ordo.Testing/README.md
+    - name: Migrating a counter
+      href: migration/README.md
+- name: Operate a cluster
+  items:
+    - name: Operations
+      href: operations.md
+    - name: Security
+      href: security.md
+    - name: Web console
+      href: console.md
+    - name: Kubernetes
+      href: kubernetes.md
+    - name: Running on etcd
+      href: etcd.md
+    - name: Proxies
+      href: proxies.md
+    - name: Troubleshooting
+      href: troubleshooting.md
+- name: Runbooks
+  items:
+    - name: Install a cluster on three machines
+      href: runbooks/three-machines.md
+    - name: Back up and restore
+      href: runbooks/back-up-and-restore.md
+    - name: Upgrade a cluster
+      href: runbooks/upgrade.md
+    - name: Add or remove a machine
+      href: runbooks/add-a-machine.md
+    - name: Replace a machine
+      href: runbooks/replace-a-machine.md
+    - name: Renew certificates
+      href: runbooks/renew-certificates.md
+    - name: Recover from a full disk
+      href: runbooks/disk-full.md
+    - name: Recover from permanent quorum loss
+      href: runbooks/everything-lost.md

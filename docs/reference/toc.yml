@@ -1,17 +1,23 @@
 - name: Guarantees
   href: guarantees.md
-- name: Configuration
-  href: configuration.md
-- name: HTTP API
-  href: http-api.md
+- name: Glossary
+  href: glossary.md
+- name: CLI commands
+  href: commands.md
 - name: CLI options and contexts
   href: cli.md
 - name: Lock commands
   href: lock-commands.md
-- name: Tree limits
-  href: tree-limits.md
 - name: Tree commands
   href: tree-commands.md
+- name: Tree limits
+  href: tree-limits.md
+- name: HTTP API
+  href: http-api.md
+- name: HTTP routes
+  href: http-routes.md
+- name: Configuration
+  href: configuration.md
 - name: Error codes
   href: errors.md
 - name: Metrics
@@ -20,6 +26,8 @@
   href: benchmarks.md
 - name: Platforms
   href: platforms.md
+- name: Compatibility
+  href: compatibility.md
 - name: Known issues
   href: known-issues.md
 - name: Changelog

@@ -1,6 +1,6 @@
 - name: Overview and quick start
   href: ../../README.md
-- name: "Tutorial: an invoice API"
-  href: invoice-api.md
-- name: Command line
+- name: Try the command line
   href: command-line.md
+- name: Build an invoice API
+  href: invoice-api.md

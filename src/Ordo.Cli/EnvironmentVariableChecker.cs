@@ -51,9 +51,7 @@ internal static class EnvironmentVariableChecker
             var isForApplication = name.StartsWith(DotNetConfigurationPrefix, StringComparison.OrdinalIgnoreCase);
             if (runsMembers || (similar is not null && !isForApplication))
             {
-                var hint = similar is null
-                    ? "docs/reference/configuration.md lists the settings."
-                    : $"Did you mean {similar}?";
+                var hint = similar is null ? "Correct its name or unset it." : $"Did you mean {similar}?";
                 yield return $"warning: The environment variable {name} is not a setting and is ignored. {hint}";
             }
         }

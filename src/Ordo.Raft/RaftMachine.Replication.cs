@@ -226,8 +226,8 @@ public sealed partial class RaftMachine
             throw new RaftInvariantException(
                 $"The log of leader {leader} conflicts with committed entry {index}. The leader was elected by "
                     + "members that had lost that entry, because their data directories were rolled back to older "
-                    + "copies. IDs may have been issued twice. See docs/guides/troubleshooting.md, \"Never restore "
-                    + "a directory\"."
+                    + "copies. IDs may have been issued twice. Put the newest data directories back, and start all "
+                    + "members together. Use your own records to find the duplicates."
             );
         }
     }

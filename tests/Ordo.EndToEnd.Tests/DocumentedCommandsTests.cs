@@ -22,7 +22,8 @@ public sealed partial class DocumentedCommandsTests
             "docs/reference/http-api.md",
             .. Directory
                 .GetFiles(Path.Combine(Repository.Root, "docs", "guides", "migration"), "*.md")
-                .Select(page => Path.GetRelativePath(Repository.Root, page)),
+                .Select(page => Path.GetRelativePath(Repository.Root, page))
+                .Where(page => ReadShellBlocks(page).Any()),
         ];
 
     [Theory]

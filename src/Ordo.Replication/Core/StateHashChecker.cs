@@ -91,7 +91,8 @@ internal sealed class StateHashChecker
                 $"After entry {localIndex}, the state of this member differs from that of member {peers}. No quorum "
                     + "has confirmed this member's state, so the state may be corrupt. Restart this member to "
                     + "recover from its snapshot and log. If the error recurs, the members' logs have diverged. "
-                    + "See \"Never restore a directory\" in docs/guides/troubleshooting.md."
+                    + "In that case, leave this member stopped, and check whether any data directory was replaced "
+                    + "with an older copy."
             );
         }
     }

@@ -9,7 +9,8 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
 
     private const string RejoinAdvice =
         "This member waits until the other members form a quorum and let it rejoin with an empty directory. If they "
-        + "cannot form a quorum, see docs/guides/troubleshooting.md.";
+        + "cannot form a quorum, keep all data directories. Run 'ordo cluster recover' on the most up-to-date intact "
+        + "one, or restore a backup with 'ordo restore'.";
 
     private string Directory => options.DataDirectory;
 
@@ -65,7 +66,8 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
                 + $"'ordo cluster replace {self.Id}'.",
             DirectoryState.RolledBack =>
                 "The data directory of this member is an older copy that lacks acknowledged entries, so the member "
-                    + "does not vote. Put its newest directory back and restart. See docs/guides/troubleshooting.md.",
+                    + "does not vote. Put its newest directory back and restart. If that directory is lost, run "
+                    + $"'ordo cluster replace {self.Id}'.",
             DirectoryState.Corrupt or DirectoryState.Replaced => $"{corruption} {RejoinAdvice}".TrimStart(),
             DirectoryState.Removed =>
                 "This member was removed from the cluster, or another server replaced it. To let this member join "

@@ -25,7 +25,7 @@ internal static partial class StartupSecurity
         }
 
         return $"{DescribeExposure(options, address)} To secure the new cluster, set {SettingKeys.TlsCertificate}, "
-            + $"{SettingKeys.TlsKey}, {SettingKeys.TlsCa} and {SettingKeys.AdminToken} (see docs/guides/security.md). "
+            + $"{SettingKeys.TlsKey}, {SettingKeys.TlsCa} and {SettingKeys.AdminToken}. "
             + "To create the cluster without security, restart the members with --insecure.";
     }
 
@@ -73,6 +73,10 @@ internal static partial class StartupSecurity
         $"Member {options.MemberId} is not secured on {address}. Anyone who can reach its ports can change all "
         + "data, read the traffic, or impersonate a member.";
 
-    [LoggerMessage(EventId = 30, Level = LogLevel.Warning, Message = "{Warning} See docs/guides/security.md.")]
+    [LoggerMessage(
+        EventId = 30,
+        Level = LogLevel.Warning,
+        Message = "{Warning} To secure it, set tls:certificate, tls:key, tls:ca and access:adminToken."
+    )]
     private static partial void LogInsecureListener(ILogger log, string warning);
 }

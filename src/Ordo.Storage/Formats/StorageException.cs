@@ -15,8 +15,8 @@ public abstract class StorageException : Exception
 public abstract class CorruptFileException : StorageException
 {
     private const string RecoveryAdvice =
-        "Move the data directory aside, and replace this member as described under 'Corrupt data files' in "
-        + "docs/guides/troubleshooting.md.";
+        "Move the data directory aside, and replace this member with 'ordo cluster replace'. "
+        + "With the etcd backend, give the member a new ID instead.";
 
     private protected CorruptFileException(string file, long offset, string reason)
         : base(file, $"'{file}' is damaged at offset {offset}: {reason}. {RecoveryAdvice}")
@@ -53,24 +53,14 @@ public sealed class FormatTooNewException(string file, uint foundVersion, uint m
         file,
         $"'{file}' has format {foundVersion}, but this version supports formats only up to {maxSupportedVersion}. "
             + "Run a newer version of Ordo on this directory."
-    )
-{
-    public uint FoundVersion { get; } = foundVersion;
-
-    public uint MaxSupportedVersion { get; } = maxSupportedVersion;
-}
+    );
 
 /// <summary>A file belongs to another member, or to another cluster.</summary>
 public sealed class IdentityMismatchException(string file, StorageIdentity actual, StorageIdentity expected)
     : StorageException(
         file,
         $"'{file}' belongs to {actual}, not to {expected}. Start this member with its own data directory."
-    )
-{
-    public StorageIdentity ActualIdentity { get; } = actual;
-
-    public StorageIdentity ExpectedIdentity { get; } = expected;
-}
+    );
 
 /// <summary>Another member or process has locked the data directory.</summary>
 public sealed class DirectoryLockedException(string directory)

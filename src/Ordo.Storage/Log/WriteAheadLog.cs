@@ -43,8 +43,6 @@ public sealed partial class WriteAheadLog : IDisposable
     /// <summary>The record number of the last durable record.</summary>
     public ulong FlushedRecordNumber { get; private set; }
 
-    public long FlushCount { get; private set; }
-
     /// <summary>The bytes flushed since the log was opened, including headers and padding.</summary>
     public long FlushedBytes { get; private set; }
 
@@ -149,7 +147,6 @@ public sealed partial class WriteAheadLog : IDisposable
         }
 
         FlushedRecordNumber = LastRecordNumber;
-        FlushCount++;
         FlushedBytes += _lastRecordBytes;
     }
 

@@ -34,9 +34,6 @@ internal sealed record ProjectFile(
     /// <summary>The top-level directory that contains the project, such as <c>src</c> or <c>tests</c>.</summary>
     public string TopLevelDirectory => Path.Split('/')[0];
 
-    /// <summary>The directory of the project, relative to the root of the repository.</summary>
-    public string RelativeDirectory => Path[..Path.LastIndexOf('/')];
-
     private static ProjectFile Load(string path)
     {
         var file = XDocument.Load(Repository.GetFullPath(path));

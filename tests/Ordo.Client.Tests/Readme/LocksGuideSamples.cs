@@ -27,24 +27,6 @@ internal static class LocksGuideSamples
         #endregion
     }
 
-    public static async Task WatchAsync(IOrdoClient client, CancellationToken cancellationToken)
-    {
-        #region Observe
-        await foreach (LockInfo state in client.GetLock("nightly").WatchAsync(cancellationToken))
-        {
-            Console.WriteLine(state.Holders is [var leader] ? $"The leader is {leader.Value}." : "No leader.");
-        }
-        #endregion
-    }
-
-    public static async Task FenceAsync(IOrdoClient client, IHeldLock held)
-    {
-        #region Fenced writes
-        long id = await client.GetSequence("report-ids").WithFence(held.Fence).NextAsync();
-        await client.GetTopic("reports").WithFence(held.Fence).PublishAsync($"Report {id} is ready.");
-        #endregion
-    }
-
     public static void RegisterLeaderService(WebApplicationBuilder builder)
     {
         #region Register a leader service
@@ -76,6 +58,14 @@ internal static class LocksGuideSamples
         {
             await BuildReportAsync(held.Lost);
         }
+        #endregion
+    }
+
+    public static async Task FenceAsync(IOrdoClient client, IHeldLock held)
+    {
+        #region Fenced writes
+        long id = await client.GetSequence("report-ids").WithFence(held.Fence).NextAsync();
+        await client.GetTopic("reports").WithFence(held.Fence).PublishAsync($"Report {id} is ready.");
         #endregion
     }
 

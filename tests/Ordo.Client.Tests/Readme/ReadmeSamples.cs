@@ -40,22 +40,6 @@ internal static class ReadmeSamples
     }
     #endregion
 
-    public static void RegisterKeyedClients(WebApplicationBuilder builder)
-    {
-        #region Several clusters
-        builder.Services.AddKeyedOrdoClient("eu").AddKeyedOrdoClient("us");
-        builder.Services.AddHealthChecks().AddOrdo("ordo-eu", serviceKey: "eu").AddOrdo("ordo-us", serviceKey: "us");
-        #endregion
-    }
-
-    #region Keyed service
-    public sealed class OrderService([FromKeyedServices("eu")] IOrdoClient ordo)
-    {
-        public ValueTask<long> NextAsync(CancellationToken cancellationToken) =>
-            ordo.GetSequence("orders").NextAsync(cancellationToken);
-    }
-    #endregion
-
     public static async Task<long?> HandleFailuresAsync(ISequence orders, string orderId)
     {
         #region Failures
@@ -76,44 +60,6 @@ internal static class ReadmeSamples
             return null; // The request may have taken effect. Retry with the same key to get its ID.
         }
         #endregion
-    }
-
-    public static async Task HandleCancellationAsync(
-        ISequence orders,
-        Action<IdRange> saveUnusedIds,
-        CancellationToken cancellationToken
-    )
-    {
-        #region Cancellation
-        try
-        {
-            await orders.NextRangeAsync(10, cancellationToken: cancellationToken);
-        }
-        catch (OrdoCanceledException<IdRange> canceled) // The request was already sent.
-        {
-            IdRange unusedIds = await canceled.Outcome; // Throws an OrdoException if the request failed.
-            saveUnusedIds(unusedIds);
-        }
-        catch (OperationCanceledException) // The request was not sent, so no ID was issued.
-        { }
-        #endregion
-    }
-
-    public static async Task CreateAndReadSequenceAsync(IOrdoClient client)
-    {
-        #region Creating and reading
-        var tickets = client.GetSequence("tickets");
-        await tickets.CreateAsync(new SequenceOptions { Start = 1000, Step = 10 });
-
-        SequenceInfo? latest = await tickets.GetAsync(); // Includes every acknowledged write.
-        SequenceInfo? local = await tickets.GetAsync(ReadLevel.Local); // Reads from one member and may be stale.
-        IdempotencyKeyInfo? issued = await tickets.GetIdempotencyKeyAsync("ticket-17"); // Null if the key is unknown.
-        await foreach (var sequence in client.ListSequencesAsync())
-        {
-            Console.WriteLine($"{sequence.Name}: {sequence.LastId}");
-        }
-        #endregion
-        Assert.Equal((990L, 990L, null), (latest!.LastId, local!.LastId, issued));
     }
 
 #pragma warning disable CA2016 // For brevity, the sample passes the token only to WatchAsync.
@@ -138,21 +84,6 @@ internal static class ReadmeSamples
         }
         #endregion
         Assert.Equal(1, offset);
-    }
-
-    public static async Task<long?> PublishAtExpectedOffsetAsync(ITopic prices, long lastSeenOffset)
-    {
-        #region ExpectedOffset
-        try
-        {
-            // Succeeds only if the last message that this process saw is still the newest one.
-            return await prices.PublishAsync("EUR 1.09", expectedOffset: lastSeenOffset + 1);
-        }
-        catch (OrdoRejectedException rejected) when (rejected.ErrorCode == OrdoErrorCode.OffsetMismatch)
-        {
-            return null; // Nothing was published. Read the newer messages, and decide again.
-        }
-        #endregion
     }
 #pragma warning restore CA2016
 
@@ -195,14 +126,6 @@ internal static class ReadmeSamples
         #endregion
     }
 
-    public static async Task TrimAsync(IOrdoClient client)
-    {
-        #region Trimming
-        TopicInfo trimmed = await client.GetTopic("prices").TrimAsync(before: new TopicCursor(1000));
-        Console.WriteLine($"The topic now starts at offset {trimmed.FirstOffset}.");
-        #endregion
-    }
-
     #region Your own state
     public sealed record Increment(string Name, int Amount);
 
@@ -230,14 +153,6 @@ internal static class ReadmeSamples
         Assert.Equal((1, 1), (newValue, localValue));
     }
 
-    public static async Task CreateRegisterAsync(IOrdoClient client)
-    {
-        #region Creating a register
-        var format = new SequenceOptions { Format = "INV-{yyyy}-{id:00000}", Period = NumberPeriod.Year };
-        await client.GetSequence("invoices").CreateAsync(format);
-        #endregion
-    }
-
     public static async Task ArchiveAsync(IOrdoClient client, Func<IReadOnlyList<RegisterEntry>, Task> saveDurably)
     {
         #region Registers
@@ -252,31 +167,6 @@ internal static class ReadmeSamples
         }
 
         await invoices.ArchiveEntriesAsync(position, "2025"); // Rejected if a number was voided after the read.
-        #endregion
-    }
-
-    public static async Task AdministerAsync(IOrdoClient client, string endpoint, Func<string, Task> saveToken)
-    {
-        #region Administration
-        var adminToken = OrdoToken.Generate();
-        await saveToken(adminToken); // The cluster stores only a hash of the token.
-        await client.Admin.CreateUserAsync(
-            "admin",
-            new()
-            {
-                Token = adminToken,
-                Permissions = new() { Admin = [""] },
-            }
-        );
-
-        await using var admin = new OrdoClient(new OrdoClientOptions { Endpoints = [endpoint], Token = adminToken });
-        var shopToken = OrdoToken.Generate();
-        await saveToken(shopToken);
-        var permissions = new UserPermissions { Write = ["shop."] };
-        await admin.Admin.CreateUserAsync("shop", new() { Token = shopToken, Permissions = permissions });
-
-        await using var backup = File.Create("ordo.backup");
-        await admin.Admin.BackupAsync(backup);
         #endregion
     }
 }

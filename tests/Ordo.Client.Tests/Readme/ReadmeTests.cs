@@ -57,21 +57,7 @@ public sealed partial class ReadmeTests
         var orders = harness.Client.GetSequence("orders");
 
         Assert.Equal(1, await ReadmeSamples.HandleFailuresAsync(orders, "order-4711"));
-        Assert.Equal(
-            2,
-            await new ReadmeSamples.OrderService(harness.Client).NextAsync(TestContext.Current.CancellationToken)
-        );
-        await ReadmeSamples.HandleCancellationAsync(
-            orders,
-            _ => Assert.Fail("A call that was canceled before it was sent must not issue IDs."),
-            new CancellationToken(canceled: true)
-        );
-        await ReadmeSamples.HandleCancellationAsync(
-            orders,
-            _ => Assert.Fail("A call that was not canceled must not report unused IDs."),
-            TestContext.Current.CancellationToken
-        );
-        Assert.Equal(13, await orders.NextAsync(TestContext.Current.CancellationToken));
+        Assert.Equal(2, await orders.NextAsync(TestContext.Current.CancellationToken));
     }
 
     private static string FormatOptionDefaultValue(object? value) =>

@@ -202,7 +202,7 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
         new(
             $"This member belongs to cluster {ClusterId}, but etcd has no record of its data directory under the key "
                 + $"prefix '{keys.KeyPrefix}'. Check that etcd:servers and etcd:prefix have not changed. If etcd has "
-                + "lost the keys, see docs/guides/etcd.md."
+                + "lost the keys, set a new etcd:prefix and rebuild the cluster with 'ordo cluster recover'."
         );
 
     private MemberInvariantException? FindReportedDataLoss(EtcdReadResult result) =>
@@ -212,7 +212,7 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
         new(
             $"etcd has lost commands that {memberName} had received. Either etcd was restored from an older "
                 + $"snapshot, or keys under the key prefix '{keys.KeyPrefix}' were deleted. This member has saved "
-                + "the state that it could recover. To rebuild the cluster from that state, see "
-                + "docs/guides/etcd.md."
+                + "the state that it could recover. To rebuild the cluster from that state, set a new etcd:prefix. "
+                + "Then run 'ordo cluster recover' with --config on the most up-to-date data directory."
         );
 }

@@ -82,7 +82,7 @@ internal sealed class MemberMilestones
             OutOfMemoryException =>
                 "The member ran out of memory. Every member holds all of the cluster's data in memory. This "
                     + "member therefore needs as high a memory limit as the members that wrote the data. Raise the "
-                    + "limit, and restart the member. See 'Memory and quotas' in docs/guides/operations.md.",
+                    + "limit, and restart the member.",
             RaftInvariantException
             or MemberInvariantException
             or StorageException

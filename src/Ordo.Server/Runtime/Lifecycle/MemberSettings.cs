@@ -4,7 +4,6 @@ using Ordo.Server.Options;
 namespace Ordo.Server.Runtime;
 
 /// <summary>The timing, storage and capacity settings of a member.</summary>
-/// <remarks>The page <c>docs/reference/configuration.md</c> describes each setting in detail.</remarks>
 public record MemberSettings
 {
     /// <summary>

@@ -72,7 +72,8 @@ public sealed class AtomicFileTests
         var bytes = new byte[100];
         new FileFormatHeader(FileFormatHeader.AtomicFileFormat.Magic, 5).Write(bytes);
         disk.SetFileContent("boot", bytes);
-        Assert.Equal(5U, Assert.Throws<FormatTooNewException>(() => AtomicFile.TryLoad(disk, "boot")).FoundVersion);
+        var exception = Assert.Throws<FormatTooNewException>(() => AtomicFile.TryLoad(disk, "boot"));
+        Assert.Contains("has format 5,", exception.Message, StringComparison.Ordinal);
     }
 
     private static bool TrySave(MemoryDisk disk, ReadOnlySpan<byte> content)

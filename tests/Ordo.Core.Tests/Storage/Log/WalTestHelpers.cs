@@ -64,10 +64,10 @@ internal static class WalTestHelpers
     }
 
     /// <summary>Creates a disk with a log whose payloads come from <see cref="CreatePayload"/>.</summary>
-    public static MemoryDisk CreateDiskWithRecords(int records, int payloadBytes = 40, WalOptions? options = null)
+    public static MemoryDisk CreateDiskWithRecords(int records, int payloadBytes = 40)
     {
         var disk = new MemoryDisk();
-        using var log = OpenLog(disk, options);
+        using var log = OpenLog(disk);
         for (var number = 1; number <= records; number++)
         {
             WriteAndFlushRecord(log, CreatePayload((ulong)number, payloadBytes));

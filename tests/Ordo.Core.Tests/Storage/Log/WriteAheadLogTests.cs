@@ -79,7 +79,7 @@ public sealed class WriteAheadLogTests
         Assert.Throws<InvalidOperationException>(() => log.Write("b"u8));
         log.Flush();
         Assert.Throws<InvalidOperationException>(log.Flush);
-        Assert.Equal((1UL, 1UL, 1L), (log.LastRecordNumber, log.FlushedRecordNumber, log.FlushCount));
+        Assert.Equal((1UL, 1UL), (log.LastRecordNumber, log.FlushedRecordNumber));
         Assert.Equal(RecordHeader.GetTotalRecordLength(payloadBytes: 1), log.FlushedBytes);
     }
 
@@ -249,9 +249,10 @@ public sealed class WriteAheadLogTests
         var exception = Assert.Throws<IdentityMismatchException>(() =>
             WalTestHelpers.OpenLog(disk, identity: otherMember)
         );
-        Assert.Equal(
-            (WalTestHelpers.SampleStorageIdentity, otherMember),
-            (exception.ActualIdentity, exception.ExpectedIdentity)
+        Assert.Contains(
+            $"belongs to {WalTestHelpers.SampleStorageIdentity}, not to {otherMember}.",
+            exception.Message,
+            StringComparison.Ordinal
         );
         Assert.Equal("wal-0000000000000001.log", exception.FileName);
         Assert.Throws<IdentityMismatchException>(() => WalTestHelpers.OpenLog(disk, identity: otherCluster));
@@ -268,9 +269,11 @@ public sealed class WriteAheadLogTests
         var operationsBefore = disk.MutatingOperationCount;
         var exception = Assert.Throws<FormatTooNewException>(() => WalTestHelpers.OpenLog(disk));
         Assert.Equal(name, exception.FileName);
-        Assert.Equal(
-            (1000U, 10U, operationsBefore),
-            (exception.FoundVersion, exception.MaxSupportedVersion, disk.MutatingOperationCount)
+        Assert.Contains(
+            "has format 1000, but this version supports formats only up to 10.",
+            exception.Message,
+            StringComparison.Ordinal
         );
+        Assert.Equal(operationsBefore, disk.MutatingOperationCount);
     }
 }

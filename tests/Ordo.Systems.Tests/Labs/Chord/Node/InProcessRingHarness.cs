@@ -38,14 +38,10 @@ internal sealed class InProcessRingHarness : IAsyncDisposable
     }
 
     /// <summary>Starts a ring that uses a registry.</summary>
-    public static Task<InProcessRingHarness> StartWithRegistryAsync(
-        HostAndPort registry,
-        int nodeCount,
-        int replicas = 3
-    )
+    public static Task<InProcessRingHarness> StartWithRegistryAsync(HostAndPort registry, int nodeCount)
     {
         var ring = new InProcessRingHarness(
-            (address, _) => new NodeServerOptions(address) { RegistryAddress = registry, ReplicationFactor = replicas }
+            (address, _) => new NodeServerOptions(address) { RegistryAddress = registry, ReplicationFactor = 3 }
         );
         return ring.AddNodesAndWaitUntilStableAsync(nodeCount, new Random(1));
     }

@@ -27,7 +27,6 @@ internal sealed class PoissonChurnSimulation
     /// <summary>The time allowed for the last lookups to complete.</summary>
     private static readonly TimeSpan LookupDrainDuration = TimeSpan.FromSeconds(30);
 
-    private readonly ChurnParameters _parameters;
     private readonly ChordSimulationWorld _world;
     private readonly SeededRandom _random;
     private readonly List<SimulatedChordNode> _sortedRingMembers;
@@ -37,7 +36,6 @@ internal sealed class PoissonChurnSimulation
 
     private PoissonChurnSimulation(ulong seed, ChurnParameters parameters)
     {
-        _parameters = parameters;
         _world = ChordPaperSetup.CreateWorld(
             seed,
             ChordPaperSetup.CreateOptions(ChordPaperSetup.GetSuccessorListLength(parameters.NodeCount))
@@ -49,9 +47,6 @@ internal sealed class PoissonChurnSimulation
     }
 
     public LookupStatistics LookupStatistics { get; } = new();
-
-    /// <summary>How many lookups began.</summary>
-    public int StartedLookupCount { get; private set; }
 
     /// <summary>How many nodes became members.</summary>
     public int JoinCount { get; private set; }
@@ -116,7 +111,6 @@ internal sealed class PoissonChurnSimulation
             return;
         }
 
-        StartedLookupCount++;
         var ownerAtStart = FindOwner(keyId);
         origin.FindSuccessor(keyId, result =>
         {

@@ -31,9 +31,6 @@ internal sealed class SimulatedChordNetwork(ChordSimulationWorld world, NetworkP
 
     public long LatencySpikeCount { get; private set; }
 
-    /// <summary>The number of messages sent to a terminated or unknown host.</summary>
-    public long UndeliverableCount { get; private set; }
-
     /// <summary>An optional observer of every sent message.</summary>
     public Action<Envelope>? OnMessageSent { get; set; }
 
@@ -48,7 +45,6 @@ internal sealed class SimulatedChordNetwork(ChordSimulationWorld world, NetworkP
         OnMessageSent?.Invoke(envelope);
         if (!world.TryFindHost(envelope.To.Address, out var to))
         {
-            UndeliverableCount++;
             world.ScheduleConnectionLostEvent(from, envelope.To.Address);
             return;
         }
@@ -115,7 +111,6 @@ internal sealed class SimulatedChordNetwork(ChordSimulationWorld world, NetworkP
         _messagePool.Push(message);
         if (!to.IsRunning || to.Incarnation != incarnation)
         {
-            UndeliverableCount++;
             if (to.ResetsConnectionsWhenDown)
             {
                 world.ScheduleConnectionLostEvent(from, to.Address);
