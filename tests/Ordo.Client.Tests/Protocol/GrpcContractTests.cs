@@ -38,6 +38,7 @@ public sealed class GrpcContractTests
                 "GetSettings",
                 "UpdateSettings",
                 "Backup >",
+                "ConfirmBackup",
             ],
             ClusterReflection.Descriptor.Services.Single().Methods.Select(FormatMethodNameWithStreaming)
         );

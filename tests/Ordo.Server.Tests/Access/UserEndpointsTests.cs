@@ -56,8 +56,9 @@ public sealed class UserEndpointsTests : IAsyncLifetime
         AssertOk(await _api.PatchAsync(App, """{"permissions":{"read":["a"]}}""", _admin));
         AssertOk(await _api.PatchAsync(App, """{"permissions":null,"tokenSha256":null}""", _admin));
 
+        const string Permissions = """{"read":["a"],"write":[],"admin":[],"backup":false}""";
         Assert.Equal(
-            """{"name":"app","hasToken":true,"permissions":{"read":["a"],"write":[],"admin":[]},"quotaPercent":5}""",
+            $$"""{"name":"app","hasToken":true,"permissions":{{Permissions}},"quotaPercent":5}""",
             AssertOk(await _api.SendAsync("GET", "/v1/current-user", headers: app))["user"]!.ToJsonString()
         );
     }

@@ -46,6 +46,7 @@ public sealed partial class RestRouteTests(ListeningMemberFixture member) : ICla
             "Replay",
             "RevokeLease",
             "InitializeCluster",
+            "ConfirmBackup",
             "TransferLeader",
             "PromoteMember",
             "ReplaceMember",

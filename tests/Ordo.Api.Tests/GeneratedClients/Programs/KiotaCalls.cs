@@ -37,6 +37,7 @@ async Task CallClusterAsync()
     var settings = await cluster.Settings.GetAsync();
     await cluster.Settings.PatchAsync(new() { AutoCreateSequences = settings.AutoCreateSequences });
     Assert.NotEmpty(Read(await cluster.Backup.GetAsync()));
+    await cluster.Backup.Confirm.PostAsync();
 
     await AssertRejectedAsync("already-initialized", cluster.Init.PostAsync(new()));
     await AssertRejectedAsync("invalid", cluster.Members.PostAsync(new() { PeerAddress = "no port" }));

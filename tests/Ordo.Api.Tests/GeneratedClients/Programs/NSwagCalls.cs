@@ -29,6 +29,7 @@ async Task CallClusterAsync()
     var settings = await api.GetSettingsAsync();
     await api.UpdateSettingsAsync(null, null, null, new() { AutoCreateSequences = settings.AutoCreateSequences });
     Assert.NotEmpty(Read(await api.BackupAsync(null)));
+    await api.ConfirmBackupAsync();
 
     await AssertRejectedAsync("already-initialized", api.InitializeClusterAsync(new()));
     await AssertRejectedAsync("invalid", api.AddMemberAsync(new() { PeerAddress = "no port" }));

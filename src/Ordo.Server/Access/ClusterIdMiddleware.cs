@@ -1,11 +1,10 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Ordo.Client;
-using Ordo.Server.Access;
 using Ordo.Server.Operations;
 using Ordo.Server.Runtime;
 
-namespace Ordo.Server.Http;
+namespace Ordo.Server.Access;
 
 /// <summary>Rejects a request whose <c>Ordo-Cluster-Id</c> header names another cluster.</summary>
 /// <remarks>
