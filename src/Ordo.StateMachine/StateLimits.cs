@@ -18,7 +18,7 @@ public sealed record StateLimits
 
     /// <summary>
     /// The maximum number of sequences. Taking a snapshot blocks the event loop while all sequences are copied. At this
-    /// limit, the copy takes a few milliseconds.
+    /// limit, the copy takes a few milliseconds. The state also remembers this many names of deleted sequences.
     /// </summary>
     public int MaxSequences { get; init; } = 100_000;
 
@@ -48,6 +48,12 @@ public sealed record StateLimits
     /// gets an unknown outcome.
     /// </summary>
     public long SessionIdleAfterMs { get; init; } = 5_000;
+
+    /// <summary>
+    /// How long a session must be unused before another user may evict it. This is far longer than the pause between
+    /// two retries, so the eviction costs a live client only a new session.
+    /// </summary>
+    public long SessionAbandonedAfterMs { get; init; } = 10 * 60_000;
 
     /// <summary>The maximum number of sessions that one command evicts to free their responses.</summary>
     public int MaxSessionsEvictedPerCommand { get; init; } = 16;

@@ -3,7 +3,6 @@ using System.Collections.Generic;
 using System.Diagnostics;
 using System.Globalization;
 using System.Linq;
-using System.Text;
 using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
@@ -248,7 +247,7 @@ public sealed class OrdoState : IStateView
         )
         {
             var stored = response.ReadResultIfDigestMatches(ComputeDigest(command), Registry.Results);
-            result = module.ReviseStoredResult(command.TargetName, stored);
+            result = module.ReviseStoredResult(command, stored, ClusterTimeMs);
             return true;
         }
 
@@ -411,7 +410,7 @@ public sealed class OrdoState : IStateView
         if (_sessions.AdmitOrReplayRequest(request, digest, context, out var result) is not { } session)
         {
             return result.IsReplayed
-                ? registration.Module.ReviseStoredResult(Encoding.UTF8.GetString(command.TargetName), result)
+                ? registration.Module.ReviseStoredResult(command.ToCommand(), result, context.ClusterTimeMs)
                 : result;
         }
 

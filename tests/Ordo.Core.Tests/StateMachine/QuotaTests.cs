@@ -320,6 +320,11 @@ public sealed class QuotaTests
             Assert.Equal(CommandStatus.Ok, driver.ApplyAs(tenant, new DeleteSequenceCommand($"t.{number}")).Status);
         }
 
+        for (var number = 0; number < 8; number++)
+        {
+            Assert.Equal(CommandStatus.Ok, driver.ApplyAs(tenant, new NextIdsCommand($"t.live-{number}")).Status);
+        }
+
         Assert.Equal(CommandStatus.SequenceRemoved, driver.NextIds("invoices").Status);
     }
 

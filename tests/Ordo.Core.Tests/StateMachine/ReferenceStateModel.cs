@@ -275,7 +275,6 @@ internal sealed class ReferenceStateModel(StateLimits limits)
             LastId = 0,
             IdempotencyKeyRetentionMs = 7 * StateMachineDriver.DayMs,
         };
-        EvictOldestRemovedSequenceNames();
         return sequence.AllocateIds(next, ClusterTimeMs, Keys);
     }
 
@@ -290,14 +289,13 @@ internal sealed class ReferenceStateModel(StateLimits limits)
         RemovedSequenceTombstones.Add(
             (remove.Name, (long)Int128.Min(sequence.LastId + sequence.IdIncrement, long.MaxValue))
         );
+        if (RemovedSequenceTombstones.Count > limits.MaxSequences)
+        {
+            RemovedSequenceTombstones.RemoveAt(0);
+        }
+
         return CommandResult.FromStatus(CommandStatus.Ok);
     }
-
-    private void EvictOldestRemovedSequenceNames() =>
-        RemovedSequenceTombstones.RemoveRange(
-            0,
-            Math.Max(0, Sequences.Count + RemovedSequenceTombstones.Count - limits.MaxSequences)
-        );
 
     private CommandResult SetIdempotencyKeyRetention(SetKeyRetentionCommand set)
     {
@@ -331,7 +329,6 @@ internal sealed class ReferenceStateModel(StateLimits limits)
             ?? SettingMismatch.Find(ResourceSetting.KeyRetentionMs, sequence.IdempotencyKeyRetentionMs, retentionMs);
         var removedEntry = RemovedSequenceTombstones.Find(removed => removed.Name == create.Name);
         RemovedSequenceTombstones.Remove(removedEntry);
-        EvictOldestRemovedSequenceNames();
         return mismatch?.ToResult()
             ?? CommandResult.Ok(sequence.ToSettings(existed) with { NextIdBeforeRemoval = removedEntry.NextId });
     }

@@ -137,6 +137,32 @@ public sealed class RegisterTests
         Assert.Equal(["paper jam", "paper jam", null], ReadInvoiceNumbers().Select(number => number.VoidReason));
     }
 
+    [Theory]
+    [InlineData(null, true, CommandStatus.ResponseDiscarded)]
+    [InlineData("order-1", true, CommandStatus.NumberVoided)]
+    [InlineData("order-1", false, CommandStatus.Ok)]
+    public void Retry_in_a_session_gets_no_void_number_after_archiving(
+        string? key,
+        bool isVoided,
+        CommandStatus expected
+    )
+    {
+        var request = new SessionRequestId(_driver.OpenSession(), 1, 1);
+        var command = new IssueNumbersCommand("invoices", NewYearsEve, IdempotencyKey: key);
+        _driver.Apply(command, request);
+        if (isVoided)
+        {
+            VoidNumber("INV-2026-00001");
+        }
+
+        _driver.Apply(new ArchiveNumbersCommand("invoices", "", _driver.State.Position));
+        Assert.Equal(expected, _driver.Apply(command, request).Status);
+
+        // The next number makes the period active again.
+        Assert.Equal("INV-2026-00002", FormatFirstIssuedNumber(IssueNumbers(NewYearsEve)));
+        Assert.Equal(expected, _driver.Apply(command, request).Status);
+    }
+
     [Fact]
     public void Voided_number_does_not_affect_a_reuse_of_its_key_after_archiving()
     {

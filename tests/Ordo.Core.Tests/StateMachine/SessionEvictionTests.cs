@@ -37,7 +37,7 @@ public sealed class SessionEvictionTests
         AbandonSessions(100);
         FillResponseQuota(_driver.OpenSession());
         var adminUsage = quotas.GetUsage(QuotaResource.Sessions, admin);
-        _driver.ClusterTimeMs += StateMachineDriver.HourMs;
+        _driver.ClusterTimeMs += StateLimits.Default.SessionAbandonedAfterMs;
 
         _driver.SenderPrincipal = user.TokenPrincipal;
         AbandonSessions(100);
@@ -50,6 +50,23 @@ public sealed class SessionEvictionTests
             guaranteedBytes + 100
         );
         Assert.Equal(adminUsage, quotas.GetUsage(QuotaResource.Sessions, admin));
+        Assert.Equal(_driver.State.Hash, _driver.Restart().State.Hash);
+    }
+
+    [Fact]
+    public void Abandoned_sessions_of_another_user_are_evicted_until_both_have_as_many()
+    {
+        _driver = new StateMachineDriver(new StateLimits { MaxSessions = 200 });
+        var user = _driver.CreateOrUpdateUserWithPermission("root", Permission.Admin);
+        AbandonSessions(200);
+        _driver.ClusterTimeMs += StateLimits.Default.SessionAbandonedAfterMs + 1;
+
+        _driver.SenderPrincipal = user.TokenPrincipal;
+        AbandonSessions(300);
+
+        // The user's first 32 sessions are guaranteed, so they have evicted nothing.
+        Assert.Equal(232, _driver.State.Sessions.Count);
+        Assert.Equal(116, _driver.State.Quotas.GetUsage(QuotaResource.Sessions, user).RecordCount);
         Assert.Equal(_driver.State.Hash, _driver.Restart().State.Hash);
     }
 

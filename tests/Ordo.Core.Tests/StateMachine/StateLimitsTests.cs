@@ -26,14 +26,12 @@ public sealed class StateLimitsTests
             driver.Apply(new DeleteSequenceCommand(name));
         }
 
-        Assert.All(["a", "b", "c"], name => Assert.Equal(CommandStatus.SequenceRemoved, driver.NextIds(name).Status));
         Assert.Equal(CommandStatus.Ok, driver.NextIds("d").Status);
-        Assert.Equal(CommandStatus.SequenceRemoved, driver.NextIds("a").Status);
-        // After this request recreates "c", the state remembers only "b" as a removed sequence.
+        Assert.All(["a", "b", "c"], name => Assert.Equal(CommandStatus.SequenceRemoved, driver.NextIds(name).Status));
+
+        driver.Apply(new DeleteSequenceCommand("d"));
         Assert.Equal(CommandStatus.Ok, driver.NextIds("c").Status);
-        Assert.Equal(CommandStatus.SequenceRemoved, driver.NextIds("b").Status);
-        Assert.Equal(CommandStatus.Ok, driver.NextIds("a").Status);
-        Assert.Equal(QuotaResource.Sequences, driver.NextIds("b").ExhaustedResource);
+        Assert.All(["a", "b", "d"], name => Assert.Equal(CommandStatus.SequenceRemoved, driver.NextIds(name).Status));
     }
 
     [Fact]

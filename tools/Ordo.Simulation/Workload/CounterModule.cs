@@ -30,6 +30,7 @@ internal sealed class CounterModule(ModuleServices services) : StateModule, ICou
             MaxStoredResponses = 10,
             GuaranteedSessionBytesPerUser = 512,
             SessionIdleAfterMs = 500,
+            SessionAbandonedAfterMs = 1000,
             MaxEntriesPurgedPerCommand = 3,
         };
 

@@ -28,8 +28,8 @@ internal static class SessionErrors
             ),
             CommandStatus.ResponseDiscarded => new(
                 OrdoErrorCode.ResponseDiscarded,
-                "The response to this request is no longer stored. The client has already acknowledged "
-                    + "receiving the response, so the cluster discarded it. Do not send this request number again."
+                "The response to this request is no longer stored. The client has acknowledged it, or its "
+                    + "document numbers have been archived. Do not send this request number again."
             ),
             CommandStatus.RequestNumberReused => new(
                 OrdoErrorCode.Rejected,

@@ -1,17 +1,18 @@
 using System.Collections.Generic;
+using System.Linq;
 
 namespace Ordo.StateMachine;
 
 /// <summary>Decides what happens when the quota for sessions or for stored responses is full.</summary>
 /// <remarks>
-/// A killed process leaves its sessions behind, so a user's command may evict that user's sessions. Eviction cannot
-/// cause a second execution, because a session ID is never reused and a request in an unknown session is not executed.
+/// A killed process leaves its sessions behind, so a command may evict sessions. Eviction cannot cause a second
+/// execution, because a session ID is never reused and a request in an unknown session is not executed.
 /// </remarks>
 internal sealed partial class SessionTable
 {
     /// <summary>
-    /// If a new session does not fit, evicts the session that has been idle longest. Returns a rejection if there is
-    /// none.
+    /// If a new session does not fit, evicts an abandoned session of a user who has more, or else the user's own
+    /// session that has been idle longest. Returns a rejection if there is none.
     /// </summary>
     /// <remarks>
     /// One eviction is enough even far above a limit, because the command then does not increase the usage.
@@ -21,14 +22,32 @@ internal sealed partial class SessionTable
         var owner = _byOwnerId.GetValueOrDefault(context.OwnerUserId);
         var ownedBytes = (owner?.Count ?? 0) * MemoryFootprint.PerSession.MemoryBytes;
         var rejection = CheckQuota(QuotaResource.Sessions, context.User, ownedBytes, MemoryFootprint.PerSession);
-        if (rejection is null || owner?.LeastRecentlyUsed is not { } oldest)
+        if (rejection?.Payload is not ExceededQuota exceeded)
         {
             return rejection;
         }
 
-        Remove(oldest);
+        // The sessions of other users cannot free space below a limit that an admin has set for this user.
+        var abandoned =
+            exceeded.Scope == QuotaScope.Cluster
+                ? FindAbandonedSession(minOwnedCount: (owner?.Count ?? 0) + 2, context.ClusterTimeMs)
+                : null;
+        if ((abandoned ?? owner?.LeastRecentlyUsed) is not { } evicted)
+        {
+            return rejection;
+        }
+
+        Remove(evicted);
         return null;
     }
+
+    /// <summary>Returns an abandoned session of the user who has the most sessions and at least the minimum.</summary>
+    private Session? FindAbandonedSession(int minOwnedCount, long timeMs) =>
+        _byOwnerId
+            .Values.Where(owner => owner.Count >= minOwnedCount)
+            .Select(owner => owner.LeastRecentlyUsed!)
+            .Where(session => timeMs - session.Row.LastUsedAtMs > limits.SessionAbandonedAfterMs)
+            .MaxBy(session => (session.Owner.Count, session.Row.OwnerUserId));
 
     /// <summary>Returns a rejection if a new request must wait for space or for an earlier request.</summary>
     private CommandResult? Throttle(Session session, ulong number, CommandContext context)

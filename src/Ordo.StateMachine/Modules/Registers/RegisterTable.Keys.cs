@@ -27,19 +27,28 @@ internal sealed partial class RegisterTable
     /// Replaces the stored result of a retried request with a rejection if one of its numbers has been voided. This
     /// keeps the client from putting a voided number on a document.
     /// </summary>
-    public override CommandResult ReviseStoredResult(string targetName, in CommandResult result)
+    public override CommandResult ReviseStoredResult(Command command, in CommandResult result, long clusterTimeMs)
     {
-        if (
-            result is not { Status: CommandStatus.Ok, Payload: IssuedIds { Template: { } template } ids }
-            || _sequences.Find(targetName)?.NumberRegister is not { } register
-        )
+        if (result is not { Status: CommandStatus.Ok, Payload: IssuedIds { Template: { } template } ids })
         {
             return result;
         }
 
-        var period = register.Periods.FindActive(register.GetPeriodKey(template.DocumentDate, template.Series));
-        var hasVoidedNumber = period?.CountVoids(ids.FirstId, ids.LastId) > 0;
-        return hasVoidedNumber ? result with { Status = CommandStatus.NumberVoided } : result;
+        var register = _sequences.Find(command.TargetName)?.NumberRegister;
+        var period = register?.Periods.FindActive(register.GetPeriodKey(template.DocumentDate, template.Series));
+        if (period is not null && ids.FirstId >= period.Row.FirstStoredId)
+        {
+            var hasVoidedNumber = period.CountVoids(ids.FirstId, ids.LastId) > 0;
+            return hasVoidedNumber ? result with { Status = CommandStatus.NumberVoided } : result;
+        }
+
+        // The entries have been archived and purged. Only an unexpired key still records whether one was void.
+        return FindResultByIdempotencyKey(command, clusterTimeMs) is { } keyed && ids.Equals(keyed.Payload)
+            ? result with
+            {
+                Status = keyed.Status,
+            }
+            : CommandResult.FromStatus(CommandStatus.ResponseDiscarded);
     }
 
     /// <inheritdoc cref="ISequencesView.TryGetIdempotencyKeyInfo"/>

@@ -240,6 +240,13 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         SuspendedCount -= sequence.Row.IsSuspended ? 1 : 0;
         _byName.Remove(sequence.Row.Name);
         _tombstones.TryAdd(new TombstoneRow(context.LogPosition, sequence.Row.Name, nextId, context.OwnerUserId));
+
+        // Existing sequences do not count here. Otherwise, a user could evict the names of others by creating some.
+        if (_tombstones.Count > _limits.MaxSequences)
+        {
+            _tombstones.EvictOne();
+        }
+
         return CommandResult.Ok();
     }
 
@@ -368,7 +375,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
     /// existing sequence has the same name.
     /// </summary>
     private bool TryLoadTombstone(in TombstoneRow row, ulong position) =>
-        _byName.Count + _tombstones.Count < _limits.MaxSequences
+        _tombstones.Count < _limits.MaxSequences
         && row.RemovedAtLogPosition <= position
         && !_byName.TryGet(row.SequenceName, out _)
         && _tombstones.TryAdd(row);
@@ -440,17 +447,9 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         return expiresAtMs;
     }
 
-    /// <summary>
-    /// Adds a sequence. The caller must have checked the quota. Existing and removed sequences both count toward
-    /// <see cref="StateLimits.MaxSequences"/>. At that limit, the table forgets one removed sequence to free a slot.
-    /// </summary>
+    /// <summary>Adds a sequence. The caller must have checked the quota.</summary>
     private Sequence Add(in SequenceState row)
     {
-        if (_byName.Count + _tombstones.Count >= _limits.MaxSequences)
-        {
-            _tombstones.EvictOne();
-        }
-
         var sequence = new Sequence(services.Ledger, row);
         _byName.Add(row.Name, sequence);
         SuspendedCount += row.IsSuspended ? 1 : 0;
