@@ -70,7 +70,7 @@ internal static class ErrorTable
             // The tree.
             OrdoErrorCode.NodeNotFound => Stored("node-not-found", 404, NotFound),
             OrdoErrorCode.VersionMismatch => Stored("version-mismatch", 412, FailedPrecondition),
-            OrdoErrorCode.NodeAccessDenied => Stored("node-access-denied", 403, PermissionDenied),
+            OrdoErrorCode.NodeAccessDenied => NotStored("node-access-denied", 403, PermissionDenied),
 
             // Topics and consumers.
             OrdoErrorCode.TopicNotFound => Stored("topic-not-found", 404, NotFound),

@@ -105,6 +105,7 @@ public sealed class OutcomeUnknownTests
     [Theory]
     [InlineData(OrdoErrorCode.QuotaExceeded)]
     [InlineData(OrdoErrorCode.Invalid)]
+    [InlineData(OrdoErrorCode.NodeAccessDenied)]
     [InlineData(null)]
     internal async Task In_doubt_write_has_unknown_outcome_if_only_its_retry_is_rejected(OrdoErrorCode? code)
     {
