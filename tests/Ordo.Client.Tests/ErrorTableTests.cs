@@ -10,16 +10,28 @@ public sealed class ErrorTableTests
         });
 
     [Fact]
-    public void Every_error_code_is_documented_with_its_statuses()
+    public void Error_reference_is_up_to_date()
     {
-        var lines = File.ReadAllLines(Path.Combine(Repository.Root, "docs", "reference", "errors.md"));
-        Assert.All(Enum.GetValues<OrdoErrorCode>(), code =>
+        var comments = new XmlDocumentation(typeof(OrdoErrorCode).Assembly);
+        var rows = Enum.GetValues<OrdoErrorCode>().Select(CreateRow);
+        GeneratedFile.AssertSectionUpToDate(
+            "docs/reference/errors.md",
+            GeneratedFile.FormatTable(["Code", "HTTP", "gRPC", ".NET", "Cause", "Remedy"], rows)
+        );
+
+        string[] CreateRow(OrdoErrorCode code)
         {
             var error = ErrorTable.Get(code);
-            var firstCell = $"| `{error.WireCode}` |";
-            var row = Assert.Single(lines, line => line.StartsWith(firstCell, StringComparison.Ordinal));
-            var expected = $"{firstCell} {error.HttpStatus} | `{error.GrpcStatus}` | `{code}` |";
-            Assert.StartsWith(expected, row, StringComparison.Ordinal);
-        });
+            var member = typeof(OrdoErrorCode).GetField($"{code}")!;
+            return
+            [
+                $"`{error.WireCode}`",
+                $"{error.HttpStatus}",
+                $"`{error.GrpcStatus}`",
+                $"`{code}`",
+                comments.GetMarkdown(member, "summary"),
+                comments.GetMarkdown(member, "remarks"),
+            ];
+        }
     }
 }

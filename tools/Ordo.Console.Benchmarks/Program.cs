@@ -24,13 +24,13 @@ await using var browser = await playwright.Chromium.LaunchAsync(
 await MeasureAsync("overview", "overview", "Throughput");
 await MeasureAsync("first page of sequences", "sequences", "customer-00001");
 await MeasureAsync("search for the last sequence", "sequences?search=99999", "customer-99999");
-await MeasureAsync("list of registers", "registers", "INV-1000000");
-await MeasureAsync("first page of the register", "registers/invoices", "INV-1000000");
-await MeasureAsync("page in the middle", "registers/invoices?after=INV-0500000", "INV-0499999");
-await MeasureAsync("search by number", "registers/invoices?search=INV-0000007", "INV-0000007");
-await MeasureAsync("search for the oldest key", "registers/invoices?search=batch-0", "INV-0001000");
-await MeasureAsync("only void numbers", "registers/invoices?voided=true", "INV-0000001");
-await MeasureAsync("export of all numbers", "registers/invoices", "Downloaded", async page =>
+await MeasureAsync("sequences with a register", "sequences?formatted=true", "INV-1000000");
+await MeasureAsync("first page of the register", "sequences/invoices/register", "INV-1000000");
+await MeasureAsync("page in the middle", "sequences/invoices/register?after=INV-0500000", "INV-0499999");
+await MeasureAsync("search by number", "sequences/invoices/register?search=INV-0000007", "INV-0000007");
+await MeasureAsync("search for the oldest key", "sequences/invoices/register?search=batch-0", "INV-0001000");
+await MeasureAsync("only void numbers", "sequences/invoices/register?voided=true", "INV-0000001");
+await MeasureAsync("export of all numbers", "sequences/invoices/register", "Downloaded", async page =>
 {
     await page.ClickAsync("text=Export CSV");
     await page.ClickAsync("dialog .primary");
@@ -39,7 +39,7 @@ await MeasureAsync("export of all numbers", "registers/invoices", "Downloaded", 
 var list = Encoding.ASCII.GetBytes(string.Join('\n', Enumerable.Range(1, NumberCount).Select(id => $"INV-{id:D7}")));
 await MeasureAsync(
     "check of all numbers",
-    "registers/invoices",
+    "sequences/invoices/register",
     "1,000,000 numbers and found 1 difference",
     async page =>
     {

@@ -1,5 +1,6 @@
 {{- define "ordo.generatedSettings" }}
 cluster:
+  name: {{ .Release.Name | quote }}
   members:
     {{- range $index := until (int .Values.members) }}
     - id: {{ add $.Values.firstMemberId $index }}

@@ -63,7 +63,7 @@ internal static class CommonOptions
     public static Option<ReadLevel?> ReadLevel() =>
         Choice(
             "--read-level",
-            "A local read uses one member's state, which may be stale. It needs no quorum. Default: linearizable.",
+            "A local read uses one member's state, which may be stale. Default: linearizable.",
             Enum.GetValues<ReadLevel>()
         );
 

@@ -36,7 +36,11 @@ internal static class ServeCommand
             Description = "The log backend: raft (the default) or etcd.",
             HelpName = "BACKEND",
         };
-        var etcd = new Option<string?>("--etcd") { Description = "The etcd servers that store Ordo's log." };
+        var etcd = new Option<string?>("--etcd")
+        {
+            Description = "The etcd servers that store Ordo's log.",
+            HelpName = "HOST:PORT,...",
+        };
         var superUser = ZooKeeperSuperUserOption.Create();
         var print = new Option<bool>("--print-config")
         {

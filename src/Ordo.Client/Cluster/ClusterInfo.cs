@@ -6,6 +6,9 @@ public sealed record ClusterInfo
     /// <summary>The random ID of the cluster, or null while the responding member belongs to no cluster.</summary>
     public Guid? Id { get; init; }
 
+    /// <summary>The display name from the responding member's setting <c>cluster:name</c>, or null.</summary>
+    public string? Name { get; init; }
+
     /// <summary>
     /// The member ID of the leader, or null if no leader is known or the log backend needs no leader.
     /// </summary>

@@ -3,132 +3,220 @@ namespace Ordo.Client;
 /// <summary>Why a request failed. Each value corresponds to one error code of the HTTP and gRPC APIs.</summary>
 public enum OrdoErrorCode
 {
-    /// <summary>The request is malformed, or a field is outside its limits. The message says what is allowed.</summary>
+    /// <summary>
+    /// The request is malformed, or a field is outside its limits. A wrong path, method, body size or content type has
+    /// the HTTP status 404, 405, 413 or 415.
+    /// </summary>
+    /// <remarks>Correct it as the message describes.</remarks>
     Invalid = 0,
 
-    /// <summary>The request had no effect, for example because the member cannot reach a quorum.</summary>
+    /// <summary>The member has no quorum, or is overloaded or stopping.</summary>
+    /// <remarks>Retry, preferably on another member.</remarks>
     Unavailable = 1,
 
     /// <summary>The deadline passed. The request may have taken effect, or may take effect later.</summary>
+    /// <remarks>
+    /// Retry with the same idempotency key or session request number. Any other retry may take effect twice.
+    /// </remarks>
     OutcomeUnknown = 2,
 
-    /// <summary>The request is not possible in the current state of the cluster. The message says why.</summary>
+    /// <summary>The cluster's current state does not allow the request.</summary>
+    /// <remarks>Follow the instructions in the error message.</remarks>
     Rejected = 3,
 
     /// <summary>The client has no valid token or certificate.</summary>
+    /// <remarks>Check the credentials.</remarks>
     Unauthenticated = 4,
 
-    /// <summary>Authentication has failed too often from the client's address.</summary>
+    /// <summary>Too many authentication attempts from the client's address have failed.</summary>
+    /// <remarks>Send valid credentials.</remarks>
     TooManyFailures = 5,
 
-    /// <summary>The user lacks the required permission, or a browser's origin or host name is not allowed.</summary>
+    /// <summary>The user lacks the permission, or the host name or origin is not allowed.</summary>
+    /// <remarks>Ask an admin to allow it.</remarks>
     Forbidden = 6,
 
-    /// <summary>A quota is full. The message says which one, and how an operator can free it.</summary>
+    /// <summary>The quota that the message names is full.</summary>
+    /// <remarks>Free space or raise the limit, as the message describes.</remarks>
     QuotaExceeded = 7,
 
     /// <summary>
     /// The user, client session, idempotency key, period, number, message or checkpoint does not exist.
     /// </summary>
+    /// <remarks>Check the request. A key may have expired, and a message may have been trimmed.</remarks>
     NotFound = 8,
 
     /// <summary>The node exists, the user exists with other settings, or another user has the token.</summary>
+    /// <remarks>Update it, or choose another name.</remarks>
     AlreadyExists = 9,
 
     /// <summary>The node has children, or the register has entries that are not archived.</summary>
+    /// <remarks>Delete the children or archive the entries first.</remarks>
     NotEmpty = 10,
 
-    /// <summary>The sequence, topic or lock exists with other settings.</summary>
+    /// <summary>
+    /// The sequence or topic exists with other settings, or the lock is in use with another <c>maxHolders</c>.
+    /// </summary>
+    /// <remarks>Use the existing settings or another name.</remarks>
     ConfigurationMismatch = 11,
 
-    /// <summary>The client session has ended. The outcome of earlier attempts of the request is unknown.</summary>
+    /// <summary>
+    /// The client session was closed, has expired, was evicted, or belongs to another user. This attempt was not
+    /// executed, but the outcome of earlier attempts is unknown.
+    /// </summary>
+    /// <remarks>
+    /// Open a new session. A request from the old session may take effect twice if you resend it in the new session.
+    /// </remarks>
     SessionNotFound = 12,
 
-    /// <summary>The client has acknowledged the response to this request, so it is no longer stored.</summary>
+    /// <summary>
+    /// The response is no longer stored. The client has acknowledged it, or its document numbers have been archived.
+    /// </summary>
+    /// <remarks>Do not send this request number again.</remarks>
     ResponseDiscarded = 13,
 
-    /// <summary>No more responses can be stored until the client acknowledges earlier ones.</summary>
+    /// <summary>
+    /// The quota for the responses that client sessions store is exhausted, or an earlier request of the session is
+    /// waiting for it.
+    /// </summary>
+    /// <remarks>
+    /// Raise <c>Ordo-Lowest-Pending</c> as responses arrive, so that the cluster can discard them. Then retry the
+    /// rejected requests in order.
+    /// </remarks>
     ResponseQuotaExceeded = 14,
 
-    /// <summary>The idempotency key was used for a different request.</summary>
+    /// <summary>
+    /// The idempotency key was used for a different request. For a document number, the message names the number that
+    /// has the key.
+    /// </summary>
+    /// <remarks>Repeat the original request, or use a new key.</remarks>
     KeyReused = 15,
 
     /// <summary>The sequence does not exist.</summary>
+    /// <remarks>Check the name, or create the sequence.</remarks>
     SequenceNotFound = 16,
 
-    /// <summary>The sequence was deleted. It issues no IDs until it is created again.</summary>
+    /// <summary>The sequence was deleted.</summary>
+    /// <remarks>
+    /// Create the sequence again with its previous step (the increment between IDs). Start it at the ID that the error
+    /// message reports.
+    /// </remarks>
     SequenceDeleted = 17,
 
-    /// <summary>The cluster was restored, and an admin has not resumed the sequence yet.</summary>
+    /// <summary>
+    /// The cluster was restored from a backup, and cannot know which IDs were issued after the backup. The sequence or
+    /// new name is suspended until an admin resumes it. A request to resume also gets this code if its statement is not
+    /// sufficient.
+    /// </summary>
+    /// <remarks>Export the numbers in use, and run <c>ordo seq resume</c>.</remarks>
     SequenceSuspended = 18,
 
-    /// <summary>
-    /// The sequence has reached its largest ID, the maximum length of a number, or its maximum of series.
-    /// </summary>
+    /// <summary>The sequence has reached its largest ID, the maximum length of a number, or 10,000 series.</summary>
+    /// <remarks>Request fewer IDs, use a shorter or existing series, or use a new sequence.</remarks>
     Exhausted = 19,
 
     /// <summary>
-    /// The date, series or number of the request does not fit the format of the sequence, or the sequence has no
-    /// format.
+    /// The date, series or number is missing or does not fit the format, or the sequence has no format.
     /// </summary>
+    /// <remarks>Compare the request with <c>ordo seq get NAME</c>.</remarks>
     FormatMismatch = 20,
 
-    /// <summary>The period of the document's date is closed.</summary>
+    /// <summary>The document date is in a period that an admin has closed to new numbers.</summary>
+    /// <remarks>
+    /// Use another date, or reopen the period. If this is a retry, look for the key in the archive first.
+    /// </remarks>
     PeriodClosed = 21,
 
-    /// <summary>The number is already void, or the idempotency key belongs to a void number.</summary>
+    /// <summary>The number is void, or a number that was issued for the idempotency key is void.</summary>
+    /// <remarks>If the document still needs a number, request one with a new key.</remarks>
     NumberVoided = 22,
 
-    /// <summary>The number is archived, so the cluster can no longer show or void it.</summary>
+    /// <summary>The number has been archived and is no longer in the register.</summary>
+    /// <remarks>Look it up in the archive file.</remarks>
     NumberArchived = 23,
 
-    /// <summary>Numbers were voided or archived after the register was read. Read it again.</summary>
+    /// <summary>
+    /// The numbers cannot be archived, because the register changed after you read it. Your copy is out of date.
+    /// </summary>
+    /// <remarks>Read and save the register again, and then repeat the archive request.</remarks>
     RegisterChanged = 24,
 
-    /// <summary>The lease has ended, or belongs to another user.</summary>
+    /// <summary>The lease is unknown, has expired, was ended, or belongs to another user.</summary>
+    /// <remarks>Stop the work that its locks protect. Request a new lease, and acquire the locks again.</remarks>
     LeaseNotFound = 25,
 
-    /// <summary>Another lease holds or has reserved the lock.</summary>
+    /// <summary>
+    /// Another lease holds or has reserved the lock, or a revoked lease still blocks it. A waiting request also gets
+    /// this error if a later request with the same lease replaces or cancels it.
+    /// </summary>
+    /// <remarks>Wait for the lock, or try again later. Use a separate lease for each waiter.</remarks>
     LockHeld = 26,
 
     /// <summary>The lease neither holds the lock nor waits for it.</summary>
+    /// <remarks>Check the name and the lease. If you retried a release, the lock is already released.</remarks>
     LockNotHeld = 27,
 
-    /// <summary>The fencing token no longer holds its lock, so nothing was written.</summary>
+    /// <summary>The fencing token of the write does not hold its lock, so nothing was written.</summary>
+    /// <remarks>Stop the work that the lock protects, and acquire the lock again.</remarks>
     StaleFencingToken = 28,
 
-    /// <summary>The node, or the parent of a new node, does not exist.</summary>
+    /// <summary>The node does not exist. For a creation, its parent does not exist.</summary>
+    /// <remarks>Check the path, or create the missing node.</remarks>
     NodeNotFound = 29,
 
     /// <summary>The node or its ACL does not have the expected version.</summary>
+    /// <remarks>Read the node again, and retry with its current version.</remarks>
     VersionMismatch = 30,
 
-    /// <summary>The user's permissions or the node's ACL do not allow the request.</summary>
+    /// <summary>
+    /// The user has no permission on the path, or an ACL does not allow the request for <c>world:anyone</c>.
+    /// </summary>
+    /// <remarks>Ask an admin to grant the permission or to change the ACL.</remarks>
     NodeAccessDenied = 31,
 
-    /// <summary>The topic does not exist, or it no longer has the ID that the request names.</summary>
+    /// <summary>The topic does not exist, or the cursor is from an earlier topic with the same name.</summary>
+    /// <remarks>
+    /// Check the name, or create the topic. If the cursor is outdated, read the topic again to get a new one.
+    /// </remarks>
     TopicNotFound = 32,
 
-    /// <summary>The next offset of the topic is not the expected one, so nothing was published.</summary>
+    /// <summary>The publish request required a specific offset, but the topic's next offset is different.</summary>
+    /// <remarks>Read the new messages, and retry.</remarks>
     OffsetMismatch = 33,
 
     /// <summary>
     /// The messages were trimmed, the topic was recreated or restored, or the offset is beyond its end.
     /// </summary>
+    /// <remarks>
+    /// If the error has a <c>checkpointOffset</c>, load that checkpoint. Continue at its <c>nextOffset</c> and
+    /// <c>topicId</c>. Move a blocked consumer with <c>ordo consumer update</c>.
+    /// </remarks>
     OffsetOutOfRange = 34,
 
-    /// <summary>Another checkpoint already covers the offset, or another upload has replaced this one.</summary>
+    /// <summary>A checkpoint already covers the offset, or another upload has replaced this one.</summary>
+    /// <remarks>Use the newer checkpoint. If you were skipping a message, deploy a version that can apply it.</remarks>
     CheckpointOutdated = 35,
 
-    /// <summary>The consumer does not exist.</summary>
+    /// <summary>The topic has no such consumer.</summary>
+    /// <remarks>Check the name, or create the consumer.</remarks>
     ConsumerNotFound = 36,
 
-    /// <summary>The consumer was moved, recreated or restored after the message was fetched.</summary>
+    /// <summary>
+    /// The consumer was moved, recreated or restored after the message was fetched. Nothing was changed.
+    /// </summary>
+    /// <remarks>Fetch its messages again.</remarks>
     ConsumerMoved = 37,
 
-    /// <summary>The member already belongs to a cluster.</summary>
+    /// <summary>
+    /// A request to initialize a cluster was sent to a member that already belongs to one. Nothing was changed.
+    /// </summary>
+    /// <remarks>Use the existing cluster. If a member has lost its data, replace that member.</remarks>
     AlreadyInitialized = 38,
 
-    /// <summary>The member belongs to another cluster than the one that the client expects.</summary>
+    /// <summary>The client reached a different cluster than expected.</summary>
+    /// <remarks>
+    /// Correct the endpoints. If the cluster was restored from a backup, the cluster has a new cluster ID, so restart
+    /// the application.
+    /// </remarks>
     ClusterMismatch = 39,
 }

@@ -153,6 +153,7 @@ internal static partial class ProtocolMapper
     public static ClusterInfo ToModel(this V1.Cluster source) =>
         Map(source) with
         {
+            Name = source.HasName ? source.Name : null,
             Leader = source.HasLeader ? (int)source.Leader : null,
         };
 

@@ -11,9 +11,8 @@ namespace Ordo.Server.Options;
 /// </summary>
 /// <remarks>
 /// Every option has a default. Together they give a single-member cluster that opens no port and keeps its data in
-/// <c>ordo-data/member-1</c> under the content root. The keys are those of <c>ordo.json</c> (see
-/// <c>docs/reference/configuration.md</c>), except that an embedded member uses the logging and telemetry of its
-/// application.
+/// <c>ordo-data/member-1</c> under the content root. The keys are those of <c>ordo.json</c>, except that an embedded
+/// member uses the logging and telemetry of its application.
 /// </remarks>
 /// <example>
 /// <code>
@@ -32,8 +31,8 @@ public sealed record OrdoMemberOptions : MemberSettings
     private static readonly IReadOnlyList<string> DefaultFourLetterCommands = ["ruok", "srvr", "isro", "envi"];
 
     /// <summary>
-    /// The ID of the entry in <see cref="Members"/> that this process runs (<c>member</c>). It is optional for an
-    /// embedded single-member cluster.
+    /// The ID of the member that this process runs (<c>member</c>). It is optional for an embedded single-member
+    /// cluster.
     /// </summary>
     [Setting(SettingKeys.Member)]
     [Range(0, ClusterFile.MaxMembers, ErrorMessage = "{1} to {2} (the ID of one of the members)")]
@@ -50,8 +49,7 @@ public sealed record OrdoMemberOptions : MemberSettings
     public IList<ClusterFileMember> Members { get; init; } = [];
 
     /// <summary>
-    /// The data directory of this member (<c>data</c>). The default is the directory of its entry in
-    /// <see cref="Members"/>, or <c>ordo-data/member-ID</c>.
+    /// The data directory of this member (<c>data</c>). The default is the directory of its entry in the member list.
     /// </summary>
     /// <remarks>
     /// An embedded member resolves a relative path against the content root. A member with an empty directory serves
@@ -69,14 +67,17 @@ public sealed record OrdoMemberOptions : MemberSettings
 
     /// <summary>
     /// The port for ZooKeeper clients (<c>zookeeper:port</c>). The default, 0, means the port of this member's entry in
-    /// <see cref="Members"/>, if it has one.
+    /// the member list, if it has one.
     /// </summary>
     /// <remarks>The port requires TLS if the member has a certificate.</remarks>
     [Setting(SettingKeys.ZooKeeperPort), Range(0, 65_535, ErrorMessage = "{1} to {2}")]
     public int ZooKeeperPort { get; set; }
 
-    /// <summary>The address to listen on (<c>listen</c>): an IP address, a host name, or <c>*</c> for all.</summary>
-    /// <remarks>The default is the address of this member's entry, or 127.0.0.1 if there is no member list.</remarks>
+    /// <summary>
+    /// The address to listen on (<c>listen</c>): an IP address, a host name, or <c>*</c> for all IPv4 addresses. The
+    /// default is the address of this member's entry in the member list.
+    /// </summary>
+    /// <remarks>Without a member list, the default is 127.0.0.1.</remarks>
     [Setting(SettingKeys.Listen)]
     public string ListenAddress { get; set; } = "";
 
@@ -153,7 +154,10 @@ public sealed record OrdoMemberOptions : MemberSettings
     /// </summary>
     internal ReloadingCertificateProvider? Certificate { get; set; }
 
-    /// <summary>The token of the user <c>admin</c> that a new cluster starts with. Empty for no such user.</summary>
+    /// <summary>
+    /// The token of the user <c>admin</c> that a new cluster starts with. It must match on all members. With its hash
+    /// in hexadecimal, the member never holds the token itself.
+    /// </summary>
     [Setting(SettingKeys.AdminToken, IsSecret = true), OptionalToken]
     internal string FirstAdminToken { get; set; } = "";
 
@@ -165,7 +169,7 @@ public sealed record OrdoMemberOptions : MemberSettings
     [Setting("telemetry:otlpEndpoint", Scope = SettingScope.Standalone), OptionalHttpUrl]
     internal string OtlpEndpoint { get; set; } = "";
 
-    /// <summary>The log backend, in lowercase.</summary>
+    /// <summary>Where the log is stored: in the members' own Raft log, or in an external etcd cluster.</summary>
     [Setting(SettingKeys.Backend), OneOf("raft", "etcd")]
     internal string LogBackendName
     {
@@ -176,12 +180,13 @@ public sealed record OrdoMemberOptions : MemberSettings
     internal EtcdBackendOptions EtcdOptions { get; set; } = new();
 
     /// <summary>
-    /// Whether the member may connect to a remote etcd without TLS even if an etcd password or certificate is set.
+    /// Whether the member may connect to a remote etcd without TLS even if an etcd password or certificate is set. The
+    /// password and all data are then sent in clear text.
     /// </summary>
     [Setting(SettingKeys.EtcdInsecure)]
     internal bool AllowsInsecureEtcd { get; set; }
 
-    /// <summary>The lowest level that is logged.</summary>
+    /// <summary>The lowest level that is logged. <c>Information</c> includes role changes and the audit log.</summary>
     [Setting("log:level", Scope = SettingScope.Standalone)]
     [OneOf("Trace", "Debug", "Information", "Warning", "Error", "None")]
     internal LogLevel LogLevel { get; set; } = LogLevel.Information;
@@ -214,10 +219,12 @@ public sealed record OrdoMemberOptions : MemberSettings
 }
 
 /// <summary>The PEM files that a member uses for TLS. An empty path means that there is no such file.</summary>
-/// <param name="CertificatePath">The member's certificate, followed by any intermediate certificates.</param>
-/// <param name="PrivateKeyPath">The certificate's private key, without a password.</param>
+/// <param name="CertificatePath">
+/// A PEM file with the member's certificate, followed by any intermediates. It enables TLS for clients.
+/// </param>
+/// <param name="PrivateKeyPath">A PEM file with the certificate's private key, without a password.</param>
 /// <param name="CaPath">
-/// The CA certificates that verify members and clients. Setting this path enables TLS between members.
+/// A PEM file with the CA certificates that verify members and clients. It enables mutual TLS between members.
 /// </param>
 internal sealed record TlsFilePaths(
     [property: Setting(SettingKeys.TlsCertificate)] string CertificatePath,

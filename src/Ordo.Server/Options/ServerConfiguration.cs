@@ -147,8 +147,7 @@ internal sealed class ServerConfiguration
         catch (Exception failure) when (failure is FileNotFoundException or DirectoryNotFoundException)
         {
             throw new ConfigurationException(
-                $"There is no file '{path}'. "
-                    + "`ordo up` creates one, and docs/reference/configuration.md describes the format."
+                $"There is no file '{path}'. Check the path. `ordo up` and `ordo cluster configure` create one."
             );
         }
         catch (Exception failure)

@@ -11,7 +11,6 @@ namespace Ordo.Server.Options;
 /// <typeparam name="TRoot">The type that has the property, either itself or in a nested object.</typeparam>
 internal sealed class Setting<TRoot>
 {
-    private readonly PropertyInfo _property;
     private readonly Func<TRoot, object> _getOwner;
     private readonly ValidationAttribute[] _rules;
     private readonly bool _isSecret;
@@ -19,7 +18,7 @@ internal sealed class Setting<TRoot>
     private Setting(PropertyInfo property, Func<TRoot, object> getOwner)
     {
         var declaration = property.GetCustomAttribute<SettingAttribute>()!;
-        _property = property;
+        Property = property;
         _getOwner = getOwner;
         _rules = [.. property.GetCustomAttributes<ValidationAttribute>()];
         _isSecret = declaration.IsSecret;
@@ -31,11 +30,13 @@ internal sealed class Setting<TRoot>
                 : string.Join(", ", _rules.Select(rule => rule.FormatErrorMessage(Key)));
     }
 
+    public PropertyInfo Property { get; }
+
     public string Key { get; }
 
     public SettingScope Scope { get; }
 
-    public bool IsList => _property.PropertyType == typeof(IReadOnlyList<string>);
+    public bool IsList => Property.PropertyType == typeof(IReadOnlyList<string>);
 
     /// <summary>
     /// A description of the allowed values for error messages. Empty if the setting accepts any string.
@@ -57,7 +58,7 @@ internal sealed class Setting<TRoot>
 
     public bool Accepts(object? value) => _rules.All(rule => rule.IsValid(value));
 
-    public bool IsValidIn(TRoot root) => Accepts(_property.GetValue(_getOwner(root)));
+    public bool IsValidIn(TRoot root) => Accepts(Property.GetValue(_getOwner(root)));
 
     /// <summary>Returns the configured value as text, or null if the setting is not configured.</summary>
     /// <remarks>
@@ -81,13 +82,13 @@ internal sealed class Setting<TRoot>
             return false;
         }
 
-        _property.SetValue(_getOwner(root), value);
+        Property.SetValue(_getOwner(root), value);
         return Accepts(value);
     }
 
     /// <summary>Returns the current value in the syntax of the configuration. A secret is masked.</summary>
     public string Format(TRoot root) =>
-        _property.GetValue(_getOwner(root)) switch
+        Property.GetValue(_getOwner(root)) switch
         {
             bool flag => flag ? "true" : "false",
             TimeSpan duration => SettingText.FormatDuration(duration),
@@ -106,14 +107,14 @@ internal sealed class Setting<TRoot>
             return SettingText.ParseList(text);
         }
 
-        if (_property.PropertyType == typeof(TimeSpan))
+        if (Property.PropertyType == typeof(TimeSpan))
         {
             return DurationParser.ParseSetting(text);
         }
 
         try
         {
-            return TypeDescriptor.GetConverter(_property.PropertyType).ConvertFromInvariantString(text);
+            return TypeDescriptor.GetConverter(Property.PropertyType).ConvertFromInvariantString(text);
         }
         catch (Exception failure) when (failure is ArgumentException or FormatException)
         {

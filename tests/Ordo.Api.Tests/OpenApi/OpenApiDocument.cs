@@ -16,6 +16,9 @@ internal sealed class OpenApiDocument
         from method in path.Value!.AsObject()
         select (method.Key.ToUpperInvariant(), path.Key, method.Value!);
 
+    public string GetTagDescription(string name) =>
+        (string)_root["tags"]!.AsArray().Single(tag => (string?)tag!["name"] == name)!["description"]!;
+
     /// <summary>Returns the component that a node refers to, or else the node itself.</summary>
     public JsonNode Resolve(JsonNode node) =>
         (string?)(node["allOf"]?[0] ?? node)["$ref"] is { } reference

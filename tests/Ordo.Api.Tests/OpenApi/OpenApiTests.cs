@@ -9,18 +9,22 @@ public sealed class OpenApiTests
     private readonly OpenApiDocument _document = new();
 
     [Fact]
-    public void Committed_document_is_up_to_date()
-    {
-        var path = Repository.GetFullPath("proto/openapi.json");
-        if (Environment.GetEnvironmentVariable("ORDO_REWRITE") == "1")
-        {
-            File.WriteAllText(path, OpenApiDocument.Text);
-        }
+    public void Committed_document_is_up_to_date() =>
+        GeneratedFile.AssertUpToDate("proto/openapi.json", OpenApiDocument.Text);
 
-        Assert.True(
-            File.ReadAllText(path) == OpenApiDocument.Text,
-            "proto/openapi.json is outdated. Run: ORDO_REWRITE=1 ./test api"
-        );
+    [Fact]
+    public void Route_reference_is_up_to_date()
+    {
+        var sections =
+            from operation in _document.Operations
+            let definition = operation.Definition
+            let description = $"{(string?)definition["summary"]} {(string?)definition["description"]}".Trim()
+            group new[] { $"`{operation.Method} {operation.Path}`", description } by (string)
+                definition["tags"]![0]! into routes
+            select $"## {routes.Key}\n\n{_document.GetTagDescription(routes.Key)}\n\n"
+                + GeneratedFile.FormatTable(["Route", "Description"], routes);
+
+        GeneratedFile.AssertSectionUpToDate("docs/reference/http-routes.md", string.Join('\n', sections));
     }
 
     [Fact]

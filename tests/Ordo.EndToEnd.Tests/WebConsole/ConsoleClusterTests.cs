@@ -8,6 +8,21 @@ namespace Ordo.EndToEnd.Tests.WebConsole;
 public sealed class ConsoleClusterTests(ChromiumFixture chromium) : IClassFixture<ChromiumFixture>
 {
     [Fact]
+    public async Task Console_shows_the_cluster_name_and_the_time_zone()
+    {
+        await using var cluster = await OrdoServeCluster.StartAsync(1, membersToStart: 0);
+        await cluster
+            .StartMember(1, launcher: ["env", "ORDO_CLUSTER__NAME=billing"])
+            .WaitForErrorLineAsync(line => line.Contains("listens at", StringComparison.Ordinal));
+        var address = cluster.GetMemberClient(1).ApiAddress;
+        await using var console = await ConsolePage.OpenAsync(chromium, address, "", timeZone: "Asia/Tokyo");
+
+        await Expect(console.Header).ToContainTextAsync("billing");
+        await Expect(console.Header).ToContainTextAsync("Times in Asia/Tokyo");
+        await Expect(console.Page).ToHaveTitleAsync("Overview · billing · Ordo");
+    }
+
+    [Fact]
     public async Task Console_of_a_waiting_member_says_what_to_do()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(1, membersToStart: 0);

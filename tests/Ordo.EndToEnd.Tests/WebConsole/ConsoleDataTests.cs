@@ -119,14 +119,19 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
     public async Task Register_can_be_paged_searched_voided_exported_and_checked()
     {
         await CallAsync("POST sequences/plain/next");
-        await using var console = await OpenAsync("registers");
+        await using var console = await OpenAsync("sequences");
+        await console.ListsAsync("plain");
+        await Expect(console.Link("Open register of plain")).ToBeHiddenAsync();
+        await console.Main.GetByLabel("Kind").SelectOptionAsync("true");
         await console.ShowsAsync("ordo seq create invoices");
         await CallAsync("PUT sequences/invoices", """{"format":"{yyyy}/{id}","period":"year"}""");
         await CallAsync("POST sequences/invoices/next?date=2025-05-01&count=48");
         await CallAsync("POST sequences/invoices/next?date=2026-05-01&count=3");
         await CallAsync("POST sequences/invoices/next?date=2026-05-01", """{"idempotencyKey":"2"}""");
         await console.Page.ReloadAsync();
-        await console.Link("invoices").ClickAsync();
+        await console.ListsAsync("invoices");
+        await console.Link("Open register of invoices").ClickAsync();
+        await Expect(console.Page).ToHaveTitleAsync($"Register of invoices · {Address} · Ordo");
         await console.Link("Next page").ClickAsync();
         await console.ListsAsync("2025/2", "2025/1");
         await console.SearchAsync("2");

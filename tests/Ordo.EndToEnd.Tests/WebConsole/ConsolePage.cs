@@ -16,6 +16,8 @@ internal sealed class ConsolePage(IPage page, string baseUrl) : IAsyncDisposable
 
     public IPage Page => page;
 
+    public ILocator Header => page.GetByRole(AriaRole.Banner);
+
     public ILocator Main => page.GetByRole(AriaRole.Main);
 
     public ILocator Dialog => page.GetByRole(AriaRole.Dialog);
@@ -23,9 +25,15 @@ internal sealed class ConsolePage(IPage page, string baseUrl) : IAsyncDisposable
     public ILocator Rows => Main.Locator("table.data tbody tr");
 
     /// <param name="address">The host and port of the member, optionally followed by a path.</param>
-    public static async Task<ConsolePage> OpenAsync(ChromiumFixture chromium, string address, string view)
+    public static async Task<ConsolePage> OpenAsync(
+        ChromiumFixture chromium,
+        string address,
+        string view,
+        string? timeZone = null
+    )
     {
-        var console = new ConsolePage(await chromium.NewPageAsync(), $"http://{address}/");
+        var newPage = await chromium.NewPageAsync(new() { TimezoneId = timeZone });
+        var console = new ConsolePage(newPage, $"http://{address}/");
         console.CollectProblems();
         await console.GoToAsync(view);
         return console;

@@ -119,6 +119,25 @@ public sealed partial class ClusterMetricsTests(TwoMemberTlsFixture fixture) : I
         Assert.Contains($"ordo_certificate_expiry_seconds{{}} {fixture.CertificateExpiry.ToUnixTimeSeconds()}", first);
     }
 
+    [Fact]
+    public async Task Metrics_reference_is_up_to_date()
+    {
+        // The exposition format describes each metric in the lines "# TYPE name type" and "# HELP name text".
+        var lines = (await fixture.GetMetricLinesAsync(1)).Select(line => line.Split(' ', 4)).ToList();
+        var help = lines
+            .Where(line => line is ["#", "HELP", _, _])
+            .ToDictionary(line => line[2], line => line[3], StringComparer.Ordinal);
+        var rows = lines
+            .Where(line => line is ["#", "TYPE", var name, _] && name.StartsWith("ordo_", StringComparison.Ordinal))
+            .OrderBy(line => line[2], StringComparer.Ordinal)
+            .Select(line => new[] { $"`{line[2]}`", line[3], GeneratedFile.Escape(help[line[2]]) });
+
+        GeneratedFile.AssertSectionUpToDate(
+            "docs/reference/metrics.md",
+            GeneratedFile.FormatTable(["Metric", "Type", "Description"], rows)
+        );
+    }
+
     /// <summary>
     /// Users' dashboards, alerts and scripts depend on these metrics, so they must not be removed or renamed.
     /// </summary>

@@ -14,7 +14,10 @@ internal sealed record EtcdBackendOptions
     [Setting(SettingKeys.EtcdPrefix), EtcdKeyPrefix]
     public string KeyPrefix { get; init; } = "ordo/";
 
-    /// <summary>The member rejects commands while etcd's database is larger than this many bytes.</summary>
+    /// <summary>
+    /// The member rejects commands while etcd's database is larger than this. From three quarters of this size, it
+    /// rejects the users who have written the most.
+    /// </summary>
     [Setting("etcd:maxBytes"), Range(16L << 20, 1L << 40, ErrorMessage = "{1} to {2} bytes")]
     public long MaxDatabaseBytes { get; init; } = 1L << 30;
 

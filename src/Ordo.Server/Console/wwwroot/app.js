@@ -2,14 +2,15 @@
 import { render } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { get, getToken, setToken, withTimeout } from './api.js';
-import { Page, button, empty, html, loaded } from './components.js';
+import { ClusterName, Page, button, empty, html, loaded } from './components.js';
+import { timeZone } from './format.js';
 import { Permissions } from './permissions.js';
 import { useEventValue, useQuery } from './query.js';
 import { link, useRoute } from './router.js';
 import { Lock, Locks } from './views/locks.js';
 import { getHealth } from './views/members.js';
 import { Overview } from './views/overview.js';
-import { Register, Registers } from './views/register.js';
+import { Register } from './views/register.js';
 import { Sequence, Sequences, suspensionWarning } from './views/sequences.js';
 import { Topic, Topics } from './views/topics.js';
 import { Tree } from './views/tree.js';
@@ -21,13 +22,18 @@ const mayReadTree = permissions => permissions.paths('read').length > 0;
 /** `List` is the view at #/ID, and `Item` is the view at #/ID/NAME. */
 const sections = [
   { id: 'overview', title: 'Overview', List: Overview, isOffered: () => true },
-  { id: 'sequences', title: 'Sequences', List: Sequences, Item: Sequence, isOffered: mayReadNames },
-  { id: 'registers', title: 'Registers', List: Registers, Item: Register, isOffered: mayReadNames },
+  { id: 'sequences', title: 'Sequences', List: Sequences, Item: SequenceItem, isOffered: mayReadNames },
   { id: 'topics', title: 'Topics', List: Topics, Item: Topic, isOffered: mayReadNames },
   { id: 'locks', title: 'Locks', List: Locks, Item: Lock, isOffered: mayReadNames },
   { id: 'tree', title: 'Tree', List: Tree, Item: Tree, isOffered: mayReadTree },
   { id: 'users', title: 'Users', List: Users, isOffered: permissions => permissions.isClusterAdmin },
 ];
+
+/** A sequence is at #/sequences/NAME, and its register is at #/sequences/NAME/register. */
+function SequenceItem(props) {
+  const [name, part] = props.name.split('/');
+  return part === 'register' ? html`<${Register} ...${props} name=${name} />` : html`<${Sequence} ...${props} />`;
+}
 
 const brand = () => html`<span class="brand"><img src="console/favicon.svg" alt="" /> Ordo</span>`;
 
@@ -92,10 +98,15 @@ function Console({ permissions }) {
     <a href=${link([section.id])} aria-current=${section.id === id ? 'page' : undefined}>${section.title}</a>
   `;
   const outage = getHealth(cluster)?.outage;
+  const clusterName = cluster.data?.name ?? location.host;
   return html`
     <div class="layout">
       <header>
         ${brand()}
+        <div class="cluster">
+          <strong>${clusterName}</strong>
+          <small>Times in ${timeZone}</small>
+        </div>
         <nav aria-label="Views">${offered.map(renderLink)}</nav>
         <div class="account">
           <span>${permissions.userName ?? 'Access control is off'}</span>
@@ -105,7 +116,9 @@ function Console({ permissions }) {
       <main ref=${main} tabindex="-1">
         ${outage && html`<p class="alert bad outage" role="alert">${outage} This page keeps trying.</p>`}
         ${cluster.data && suspensionWarning(cluster.data)}
-        <${View} key="${id}/${name}" ...${{ name, query, permissions, cluster }} />
+        <${ClusterName.Provider} value=${clusterName}>
+          <${View} key="${id}/${name}" ...${{ name, query, permissions, cluster }} />
+        <//>
       </main>
     </div>
   `;

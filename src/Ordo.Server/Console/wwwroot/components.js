@@ -1,16 +1,20 @@
 // The building blocks of all views. Preact inserts every value as text, so no name or data is ever parsed as HTML.
 import htm from 'htm';
-import { h } from 'preact';
-import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
+import { createContext, h } from 'preact';
+import { useContext, useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { linkWith } from './router.js';
 
 export const html = htm.bind(h);
 
+/** The name of the cluster for the page title. Before the user signs in, only the address is known. */
+export const ClusterName = createContext(location.host);
+
 /** The heading of a view. `parents` lists the links above it as [text, address]. */
 export function Page({ title, parents = [], actions, children }) {
+  const clusterName = useContext(ClusterName);
   useEffect(() => {
-    document.title = `${title} · Ordo`;
-  }, [title]);
+    document.title = `${title} · ${clusterName} · Ordo`;
+  }, [title, clusterName]);
   const links = parents.map(([text, href]) => html`<a href=${href}>${text}</a>`);
   return html`
     ${links.length > 0 && html`<nav class="breadcrumbs" aria-label="Breadcrumbs">${links}</nav>`}
@@ -109,6 +113,14 @@ export function Search({ label, value = '' }) {
   };
   return html`
     <input type="search" ref=${input} aria-label=${label} placeholder=${label} onInput=${searchAfterPause} />
+  `;
+}
+
+/** A drop-down list that keeps its choice in a parameter of the URL. */
+export function filter(label, parameter, choices, query) {
+  const apply = event => location.replace(linkWith({ [parameter]: event.target.value, after: '' }));
+  return html`
+    <select aria-label=${label} value=${query[parameter] ?? ''} onChange=${apply}>${options(choices)}</select>
   `;
 }
 

@@ -11,6 +11,9 @@ export const formatCount = new Intl.NumberFormat('en-US', { maximumFractionDigit
 
 export const plural = (count, noun) => `${formatCount(count)} ${noun}${Number(count) === 1 ? '' : 's'}`;
 
+/** The browser's time zone, such as "Europe/Berlin". The console shows all times in it. */
+export const { timeZone } = new Intl.DateTimeFormat().resolvedOptions();
+
 /** Formats a time in the browser's time zone. The Swedish locale uses the order of ISO 8601: 2026-12-31 23:59:00. */
 export const formatTime = time => time && new Date(time).toLocaleString('sv-SE');
 

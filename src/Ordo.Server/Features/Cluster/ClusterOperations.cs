@@ -85,6 +85,7 @@ internal static class ClusterOperations
         return new Cluster
         {
             Id = cluster.Id?.ToString() ?? "",
+            Name = call.Member.ClusterName,
             Leader = (uint)(cluster.LeaderId ?? 0),
             Term = cluster.Term,
             Members = { cluster.Members.Select(ToMember) },

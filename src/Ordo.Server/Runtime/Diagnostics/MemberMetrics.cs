@@ -289,7 +289,7 @@ internal sealed class MemberMetrics : IDisposable
 
     private void RegisterStateMetrics()
     {
-        AddGauge("ordo.position", "The number of applied commands and configuration changes.", stats =>
+        AddGauge("ordo.position", "The log position. It rises with every command, and jumps at a restore.", stats =>
             stats.StateMachinePosition
         );
         AddGauge("ordo.sequences", "The number of sequences.", _ => Features.SequenceCount);

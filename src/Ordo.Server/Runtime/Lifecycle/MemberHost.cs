@@ -81,6 +81,9 @@ internal sealed class MemberHost : IAsyncDisposable
     /// <summary>The ID of the cluster, or an empty ID before the member belongs to one.</summary>
     public Guid ClusterId => _lifecycle.Status.Identity.Configuration?.ClusterId ?? Guid.Empty;
 
+    /// <inheritdoc cref="MemberSettings.ClusterName"/>
+    public string ClusterName => _options.ClusterName;
+
     /// <inheritdoc cref="MemberSettings.Clock"/>
     public TimeProvider Clock => _options.Clock;
 

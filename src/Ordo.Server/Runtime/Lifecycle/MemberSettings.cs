@@ -37,6 +37,10 @@ public record MemberSettings
     [Setting("cluster:discoveryPeriod"), Duration("0s", "10m")]
     public TimeSpan DiscoveryPeriod { get; set; } = TimeSpan.FromSeconds(2);
 
+    /// <summary>The name of the cluster that the web console shows. Give every member the same name.</summary>
+    [Setting("cluster:name")]
+    public string ClusterName { get; set; } = "";
+
     /// <summary>
     /// The minimum growth of the log between two snapshots, in bytes (<c>storage:snapshotIntervalBytes</c>).
     /// </summary>
@@ -56,10 +60,12 @@ public record MemberSettings
     [Setting("tree:sweepInterval"), Duration("100ms", "1m")]
     public TimeSpan TreeSweepInterval { get; set; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>The heap size in bytes that this member plans for (<c>quotas:memoryBytes</c>).</summary>
+    /// <summary>
+    /// The heap size in bytes from which the memory budget is derived (<c>quotas:memoryBytes</c>). The default, 0,
+    /// means the heap limit of the process.
+    /// </summary>
     /// <remarks>
-    /// The cluster derives its memory budget from the smallest heap size of any member. The default, 0, means the
-    /// heap limit of the process. Set it if the member shares its process or its machine.
+    /// The cluster uses the smallest value of any member. Set it if the member shares its process or its machine.
     /// </remarks>
     [Setting("quotas:memoryBytes"), Range(0, 1L << 40, ErrorMessage = "{1} to {2} bytes")]
     public long MemoryBytes { get; set; }

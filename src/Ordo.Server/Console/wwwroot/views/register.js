@@ -6,21 +6,20 @@ import {
   badge,
   button,
   empty,
+  filter,
   html,
   linkButton,
   loaded,
-  options,
   pageSize,
   pager,
   table,
 } from '../components.js';
 import { openDialog } from '../dialog.js';
 import { formatBytes, formatTime } from '../format.js';
-import { NameList } from '../name-list.js';
 import { useQuery } from '../query.js';
-import { link, linkWith } from '../router.js';
+import { link } from '../router.js';
 import { checkRegister } from './register-check.js';
-import { createSequenceButton, sequenceColumns, sequencePath, useSequence } from './sequences.js';
+import { sequencePath, useSequence } from './sequences.js';
 
 const statusChoices = [
   ['', 'Valid and void'],
@@ -29,19 +28,6 @@ const statusChoices = [
 ];
 
 const registerPath = name => `${sequencePath(name)}/register`;
-
-export function Registers(props) {
-  const whenEmpty = empty(
-    'A sequence with a format records each of its numbers in a register. Create one:',
-    "ordo seq create invoices --format 'INV-{yyyy}-{id:00000}' --period year",
-  );
-  const list = { resource: 'sequences', view: 'registers', filter: { formatted: true }, columns: sequenceColumns };
-  return html`
-    <${Page} title="Registers" actions=${createSequenceButton(props.permissions)}>
-      <${NameList} ...${props} ...${list} whenEmpty=${whenEmpty} intervalMs=${5000} />
-    <//>
-  `;
-}
 
 export function Register({ name, query, permissions }) {
   const periods = useSequence(name).data?.register?.periods ?? [];
@@ -64,7 +50,7 @@ export function Register({ name, query, permissions }) {
     pager(query.after, numbers.length > pageSize && numbers[pageSize - 1].number),
   ];
   return html`
-    <${Page} title=${name} parents=${[['Registers', link(['registers'])]]} actions=${actions}>
+    <${Page} title="Register of ${name}" parents=${[['Sequences', link(['sequences'])]]} actions=${actions}>
       <${Card}>
         <div class="filters">
           <${Search} label="Search by exact number, ID or key" value=${query.search} />
@@ -75,13 +61,6 @@ export function Register({ name, query, permissions }) {
         ${loaded(page, render)}
       <//>
     <//>
-  `;
-}
-
-function filter(label, parameter, choices, query) {
-  const apply = event => location.replace(linkWith({ [parameter]: event.target.value, after: '' }));
-  return html`
-    <select aria-label=${label} value=${query[parameter] ?? ''} onChange=${apply}>${options(choices)}</select>
   `;
 }
 

@@ -6,6 +6,7 @@ import {
   button,
   empty,
   facts,
+  filter,
   html,
   linkButton,
   loaded,
@@ -22,6 +23,8 @@ import { link } from '../router.js';
 export const sequencePath = name => `v1/sequences/${segment(name)}`;
 
 export const useSequence = name => useQuery(signal => get(sequencePath(name), {}, signal), [name]);
+
+const registerLink = (name, query) => link(['sequences', name, 'register'], query);
 
 const hasSeries = sequence => sequence?.format?.includes('{series}') ?? false;
 
@@ -55,22 +58,41 @@ export function suspensionWarning({ suspendedSequenceCount, newNamesSuspended })
   return newNamesSuspended && warning;
 }
 
-export const sequenceColumns = [
+const openRegister = ({ name, format }) =>
+  format && html`<a href=${registerLink(name)} aria-label="Open register of ${name}">Open register</a>`;
+
+const columns = [
   ['Status', sequenceStatus],
   ['Last number', lastIssued],
   ['Format', ({ format, step }) => (format ? html`<code>${format}</code>` : `plain IDs, step ${step}`)],
+  ['Register', openRegister, 'compact'],
 ];
 
-export function createSequenceButton(permissions) {
-  const [prefix] = permissions.namePrefixes('admin');
-  return prefix !== undefined && button('Create sequence', () => createSequence(prefix), { style: 'primary' });
-}
+const kindChoices = [
+  ['', 'All sequences'],
+  ['true', 'Only with a register'],
+];
 
-export function Sequences(props) {
-  const whenEmpty = empty('There are no sequences yet. Create one, or request an ID:', 'ordo next tickets');
+const noSequences = () => empty('There are no sequences yet. Create one, or request an ID:', 'ordo next tickets');
+
+const noRegisters = () =>
+  empty(
+    'A sequence with a format records each of its numbers in a register. Create one:',
+    "ordo seq create invoices --format 'INV-{yyyy}-{id:00000}' --period year",
+  );
+
+export function Sequences({ query, permissions }) {
+  const [prefix] = permissions.namePrefixes('admin');
+  const create = prefix !== undefined && button('Create sequence', () => createSequence(prefix), { style: 'primary' });
+  const list =
+    query.formatted === 'true'
+      ? { filter: { formatted: true }, whenEmpty: noRegisters(), intervalMs: 5000 }
+      : { whenEmpty: noSequences() };
   return html`
-    <${Page} title="Sequences" actions=${createSequenceButton(props.permissions)}>
-      <${NameList} ...${props} resource="sequences" columns=${sequenceColumns} whenEmpty=${whenEmpty} />
+    <${Page} title="Sequences" actions=${create}>
+      <${NameList} resource="sequences" columns=${columns} query=${query} ...${list}>
+        ${filter('Kind', 'formatted', kindChoices, query)}
+      <//>
     <//>
   `;
 }
@@ -79,7 +101,7 @@ export function Sequence({ name, query, permissions }) {
   const result = useSequence(name);
   const isAdmin = permissions.has('admin', name);
   const actions = result.data && [
-    result.data.format && linkButton('Open register', link(['registers', name])),
+    result.data.format && linkButton('Open register', registerLink(name)),
     result.data.format && button('Preview', () => previewNumber(result.data)),
     isAdmin && button('Advance', () => advanceSequence(result.data)),
     isAdmin && button('Edit', () => editSequence(result.data)),
@@ -131,10 +153,10 @@ function periods(sequence, after, isAdmin) {
   const toggle = row =>
     button(row.closedAt ? 'Reopen' : 'Close', () => togglePeriod(sequence, row), { subject: row.name });
   const seriesLink = ({ name: period, series }) =>
-    series ? html`<a href=${link(['registers', name], { period, series })}>${series}</a>` : 'any new series';
+    series ? html`<a href=${registerLink(name, { period, series })}>${series}</a>` : 'any new series';
   return [
     table(remaining.slice(0, pageSize), periodKey, [
-      ['Period', ({ name: period }) => html`<a href=${link(['registers', name], { period })}>${period}</a>`],
+      ['Period', ({ name: period }) => html`<a href=${registerLink(name, { period })}>${period}</a>`],
       hasSeries(sequence) && ['Series', seriesLink],
       ['Status', row => periodStatus(sequence, row)],
       ['Last number', row => html`<code>${row.lastNumber}</code>`],
