@@ -7,3 +7,6 @@ lint:
     # https://google.aip.dev/135, a method returns the resource itself or Empty, so that its JSON needs no wrapper.
     - RPC_REQUEST_RESPONSE_UNIQUE
     - RPC_RESPONSE_STANDARD_NAME
+breaking:
+  use:
+    - FILE
