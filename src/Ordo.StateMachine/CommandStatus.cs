@@ -51,7 +51,7 @@ public enum CommandStatus
 
     /// <summary>
     /// The client repeated a request after confirming that it had received the response. The session no longer stores
-    /// that response.
+    /// that response. A response is also withheld once its document numbers are archived, because they may be void.
     /// </summary>
     ResponseDiscarded = 18,
 

@@ -18,12 +18,7 @@ public sealed class DocsTests
     private static IEnumerable<string> DocumentedShellCommands =>
         Repository
             .EnumerateFiles(["docs/guides/migration", "systems"], "*.md")
-            .Concat([
-                "README.md",
-                "CONTRIBUTING.md",
-                "docs/reference/benchmarks.md",
-                "docs/tutorials/command-line.md",
-            ])
+            .Concat(["README.md", "CONTRIBUTING.md", "docs/reference/benchmarks.md", "docs/tutorials/command-line.md"])
             .SelectMany(page => MarkdownParser.GetShellCommands(ReadMarkdownFile(page)));
 
     [Fact]

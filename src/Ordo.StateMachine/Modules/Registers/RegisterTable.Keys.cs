@@ -25,7 +25,7 @@ internal sealed partial class RegisterTable
 
     /// <summary>
     /// Replaces the stored result of a retried request with a rejection if one of its numbers has been voided. This
-    /// keeps the client from putting a voided number on a document.
+    /// keeps the client from putting a voided number on a document. In doubt, the result is withheld.
     /// </summary>
     public override CommandResult ReviseStoredResult(Command command, in CommandResult result, long clusterTimeMs)
     {
