@@ -83,6 +83,8 @@ public sealed partial class VersionChangeTests
     private static readonly Dictionary<string, Change> StateChanges = new(CommonChanges)
     {
         ["remedy: NonSerialized"] = OneWay(new CountedLine(1, 2), new RetiredItem { Id = 1 }, Kept),
+        ["roll back NonSerialized"] = OneWay(new RetiredItem(), new CountedItem(), "Count.* Run that version"),
+        ["remove a NonSerialized property"] = OneWay(new RetiredItem { Id = 1 }, new Item { Id = 1 }, Kept),
         ["hide a property"] = Row(new Item { Id = 1 }, new HidingItem(), "Id.* exactly one", "Id.* exactly one"),
         ["extend a tuple"] = Row((1, 2), (1, 2, 0), WrongType, WrongType),
         ["bytes to string"] = Row(new byte[] { 1 }, "AQ==", WrongType, WrongType),

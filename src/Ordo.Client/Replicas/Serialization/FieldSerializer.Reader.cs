@@ -310,7 +310,8 @@ internal sealed partial class FieldSerializer
 
         private static bool IsObjectMetadata(string name) =>
             name is IdPropertyName or ReferencePropertyName or TypePropertyName
-            || name.StartsWith(ReplacedComparerPrefix, StringComparison.Ordinal);
+            || name.StartsWith(ReplacedComparerPrefix, StringComparison.Ordinal)
+            || name.StartsWith(ExcludedFieldPrefix, StringComparison.Ordinal);
 
         /// <summary>Discards a saved value, which is allowed only if its field is now <c>[NonSerialized]</c>.</summary>
         private void DiscardExcludedField(JsonProperty property, TypeShape shape, StateField? owner)
@@ -339,9 +340,20 @@ internal sealed partial class FieldSerializer
                 throw CreateWrongTypeException(owner, shape.Type);
             }
 
-            foreach (var field in shape.SerializedFields)
+            foreach (
+                var field in shape.SerializedFields.Where(field => !json.TryGetProperty(field.SerializedName, out _))
+            )
             {
-                if (!json.TryGetProperty(field.SerializedName, out _) && !shape.TryInitializeField(value, field))
+                if (json.TryGetProperty(ExcludedFieldPrefix + field.SerializedName, out _))
+                {
+                    throw CreateDeserializationException(
+                        field,
+                        "the version that saved the checkpoint had marked it [NonSerialized], so its value is unknown",
+                        "Run that version. To start again with the initial value, give the member a new name."
+                    );
+                }
+
+                if (!shape.TryInitializeField(value, field))
                 {
                     throw CreateDeserializationException(
                         field,

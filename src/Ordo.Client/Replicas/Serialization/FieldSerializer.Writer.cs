@@ -28,6 +28,7 @@ internal sealed partial class FieldSerializer
     {
         private readonly Dictionary<object, int> _objectIds = new(ReferenceEqualityComparer.Instance);
         private readonly Queue<(object Value, StateField? Owner)> _deferredObjects = new();
+        private readonly HashSet<TypeShape> _writtenShapes = [];
 
         public static byte[] Write(FieldSerializer serializer, object? root)
         {
@@ -194,6 +195,14 @@ internal sealed partial class FieldSerializer
 
         private void WriteFields(object value, TypeShape shape, StateField? owner, int depth)
         {
+            if (_writtenShapes.Add(shape))
+            {
+                foreach (var name in shape.ExcludedFieldNames)
+                {
+                    json.WriteBoolean(ExcludedFieldPrefix + name, value: true);
+                }
+            }
+
             foreach (var field in shape.SerializedFields)
             {
                 var fieldValue = field.FieldInfo.GetValue(value);

@@ -33,6 +33,12 @@ internal sealed partial class FieldSerializer : IValueSerializer
     private const string ReplacedComparerPrefix = "$replacedComparer:";
 
     /// <summary>
+    /// Marks a <c>[NonSerialized]</c> field in the first object of each type. Without this mark, a version that still
+    /// saves the field would regard it as new, and would continue with its initial value after a rollback.
+    /// </summary>
+    private const string ExcludedFieldPrefix = "$excluded:";
+
+    /// <summary>
     /// Limits how deeply objects are nested in the JSON. At this depth or deeper, an object's fields are written
     /// separately, after the root object. This keeps long chains of references from overflowing the stack.
     /// </summary>

@@ -124,6 +124,10 @@ internal sealed class TypeShape
             ? $"{type.Name.Split('`')[0]}<{string.Join(", ", type.GenericTypeArguments.Select(FormatTypeName))}>"
             : type.Name;
 
+    /// <summary>The names of the application's fields that are marked <c>[NonSerialized]</c>.</summary>
+    public IEnumerable<string> ExcludedFieldNames =>
+        _excludedFieldsByName.Where(entry => !IsFrameworkType(entry.Value.DeclaringType!)).Select(entry => entry.Key);
+
     public StateField? FindField(string name) => _fieldsByName.GetValueOrDefault(name);
 
     /// <summary>Finds a field that is marked <c>[NonSerialized]</c>.</summary>
