@@ -54,12 +54,26 @@ public sealed class SessionEvictionTests
     }
 
     [Fact]
-    public void Abandoned_sessions_of_another_user_are_evicted_until_both_have_as_many()
+    public void Abandoned_sessions_of_another_user_are_evicted_to_free_memory()
+    {
+        var user = _driver.CreateOrUpdateUserWithPermission("root", Permission.Admin);
+        AbandonSessions(200);
+        var abandonedCount = _driver.State.Sessions.Count;
+        _driver.ClusterTimeMs += StateLimits.Default.SessionAbandonedAfterMs + 1;
+
+        _driver.SenderPrincipal = user.TokenPrincipal;
+        AbandonSessions(200);
+
+        var remainingCount = _driver.State.Quotas.GetUsage(QuotaResource.Sessions, user: null).RecordCount;
+        Assert.InRange(remainingCount, abandonedCount / 2, abandonedCount - 1);
+    }
+
+    [Fact]
+    public void Users_get_equal_shares_of_the_maximum_count()
     {
         _driver = new StateMachineDriver(new StateLimits { MaxSessions = 200 });
         var user = _driver.CreateOrUpdateUserWithPermission("root", Permission.Admin);
         AbandonSessions(200);
-        _driver.ClusterTimeMs += StateLimits.Default.SessionAbandonedAfterMs + 1;
 
         _driver.SenderPrincipal = user.TokenPrincipal;
         AbandonSessions(300);

@@ -11,8 +11,8 @@ namespace Ordo.StateMachine;
 internal sealed partial class SessionTable
 {
     /// <summary>
-    /// If a new session does not fit, evicts an abandoned session of a user who has more, or else the user's own
-    /// session that has been idle longest. Returns a rejection if there is none.
+    /// If a new session does not fit, evicts the longest idle session of a user who has more, or else that of the user
+    /// who wants it. Returns a rejection if there is none.
     /// </summary>
     /// <remarks>
     /// One eviction is enough even far above a limit, because the command then does not increase the usage.
@@ -27,12 +27,8 @@ internal sealed partial class SessionTable
             return rejection;
         }
 
-        // The sessions of other users cannot free space below a limit that an admin has set for this user.
-        var abandoned =
-            exceeded.Scope == QuotaScope.Cluster
-                ? FindAbandonedSession(minOwnedCount: (owner?.Count ?? 0) + 2, context.ClusterTimeMs)
-                : null;
-        if ((abandoned ?? owner?.LeastRecentlyUsed) is not { } evicted)
+        var foreign = FindForeignSessionToEvict(exceeded, owner?.Count ?? 0, context.ClusterTimeMs);
+        if ((foreign ?? owner?.LeastRecentlyUsed) is not { } evicted)
         {
             return rejection;
         }
@@ -41,13 +37,24 @@ internal sealed partial class SessionTable
         return null;
     }
 
-    /// <summary>Returns an abandoned session of the user who has the most sessions and at least the minimum.</summary>
-    private Session? FindAbandonedSession(int minOwnedCount, long timeMs) =>
-        _byOwnerId
-            .Values.Where(owner => owner.Count >= minOwnedCount)
+    /// <summary>Returns a session of the user who has the most, if evicting it makes the shares more equal.</summary>
+    private Session? FindForeignSessionToEvict(ExceededQuota exceeded, int ownCount, long timeMs)
+    {
+        // The sessions of other users cannot free space below a limit that an admin has set for this user.
+        if (exceeded.Scope != QuotaScope.Cluster)
+        {
+            return null;
+        }
+
+        // At the maximum count, whoever has the most sessions has more than an equal share. Memory, in contrast, can be
+        // full of other data. Filling it must not let a user evict sessions that others are using.
+        var isAtMaxCount = exceeded.LargestResource is null;
+        return _byOwnerId
+            .Values.Where(owner => owner.Count > ownCount + 1)
             .Select(owner => owner.LeastRecentlyUsed!)
-            .Where(session => timeMs - session.Row.LastUsedAtMs > limits.SessionAbandonedAfterMs)
+            .Where(session => isAtMaxCount || timeMs - session.Row.LastUsedAtMs > limits.SessionAbandonedAfterMs)
             .MaxBy(session => (session.Owner.Count, session.Row.OwnerUserId));
+    }
 
     /// <summary>Returns a rejection if a new request must wait for space or for an earlier request.</summary>
     private CommandResult? Throttle(Session session, ulong number, CommandContext context)
