@@ -422,7 +422,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
         var isBackgroundIdle = _serveSnapshotsAndTrimTask.IsCompleted;
         var requestedAt = _context.Clock.GetInstant();
         var result = await _keyStore.ReadAsync(
-            "age",
+            "clock-owner",
             "clock",
             "covered/",
             "floor",

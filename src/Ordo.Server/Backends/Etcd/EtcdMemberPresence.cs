@@ -9,8 +9,8 @@ namespace Ordo.Server.Backends.Etcd;
 /// Exchanges the status of the members through etcd, and elects the member that advances the cluster time.
 /// </summary>
 /// <remarks>
-/// A member attaches its status key to an etcd lease. The elected member also attaches the key <c>age</c>, which
-/// records the election. When a member stops, its lease expires and etcd deletes these keys.
+/// A member attaches its status key to an etcd lease. The elected member also attaches the key <c>clock-owner</c>,
+/// which records the election. When a member stops, its lease expires and etcd deletes these keys.
 /// </remarks>
 internal sealed class EtcdMemberPresence(EtcdConnection etcd, PrefixedEtcdStore keys, LogBackendContext context)
 {
@@ -89,11 +89,11 @@ internal sealed class EtcdMemberPresence(EtcdConnection etcd, PrefixedEtcdStore 
                 );
             }
 
-            return result["age"] is { } clockOwner
+            return result["clock-owner"] is { } clockOwner
                 ? clockOwner.LeaseId == _leaseId
                 : await keys.WriteIfAsync(
-                    keys.CreateAbsentCondition("age"),
-                    keys.CreatePutOp("age", $"{_selfId}", _leaseId)
+                    keys.CreateAbsentCondition("clock-owner"),
+                    keys.CreatePutOp("clock-owner", $"{_selfId}", _leaseId)
                 );
         }
         catch (RpcException failure) when (failure.StatusCode == StatusCode.NotFound)
