@@ -51,7 +51,7 @@ internal sealed class ApiJsonWriter(IBufferWriter<byte> output, bool int64AsStri
         return writer.Json.BytesCommitted;
     }
 
-    /// <summary>Estimates the size of a value as JSON, at a much lower cost than writing it.</summary>
+    /// <summary>Estimates the size of a value as JSON, without the memory that writing it takes.</summary>
     /// <remarks>Escaping turns a character into six bytes at most, and triples the UTF-8 of text at most.</remarks>
     public static long EstimateBytes(object? value) =>
         value switch
@@ -132,10 +132,18 @@ internal sealed class ApiJsonWriter(IBufferWriter<byte> output, bool int64AsStri
 
     public void Dispose() => Json.Dispose();
 
-    private static long EstimateFieldBytes(IMessage message) =>
-        message
-            .Descriptor.Fields.InDeclarationOrder()
-            .Sum(field => FieldBytes + EstimateBytes(field.Accessor.GetValue(message)));
+    private static long EstimateFieldBytes(IMessage message)
+    {
+        long bytes = 0;
+        foreach (var field in ApiJson.GetFields(message.Descriptor))
+        {
+            // Reading a field through reflection is slow, and the size of a number does not matter.
+            var canBeLong = field.FieldType is FieldType.String or FieldType.Bytes or FieldType.Message;
+            bytes += FieldBytes + (canBeLong ? EstimateBytes(field.Accessor.GetValue(message)) : 0);
+        }
+
+        return bytes;
+    }
 
     private void WriteObject(IMessage message)
     {
