@@ -109,6 +109,16 @@ public sealed class ReleaseScriptTests(ReleaseFixture release) : IDisposable
         await RunEndToEndTestsAsync(ordo);
     }
 
+    [Fact]
+    public async Task Systems_archive_passes_every_demo()
+    {
+        const string Name = $"systems-{Version}-linux-x64";
+        await RunProgramAsync("tar", "-xzf", release[$"{Name}.tar.gz"]);
+
+        await RunProgramAsync(_folder[$"{Name}/ordo-systems"], "demo");
+        VerifySbom(Name, ["Microsoft.NETCore.App.Runtime.linux-x64", "Microsoft.AspNetCore.App.Runtime.linux-x64"]);
+    }
+
     /// <summary>These programs cannot run here, so the test reads the processor type from their headers.</summary>
     [Theory]
     [InlineData("linux-arm64", "^7F454C46.{28}B700")] // ELF, EM_AARCH64
