@@ -108,7 +108,7 @@ internal static partial class VerifyBackupCommand
         );
         PrintList("users", backup.Users, name => name);
         output.WriteLine($"register entries: {backup.RegisterEntryCount}");
-        output.WriteLine($"idempotency keys: {backup.IdempotencyKeyCount}");
+        output.WriteLine($"idempotency keys outside registers: {backup.IdempotencyKeyCount}");
         output.WriteLine($"tree nodes, including built-in ones: {backup.NodeCount}");
     }
 

@@ -219,8 +219,8 @@ internal static class UserCommand
         else
         {
             StandardError.WriteLine(
-                $"The token of {name} is shown only once. Put it in the environment variable ORDO_TOKEN "
-                    + "for the CLI, or in the setting Ordo:Token for an application:"
+                $"The token of {name} is shown only once. The CLI reads it from --token-file or ORDO_TOKEN, "
+                    + "and an application from the setting Ordo:Token."
             );
             Console.Out.WriteLine(token);
         }

@@ -219,8 +219,8 @@ internal sealed class Caller
         if (await _authenticator!.CatchUpSharedAsync() is { } unavailable)
         {
             return OperationError.Unavailable(
-                "This member's list of users does not allow the request, but that list may be out of date. "
-                    + $"Check your credentials, or try another member. {unavailable.Message}"
+                $"{unavailable.Message} Meanwhile, this member cannot verify your credentials. Its list of users does "
+                    + "not allow the request, but that list may be out of date."
             );
         }
 
