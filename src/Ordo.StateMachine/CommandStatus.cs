@@ -80,10 +80,10 @@ public enum CommandStatus
     SequenceExhausted = 33,
 
     /// <summary>
-    /// The sequence was removed. Requesting an ID does not recreate it, so the client must create it first. The payload
-    /// is <see cref="RemovedSequence"/>.
+    /// The sequence was deleted, and creating it for this command could repeat its numbers. The payload is
+    /// <see cref="DeletedSequence"/>.
     /// </summary>
-    SequenceRemoved = 34,
+    SequenceDeleted = 34,
 
     /// <summary>The sequence is suspended after a restore. The payload is <see cref="SuspendedSequence"/>.</summary>
     SequenceSuspended = 35,

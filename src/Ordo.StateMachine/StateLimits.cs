@@ -18,7 +18,7 @@ public sealed record StateLimits
 
     /// <summary>
     /// The maximum number of sequences. Taking a snapshot blocks the event loop while all sequences are copied. At this
-    /// limit, the copy takes a few milliseconds. The state also remembers this many names of deleted sequences.
+    /// limit, the copy takes a few milliseconds.
     /// </summary>
     public int MaxSequences { get; init; } = 100_000;
 
@@ -50,8 +50,8 @@ public sealed record StateLimits
     public long SessionIdleAfterMs { get; init; } = 5_000;
 
     /// <summary>
-    /// How long a session must be unused before another user may evict it. This is far longer than the pause between
-    /// two retries, so the eviction costs a live client only a new session.
+    /// How long a session must be unused before another user may evict it to free memory. This is far longer than the
+    /// pause between two retries, so the eviction costs a live client only a new session.
     /// </summary>
     public long SessionAbandonedAfterMs { get; init; } = 10 * 60_000;
 

@@ -171,13 +171,15 @@ public sealed class BadInputTests(SharedMember shared)
             "was deleted",
             "start 130"
         );
-        Assert.Equal(
-            [
-                "created tickets; an earlier sequence with this name was deleted, and the deleted sequence's "
-                    + "next ID would have been 130",
-            ],
-            await cluster.RunOrdoAndGetOutputAsync("seq", "create", "tickets")
+        (await cluster.RunOrdoAsync("seq", "create", "tickets")).AssertFailedWithOneErrorLine(
+            ExitCodes.Rejected,
+            "'ordo seq delete tickets --purge'"
         );
+        Assert.Equal(
+            ["purged tickets"],
+            await cluster.RunOrdoAndGetOutputAsync("seq", "delete", "tickets", "--purge", "--yes")
+        );
+        Assert.Equal(["created tickets"], await cluster.RunOrdoAndGetOutputAsync("seq", "create", "tickets"));
     }
 
     [Fact]

@@ -158,7 +158,7 @@ public sealed class SeqArchiveTests(SharedMember shared) : IAsyncLifetime
         await RunAsync($"seq reopen {_name} 2025");
         await RunAsync($"next {_name} --date 2025-12-31 --count 2");
         await RunAsync(Archive);
-        await RunAsync($"seq rm {_name} --yes");
+        await RunAsync($"seq rm {_name} --purge --yes");
         await CreateWithNumbersAsync(count: 1);
         await RunAsync(Archive);
 

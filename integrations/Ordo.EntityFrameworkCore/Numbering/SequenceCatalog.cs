@@ -157,18 +157,6 @@ internal sealed class SequenceCatalog(IOrdoClient client, NumberingSettings sett
             );
         }
 
-        try
-        {
-            // This throws for a sequence that an admin has deleted, which must not start over.
-            await sequence
-                .PreviewNumberAsync(record.Date.GetValueOrDefault(), cancellationToken: cancellationToken)
-                .ConfigureAwait(false);
-        }
-        catch (OrdoRejectedException error) when (error.ErrorCode != OrdoErrorCode.SequenceDeleted)
-        {
-            // The creation itself reports any other problem.
-        }
-
         return await sequence.CreateAsync(options, cancellationToken).ConfigureAwait(false);
     }
 

@@ -177,7 +177,7 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
             var name = $"{_sequenceNamePrefix}-{run}";
             try
             {
-                await _clients[0].GetSequence(name).DeleteAsync(timeout.Token);
+                await _clients[0].GetSequence(name).PurgeAsync(timeout.Token);
             }
             catch (Exception failure) when (failure is OrdoException or OperationCanceledException)
             {
@@ -188,7 +188,7 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
                                 ? $"sequences {name} to {_sequenceNamePrefix}-{_runCount}"
                                 : $"sequence {name}"
                         )
-                        + $". Clean up with 'ordo seq delete'. Cause: {failure.Message}"
+                        + $". Clean up with 'ordo seq delete --purge'. Cause: {failure.Message}"
                 );
                 return;
             }

@@ -196,31 +196,42 @@ internal static class SeqCommand
     {
         var name = CreateNameArgument();
         var yes = CommonOptions.Yes();
+        var purge = new Option<bool>("--purge")
+        {
+            Description =
+                "Also forget the name, even if the sequence was deleted earlier. It can then start over and "
+                + "repeat its numbers.",
+        };
         var command = new CliCommand(
             "delete",
-            "Deletes a sequence and its idempotency keys. To use the name again, run 'ordo seq create'.",
+            "Deletes a sequence and its idempotency keys. The cluster remembers the name, so that no number repeats.",
             "ordo seq delete invoices",
-            "ordo seq delete invoices --yes"
+            "ordo seq delete test-run --purge --yes"
         )
         {
             name,
+            purge,
             yes,
         };
         command.SetAction(async parsed =>
         {
             var target = parsed.GetRequiredValue(name);
+            var purges = parsed.GetValue(purge);
             if (!parsed.GetValue(yes))
             {
-                Confirmation.ConfirmDeletion($"the sequence '{target}' and its idempotency keys", "name", target);
+                var data = purges ? "every record of the numbers that it has used" : "its idempotency keys";
+                Confirmation.ConfirmDeletion($"the sequence '{target}' and {data}", "name", target);
             }
 
             using var client = await parsed.ConnectAsync();
-            if (!await client.GetSequence(target).DeleteAsync())
+            var sequence = client.GetSequence(target);
+            var existed = purges ? await sequence.PurgeAsync() : await sequence.DeleteAsync();
+            if (!existed)
             {
                 throw ClientErrors.SequenceNotFound(target);
             }
 
-            parsed.PrintResult($"deleted {target}");
+            parsed.PrintResult(purges ? $"purged {target}" : $"deleted {target}");
         });
         return command;
     }

@@ -19,15 +19,7 @@ internal static class SequencePrinter
     }
 
     public static string DescribeCreation(SequenceInfo sequence) =>
-        sequence switch
-        {
-            { AlreadyExisted: true } => $"exists {sequence.Name}",
-            { DeletedNextId: null } => $"created {sequence.Name}",
-            { Register: null } => $"created {sequence.Name}; an earlier sequence with this name was deleted, and the "
-                + $"deleted sequence's next ID would have been {sequence.DeletedNextId}",
-            _ => $"created {sequence.Name}; an earlier sequence with this name was deleted. The new sequence may "
-                + "repeat the old numbers. To continue after them, run 'ordo seq advance'.",
-        };
+        sequence.AlreadyExisted == true ? $"exists {sequence.Name}" : $"created {sequence.Name}";
 
     public static IEnumerable<string> Describe(SequenceInfo sequence)
     {

@@ -10,8 +10,7 @@ internal abstract record Declaration(string Kind, string Name)
     public virtual bool HasSameDefinition(Declaration other) => this == other;
 
     /// <summary>Creates the sequence or topic. If it exists, the cluster compares the definitions instead.</summary>
-    /// <returns>The sequence, or null for a topic.</returns>
-    public abstract Task<SequenceInfo?> ApplyAsync(IOrdoClient client, CancellationToken cancellationToken);
+    public abstract Task ApplyAsync(IOrdoClient client, CancellationToken cancellationToken);
 }
 
 internal sealed record SequenceDeclaration(string Name, SequenceOptions Options) : Declaration(SequenceKind, Name)
@@ -22,13 +21,13 @@ internal sealed record SequenceDeclaration(string Name, SequenceOptions Options)
         && Options == otherOptions with { PeriodStartIds = Options.PeriodStartIds }
         && Options.PeriodStartIds.ToHashSet().SetEquals(otherOptions.PeriodStartIds);
 
-    public override async Task<SequenceInfo?> ApplyAsync(IOrdoClient client, CancellationToken cancellationToken) =>
-        await client.GetSequence(Name).CreateAsync(Options, cancellationToken).ConfigureAwait(false);
+    public override Task ApplyAsync(IOrdoClient client, CancellationToken cancellationToken) =>
+        client.GetSequence(Name).CreateAsync(Options, cancellationToken);
 }
 
 internal sealed record TopicDeclaration(string Name, TopicRetention? Retention) : Declaration(TopicKind, Name)
 {
-    public override async Task<SequenceInfo?> ApplyAsync(IOrdoClient client, CancellationToken cancellationToken)
+    public override async Task ApplyAsync(IOrdoClient client, CancellationToken cancellationToken)
     {
         try
         {
@@ -42,7 +41,5 @@ internal sealed record TopicDeclaration(string Name, TopicRetention? Retention) 
         {
             // The topic exists, and the application leaves its retention to the operator.
         }
-
-        return null;
     }
 }

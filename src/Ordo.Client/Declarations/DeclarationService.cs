@@ -114,18 +114,7 @@ internal sealed partial class DeclarationService(
         var (kind, name) = state.Declaration;
         try
         {
-            if (kind == Declaration.SequenceKind)
-            {
-                await ThrowIfDeletedAsync(client.GetSequence(name)).ConfigureAwait(false);
-            }
-
-            var sequence = await state.Declaration.ApplyAsync(client, _stopping.Token).ConfigureAwait(false);
-            if (sequence?.DeletedNextId is { } deletedNextId)
-            {
-                // The sequence was deleted between the two calls.
-                LogRecreated(name, sequence.Start, deletedNextId);
-            }
-
+            await state.Declaration.ApplyAsync(client, _stopping.Token).ConfigureAwait(false);
             LogConfirmed(kind, name);
             state.Confirm();
         }
@@ -137,34 +126,9 @@ internal sealed partial class DeclarationService(
         }
     }
 
-    /// <summary>Keeps a restart from recreating a deleted sequence, which would repeat its IDs.</summary>
-    private async Task ThrowIfDeletedAsync(ISequence sequence)
-    {
-        try
-        {
-            // A preview is the read that distinguishes a deleted sequence from an unknown one. The date does not
-            // matter.
-            await sequence
-                .PreviewNumberAsync(new DateOnly(2001, 1, 1), cancellationToken: _stopping.Token)
-                .ConfigureAwait(false);
-        }
-        catch (OrdoRejectedException rejection) when (rejection.ErrorCode != OrdoErrorCode.SequenceDeleted)
-        {
-            // The declaration itself reports any other problem.
-        }
-    }
-
     [LoggerMessage(EventId = 32, Level = LogLevel.Information, Message = "Declared the {Kind} {Name}.")]
     private partial void LogConfirmed(string kind, string name);
 
     [LoggerMessage(EventId = 33, Message = "Failed to declare the {Kind} {Name}, so it cannot be used yet: {Reason}")]
     private partial void LogFailed(LogLevel level, string kind, string name, string reason);
-
-    [LoggerMessage(
-        EventId = 34,
-        Level = LogLevel.Warning,
-        Message = "Created the deleted sequence {Name} again, because the application declares it. It starts at "
-            + "{Start}, and the deleted sequence would have continued at {DeletedNextId}. Check for repeated IDs."
-    )]
-    private partial void LogRecreated(string name, long start, long deletedNextId);
 }

@@ -98,8 +98,8 @@ public enum OrdoErrorCode
 
     /// <summary>The sequence was deleted.</summary>
     /// <remarks>
-    /// Create the sequence again with its previous step (the increment between IDs). Start it at the ID that the error
-    /// message reports.
+    /// To continue it, create it with the start that the message reports, if any. To start over, which can repeat its
+    /// numbers, purge it first.
     /// </remarks>
     SequenceDeleted = 17,
 

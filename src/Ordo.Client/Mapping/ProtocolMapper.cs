@@ -26,7 +26,6 @@ internal static partial class ProtocolMapper
             Format = source.HasFormat ? source.Format : null,
             LastNumber = source.HasLastNumber ? source.LastNumber : null,
             AlreadyExisted = source.HasAlreadyExisted ? source.AlreadyExisted : null,
-            DeletedNextId = source.HasDeletedNextId ? source.DeletedNextId : null,
             FormatFromPeriod = source.HasFormatFromPeriod ? source.FormatFromPeriod : null,
         };
 

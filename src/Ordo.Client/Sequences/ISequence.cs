@@ -141,7 +141,8 @@ public partial interface ISequence
     /// <returns>The sequence.</returns>
     /// <exception cref="ArgumentException">An argument is outside its limits.</exception>
     /// <exception cref="OrdoRejectedException">
-    /// The format is invalid, the sequence exists with other settings, or a quota is exhausted.
+    /// The format is invalid, the sequence exists with other settings, it could repeat the numbers of a deleted
+    /// sequence, or a quota is exhausted.
     /// </exception>
     /// <exception cref="OrdoUnavailableException">The timeout expired, and nothing happened.</exception>
     /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect. A retry is safe.</exception>
@@ -212,8 +213,8 @@ public partial interface ISequence
 
     /// <summary>Deletes the sequence and its idempotency keys.</summary>
     /// <remarks>
-    /// Requests for IDs are rejected with <see cref="OrdoErrorCode.SequenceDeleted"/> until
-    /// <see cref="CreateAsync"/> creates the sequence again.
+    /// The cluster remembers the name, and rejects requests for IDs with <see cref="OrdoErrorCode.SequenceDeleted"/>.
+    /// <see cref="CreateAsync"/> can continue a sequence of plain IDs, but only with a start that repeats no ID.
     /// </remarks>
     /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
     /// <returns>False if the sequence did not exist.</returns>
@@ -223,4 +224,13 @@ public partial interface ISequence
     /// <exception cref="OrdoUnavailableException">The timeout expired, and nothing happened.</exception>
     /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect.</exception>
     Task<bool> DeleteAsync(CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Deletes the sequence if it still exists, and makes the cluster forget its name. The sequence can then start over
+    /// and repeat its numbers.
+    /// </summary>
+    /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
+    /// <returns>False if the cluster did not know the name.</returns>
+    /// <inheritdoc cref="DeleteAsync" path="/exception"/>
+    Task<bool> PurgeAsync(CancellationToken cancellationToken = default);
 }

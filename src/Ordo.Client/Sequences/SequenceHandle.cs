@@ -101,10 +101,21 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
     }
 
     public Task<bool> DeleteAsync(CancellationToken cancellationToken = default) =>
+        DeleteAsync(purge: false, cancellationToken);
+
+    public Task<bool> PurgeAsync(CancellationToken cancellationToken = default) =>
+        DeleteAsync(purge: true, cancellationToken);
+
+    private Task<bool> DeleteAsync(bool purge, CancellationToken cancellationToken) =>
         Rejections.TryAsync(
             client.WriteInvoker.InvokeAsync(
                 static (member, request, call) => member.Sequences.DeleteSequenceAsync(request, call),
-                new DeleteSequenceRequest { Name = name, Fence = Fence },
+                new DeleteSequenceRequest
+                {
+                    Name = name,
+                    Purge = purge,
+                    Fence = Fence,
+                },
                 static (request, session) => request.Session = session,
                 cancellationToken
             ),

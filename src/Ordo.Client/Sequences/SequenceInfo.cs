@@ -42,13 +42,6 @@ public sealed record SequenceInfo
     /// <summary>After <c>CreateAsync</c>, whether it already existed. Otherwise, null.</summary>
     public bool? AlreadyExisted { get; init; }
 
-    /// <summary>
-    /// The ID at which a deleted sequence of the same name would have continued. For example, it is 43 if that sequence
-    /// issued 1 to 42. Starting the new sequence lower can repeat IDs. Only <c>CreateAsync</c> sets this property. It
-    /// is null if no sequence was deleted.
-    /// </summary>
-    public long? DeletedNextId { get; init; }
-
     /// <summary>Whether the sequence issues no numbers until an admin resumes it after a restore.</summary>
     public bool Suspended { get; init; }
 

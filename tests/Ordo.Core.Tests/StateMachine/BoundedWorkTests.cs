@@ -229,7 +229,7 @@ public sealed class BoundedWorkTests
             PurgeInSteps();
         }
 
-        Assert.InRange(MeasureWork(new DeleteSequenceCommand("r")), 1, CommandWork.Moderate);
+        Assert.InRange(MeasureWork(new DeleteSequenceCommand("r", Purge: true)), 1, CommandWork.Moderate);
         Assert.Equal((0, false), (_driver.State.Quotas.TotalUsedBytes, _driver.State.Registers.HasEntriesToPurge));
     }
 

@@ -67,7 +67,7 @@ public sealed class CommandCodecTests
             new CreateSequenceCommand("a", 0)
         );
         AssertEncodesToHexAndDecodesBack(
-            "01" + "02" + "03" + "E807" + "00" + "00" + "03" + "0161",
+            "01" + "02" + "03" + "E807" + "00" + "00" + "03" + "0161" + "00",
             new DeleteSequenceCommand("a")
         );
         AssertEncodesToHexAndDecodesBack(
@@ -254,7 +254,7 @@ public sealed class CommandCodecTests
     [Fact]
     public void Fence_encoding_matches_the_documented_format() =>
         AssertEncodesToHexAndDecodesBack(
-            "01" + "02" + "03" + "E807" + "00" + "09" + "070605" + "0162" + "04" + "03" + "0161",
+            "01" + "02" + "03" + "E807" + "00" + "09" + "070605" + "0162" + "04" + "03" + "0161" + "00",
             new DeleteSequenceCommand("a") { Fence = new CommandFence("b", 4) },
             new SessionRequestId(7, 6, 5)
         );

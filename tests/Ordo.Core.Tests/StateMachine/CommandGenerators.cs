@@ -95,7 +95,7 @@ internal static class CommandGenerators
                     : null
             ),
             2 when random.NextInRange(0, 3) == 0 => new SetAutoCreateCommand(IsEnabled: random.NextInRange(0, 2) > 0),
-            2 => new DeleteSequenceCommand(NextName(random)),
+            2 => new DeleteSequenceCommand(NextName(random), Purge: random.Next(2) == 0),
             3 => new SetKeyRetentionCommand(
                 NextName(random),
                 random.NextInRange(IdempotencyKeyRules.MinRetentionMs, IdempotencyKeyRules.MaxRetentionMs)

@@ -176,11 +176,11 @@ public sealed class IdempotencyKeyTests
         _driver.NextIds(key: "l");
         _driver.NextIds("b", key: "k");
         _driver.Apply(new DeleteSequenceCommand("a"));
-        _driver.Apply(new CreateSequenceCommand("a"));
+        _driver.Apply(new CreateSequenceCommand("a", StartId: 3));
 
         Assert.Equal(1, _driver.State.IdempotencyKeyCount);
         var fresh = _driver.NextIds(key: "k");
-        Assert.Equal((1, false), (fresh.Ids.FirstId, fresh.IsReplayed));
+        Assert.Equal((3, false), (fresh.Ids.FirstId, fresh.IsReplayed));
     }
 
     [Fact]

@@ -306,29 +306,6 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void User_cannot_evict_the_sequence_tombstones_of_another_user()
-    {
-        var driver = new StateMachineDriver(new StateLimits { MaxSequences = 8 });
-        driver.CreateOrUpdateUserWithPermission("root", Permission.Admin);
-        var tenant = driver.CreateOrUpdateUserWithPermission("tenant", Permission.Admin, "t.").TokenPrincipal;
-        driver.NextIds("invoices");
-        driver.Apply(new DeleteSequenceCommand("invoices"));
-
-        for (var number = 0; number < 20; number++)
-        {
-            driver.ApplyAs(tenant, new NextIdsCommand($"t.{number}"));
-            Assert.Equal(CommandStatus.Ok, driver.ApplyAs(tenant, new DeleteSequenceCommand($"t.{number}")).Status);
-        }
-
-        for (var number = 0; number < 8; number++)
-        {
-            Assert.Equal(CommandStatus.Ok, driver.ApplyAs(tenant, new NextIdsCommand($"t.live-{number}")).Status);
-        }
-
-        Assert.Equal(CommandStatus.SequenceRemoved, driver.NextIds("invoices").Status);
-    }
-
-    [Fact]
     public void Memory_is_released_when_keys_expire_and_messages_are_trimmed()
     {
         _driver.NextIds("ids", key: "first");

@@ -160,7 +160,7 @@ internal sealed class RandomCommandWorkload(ulong seed, bool topicsOnly = false)
                     PickRandomRequestNumber()
                 ),
                 2 => new DeleteSessionCommand(PickRecentSessionId()),
-                3 => new DeleteSequenceCommand(NextSequenceName()),
+                3 => new DeleteSequenceCommand(NextSequenceName(), Purge: _random.Next(2) == 0),
                 6 => new SetKeyRetentionCommand(NextSequenceName(), _random.NextInRange(1000, 20_000)),
                 4 or 5 => new CreateSequenceCommand(
                     NextSequenceName(),

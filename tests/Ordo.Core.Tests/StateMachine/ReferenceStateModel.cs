@@ -20,8 +20,8 @@ internal sealed class ReferenceStateModel(StateLimits limits)
 
     public Dictionary<string, ModelSequence> Sequences { get; } = [];
 
-    /// <summary>The name and next unissued ID of each removed sequence, in the order of removal.</summary>
-    public List<(string Name, long NextId)> RemovedSequenceTombstones { get; } = [];
+    /// <summary>The next ID of each deleted sequence, or null if it was exhausted.</summary>
+    private Dictionary<string, long?> Tombstones { get; } = [];
 
     public ReferenceKeyMemoryModel Keys { get; } = new(limits);
 
@@ -250,12 +250,9 @@ internal sealed class ReferenceStateModel(StateLimits limits)
             return CommandResult.FromStatus(CommandStatus.SequenceNotFound);
         }
 
-        if (
-            sequence is null
-            && RemovedSequenceTombstones.Find(removed => removed.Name == next.Name) is { Name: not null } removed
-        )
+        if (sequence is null && Tombstones.TryGetValue(next.Name, out var nextId))
         {
-            return CommandResult.FromStatus(CommandStatus.SequenceRemoved, new RemovedSequence(removed.NextId));
+            return CommandResult.FromStatus(CommandStatus.SequenceDeleted, new DeletedSequence(nextId));
         }
 
         if (next.IdempotencyKey is not null && Keys.IsFull)
@@ -280,18 +277,21 @@ internal sealed class ReferenceStateModel(StateLimits limits)
 
     private CommandResult RemoveSequence(DeleteSequenceCommand remove)
     {
+        if (remove.Purge && Tombstones.Remove(remove.Name))
+        {
+            return CommandResult.Ok();
+        }
+
         if (!Sequences.Remove(remove.Name, out var sequence))
         {
             return CommandResult.FromStatus(CommandStatus.SequenceNotFound);
         }
 
         Keys.RemoveScope(remove.Name);
-        RemovedSequenceTombstones.Add(
-            (remove.Name, (long)Int128.Min(sequence.LastId + sequence.IdIncrement, long.MaxValue))
-        );
-        if (RemovedSequenceTombstones.Count > limits.MaxSequences)
+        if (!remove.Purge)
         {
-            RemovedSequenceTombstones.RemoveAt(0);
+            var nextId = sequence.LastId + sequence.IdIncrement;
+            Tombstones.Add(remove.Name, nextId > long.MaxValue ? null : (long)nextId);
         }
 
         return CommandResult.FromStatus(CommandStatus.Ok);
@@ -310,6 +310,11 @@ internal sealed class ReferenceStateModel(StateLimits limits)
 
     private CommandResult CreateSequence(CreateSequenceCommand create)
     {
+        if (Tombstones.TryGetValue(create.Name, out var nextId) && (nextId is null || create.StartId < nextId))
+        {
+            return CommandResult.FromStatus(CommandStatus.SequenceDeleted, new DeletedSequence(nextId));
+        }
+
         var existed = Sequences.TryGetValue(create.Name, out var sequence);
         if (!existed && Sequences.Count >= limits.MaxSequences)
         {
@@ -327,10 +332,8 @@ internal sealed class ReferenceStateModel(StateLimits limits)
         var mismatch = SettingMismatch.Find(ResourceSetting.Start, sequence.StartId, create.StartId)
             ?? SettingMismatch.Find(ResourceSetting.Step, sequence.IdIncrement, create.Step)
             ?? SettingMismatch.Find(ResourceSetting.KeyRetentionMs, sequence.IdempotencyKeyRetentionMs, retentionMs);
-        var removedEntry = RemovedSequenceTombstones.Find(removed => removed.Name == create.Name);
-        RemovedSequenceTombstones.Remove(removedEntry);
-        return mismatch?.ToResult()
-            ?? CommandResult.Ok(sequence.ToSettings(existed) with { NextIdBeforeRemoval = removedEntry.NextId });
+        Tombstones.Remove(create.Name);
+        return mismatch?.ToResult() ?? CommandResult.Ok(sequence.ToSettings(existed));
     }
 
     private CommandResult OpenSession()

@@ -357,7 +357,7 @@ public sealed class RegisterModelTests
             }
 
             AssertOk(new ArchiveNumbersCommand(RegisterName, "", State.Position));
-            AssertOk(new DeleteSequenceCommand(RegisterName));
+            AssertOk(new DeleteSequenceCommand(RegisterName, Purge: true));
             Assert.Equal((0, 0, false), (State.Quotas.TotalUsedBytes, State.IdempotencyKeyCount, IsPurging));
             State.CreateSnapshot().VerifyContentHash();
         }

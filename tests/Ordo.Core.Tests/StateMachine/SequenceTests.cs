@@ -117,29 +117,6 @@ public sealed class SequenceTests
     }
 
     [Fact]
-    public void Removed_sequence_must_be_recreated_explicitly_and_restarts()
-    {
-        _driver.NextIds(count: 10);
-        Assert.Equal(CommandStatus.Ok, _driver.Apply(new DeleteSequenceCommand("a")).Status);
-        Assert.Equal(CommandStatus.SequenceNotFound, _driver.Apply(new DeleteSequenceCommand("a")).Status);
-        Assert.False(_driver.State.Sequences.TryGet("a", out _));
-        Assert.Equal(
-            (CommandStatus.SequenceRemoved, 11),
-            (_driver.NextIds().Status, _driver.NextIds(key: "k").GetPayload<RemovedSequence>().NextId)
-        );
-        Assert.Equal(CommandStatus.SequenceNotFound, _driver.NextIds(create: false).Status);
-        Assert.Equal((0, 0), (_driver.State.Sequences.Count, _driver.State.IdempotencyKeyCount));
-
-        var created = _driver.Apply(new CreateSequenceCommand("a"));
-        Assert.Equal(
-            (CommandStatus.Ok, false, 11),
-            (created.Status, created.Settings.AlreadyExisted, created.Settings.NextIdBeforeRemoval)
-        );
-        Assert.Equal((1, 1), AssertOkAndGetIdRange(_driver.NextIds()));
-        Assert.Equal(0, _driver.Apply(new CreateSequenceCommand("a")).Settings.NextIdBeforeRemoval);
-    }
-
-    [Fact]
     public void Sequences_are_listed_in_ordinal_order_page_by_page()
     {
         string[] names = ["b", "B", "a:1", "a", "a.1", "Z", "a-1", "_", "0"];

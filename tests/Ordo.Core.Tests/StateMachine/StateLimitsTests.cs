@@ -17,24 +17,6 @@ public sealed class StateLimitsTests
     }
 
     [Fact]
-    public void Oldest_removed_name_is_evicted_at_the_sequence_limit()
-    {
-        var driver = new StateMachineDriver(new StateLimits { MaxSequences = 3 });
-        foreach (var name in new[] { "c", "a", "b" })
-        {
-            driver.NextIds(name);
-            driver.Apply(new DeleteSequenceCommand(name));
-        }
-
-        Assert.Equal(CommandStatus.Ok, driver.NextIds("d").Status);
-        Assert.All(["a", "b", "c"], name => Assert.Equal(CommandStatus.SequenceRemoved, driver.NextIds(name).Status));
-
-        driver.Apply(new DeleteSequenceCommand("d"));
-        Assert.Equal(CommandStatus.Ok, driver.NextIds("c").Status);
-        Assert.All(["a", "b", "d"], name => Assert.Equal(CommandStatus.SequenceRemoved, driver.NextIds(name).Status));
-    }
-
-    [Fact]
     public void Stored_response_limit_is_shared_and_freed_by_acknowledgments()
     {
         var driver = new StateMachineDriver(

@@ -78,6 +78,7 @@ internal static class StateRecordBitFlipper
             case null:
             case ConsumerState: // See FindFlippableRecordsInTopic.
             case SkippedMessageRow { Offset: 0 }
+            or TombstoneRow { SequenceName: null }
             or PendingPurgeRow { LogPosition: 0 }
             or VoidedNumberRow { Reason: null }
             or NumberFormatRow { FormatPattern: null }: // Lists and dictionaries have spare slots that hold no row.

@@ -261,7 +261,7 @@ public sealed class StateSnapshotTests
             SectionHeaderHex("sequences"),
             "01 02 6162 0A00000000000000 0500000000000000 0F00000000000000 D007000000000000 00 00",
             $"02 {KeyDigestHex} 0A 05 0A B817 00",
-            "03 0500000000000000 01 63 0600000000000000 00"
+            "03 01 63 01 0C 00"
         );
     }
 

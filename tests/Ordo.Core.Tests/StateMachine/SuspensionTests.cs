@@ -143,7 +143,7 @@ public sealed class SuspensionTests
 
         _driver.BackUpAndRestore();
         _driver.Apply(new DeleteSequenceCommand("ids"));
-        _driver.Require(Resume.After("ids", "12"), CommandStatus.SequenceRemoved);
+        _driver.Require(Resume.After("ids", "12"), CommandStatus.SequenceDeleted);
         _driver.Require(new CreateSequenceCommand("ids"));
         _driver.Require(Resume.Omitted("ids", skip: 2), CommandStatus.SequenceMustBeNamed);
         Assert.Equal(Suspended, Next("ids"));
@@ -231,7 +231,10 @@ public sealed class SuspensionTests
         Assert.Equal(Suspended, Next("new"));
         Assert.Equal(Changed, _driver.Require(new ResumeNewNamesCommand()));
         Assert.Equal(Unchanged, _driver.Require(new ResumeNewNamesCommand()));
-        Assert.Equal(["1", nameof(CommandStatus.SequenceRemoved)], [Next("new"), Next("ids")]);
+        Assert.Equal(["1", nameof(CommandStatus.SequenceDeleted)], [Next("new"), Next("ids")]);
+
+        // Nobody has stated which IDs were issued after the backup, so no start is known to be safe.
+        _driver.Require(new CreateSequenceCommand("ids", StartId: 1_000_000), CommandStatus.SequenceDeleted);
     }
 
     private static CreateRegisterCommand CreateMonthly(string name) =>

@@ -106,6 +106,8 @@ public sealed class SequenceContractTests : IAsyncLifetime
             ).ErrorCode
         );
         Assert.Equal(["a"], await ListSequenceNamesAsync(client));
+        Assert.True(await tickets.PurgeAsync(TestCancellationToken));
+        Assert.False(await tickets.PurgeAsync(TestCancellationToken));
 
         var cluster = await client.GetClusterAsync(TestCancellationToken);
         Assert.Equal((1, 1), (cluster.Leader, cluster.Responder));

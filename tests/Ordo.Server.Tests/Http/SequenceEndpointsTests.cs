@@ -143,14 +143,15 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
         var rejected = await _api.PostAsync("/v1/sequences/gone/next");
         Assert.Equal((HttpStatusCode.Conflict, "sequence-deleted"), (rejected.Status, rejected.ErrorCode));
         Assert.Equal(
-            "The sequence 'gone' was deleted. Create it again. To continue the old numbering, create the sequence with "
-                + "--start 6 and its original --step.",
+            "The sequence 'gone' was deleted. To continue it, create it with the start 6. To start over, which can "
+                + "repeat its numbers, run 'ordo seq delete gone --purge' first.",
             (string?)rejected.BodyJson["detail"]
         );
         Assert.Equal("sequence-not-found", (await _api.PostAsync("/v1/sequences/gone/next?mustExist=true")).ErrorCode);
 
-        var created = await _api.PutAsync("/v1/sequences/gone", "{}");
-        Assert.Equal((HttpStatusCode.Created, 6), (created.Status, (int)created.BodyJson["deletedNextId"]!));
+        Assert.Equal("sequence-deleted", (await _api.PutAsync("/v1/sequences/gone", "{}")).ErrorCode);
+
+        Assert.Equal(HttpStatusCode.NoContent, (await _api.DeleteAsync("/v1/sequences/gone?purge=true")).Status);
         Assert.Equal(1, (long)(await _api.PostAsync("/v1/sequences/gone/next")).BodyJson["first"]!);
     }
 

@@ -17,7 +17,7 @@ public sealed class CommandErrorsTests
             {
                 CommandStatus.QuotaExceeded => new ExceededQuota(QuotaResource.Keys, QuotaScope.Cluster),
                 CommandStatus.ConfigurationMismatch => new SettingMismatch(ResourceSetting.Step, "1", "2"),
-                CommandStatus.SequenceRemoved => new RemovedSequence(NextId: 1),
+                CommandStatus.SequenceDeleted => new DeletedSequence(NextId: 1),
                 CommandStatus.SequenceSuspended => new SuspendedSequence(BackupTimeMs: 0, Exists: true),
                 CommandStatus.InvalidNumber => new UnrecognizedNumber("x", "A-{id}"),
                 CommandStatus.NumberTooFarAhead => new DistantNumber("A-99999999", "A-10000000"),

@@ -10,6 +10,9 @@ internal sealed class IdOrderChecker
 {
     private readonly Dictionary<string, (long Last, long Step)> _lastIdAndStepBySequence = [];
     private readonly Dictionary<(string Name, long First), CommandExecution> _executionsByFirstId = [];
+
+    /// <summary>The highest ID of each name. It survives a deletion, but not a purge.</summary>
+    private readonly Dictionary<string, long> _highestIdByName = [];
     private readonly HashSet<ulong> _acknowledgedPositions = [];
 
     public void OnCommandApplied(CommandExecution execution)
@@ -28,6 +31,11 @@ internal sealed class IdOrderChecker
             case DeleteSequenceCommand remove
                 when execution.Result.Status == CommandStatus.Ok && !execution.Result.IsReplayed:
                 _lastIdAndStepBySequence.Remove(remove.Name);
+                if (remove.Purge)
+                {
+                    _highestIdByName.Remove(remove.Name);
+                }
+
                 break;
             case NextIdsCommand next when execution.IssuesNewIds:
                 OnIdsIssued(next, execution);
@@ -81,6 +89,15 @@ internal sealed class IdOrderChecker
             );
         }
 
+        if (_highestIdByName.TryGetValue(next.Name, out var highest) && result.Ids.FirstId <= highest)
+        {
+            throw new InvariantViolationException(
+                nameof(IdOrderChecker),
+                $"{next.Name} issued {result.Ids.FirstId}, although it had reached {highest} before its deletion"
+            );
+        }
+
+        _highestIdByName[next.Name] = result.Ids.LastId;
         _lastIdAndStepBySequence[next.Name] = (result.Ids.LastId, step);
         _executionsByFirstId[(next.Name, result.Ids.FirstId)] = execution;
     }

@@ -62,7 +62,7 @@ internal sealed partial class CommandGenerator
                 PickOptionalIdempotencyKey()
             )),
             (2, _ => GenerateCreateSequence()),
-            (2, _ => new DeleteSequenceCommand(PickTemporarySequenceName())),
+            (2, _ => new DeleteSequenceCommand(PickTemporarySequenceName(), Purge: _random.NextBool(0.5))),
             (4, _ => new SetKeyRetentionCommand(PickSequenceName(), _random.NextInRange(1000, 5000))),
             (1, _ => new SetAutoCreateCommand(IsEnabled: !IsOnlyWorkload || _random.NextBool(0.7))),
             (1, _ => new CreateSessionCommand()),

@@ -21,7 +21,7 @@ internal static class SequenceErrors
                     + "name, or create the sequence with 'ordo seq create'."
             ),
             CommandStatus.SequenceNotFound => SequenceNotFound(name),
-            CommandStatus.SequenceRemoved => SequenceRemoved(name, result.GetPayload<RemovedSequence>().NextId),
+            CommandStatus.SequenceDeleted => SequenceDeleted(name, result.GetPayload<DeletedSequence>().NextId),
             CommandStatus.SequenceExhausted => new(OrdoErrorCode.Exhausted, DescribeExhaustion(command, name)),
 
             // Advancing and resuming.
@@ -81,14 +81,14 @@ internal static class SequenceErrors
                 + "largest possible ID.",
         };
 
-    /// <param name="nextId">The ID that would have been next, or <see cref="long.MaxValue"/> if none was left.</param>
-    private static OperationError SequenceRemoved(string name, long nextId)
+    private static OperationError SequenceDeleted(string name, long? nextId)
     {
-        var hint =
-            nextId == long.MaxValue
-                ? ""
-                : $" To continue the old numbering, create the sequence with --start {nextId} and its original --step.";
-        return new(OrdoErrorCode.SequenceDeleted, $"The sequence '{name}' was deleted. Create it again.{hint}");
+        var continuation = nextId is null ? "Use another name." : $"To continue it, create it with the start {nextId}.";
+        return new(
+            OrdoErrorCode.SequenceDeleted,
+            $"The sequence '{name}' was deleted. {continuation} To start over, which can repeat its numbers, run "
+                + $"'ordo seq delete {name} --purge' first."
+        );
     }
 
     private static OperationError Suspended(SuspendedSequence suspended, string name)

@@ -52,7 +52,6 @@ internal static class SequenceMapper
             LastId = settings.LastId,
             KeyRetention = ProtobufTime.ToDuration(settings.KeyRetentionMs),
             AlreadyExisted = settings.AlreadyExisted,
-            DeletedNextId = settings.NextIdBeforeRemoval,
         }.WithoutEmptyFields();
 
     /// <summary>Returns only what an update has determined.</summary>

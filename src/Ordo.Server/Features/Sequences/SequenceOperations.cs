@@ -66,7 +66,7 @@ internal static class SequenceOperations
 
     public static readonly CommandOperation<DeleteSequenceRequest, Empty> Delete = new()
     {
-        ToCommand = request => new DeleteSequenceCommand(request.Name),
+        ToCommand = request => new DeleteSequenceCommand(request.Name, request.Purge),
         Audit = AuditPolicy.Always,
     };
 

@@ -135,7 +135,8 @@ internal static class QuotaAdvice
     private static string GetRemedy(QuotaResource resource) =>
         resource switch
         {
-            QuotaResource.Sequences => "Delete sequences that are no longer needed with 'ordo seq delete NAME'.",
+            QuotaResource.Sequences => "Delete sequences that are no longer needed with 'ordo seq delete NAME'. "
+                + "A deleted name keeps some memory until you repeat that command with --purge.",
             QuotaResource.Keys =>
                 $"Keys are freed when they expire, or when their sequence or topic is deleted. {ShortenKeyRetention} "
                     + "Topics always keep their keys for 7 days. Requests without a key need no space for one.",

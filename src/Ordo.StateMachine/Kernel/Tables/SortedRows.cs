@@ -19,13 +19,17 @@ internal sealed class SortedRows<TRow>(Ledger ledger)
         ledger.Add(row);
     }
 
-    public void Remove(in TRow key)
+    /// <summary>Removes the row that has the same key as <paramref name="key"/>. Returns false if there is none.</summary>
+    public bool Remove(in TRow key)
     {
-        if (Find(key) is { } row)
+        if (Find(key) is not { } row)
         {
-            Rows = Rows.Remove(row);
-            ledger.Remove(row);
+            return false;
         }
+
+        Rows = Rows.Remove(row);
+        ledger.Remove(row);
+        return true;
     }
 
     /// <summary>Returns a copy that replaces this table, which must not change afterward.</summary>

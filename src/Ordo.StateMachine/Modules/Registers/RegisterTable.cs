@@ -265,23 +265,16 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
         var usage = RegisterFootprint
             .PerRegister.Plus(RegisterFootprint.ForNumberFormat(create.FormatPattern.Length))
             .Plus(RegisterFootprint.PerNewCompactPeriod.Times(create.StartIdsByPeriodName?.Count ?? 0));
-        if (
-            (_sequences.CheckQuota(create.RegisterName.Length, context) ?? CheckQuota(usage, context)) is
-            { } quotaRejection
-        )
+        var rejection = _sequences.CheckTombstone(create.RegisterName, create.StartId)
+            ?? _sequences.CheckQuota(create.RegisterName.Length, context)
+            ?? CheckQuota(usage, context);
+        if (rejection is not null)
         {
-            return quotaRejection;
+            return rejection.Value;
         }
 
         var retentionMs = create.IdempotencyKeyRetentionMs ?? IdempotencyKeyRules.DefaultRetentionMs;
-        var added = _sequences.Create(
-            create.RegisterName,
-            create.StartId,
-            step: 1,
-            retentionMs,
-            context,
-            out var removedNextId
-        );
+        var added = _sequences.Create(create.RegisterName, create.StartId, step: 1, retentionMs, context);
         var newRegister = AddRegister(
             added,
             new RegisterRow(create.RegisterName, rule, create.IsChronological, create.MaxLength)
@@ -299,7 +292,7 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
             newRegister.SetPeriod(new PeriodRow(new PeriodKey(periodStart, Series: ""), start, context.OwnerUserId));
         }
 
-        return CommandResult.Ok(added.GetSettings(alreadyExisted: false) with { NextIdBeforeRemoval = removedNextId });
+        return CommandResult.Ok(added.GetSettings(alreadyExisted: false));
     }
 
     private static CommandStatus FindNumberToVoid(

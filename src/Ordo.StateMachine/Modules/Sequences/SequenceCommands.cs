@@ -142,22 +142,24 @@ public sealed record SetKeyRetentionCommand(string Name, long IdempotencyKeyRete
     }
 }
 
-/// <summary>
-/// Removes a sequence and its idempotency keys. A later request for IDs does not recreate the sequence. A user must
-/// create the sequence explicitly.
-/// </summary>
-public sealed record DeleteSequenceCommand(string Name) : Command
+/// <summary>Deletes a sequence and its idempotency keys, and leaves a tombstone so that no number repeats.</summary>
+/// <param name="Purge">Whether to leave no tombstone, and to remove that of an earlier deletion.</param>
+public sealed record DeleteSequenceCommand(string Name, bool Purge = false) : Command
 {
     public override string TargetName => Name;
 
     internal static CommandDefinition<DeleteSequenceCommand> Definition { get; } =
-        new(kind: 3, Permission.Admin, static (name, ref _) => new(name));
+        new(kind: 3, Permission.Admin, static (name, ref reader) => new(name, reader.ReadBool()));
 
     public override string? Validate() => SequenceRules.ValidateName(Name);
 
     public override long EstimateWork(IStateView state) => CommandWork.Moderate;
 
+    public override IEnumerable<(string Name, object Value)> DescribeFields() => Purge ? [("purge", true)] : [];
+
     internal override CommandDefinition GetDefinition() => Definition;
+
+    internal override void WriteFields(ByteWriter writer) => writer.WriteBool(Purge);
 }
 
 /// <summary>

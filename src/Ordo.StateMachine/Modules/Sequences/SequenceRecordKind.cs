@@ -7,7 +7,7 @@ internal enum SequenceRecordKind : byte
 {
     Sequence = 1,
     SequenceIdempotencyKey = 2,
-    RemovedSequence = 3,
+    DeletedSequence = 3,
     SuspendedNames = 4,
     AutoCreateDisabled = 5,
 }

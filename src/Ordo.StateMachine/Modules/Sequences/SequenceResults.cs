@@ -44,17 +44,8 @@ public sealed record IssuedIds(
 /// already.
 /// </summary>
 /// <param name="LastId">The last issued ID. If no ID has been issued yet, this is the start ID minus the step.</param>
-/// <param name="NextIdBeforeRemoval">
-/// The ID that a removed sequence with the same name would have issued next, or 0 if there was no such sequence.
-/// </param>
-public sealed record SequenceSettings(
-    long StartId,
-    long Step,
-    long LastId,
-    long KeyRetentionMs,
-    bool AlreadyExisted,
-    long NextIdBeforeRemoval = 0
-) : ResultPayload
+public sealed record SequenceSettings(long StartId, long Step, long LastId, long KeyRetentionMs, bool AlreadyExisted)
+    : ResultPayload
 {
     internal static ResultDefinition Definition { get; } = new(kind: 17, Read);
 
@@ -67,7 +58,6 @@ public sealed record SequenceSettings(
         writer.WriteVarInt64(LastId);
         writer.WriteVarInt64(KeyRetentionMs);
         writer.WriteBool(AlreadyExisted);
-        writer.WriteVarInt64(NextIdBeforeRemoval);
     }
 
     private static SequenceSettings Read(ref ByteReader reader) =>
@@ -76,22 +66,29 @@ public sealed record SequenceSettings(
             reader.ReadVarInt64(),
             reader.ReadVarInt64(),
             reader.ReadVarInt64(),
-            reader.ReadBool(),
-            reader.ReadVarInt64()
+            reader.ReadBool()
         );
 }
 
-/// <summary>The payload of <see cref="CommandStatus.SequenceRemoved"/>.</summary>
-/// <param name="NextId">The ID that the sequence would have issued next.</param>
-public sealed record RemovedSequence(long NextId) : ResultPayload
+/// <summary>The payload of <see cref="CommandStatus.SequenceDeleted"/>.</summary>
+/// <param name="NextId">The lowest start that repeats none of the sequence's numbers, or null if none is known.</param>
+public sealed record DeletedSequence(long? NextId) : ResultPayload
 {
     internal static ResultDefinition Definition { get; } = new(kind: 18, Read);
 
     internal override ResultDefinition GetDefinition() => Definition;
 
-    internal override void WriteFields(ByteWriter writer) => writer.WriteVarInt64(NextId);
+    internal override void WriteFields(ByteWriter writer)
+    {
+        writer.WriteBool(NextId is not null);
+        if (NextId is { } nextId)
+        {
+            writer.WriteVarInt64(nextId);
+        }
+    }
 
-    private static RemovedSequence Read(ref ByteReader reader) => new(reader.ReadVarInt64());
+    internal static DeletedSequence Read(scoped ref ByteReader reader) =>
+        new(reader.ReadBool() ? reader.ReadVarInt64() : null);
 }
 
 /// <summary>The payload of <see cref="CommandStatus.SequenceSuspended"/>.</summary>

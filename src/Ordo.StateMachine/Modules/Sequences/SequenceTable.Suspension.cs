@@ -40,11 +40,11 @@ internal sealed partial class SequenceTable
         return CommandResult.FromStatus(CommandStatus.SequenceSuspended, new SuspendedSequence(backupTimeMs, exists));
     }
 
-    private Suspension GetInitialSuspension(bool replacesRemovedSequence) =>
+    private Suspension GetInitialSuspension(bool replacesDeletedSequence) =>
         _suspendedNames.Row switch
         {
             null => Suspension.None,
-            _ when replacesRemovedSequence => Suspension.MustBeNamed,
+            _ when replacesDeletedSequence => Suspension.MustBeNamed,
             { } names => names.Suspension,
         };
 

@@ -15,7 +15,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
     private readonly StateLimits _limits = services.Limits;
     private readonly QuotaTable _quotas = services.Quotas;
     private readonly IdempotencyKeyStore _idempotencyKeys = services.IdempotencyKeys;
-    private readonly SequenceTombstones _tombstones = new(services.Ledger);
+    private readonly SortedRows<TombstoneRow> _tombstones = new(services.Ledger);
     private Sequence? _lastLoadedSequence;
 
     public override string SectionName => "sequences";
@@ -28,7 +28,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
     {
         registry.AddInPlaceCommand(NextIdsCommand.Definition, AllocateIds);
         registry.AddCommand(CreateSequenceCommand.Definition, Declare);
-        registry.AddCommand(DeleteSequenceCommand.Definition, Remove);
+        registry.AddCommand(DeleteSequenceCommand.Definition, Delete);
         registry.AddCommand(SetKeyRetentionCommand.Definition, SetIdempotencyKeyRetention);
         registry.AddCommand(AdvanceSequenceCommand.Definition, Advance);
         registry.AddCommand(ResumeSequenceCommand.Definition, Resume);
@@ -37,7 +37,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         registry.AddResults(
             IssuedIds.Definition,
             SequenceSettings.Definition,
-            RemovedSequence.Definition,
+            DeletedSequence.Definition,
             SuspendedSequence.Definition,
             AdvancedSequence.Definition,
             ResumeOutcome.Definition,
@@ -89,8 +89,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
             1,
             1,
             IdempotencyKeyRules.DefaultRetentionMs,
-            context,
-            out _
+            context
         );
         if (!sequence.Row.TryAdvance(request.IdCount, out var advanced))
         {
@@ -106,7 +105,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
 
     /// <summary>
     /// Returns whether the request may get IDs from the sequence. A request can be rejected because the sequence is
-    /// missing, was removed, or is suspended. This method does not create the sequence.
+    /// missing, was deleted, or is suspended. This method does not create the sequence.
     /// </summary>
     internal bool CanIssueIds(
         ReadOnlySpan<byte> name,
@@ -116,15 +115,10 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
     )
     {
         rejection = default;
-        if (
-            sequence is null
-            && createIfMissing
-            && _tombstones.Count > 0
-            && _tombstones.TryFind(Encoding.ASCII.GetString(name), out var tombstone)
-        )
+        if (sequence is null && createIfMissing && FindTombstone(Encoding.ASCII.GetString(name)) is { } tombstone)
         {
             // This comes before the suspension, because the sequence must be created before it can resume.
-            rejection = CommandResult.FromStatus(CommandStatus.SequenceRemoved, new RemovedSequence(tombstone.NextId));
+            rejection = tombstone.ToRejection();
         }
         else if (sequence?.Row.IsSuspended ?? AreNewNamesSuspended)
         {
@@ -138,11 +132,9 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         return rejection.Status == CommandStatus.None;
     }
 
-    /// <summary>Returns the rejection for a sequence that does not exist, which says whether it was removed.</summary>
+    /// <summary>Returns the rejection for a sequence that does not exist, which says whether it was deleted.</summary>
     internal CommandResult DescribeMissing(string name) =>
-        _tombstones.TryFind(name, out var tombstone)
-            ? CommandResult.FromStatus(CommandStatus.SequenceRemoved, new RemovedSequence(tombstone.NextId))
-            : CommandResult.FromStatus(CommandStatus.SequenceNotFound);
+        FindTombstone(name)?.ToRejection() ?? CommandResult.FromStatus(CommandStatus.SequenceNotFound);
 
     /// <summary>Creates a sequence, or checks that the existing one has the requested settings.</summary>
     private CommandResult Declare(CreateSequenceCommand request, CommandContext context)
@@ -160,39 +152,42 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
             return mismatch?.ToResult() ?? CommandResult.Ok(sequence.GetSettings(alreadyExisted: true));
         }
 
-        if (CheckQuota(name.Length, context) is { } rejection)
+        if ((CheckTombstone(name, request.StartId) ?? CheckQuota(name.Length, context)) is { } rejection)
         {
             return rejection;
         }
 
         var retentionMs = request.IdempotencyKeyRetentionMs ?? IdempotencyKeyRules.DefaultRetentionMs;
-        var added = Create(name, request.StartId, request.Step, retentionMs, context, out var removedNextId);
-        return CommandResult.Ok(added.GetSettings(alreadyExisted: false) with { NextIdBeforeRemoval = removedNextId });
+        var added = Create(name, request.StartId, request.Step, retentionMs, context);
+        return CommandResult.Ok(added.GetSettings(alreadyExisted: false));
+    }
+
+    /// <summary>Returns a rejection if a new sequence with this start could repeat the numbers of a deleted one.</summary>
+    internal CommandResult? CheckTombstone(string name, long start)
+    {
+        // After a restore, the tombstone may be outdated. The new sequence then stays suspended until an admin names it
+        // and states which of its numbers are in use.
+        if (AreNewNamesSuspended || FindTombstone(name) is not { } tombstone)
+        {
+            return null;
+        }
+
+        return tombstone.NextId is { } nextId && start >= nextId ? null : tombstone.ToRejection();
     }
 
     /// <summary>Returns a rejection if one more sequence would exceed the quota, or null if it fits.</summary>
     internal CommandResult? CheckQuota(int nameLength, CommandContext context) =>
         _quotas.CheckQuota(QuotaResource.Sequences, context.User, SequenceFootprint.ForSequence(nameLength));
 
-    /// <summary>Creates a sequence that does not exist. The caller has checked the quota.</summary>
-    /// <param name="removedNextId">The next ID of a removed sequence that had this name, or 0.</param>
-    internal Sequence Create(
-        string name,
-        long start,
-        long step,
-        long retentionMs,
-        CommandContext context,
-        out long removedNextId
-    )
+    /// <summary>Creates a sequence that does not exist. The caller has checked the tombstone and the quota.</summary>
+    internal Sequence Create(string name, long start, long step, long retentionMs, CommandContext context)
     {
-        var replacesRemovedSequence = _tombstones.TryRemove(name, out var row);
-        removedNextId = row.NextId;
-
+        var replacesDeletedSequence = TryRemoveTombstone(name);
         return Add(
             SequenceState.Create(name, start, step, retentionMs) with
             {
                 OwnerUserId = context.OwnerUserId,
-                Suspension = GetInitialSuspension(replacesRemovedSequence),
+                Suspension = GetInitialSuspension(replacesDeletedSequence),
             }
         );
     }
@@ -214,17 +209,15 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         return CommandResult.Ok(sequence.GetSettings(alreadyExisted: true));
     }
 
-    /// <summary>
-    /// Removes a sequence and its idempotency keys. Remembers the name, so that a request for IDs does not recreate the
-    /// sequence.
-    /// </summary>
-    private CommandResult Remove(DeleteSequenceCommand request, CommandContext context)
+    private CommandResult Delete(DeleteSequenceCommand request, CommandContext context)
     {
         if (Find(request.Name) is not { } sequence)
         {
-            return CommandResult.FromStatus(CommandStatus.SequenceNotFound);
+            var isPurged = request.Purge && TryRemoveTombstone(request.Name);
+            return isPurged ? CommandResult.Ok() : CommandResult.FromStatus(CommandStatus.SequenceNotFound);
         }
 
+        var tombstone = TombstoneRow.For(sequence);
         if (sequence.Numbering?.TryDelete() == false)
         {
             return CommandResult.FromStatus(CommandStatus.RegisterNotEmpty);
@@ -235,20 +228,19 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
             _idempotencyKeys.RemoveTable(keys);
         }
 
-        var nextId = sequence.RowWithEffectiveLastId.NextId;
-
         SuspendedCount -= sequence.Row.IsSuspended ? 1 : 0;
         _byName.Remove(sequence.Row.Name);
-        _tombstones.TryAdd(new TombstoneRow(context.LogPosition, sequence.Row.Name, nextId, context.OwnerUserId));
-
-        // Existing sequences do not count here. Otherwise, a user could evict the names of others by creating some.
-        if (_tombstones.Count > _limits.MaxSequences)
+        if (!request.Purge)
         {
-            _tombstones.EvictOne();
+            _tombstones.Set(tombstone);
         }
 
         return CommandResult.Ok();
     }
+
+    private TombstoneRow? FindTombstone(string name) => _tombstones.Find(new TombstoneRow(name));
+
+    private bool TryRemoveTombstone(string name) => _tombstones.Remove(new TombstoneRow(name));
 
     public bool TryGet(string name, out SequenceState info)
     {
@@ -311,7 +303,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         }
 
         parts.Add(new SequencesSnapshotPart(rows));
-        parts.Add(_tombstones.CaptureSnapshot());
+        parts.Add(new TombstonesSnapshotPart(_tombstones.Rows));
         parts.Add(_suspendedNames.CaptureSnapshot());
         parts.Add(_autoCreateDisabled.CaptureSnapshot());
     }
@@ -339,10 +331,10 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
             case SequenceRecordKind.SequenceIdempotencyKey:
                 fields.ReadBytes(fields.RemainingBytes);
                 return TryLoadIdempotencyKey(record);
-            case SequenceRecordKind.RemovedSequence:
+            case SequenceRecordKind.DeletedSequence:
                 return TombstoneRow.Read(ref fields) is var tombstone
                     && !fields.HasFailed
-                    && TryLoadTombstone(tombstone, context.LogPosition);
+                    && TryLoadTombstone(tombstone);
             case SequenceRecordKind.SuspendedNames
                 when !AreNewNamesSuspended && SuspendedNamesRow.TryRead(ref fields, out var names):
                 _suspendedNames.Set(names);
@@ -370,15 +362,18 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         return true;
     }
 
-    /// <summary>
-    /// Loads the record of a removed sequence. Returns false if the record is invalid, the table is full, or an
-    /// existing sequence has the same name.
-    /// </summary>
-    private bool TryLoadTombstone(in TombstoneRow row, ulong position) =>
-        _tombstones.Count < _limits.MaxSequences
-        && row.RemovedAtLogPosition <= position
-        && !_byName.TryGet(row.SequenceName, out _)
-        && _tombstones.TryAdd(row);
+    /// <summary>Loads a tombstone. Returns false if the names are not sorted, or the sequence exists.</summary>
+    private bool TryLoadTombstone(in TombstoneRow row)
+    {
+        var isSorted = _tombstones.Rows.IsEmpty || _tombstones.Rows.Max.CompareTo(row) < 0;
+        if (!isSorted || Find(row.SequenceName) is not null)
+        {
+            return false;
+        }
+
+        _tombstones.Set(row);
+        return true;
+    }
 
     /// <summary>
     /// Loads an idempotency key from a snapshot, and adds it to the most recently loaded sequence. Returns false if the

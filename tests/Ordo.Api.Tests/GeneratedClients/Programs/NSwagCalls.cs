@@ -69,7 +69,7 @@ async Task CallSequencesAsync()
         "more",
         (await api.ListSequencesAsync(page.NextAfter, null, null, null, null, null)).Sequences.Single().Name
     );
-    await api.DeleteSequenceAsync("ids", null, null, null, null);
+    await api.DeleteSequenceAsync("ids", null, null, null, null, null);
     await AssertRejectedAsync("sequence-not-found", api.GetSequenceAsync("ids", null));
 }
 

@@ -188,18 +188,12 @@ function createSequence(prefix) {
     },
     submitText: 'Create',
     run: async ({ name = '', ...json }) => {
-      const { alreadyExisted, deletedNextId } = await send('PUT', sequencePath(name), json);
+      const { alreadyExisted } = await send('PUT', sequencePath(name), json);
       if (alreadyExisted) {
         throw new Error(`The sequence '${name}' already exists.`);
       }
       location.assign(link(['sequences', name]));
-      const warning = html`
-        <p class="alert warning">
-          The sequence was created. An earlier sequence with this name was deleted before it issued ID ${deletedNextId}.
-          Lower IDs may already be in use. Choose Advance to continue after them.
-        </p>
-      `;
-      return deletedNextId ? warning : `Created ${name}.`;
+      return `Created ${name}.`;
     },
   });
 }

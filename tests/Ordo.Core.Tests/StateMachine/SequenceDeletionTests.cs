@@ -1,0 +1,100 @@
+namespace Ordo.StateMachine.Tests;
+
+public sealed class SequenceDeletionTests
+{
+    private static readonly CreateRegisterCommand CreateInvoices = new(
+        "a",
+        "INV-{id}",
+        new PeriodRule(PeriodKind.None)
+    );
+
+    private StateMachineDriver _driver = new();
+
+    [Fact]
+    public void Deleted_sequence_can_continue_but_not_start_over()
+    {
+        _driver.NextIds(count: 10, key: "k");
+        Require(new DeleteSequenceCommand("a"));
+        Require(new DeleteSequenceCommand("a"), CommandStatus.SequenceNotFound);
+        _driver = _driver.Restart();
+
+        Assert.Equal((0, 0), (_driver.State.Sequences.Count, _driver.State.IdempotencyKeyCount));
+        AssertIsDeleted(new NextIdsCommand("a"), nextId: 11);
+        AssertIsDeleted(new CreateSequenceCommand("a", StartId: 10), nextId: 11);
+        AssertIsDeleted(CreateInvoices, nextId: 11);
+
+        Require(new CreateSequenceCommand("a", StartId: 11));
+        Require(new DeleteSequenceCommand("a"));
+        AssertIsDeleted(new CreateSequenceCommand("a"), nextId: 11);
+
+        Require(new CreateSequenceCommand("a", StartId: 11));
+        Assert.Equal(11, _driver.NextIds().Ids.FirstId);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Purged_sequence_uses_no_memory_and_starts_over(bool isDeletedFirst)
+    {
+        _driver.NextIds(count: 10);
+        if (isDeletedFirst)
+        {
+            Require(new DeleteSequenceCommand("a"));
+        }
+
+        Require(new DeleteSequenceCommand("a", Purge: true));
+        Require(new DeleteSequenceCommand("a", Purge: true), CommandStatus.SequenceNotFound);
+
+        Assert.Equal(0, _driver.State.Quotas.GetUsage(QuotaResource.Sequences).MemoryBytes);
+        Assert.Equal(1, _driver.NextIds().Ids.FirstId);
+    }
+
+    [Fact]
+    public void Register_can_be_created_again_only_if_it_was_unused()
+    {
+        Require(CreateInvoices);
+        Require(new DeleteSequenceCommand("a"));
+        Require(CreateInvoices);
+        Require(new AdvanceSequenceCommand("a", "INV-7"));
+        Require(new DeleteSequenceCommand("a"));
+
+        AssertIsDeleted(CreateInvoices with { StartId = 100 }, nextId: null);
+    }
+
+    [Fact]
+    public void Exhausted_sequence_cannot_continue()
+    {
+        var create = new CreateSequenceCommand("a", StartId: long.MaxValue);
+        Require(create);
+        _driver.NextIds();
+        Require(new DeleteSequenceCommand("a"));
+
+        AssertIsDeleted(create, nextId: null);
+    }
+
+    [Fact]
+    public void Deleted_names_are_never_evicted_and_count_against_the_memory_of_their_owner()
+    {
+        _driver = new StateMachineDriver(new StateLimits { MaxSequences = 3 });
+        var owner = _driver.CreateOrUpdateUserWithPermission("root", Permission.Admin);
+        string[] names = [.. Enumerable.Range(10, 20).Select(number => $"s{number}")];
+        foreach (var name in names)
+        {
+            _driver.ApplyAs(owner.TokenPrincipal, new NextIdsCommand(name));
+            Require(new DeleteSequenceCommand(name));
+        }
+
+        Assert.All(names, name => AssertIsDeleted(new NextIdsCommand(name), nextId: 2));
+        var usage = _driver.State.Quotas.GetUsage(QuotaResource.Sequences, owner);
+        Assert.Equal(SequenceFootprint.ForTombstone(nameLength: 3).Times(names.Length), usage);
+    }
+
+    private void Require(Command command, CommandStatus status = CommandStatus.Ok) =>
+        Assert.Equal(status, _driver.Apply(command).Status);
+
+    private void AssertIsDeleted(Command command, long? nextId) =>
+        Assert.Equal(
+            CommandResult.FromStatus(CommandStatus.SequenceDeleted, new DeletedSequence(nextId)),
+            _driver.Apply(command)
+        );
+}
