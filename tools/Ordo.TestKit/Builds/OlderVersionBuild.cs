@@ -4,7 +4,7 @@ namespace Ordo.TestKit;
 public static class OlderVersionBuild
 {
     /// <summary>The commit to upgrade from. It must use the current storage and peer formats.</summary>
-    private const string BaselineCommit = "b9833dcd729608de62e867a60ad5fcba4864c5c9";
+    private const string BaselineCommit = "0465e56c6b5d1da2646958e5b56e4b3caadc7eb0";
 
     /// <summary>
     /// Returns the path of the older executable, and builds it if necessary. As a <see cref="Prerequisite"/>, the Git
