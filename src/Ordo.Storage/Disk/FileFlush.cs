@@ -36,11 +36,12 @@ public static class FileFlush
         }
     }
 
-    /// <summary>Makes the entries of a directory durable on Linux and macOS. Does nothing on other platforms.</summary>
+    /// <summary>Makes the entries of a directory durable.</summary>
     internal static void FlushDirectory(string path)
     {
         if (!Libc.IsAvailable)
         {
+            FlushDirectoryOnWindows(path);
             return;
         }
 
@@ -49,6 +50,26 @@ public static class FileFlush
         if (result != 0)
         {
             throw Libc.CreateExceptionFromErrno("Flushing the directory", path);
+        }
+    }
+
+    /// <summary>Calls FlushFileBuffers on a writable handle of the directory.</summary>
+    private static void FlushDirectoryOnWindows(string path)
+    {
+        const FileOptions backupSemantics = (FileOptions)0x0200_0000; // FILE_FLAG_BACKUP_SEMANTICS opens a directory.
+        const FileShare everyone = FileShare.ReadWrite | FileShare.Delete;
+        try
+        {
+            using var directory = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, everyone, backupSemantics);
+            RandomAccess.FlushToDisk(directory);
+        }
+        catch (UnauthorizedAccessException) when (Path.GetDirectoryName(path) is null)
+        {
+            // An ordinary user may create a directory in the root of a drive, but may not open that root for writing.
+        }
+        catch (UnauthorizedAccessException failure)
+        {
+            throw new IOException($"Flushing the directory {path} failed. {failure.Message}", failure);
         }
     }
 

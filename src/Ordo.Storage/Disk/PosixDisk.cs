@@ -4,7 +4,7 @@ namespace Ordo.Storage;
 
 /// <summary>A directory in the real file system. This class is thread-safe.</summary>
 /// <remarks>
-/// On Windows, directories are not flushed, so their durability depends on the file system's journal. See
+/// Durability has been tested only on Linux. See
 /// <c>docs/reference/platforms.md</c>.
 /// </remarks>
 public sealed class PosixDisk : IDisk
