@@ -45,6 +45,8 @@ internal sealed class TextClusterEventReporter(string dataDirectory) : IClusterE
             late.Count == 0 ? "" : $" (without member {string.Join(", ", late.Select(member => member.Id))})";
         WriteLine($"ready{lateSuffix}: http://{first.UrlHost}:{first.ApiPort}/");
         WriteLine($"web console: http://{first.UrlHost}:{first.ApiPort}/");
+        var endpoints = _members.Select(member => $"{member.UrlHost}:{member.ApiPort}");
+        WriteLine($"applications connect to: {string.Join(',', endpoints)}");
         WriteLine("try these commands in another terminal:");
         WriteLine($"  {ProgramName.AsInvoked} next tickets --count 3{server}");
         WriteLine($"  curl -d '' http://{first.UrlHost}:{first.ApiPort}/v1/sequences/tickets/next");
