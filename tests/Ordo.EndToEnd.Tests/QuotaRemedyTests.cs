@@ -90,7 +90,7 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
         Assert.Equal("quota-exceeded", (await NextAsync(MaxRequests)).ErrorCode);
         Assert.Null((await PostAsync("sequences/tickets/next")).ErrorCode);
 
-        await RunAsync("seq delete tickets --yes");
+        await RunAsync("seq delete tickets --purge --yes");
         await RunAsync("seq create tickets");
         await AssertAcceptedAsync(NextAsync);
 

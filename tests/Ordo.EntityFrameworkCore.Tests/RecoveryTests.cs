@@ -133,7 +133,7 @@ public abstract class RecoveryTests(PostgresFixture? postgres) : DatabaseTest(po
     {
         await App.SaveAsync(new Invoice());
         await Sequence.ArchiveAllEntriesAsync((await Sequence.ListEntryPagesAsync().FirstAsync()).Position!.Value);
-        await Sequence.DeleteAsync();
+        await Sequence.PurgeAsync();
         await Sequence.CreateAsync();
 
         await AssertStatusAsync(await App.SaveAsync(new Invoice()), NumberState.Pending, "no format");
@@ -334,6 +334,8 @@ public abstract class RecoveryTests(PostgresFixture? postgres) : DatabaseTest(po
     [Fact]
     public async Task Deleted_sequence_is_not_created_again()
     {
+        await Sequence.NextNumberAsync(new DateOnly(2026, 1, 1), "issued-elsewhere");
+        await Sequence.ArchiveAllEntriesAsync((await Sequence.ListEntryPagesAsync().FirstAsync()).Position!.Value);
         await Sequence.DeleteAsync();
         var application = CreateApplication(numbering => numbering.For<Invoice>().CreateWith(Yearly));
         await AssertStatusAsync(await application.SaveAsync(new Invoice()), NumberState.Pending, "deleted");

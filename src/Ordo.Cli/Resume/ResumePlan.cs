@@ -237,8 +237,8 @@ internal sealed class ResumePlan
         (sequence, skip) switch
         {
             ({ MustBeNamed: true }, _) =>
-                "The file must name this sequence, because its name was already suspended in the backup or was "
-                    + $"deleted. Add its numbers, or the row '{sequence.Name},none' if it has none.",
+                "The file must name this sequence, because its name was already suspended in the backup. "
+                    + $"Add its numbers, or the row '{sequence.Name},none' if it has none.",
             ({ Format: not null }, _) => null,
             (_, null) =>
                 "The sequence has no format and no row. Add its highest ID to the file, or pass --skip N with at "

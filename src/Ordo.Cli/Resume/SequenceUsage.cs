@@ -69,7 +69,7 @@ internal sealed class SequenceUsage
         if (SequenceRules.ParseId(number) is not { } id)
         {
             return "is not an ID, and the sequence has no format. Correct the row. If the sequence should have a "
-                + $"format, run 'ordo seq delete {_sequence.Name}', and create it again with --format.";
+                + $"format, run 'ordo seq delete {_sequence.Name} --purge', and create it again with --format.";
         }
 
         KeepHighest(default, id, number);

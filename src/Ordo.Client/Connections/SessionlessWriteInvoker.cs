@@ -42,7 +42,7 @@ internal sealed class SessionlessWriteInvoker(UnaryCallInvoker invoker, ClientSe
     /// <summary>Whether a second copy of the request is harmless, even if it arrives after later requests.</summary>
     /// <remarks>
     /// Creating or configuring something does not qualify. After a retry has reported success, the delayed first
-    /// attempt could overwrite a later change, or recreate a deleted sequence and so repeat its IDs.
+    /// attempt could overwrite a later change, or recreate a purged sequence and so repeat its IDs.
     /// </remarks>
     private static bool IsIdempotent(object? request) =>
         request

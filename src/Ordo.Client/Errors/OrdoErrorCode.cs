@@ -98,8 +98,8 @@ public enum OrdoErrorCode
 
     /// <summary>The sequence was deleted.</summary>
     /// <remarks>
-    /// To continue it, create it with the start that the message reports, if any. To start over, which can repeat its
-    /// numbers, purge it first.
+    /// If the message reports a start, you can create the sequence with that start and its original step. To start
+    /// over, which can repeat its numbers, purge it first.
     /// </remarks>
     SequenceDeleted = 17,
 

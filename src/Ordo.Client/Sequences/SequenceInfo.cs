@@ -46,7 +46,7 @@ public sealed record SequenceInfo
     public bool Suspended { get; init; }
 
     /// <summary>
-    /// Whether <see cref="IOrdoAdmin.ResumeOmittedSequenceAsync"/> rejects this suspended sequence, for example because
+    /// Whether <see cref="IOrdoAdmin.ResumeOmittedSequenceAsync"/> rejects this suspended sequence, because
     /// it was already suspended in the backup.
     /// </summary>
     public bool MustBeNamed { get; init; }

@@ -50,7 +50,7 @@ public sealed class SequenceDeletionTests
     }
 
     [Fact]
-    public void Register_can_be_created_again_only_if_it_was_unused()
+    public void Register_can_be_created_again_only_if_it_had_no_counter()
     {
         Require(CreateInvoices);
         Require(new DeleteSequenceCommand("a"));
@@ -59,6 +59,22 @@ public sealed class SequenceDeletionTests
         Require(new DeleteSequenceCommand("a"));
 
         AssertIsDeleted(CreateInvoices with { StartId = 100 }, nextId: null);
+    }
+
+    [Fact]
+    public void Start_of_a_period_cannot_repeat_the_IDs_of_a_deleted_sequence()
+    {
+        _driver.NextIds(count: 500);
+        Require(new DeleteSequenceCommand("a"));
+
+        var yearly = new CreateRegisterCommand("a", "{yy}{id}", new PeriodRule(PeriodKind.Year), StartId: 501);
+        AssertIsDeleted(
+            yearly with
+            {
+                StartIdsByPeriodName = new Dictionary<string, long> { ["2026"] = 1 },
+            },
+            nextId: 501
+        );
     }
 
     [Fact]

@@ -131,21 +131,15 @@ public sealed class SuspensionTests
         Assert.Equal("71", Next("later"));
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void Sequence_that_replaces_a_removed_one_must_be_named(bool isRemovedInBackup)
+    [Fact]
+    public void Sequence_that_is_deleted_in_the_backup_can_continue_but_not_start_over()
     {
-        if (isRemovedInBackup)
-        {
-            _driver.Require(new DeleteSequenceCommand("ids"));
-        }
-
+        _driver.Require(new DeleteSequenceCommand("ids"));
         _driver.BackUpAndRestore();
-        _driver.Apply(new DeleteSequenceCommand("ids"));
+
         _driver.Require(Resume.After("ids", "12"), CommandStatus.SequenceDeleted);
-        _driver.Require(new CreateSequenceCommand("ids"));
-        _driver.Require(Resume.Omitted("ids", skip: 2), CommandStatus.SequenceMustBeNamed);
+        _driver.Require(new CreateSequenceCommand("ids"), CommandStatus.SequenceDeleted);
+        _driver.Require(new CreateSequenceCommand("ids", StartId: 11));
         Assert.Equal(Suspended, Next("ids"));
 
         _driver.Require(Resume.After("ids", "12"));
@@ -158,9 +152,8 @@ public sealed class SuspensionTests
         _driver.BackUpAndRestore();
         _driver.Require(new CreateSequenceCommand("digits"));
         _driver.Require(Resume.After("digits", "2026003"));
-        _driver.Require(new DeleteSequenceCommand("digits"));
+        _driver.Require(new DeleteSequenceCommand("digits", Purge: true));
         _driver.Require(new CreateRegisterCommand("digits", "{yyyy}{id:000}", new PeriodRule(PeriodKind.Year)));
-        _driver.Require(Resume.Omitted("digits"), CommandStatus.SequenceMustBeNamed);
         Assert.Equal(Suspended, Next("digits", December));
 
         _driver.Require(Resume.After("digits", "2026003"));

@@ -128,7 +128,7 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
     }
 
     [Fact]
-    public async Task Deleted_sequence_must_be_recreated_explicitly_and_then_restarts()
+    public async Task Deleted_sequence_starts_over_only_after_a_purge()
     {
         await _api.PostAsync("/v1/sequences/gone/next?count=5");
         var removed = await _api.DeleteAsync("/v1/sequences/gone");
@@ -143,8 +143,8 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
         var rejected = await _api.PostAsync("/v1/sequences/gone/next");
         Assert.Equal((HttpStatusCode.Conflict, "sequence-deleted"), (rejected.Status, rejected.ErrorCode));
         Assert.Equal(
-            "The sequence 'gone' was deleted. To continue it, create it with the start 6. To start over, which can "
-                + "repeat its numbers, run 'ordo seq delete gone --purge' first.",
+            "The sequence 'gone' was deleted. To continue it, create it with the start 6 and its original step. "
+                + "To start over, which can repeat its numbers, run 'ordo seq delete gone --purge' first.",
             (string?)rejected.BodyJson["detail"]
         );
         Assert.Equal("sequence-not-found", (await _api.PostAsync("/v1/sequences/gone/next?mustExist=true")).ErrorCode);

@@ -67,14 +67,15 @@ public sealed class DeclarationTests : IAsyncDisposable
     }
 
     [Theory]
-    [InlineData("tickets")]
-    [InlineData("invoices")]
-    public async Task Removed_sequence_is_not_created_again(string name)
+    [InlineData("tickets", "5000")]
+    [InlineData("invoices", "INV-2026-900")]
+    public async Task Deleted_sequence_is_not_created_again(string name, string usedNumber)
     {
         await _cluster.StartMemberAsync(1);
         using var first = BuildHost(services => Declare(services).AddOrdoClient());
         await first.StartAsync(Cancellation);
         var sequence = GetClient(first).GetSequence(name);
+        await sequence.AdvanceAsync(usedNumber, Cancellation);
         Assert.True(await sequence.DeleteAsync(Cancellation));
 
         using var second = BuildHost(services => Declare(services).AddOrdoClient());

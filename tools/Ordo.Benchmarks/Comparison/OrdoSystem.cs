@@ -112,7 +112,7 @@ internal sealed class OrdoSystem(string name, string? executable, bool usesEtcd 
             await sequence.ArchiveAllEntriesAsync(position: long.MaxValue, stop);
         }
 
-        await sequence.DeleteAsync(stop);
+        await sequence.PurgeAsync(stop);
         await _admin.GetTopic(name).DeleteAsync(stop);
     }
 

@@ -28,8 +28,8 @@ internal static class SequenceErrors
             CommandStatus.SequenceSuspended => Suspended(result.GetPayload<SuspendedSequence>(), name),
             CommandStatus.SequenceMustBeNamed => new(
                 OrdoErrorCode.SequenceSuspended,
-                $"'{name}' cannot resume as an omitted sequence, because its name was already suspended in the backup "
-                    + "or was deleted. Send its numbers in use, or state that it has none."
+                $"'{name}' cannot resume as an omitted sequence, because its name was already suspended in the backup. "
+                    + "Send its numbers in use, or state that it has none."
             ),
             CommandStatus.SkipRequired => new(
                 OrdoErrorCode.SequenceSuspended,
@@ -83,7 +83,9 @@ internal static class SequenceErrors
 
     private static OperationError SequenceDeleted(string name, long? nextId)
     {
-        var continuation = nextId is null ? "Use another name." : $"To continue it, create it with the start {nextId}.";
+        var continuation = nextId is null
+            ? "Use another name."
+            : $"To continue it, create it with the start {nextId} and its original step.";
         return new(
             OrdoErrorCode.SequenceDeleted,
             $"The sequence '{name}' was deleted. {continuation} To start over, which can repeat its numbers, run "

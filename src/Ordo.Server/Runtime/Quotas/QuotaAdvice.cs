@@ -136,7 +136,8 @@ internal static class QuotaAdvice
         resource switch
         {
             QuotaResource.Sequences => "Delete sequences that are no longer needed with 'ordo seq delete NAME'. "
-                + "A deleted name keeps some memory until you repeat that command with --purge.",
+                + "Deleted names, which the audit log lists, keep some memory. Adding --purge frees it, but lets "
+                + "their numbers repeat.",
             QuotaResource.Keys =>
                 $"Keys are freed when they expire, or when their sequence or topic is deleted. {ShortenKeyRetention} "
                     + "Topics always keep their keys for 7 days. Requests without a key need no space for one.",

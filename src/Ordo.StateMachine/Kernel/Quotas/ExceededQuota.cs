@@ -24,6 +24,9 @@ public sealed record ExceededQuota(QuotaResource Resource, QuotaScope Scope, Quo
 {
     internal static ResultDefinition Definition { get; } = new(kind: 1, Read);
 
+    /// <summary>Whether the limit is the number of records, and not the memory.</summary>
+    internal bool IsMaxCount => LargestResource is null;
+
     /// <summary>
     /// Creates the result that rejects the command. The result is marked as transient, because a retry can succeed once
     /// space is freed.

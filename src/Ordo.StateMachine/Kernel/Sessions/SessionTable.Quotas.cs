@@ -48,11 +48,10 @@ internal sealed partial class SessionTable
 
         // At the maximum count, whoever has the most sessions has more than an equal share. Memory, in contrast, can be
         // full of other data. Filling it must not let a user evict sessions that others are using.
-        var isAtMaxCount = exceeded.LargestResource is null;
         return _byOwnerId
             .Values.Where(owner => owner.Count > ownCount + 1)
             .Select(owner => owner.LeastRecentlyUsed!)
-            .Where(session => isAtMaxCount || timeMs - session.Row.LastUsedAtMs > limits.SessionAbandonedAfterMs)
+            .Where(session => exceeded.IsMaxCount || timeMs - session.Row.LastUsedAtMs > limits.SessionAbandonedAfterMs)
             .MaxBy(session => (session.Owner.Count, session.Row.OwnerUserId));
     }
 

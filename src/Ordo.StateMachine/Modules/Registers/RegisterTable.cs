@@ -265,7 +265,8 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
         var usage = RegisterFootprint
             .PerRegister.Plus(RegisterFootprint.ForNumberFormat(create.FormatPattern.Length))
             .Plus(RegisterFootprint.PerNewCompactPeriod.Times(create.StartIdsByPeriodName?.Count ?? 0));
-        var rejection = _sequences.CheckTombstone(create.RegisterName, create.StartId)
+        var lowestStartId = (create.StartIdsByPeriodName ?? NoPeriodStartIds).Values.Append(create.StartId).Min();
+        var rejection = _sequences.CheckTombstone(create.RegisterName, lowestStartId)
             ?? _sequences.CheckQuota(create.RegisterName.Length, context)
             ?? CheckQuota(usage, context);
         if (rejection is not null)

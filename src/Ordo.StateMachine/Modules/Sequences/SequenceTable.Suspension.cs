@@ -6,11 +6,13 @@ using System.Globalization;
 namespace Ordo.StateMachine;
 
 // This file suspends sequences after a restore, raises their counters, and resumes them. New names stay suspended for
-// as long as any sequence is, so removing and recreating a sequence does not end its suspension. A rejected command
+// as long as any sequence is, so deleting and recreating a sequence does not end its suspension. A rejected command
 // changes nothing.
 internal sealed partial class SequenceTable
 {
     private readonly OptionalRow<SuspendedNamesRow> _suspendedNames = new(services.Ledger);
+
+    private Suspension InitialSuspension => _suspendedNames.Row?.Suspension ?? Suspension.None;
 
     public int SuspendedCount { get; private set; }
 
@@ -39,14 +41,6 @@ internal sealed partial class SequenceTable
         var backupTimeMs = BackupTimeMs ?? throw new UnreachableException("New names were resumed before a sequence.");
         return CommandResult.FromStatus(CommandStatus.SequenceSuspended, new SuspendedSequence(backupTimeMs, exists));
     }
-
-    private Suspension GetInitialSuspension(bool replacesDeletedSequence) =>
-        _suspendedNames.Row switch
-        {
-            null => Suspension.None,
-            _ when replacesDeletedSequence => Suspension.MustBeNamed,
-            { } names => names.Suspension,
-        };
 
     private CommandResult Advance(AdvanceSequenceCommand command, CommandContext context)
     {

@@ -162,12 +162,10 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         return CommandResult.Ok(added.GetSettings(alreadyExisted: false));
     }
 
-    /// <summary>Returns a rejection if a new sequence with this start could repeat the numbers of a deleted one.</summary>
+    /// <summary>Returns a rejection if this start could repeat the numbers of a deleted sequence.</summary>
     internal CommandResult? CheckTombstone(string name, long start)
     {
-        // After a restore, the tombstone may be outdated. The new sequence then stays suspended until an admin names it
-        // and states which of its numbers are in use.
-        if (AreNewNamesSuspended || FindTombstone(name) is not { } tombstone)
+        if (FindTombstone(name) is not { } tombstone)
         {
             return null;
         }
@@ -182,12 +180,12 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
     /// <summary>Creates a sequence that does not exist. The caller has checked the tombstone and the quota.</summary>
     internal Sequence Create(string name, long start, long step, long retentionMs, CommandContext context)
     {
-        var replacesDeletedSequence = TryRemoveTombstone(name);
+        TryRemoveTombstone(name);
         return Add(
             SequenceState.Create(name, start, step, retentionMs) with
             {
                 OwnerUserId = context.OwnerUserId,
-                Suspension = GetInitialSuspension(replacesDeletedSequence),
+                Suspension = InitialSuspension,
             }
         );
     }

@@ -15,8 +15,8 @@ public enum Suspension : byte
     Suspended = 1,
 
     /// <summary>
-    /// The sequence may also lack older numbers, so <see cref="ResumeEvidence.Omitted"/> does not resume it. Either it
-    /// was already suspended in the backup, or it replaces a removed sequence.
+    /// The sequence was already suspended in the backup. It may also lack older numbers, so
+    /// <see cref="ResumeEvidence.Omitted"/> does not resume it.
     /// </summary>
     MustBeNamed = 2,
 }
