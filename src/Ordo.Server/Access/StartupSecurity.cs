@@ -11,6 +11,8 @@ internal static partial class StartupSecurity
 {
     private static readonly TimeSpan FirstAdminProposalTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan FirstAdminRetryDelay = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan UserCheckTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan UserCheckRetryDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// Returns why a standalone member must not become part of a new cluster, or null if it may. On a non-loopback
@@ -31,7 +33,7 @@ internal static partial class StartupSecurity
 
     /// <summary>
     /// Logs a warning if the member is unprotected on a non-loopback address. A member is unprotected if it has no
-    /// mutual TLS, or if it could be initialized without an admin token.
+    /// mutual TLS, or if it could be initialized without an admin token. A cluster without users is reported later.
     /// </summary>
     public static void WarnIfInsecurelyExposed(
         MemberHost host,
@@ -44,6 +46,42 @@ internal static partial class StartupSecurity
         if (!IsProtected(options, address, needsAdminToken: mayBeInitialized))
         {
             LogInsecureListener(log, DescribeExposure(options, address));
+            return;
+        }
+
+        _ = WarnIfClusterHasNoUsersAsync(host, options, address, log);
+    }
+
+    /// <summary>Logs a warning once a quorum confirms that the cluster of an exposed member has no users.</summary>
+    public static async Task WarnIfClusterHasNoUsersAsync(
+        MemberHost host,
+        OrdoMemberOptions options,
+        IPAddress address,
+        ILogger log
+    )
+    {
+        // A member with an admin token creates the first admin, and requires that token until then.
+        if (IPAddress.IsLoopback(address) || options.FirstAdminToken.Length > 0)
+        {
+            return;
+        }
+
+        await Task.WhenAny(host.StartupFinishedTask, host.StopReasonTask);
+        while (host.Users.Count == 0 && !host.StopReasonTask.IsCompleted)
+        {
+            // The local state is not enough, because a joining or lagging member may not have received the users yet.
+            var userCount = await host.ReadAsync(
+                state => state.AccessControl.Users.Count,
+                local: false,
+                UserCheckTimeout
+            );
+            if (userCount is { Failure: null, Value: 0 })
+            {
+                LogNoUsers(log, options.MemberId, address);
+                return;
+            }
+
+            await Task.WhenAny(host.StopReasonTask, Task.Delay(UserCheckRetryDelay, host.Clock));
         }
     }
 
@@ -79,4 +117,12 @@ internal static partial class StartupSecurity
         Message = "{Warning} To secure it, set tls:certificate, tls:key, tls:ca and access:adminToken."
     )]
     private static partial void LogInsecureListener(ILogger log, string warning);
+
+    [LoggerMessage(
+        EventId = 32,
+        Level = LogLevel.Warning,
+        Message = "Member {MemberId} is not secured on {Address}, because its cluster has no users. Anyone who can "
+            + "reach its ports can change all data. To create an admin, run: ordo user create root --admin ''"
+    )]
+    private static partial void LogNoUsers(ILogger log, int memberId, IPAddress address);
 }
