@@ -1,3 +1,4 @@
+using System.Xml.Linq;
 using Ordo.Architecture.Tests.Scripts;
 
 namespace Ordo.Architecture.Tests.Docs;
@@ -44,6 +45,21 @@ public sealed class DocsTests
         Assert.Empty(broken);
         Assert.True(LinkTargetExists("README.md", "CONTRIBUTING.md"));
         Assert.False(LinkTargetExists("README.md", "docs/NOWHERE.md"));
+    }
+
+    [Fact]
+    public void Package_READMEs_have_no_relative_links()
+    {
+        var nuGetPages =
+            from path in Repository.EnumerateFiles(["integrations", "src"], "*.csproj")
+            let project = XDocument.Load(Repository.GetFullPath(path))
+            where project.Descendants("IsPackable").Any(flag => flag.Value == "true")
+            let name = project.Descendants("PackageReadmeFile").SingleOrDefault()?.Value ?? "README.md"
+            select Path.Combine(Path.GetDirectoryName(path)!, name);
+        string[] pages = [.. nuGetPages, "clients/python/README.md", "clients/typescript/README.md"];
+
+        Assert.NotEmpty(nuGetPages);
+        Assert.All(pages, page => Assert.Empty(MarkdownParser.GetRelativeLinks(ReadMarkdownFile(page))));
     }
 
     [Fact]
