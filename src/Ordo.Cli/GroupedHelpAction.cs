@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Invocation;
+using System.CommandLine.Parsing;
+using Ordo.CommandLine;
 
 namespace Ordo.Cli;
 
@@ -14,6 +16,7 @@ internal sealed class GroupedHelpAction(HelpAction standardHelp, IReadOnlyList<C
     {
         if (parseResult.CommandResult.Command is not RootCommand root)
         {
+            HideUnusedSymbols(parseResult);
             return standardHelp.Invoke(parseResult);
         }
 
@@ -38,6 +41,27 @@ internal sealed class GroupedHelpAction(HelpAction standardHelp, IReadOnlyList<C
             $"Run '{root.Name} help COMMAND' for details and examples, or '{root.Name} up' to start a cluster."
         );
         return 0;
+    }
+
+    /// <summary>The standard help would list the arguments of all parent commands, and every global option.</summary>
+    private static void HideUnusedSymbols(ParseResult parsed)
+    {
+        if (parsed.CommandResult.Parent is CommandResult parent)
+        {
+            foreach (var argument in parent.Command.Arguments)
+            {
+                argument.Hidden = true;
+            }
+        }
+
+        if (parsed.CommandResult.Command is CliCommand { IsOffline: true })
+        {
+            // These options are static, so hiding them would affect other root commands.
+            foreach (var option in GlobalOptions.ForClients.Except([GlobalOptions.Json]))
+            {
+                parsed.RootCommandResult.Command.Options.Remove(option);
+            }
+        }
     }
 
     private static void WriteSection(TextWriter output, string title, List<(string Name, string? Description)> rows)

@@ -200,6 +200,33 @@ public sealed class UsageTests
         Assert.Equal(GetHelp("seq void --help"), GetHelp("help seq void"));
     }
 
+    [Theory]
+    [InlineData("lock get")]
+    [InlineData("lock delete-reservations")]
+    [InlineData("backup verify")]
+    public void Help_omits_the_arguments_of_the_parent_command(string command)
+    {
+        var help = GetHelp($"{command} --help");
+
+        var usage = help[Array.IndexOf(help, "Usage:") + 1];
+        Assert.Contains($" {command} ", usage, StringComparison.Ordinal);
+        Assert.Single(help, line => line.TrimStart().StartsWith('<'));
+    }
+
+    [Theory]
+    [InlineData("cluster recover", false)]
+    [InlineData("cluster configure", false)]
+    [InlineData("backup verify", false)]
+    [InlineData("backup", true)]
+    [InlineData("cluster status", true)]
+    public void Help_lists_connection_options_only_if_the_command_connects(string command, bool connects)
+    {
+        var firstWords = GetHelp($"{command} --help").Select(line => line.TrimStart().Split(' ')[0]).ToList();
+
+        Assert.Equal(connects, firstWords.Contains("--server"));
+        Assert.Contains("--json", firstWords);
+    }
+
     private static string[] GetHelp(string commandLine)
     {
         using var output = new StringWriter();

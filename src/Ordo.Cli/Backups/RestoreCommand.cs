@@ -53,7 +53,10 @@ internal static class RestoreCommand
                 "recover",
                 "Creates a new cluster from the data of one member, after the quorum is permanently lost.",
                 "ordo cluster recover ordo-data/member-2 --data ordo-recovered"
-            ),
+            )
+            {
+                IsOffline = true,
+            },
             directory,
             DataDirectories.RecoverStateIncludingUncommitted
         );

@@ -29,6 +29,7 @@ internal static partial class VerifyBackupCommand
         {
             file,
         };
+        command.IsOffline = true;
         command.SetAction(parsed =>
         {
             var contents = Read(parsed.GetRequiredValue(file));

@@ -44,6 +44,7 @@ internal static class ConfigureCommand
             output,
             program,
         };
+        command.IsOffline = true;
         command.SetAction(parsed =>
             Run(
                 parsed,

@@ -9,6 +9,9 @@ public sealed class CliCommand(string name, string description, params string[] 
 #pragma warning restore CA1010
 {
     public IReadOnlyList<string> Examples { get; } = examples;
+
+    /// <summary>Whether the help omits the connection options that this subcommand inherits but does not use.</summary>
+    public bool IsOffline { get; set; }
 }
 
 /// <summary>Prints the standard help text, followed by the command's examples.</summary>
