@@ -175,7 +175,7 @@ internal static class RestoreCommand
                 $"restored the state that cluster {sourceClusterId} had at {backupTime:yyyy-MM-dd HH:mm:ss} "
                     + $"UTC; the new cluster has the ID {configuration.ClusterId}"
             );
-            report.WriteLine($"run it: {target.StartInstructions}");
+            report.WriteLine($"to start it in step 2 below: {target.StartInstructions}");
             foreach (var name in unknownUsers)
             {
                 report.WriteLine(

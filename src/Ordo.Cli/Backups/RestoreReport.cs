@@ -28,8 +28,12 @@ internal static class RestoreReport
         output.WriteLine(
             $"""
             Every sequence is suspended: {state.Sequences.SuspendedCount:N0} in the backup, and all new names.
-            Stop your applications, and export the numbers that they use as CSV rows of sequence,number.
-            Then start the cluster, and run 'ordo seq resume --used FILE --all'.
+              1. Stop your applications, and export the numbers that they use as CSV rows of sequence,number.
+              2. If you use locks, wait until their longest TTL has passed since the old cluster stopped.
+                 Start all members. With Raft, wait until 'ordo cluster status' shows every member as a voter.
+              3. Run 'ordo seq resume --used FILE --all --dry-run', and explain every warning and omitted sequence.
+                 Then run 'ordo seq resume --used FILE --all --yes'.
+              4. Start your applications.
             """
         );
     }

@@ -23,21 +23,20 @@ internal static class InitCommand
         command.SetAction(async parsed =>
         {
             var connection = parsed.GetConnection();
-            using var client = ClientFactory.CreateForCommand(
-                connection with
-                {
-                    Timeout = connection.Timeout ?? DefaultTimeout,
-                }
-            );
-            var id = await client.Admin.InitializeClusterAsync(new ProgressPrinter());
+            var timeout = connection.Timeout ?? DefaultTimeout;
+            using var client = ClientFactory.CreateForCommand(connection with { Timeout = timeout });
+            var id = await client.Admin.InitializeClusterAsync(new ProgressPrinter(timeout));
             parsed.PrintResult($"initialized cluster {id}", new Proto.InitializeClusterResponse { Id = id.ToString() });
         });
         return command;
     }
 
+    public static string FormatProgress(string reason, TimeSpan timeout) =>
+        $"waiting (up to {timeout.TotalSeconds}s in total): {reason}";
+
     /// <summary>Unlike <see cref="Progress{T}"/>, it prints at once, so no report can follow the result.</summary>
-    private sealed class ProgressPrinter : IProgress<string>
+    private sealed class ProgressPrinter(TimeSpan timeout) : IProgress<string>
     {
-        public void Report(string value) => StandardError.WriteLine($"waiting: {value}");
+        public void Report(string value) => StandardError.WriteLine(FormatProgress(value, timeout));
     }
 }

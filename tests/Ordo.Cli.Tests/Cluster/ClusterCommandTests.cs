@@ -4,7 +4,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Cli.Tests.Cluster;
 
-/// <summary>Tests which member's response <c>ordo cluster status</c> shows.</summary>
+/// <summary>Tests what <c>ordo cluster status</c> and <c>ordo cluster init</c> show.</summary>
 public sealed class ClusterCommandTests
 {
     private static readonly ClusterInfo NoLeader = CreateStatus(leader: null, term: 0, MemberRole.Unreachable);
@@ -69,6 +69,29 @@ public sealed class ClusterCommandTests
         await _clock.AdvanceToTimerAsync(TimeSpan.FromMilliseconds(250));
         Assert.Same(UnreachableLeader, await status);
     }
+
+    [Theory]
+    [InlineData(MemberRole.Awaited, true)]
+    [InlineData(MemberRole.Joining, true)]
+    [InlineData(MemberRole.Learner, false)]
+    public void Status_warns_while_the_only_voter_awaits_other_members(MemberRole role, bool warns)
+    {
+        var cluster = Healthy with
+        {
+            Members = [CreateVoter(2, MemberRole.Leader), CreateVoter(3, role) with { Voter = false }],
+        };
+
+        var warnings = string.Concat(ClusterWarnings.Find(cluster));
+
+        Assert.Equal(warns, warnings.Contains("only one voter", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Init_says_how_long_it_waits() =>
+        Assert.Equal(
+            "waiting (up to 180s in total): No answer.",
+            InitCommand.FormatProgress("No answer.", TimeSpan.FromMinutes(3))
+        );
 
     private Task<ClusterInfo> FetchAsync(params Func<Task<ClusterInfo>>[] members) =>
         ClusterProbe.FetchMostCompleteStatusAsync(members, LeaderTimeout, _clock);
