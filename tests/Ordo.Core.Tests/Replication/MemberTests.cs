@@ -158,6 +158,34 @@ public sealed class MemberTests
     }
 
     [Fact]
+    public void Lagging_follower_acknowledges_a_write_only_when_local_reads_see_it()
+    {
+        var cluster = StartClusterWithLeader();
+        var leader = cluster[cluster.LeaderId];
+        var follower = cluster.FirstFollowerId;
+
+        // The follower stores the command, but does not learn that the leader has committed it.
+        cluster.ShouldInterceptMessage = message => message is ConsensusMessage && leader.State.Position > 0;
+        var write = cluster.SubmitCommand(follower, NextIdCommand);
+        cluster.RunUntil(() => leader.State.Position > 0);
+        cluster.RunFor(100);
+        Assert.Equal(0UL, ReadLocalPosition());
+        Assert.Null(write.Result);
+
+        cluster.ShouldInterceptMessage = _ => false;
+        cluster.RunUntil(() => write.Result is not null);
+        cluster.IsolatedMemberIds.Add(follower);
+        Assert.Equal(1UL, ReadLocalPosition());
+
+        ulong? ReadLocalPosition()
+        {
+            var read = cluster.SubmitRead(follower, local: true);
+            cluster.RunUntil(() => read.StatePositionAtRead is not null);
+            return read.StatePositionAtRead;
+        }
+    }
+
+    [Fact]
     public void Lagging_member_restores_idempotency_keys_from_a_snapshot()
     {
         var cluster = StartClusterWithLeader(snapshotIntervalBytes: 4096);

@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using Ordo.Client;
 using Ordo.Server.Tests.Topics;
 
@@ -51,6 +52,28 @@ public sealed class ReplicaContractTests(ClientContractFixture clients) : IClass
 
         var page = await topic.ReadAsync(cancellationToken: TestCancellationToken);
         Assert.Equal(["application/json", "application/json"], page.Messages.Select(message => message.ContentType));
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Sync_waits_until_a_lagging_replica_has_applied_acknowledged_commands(Transport transport)
+    {
+        var topic = clients.GetClient(transport).GetTopic($"lagging-{transport}");
+        var laggingTopic = DispatchProxy.Create<ITopic, LaggingTopic>();
+        var lag = (LaggingTopic)laggingTopic;
+        lag.Inner = topic;
+        await using var writer = await topic.JoinAsync<CounterState>(cancellationToken: TestCancellationToken);
+        await using var replica = await laggingTopic.JoinAsync<CounterState>(cancellationToken: TestCancellationToken);
+        await writer.SubmitAsync(new IncrementCommand("a", 1), TestCancellationToken);
+        lag.Info = await topic.GetAsync(cancellationToken: TestCancellationToken);
+
+        var sync = replica.SyncAsync(TestCancellationToken);
+
+        Assert.False(sync.IsCompleted);
+        Assert.Equal(0, replica.AppliedOffset);
+        lag.Released.SetResult();
+        await sync;
+        Assert.Equal(1, replica.Read(state => state.Counters["a"]));
     }
 
     [Theory]
@@ -305,6 +328,43 @@ public sealed class ReplicaContractTests(ClientContractFixture clients) : IClass
             return result is IAsyncEnumerable<TopicMessage> messages
                 ? messages.Select(message => message with { Skipped = true })
                 : result;
+        }
+    }
+
+    /// <summary>Wraps a topic and withholds its messages until the test releases them.</summary>
+    public class LaggingTopic : DispatchProxy
+    {
+        public ITopic? Inner { get; set; }
+
+        public TaskCompletionSource Released { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        /// <summary>If set, it is returned synchronously, so that only the messages can delay a caller.</summary>
+        public TopicInfo? Info { get; set; }
+
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
+        {
+            if (targetMethod?.Name == nameof(ITopic.GetAsync) && Info is not null)
+            {
+                Assert.Equal(ReadLevel.Linearizable, args?[0]);
+                return Task.FromResult<TopicInfo?>(Info);
+            }
+
+            var result = targetMethod?.Invoke(Inner, args);
+            return result is IAsyncEnumerable<TopicMessage> messages
+                ? WithholdAsync(messages, args!.OfType<CancellationToken>().Single())
+                : result;
+        }
+
+        private async IAsyncEnumerable<TopicMessage> WithholdAsync(
+            IAsyncEnumerable<TopicMessage> messages,
+            [EnumeratorCancellation] CancellationToken cancellationToken
+        )
+        {
+            await foreach (var message in messages.WithCancellation(cancellationToken))
+            {
+                await Released.Task.WaitAsync(cancellationToken);
+                yield return message;
+            }
         }
     }
 }

@@ -3,24 +3,29 @@ using System.Net.Sockets;
 
 namespace Ordo.Server.Tests.Hosting;
 
-/// <summary>A TCP proxy that forwards requests to a member and can drop the responses.</summary>
+/// <summary>A TCP proxy that forwards requests to a member and can drop the responses, or the requests too.</summary>
 internal sealed class ResponseDroppingProxy : IAsyncDisposable
 {
     private readonly int _upstreamMemberPort;
-    private readonly TcpListener _listener = new(IPAddress.Loopback, TestPortAllocator.AllocateTcp());
+    private readonly TcpListener _listener;
     private readonly CancellationTokenSource _shutdownTokenSource = new();
     private readonly Task _acceptLoopTask;
     private TaskCompletionSource? _breakConnectionsSignal;
     private int _freezeCount;
+    private volatile bool _dropsRequests;
 
-    public ResponseDroppingProxy(int memberPort)
+    public ResponseDroppingProxy(int memberPort, IPEndPoint? listenEndPoint = null)
     {
         _upstreamMemberPort = memberPort;
+        _listener = new TcpListener(listenEndPoint ?? new(IPAddress.Loopback, TestPortAllocator.AllocateTcp()));
         _listener.Start();
         _acceptLoopTask = RunAcceptLoopAsync();
     }
 
     public string ListenAddress => _listener.LocalEndpoint.ToString()!;
+
+    /// <summary>Drops everything that is sent to the member from now on.</summary>
+    public void StartDroppingRequests() => _dropsRequests = true;
 
     /// <summary>Drops all responses until <see cref="BreakConnections"/> is called.</summary>
     public void StartDroppingResponses() =>
@@ -58,9 +63,21 @@ internal sealed class ResponseDroppingProxy : IAsyncDisposable
         await upstream.ConnectAsync(IPAddress.Loopback, _upstreamMemberPort, _shutdownTokenSource.Token);
         var (clientStream, upstreamStream) = (client.GetStream(), upstream.GetStream());
         await Task.WhenAny(
-            clientStream.CopyToAsync(upstreamStream, _shutdownTokenSource.Token),
+            ForwardRequestsAsync(clientStream, upstreamStream),
             ForwardResponsesAsync(upstreamStream, clientStream)
         );
+    }
+
+    private async Task ForwardRequestsAsync(NetworkStream source, NetworkStream destination)
+    {
+        var buffer = new byte[64 * 1024];
+        while (await source.ReadAsync(buffer, _shutdownTokenSource.Token) is > 0 and var count)
+        {
+            if (!_dropsRequests)
+            {
+                await destination.WriteAsync(buffer.AsMemory(0, count), _shutdownTokenSource.Token);
+            }
+        }
     }
 
     private async Task ForwardResponsesAsync(NetworkStream source, NetworkStream destination)
