@@ -75,6 +75,7 @@ internal static partial class VerifyBackupCommand
             JsonOutput.FormatTime(DateTimeOffset.FromUnixTimeMilliseconds(state.ClusterTimeMs)),
             input.Length,
             [.. sequences],
+            [.. state.Sequences.EnumerateDeletedNames()],
             [.. topics],
             [.. state.AccessControl.Users.Select(user => user.Name)],
             state.Registers.RetainedNumberCount,
@@ -104,6 +105,7 @@ internal static partial class VerifyBackupCommand
         output.WriteLine($"cluster: {backup.ClusterId}");
         output.WriteLine($"last change: {backup.Time}");
         PrintList("sequences", backup.Sequences, item => $"{item.Name}: last {item.LastNumber ?? $"{item.LastId}"}");
+        PrintList("deleted sequences", backup.DeletedSequences, name => name);
         PrintList("topics", backup.Topics, item =>
             $"{item.Name}: last offset {item.LastOffset}, {item.MessageCount} retained"
         );
@@ -132,6 +134,7 @@ internal static partial class VerifyBackupCommand
         string? Time,
         long Bytes,
         IReadOnlyList<SequenceSummary> Sequences,
+        IReadOnlyList<string> DeletedSequences,
         IReadOnlyList<TopicSummary> Topics,
         IReadOnlyList<string> Users,
         int RegisterEntryCount,

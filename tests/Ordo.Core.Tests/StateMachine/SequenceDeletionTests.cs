@@ -101,6 +101,7 @@ public sealed class SequenceDeletionTests
         }
 
         Assert.All(names, name => AssertIsDeleted(new NextIdsCommand(name), nextId: 2));
+        Assert.Equal(names, _driver.State.Sequences.EnumerateDeletedNames());
         var usage = _driver.State.Quotas.GetUsage(QuotaResource.Sequences, owner);
         Assert.Equal(SequenceFootprint.ForTombstone(nameLength: 3).Times(names.Length), usage);
     }

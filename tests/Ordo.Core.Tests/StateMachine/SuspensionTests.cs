@@ -132,14 +132,15 @@ public sealed class SuspensionTests
     }
 
     [Fact]
-    public void Sequence_that_is_deleted_in_the_backup_can_continue_but_not_start_over()
+    public void Sequence_that_is_deleted_in_the_backup_must_be_purged_because_it_may_have_continued()
     {
         _driver.Require(new DeleteSequenceCommand("ids"));
         _driver.BackUpAndRestore();
 
         _driver.Require(Resume.After("ids", "12"), CommandStatus.SequenceDeleted);
-        _driver.Require(new CreateSequenceCommand("ids"), CommandStatus.SequenceDeleted);
-        _driver.Require(new CreateSequenceCommand("ids", StartId: 11));
+        _driver.Require(new CreateSequenceCommand("ids", StartId: 11), CommandStatus.SequenceDeleted);
+        _driver.Require(new DeleteSequenceCommand("ids", Purge: true));
+        _driver.Require(new CreateSequenceCommand("ids"));
         Assert.Equal(Suspended, Next("ids"));
 
         _driver.Require(Resume.After("ids", "12"));

@@ -42,6 +42,9 @@ public interface ISequencesView
 
     /// <summary>Works like <see cref="List"/>, but reads each item only when it is needed.</summary>
     IEnumerable<SequenceState> EnumerateAfter(string after);
+
+    /// <summary>Returns the names of the sequences that are deleted but not purged, in ordinal order.</summary>
+    IEnumerable<string> EnumerateDeletedNames();
 }
 
 /// <summary>Adds the sequences to <see cref="IStateView"/>.</summary>

@@ -27,6 +27,12 @@ internal sealed partial class SequenceTable
             SetSuspension(sequence, Suspend(sequence.Row.IsSuspended));
         }
 
+        // A deleted sequence may have been continued after the backup, so its next ID is no longer known.
+        foreach (var tombstone in _tombstones.Rows)
+        {
+            _tombstones.Set(tombstone with { NextId = null });
+        }
+
         _suspendedNames.Set(
             new SuspendedNamesRow(Suspend(AreNewNamesSuspended), BackupTimeMs ?? context.ClusterTimeMs)
         );

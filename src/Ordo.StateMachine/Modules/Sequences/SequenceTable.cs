@@ -288,6 +288,8 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
     public IEnumerable<SequenceState> EnumerateAfter(string after) =>
         _byName.EnumerateAfter(after).Select(sequence => sequence.RowWithEffectiveLastId);
 
+    public IEnumerable<string> EnumerateDeletedNames() => _tombstones.Rows.Select(row => row.SequenceName);
+
     public override void CaptureSnapshot(ICollection<ISnapshotPart> parts)
     {
         var rows = new SequencesSnapshotPart.SequenceSnapshotEntry[_byName.Count];
