@@ -28,7 +28,12 @@ public sealed class ClientHistoryCheckerTests
                 result: CommandResult.FromStatus(CommandStatus.Ok)
             )
         );
-        checker.OnCommandApplied(CreateCommandExecution(4, NextIdsWithoutIdempotencyKey, 1, 1));
+        var restart = CreateCommandExecution(5, NextIdsWithoutIdempotencyKey, 1, 1);
+        AssertViolation(nameof(IdOrderChecker), () => checker.OnCommandApplied(restart));
+
+        var purge = new DeleteSequenceCommand("a", Purge: true);
+        checker.OnCommandApplied(CreateCommandExecution(4, purge, result: CommandResult.Ok()));
+        checker.OnCommandApplied(restart);
     }
 
     [Fact]

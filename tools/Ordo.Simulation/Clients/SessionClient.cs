@@ -240,7 +240,7 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
                 return new NextIdsCommand(scratch, PickIdCount(), CreateIfMissing: false);
             case 2:
                 _scratchSequenceIndex += Random.Next(2);
-                return new DeleteSequenceCommand(scratch, Purge: Random.NextBool(0.5));
+                return new DeleteSequenceCommand(scratch, Purge: true);
             default:
                 return new NextIdsCommand(PickSequenceName(), PickIdCount());
         }

@@ -27,6 +27,9 @@ internal static class StateReads
         new("ISequencesView.EnumerateAfter", (state, _) =>
             JoinWithCommas(state.Sequences.EnumerateAfter("").Take(MaxListedNames))
         ),
+        new("ISequencesView.EnumerateDeletedNames", (state, _) =>
+            JoinWithCommas(state.Sequences.EnumerateDeletedNames().Take(MaxListedNames))
+        ),
         new("Suspension", (state, _) => $"{state.Sequences.SuspendedCount} {state.Sequences.BackupTimeMs}"),
         new("ISequencesView.TryGet", (state, random) =>
             $"{state.Sequences.TryGet(PickSequenceName(state, random), out var info)} {info}"

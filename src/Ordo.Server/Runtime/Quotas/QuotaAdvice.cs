@@ -136,8 +136,8 @@ internal static class QuotaAdvice
         resource switch
         {
             QuotaResource.Sequences => "Delete sequences that are no longer needed with 'ordo seq delete NAME'. "
-                + "Deleted names, which 'ordo backup verify' lists, keep some memory. Adding --purge frees it, but lets "
-                + "their numbers repeat.",
+                + "Deleted names, which 'ordo backup verify' lists, keep some memory. Adding --purge frees it, but "
+                + "lets their numbers repeat.",
             QuotaResource.Keys =>
                 $"Keys are freed when they expire, or when their sequence or topic is deleted. {ShortenKeyRetention} "
                     + "Topics always keep their keys for 7 days. Requests without a key need no space for one.",
