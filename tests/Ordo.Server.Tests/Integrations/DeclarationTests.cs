@@ -67,15 +67,16 @@ public sealed class DeclarationTests : IAsyncDisposable
     }
 
     [Theory]
-    [InlineData("tickets", "5000")]
-    [InlineData("invoices", "INV-2026-900")]
-    public async Task Deleted_sequence_is_not_created_again(string name, string usedNumber)
+    [InlineData("tickets")]
+    [InlineData("invoices")]
+    public async Task Deleted_sequence_is_not_created_again(string name)
     {
         await _cluster.StartMemberAsync(1);
         using var first = BuildHost(services => Declare(services).AddOrdoClient());
         await first.StartAsync(Cancellation);
+        await GetClient(first).GetSequence("tickets").NextAsync(Cancellation);
+        await GetClient(first).GetSequence("invoices").AdvanceAsync("INV-2026-900", Cancellation);
         var sequence = GetClient(first).GetSequence(name);
-        await sequence.AdvanceAsync(usedNumber, Cancellation);
         Assert.True(await sequence.DeleteAsync(Cancellation));
 
         using var second = BuildHost(services => Declare(services).AddOrdoClient());
