@@ -56,12 +56,10 @@ public sealed class ResumeTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_recreated_sequence_must_be_named_before_new_names_resume()
+    public async Task After_a_second_restore_a_sequence_must_be_named_before_new_names_resume()
     {
-        var client = await StartRestoredMemberAsync();
+        var client = await StartRestoredMemberAsync(isSuspendedInBackup: true);
         var tickets = client.GetSequence("tickets");
-        await tickets.CreateAsync(cancellationToken: Token);
-        await tickets.DeleteAsync(Token);
         Assert.True((await tickets.CreateAsync(cancellationToken: Token)).MustBeNamed);
 
         await AssertSuspendedAsync(client.Admin.ResumeOmittedSequenceAsync("tickets", skip: 0, Token));
@@ -79,13 +77,18 @@ public sealed class ResumeTests : IAsyncDisposable
             (await Assert.ThrowsAsync<OrdoRejectedException>(() => call)).ErrorCode
         );
 
-    private async Task<IOrdoClient> StartRestoredMemberAsync()
+    private async Task<IOrdoClient> StartRestoredMemberAsync(bool isSuspendedInBackup = false)
     {
         var directory = Path.Combine(_hosts.GetContentRoot(), "restored");
         using (var restore = DataDirectories.BeginRestore(PosixDisk.CreateDirectory(directory), directory))
         {
             var state = new StateMachine.OrdoState();
             var member = new MemberId(1);
+            if (isSuspendedInBackup)
+            {
+                ClusterRestore.PrepareNewCluster(state, member, [], isSecure: false, DateTimeOffset.UnixEpoch);
+            }
+
             var configuration = ClusterRestore.PrepareNewCluster(
                 state,
                 member,
