@@ -227,7 +227,7 @@ public sealed class SuspensionTests
         Assert.Equal(Unchanged, _driver.Require(new ResumeNewNamesCommand()));
         Assert.Equal(["1", nameof(CommandStatus.SequenceDeleted)], [Next("new"), Next("ids")]);
 
-        // Nobody has stated which IDs were issued after the backup, so no start is known to be safe.
+        // The IDs that were issued after the backup are unknown, so no start is known to be safe.
         _driver.Require(new CreateSequenceCommand("ids", StartId: 1_000_000), CommandStatus.SequenceDeleted);
     }
 

@@ -12,7 +12,7 @@ internal sealed partial class SessionTable
 {
     /// <summary>
     /// If a new session does not fit, evicts the longest idle session of a user who has more, or else that of the user
-    /// who wants it. Returns a rejection if there is none.
+    /// who wants it. Returns a rejection if no session can be evicted.
     /// </summary>
     /// <remarks>
     /// One eviction is enough even far above a limit, because the command then does not increase the usage.
@@ -46,7 +46,7 @@ internal sealed partial class SessionTable
             return null;
         }
 
-        // At the maximum count, whoever has the most sessions has more than an equal share. Memory, in contrast, can be
+        // At the maximum count, the user with the most sessions has more than an equal share. But memory can be
         // full of other data. Filling it must not let a user evict sessions that others are using.
         return _byOwnerId
             .Values.Where(owner => owner.Count > ownCount + 1)

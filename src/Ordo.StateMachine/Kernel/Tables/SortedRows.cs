@@ -19,7 +19,7 @@ internal sealed class SortedRows<TRow>(Ledger ledger)
         ledger.Add(row);
     }
 
-    /// <summary>Removes the row with the key of <paramref name="key"/>. Returns false if there is none.</summary>
+    /// <summary>Removes the row with the key of <paramref name="key"/>. Returns whether it existed.</summary>
     public bool Remove(in TRow key)
     {
         if (Find(key) is not { } row)

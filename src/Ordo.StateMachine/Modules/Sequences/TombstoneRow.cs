@@ -7,7 +7,7 @@ namespace Ordo.StateMachine;
 
 /// <summary>Keeps a deleted sequence from starting over. It stays until the sequence is continued or purged.</summary>
 /// <param name="NextId">See <see cref="DeletedSequence.NextId"/>.</param>
-/// <param name="OwnerUserId">The owner of the deleted sequence, so that a deletion raises nobody's usage.</param>
+/// <param name="OwnerUserId">The owner of the deleted sequence, so that a deletion never adds to a quota.</param>
 internal readonly record struct TombstoneRow(string SequenceName, long? NextId = null, ulong OwnerUserId = 0)
     : IStateRecord,
         IComparable<TombstoneRow>
