@@ -51,6 +51,20 @@ public sealed class ProgramTests
     public Task Hostile_clients_do_no_harm(string backend, int seconds) =>
         AssertSucceedsAsync(["hostile", .. CreateOptions(backend, seconds)]);
 
+    /// <summary>The transactions of the second attack are still being applied when the third begins.</summary>
+    [Fact]
+    [Part(TestPart.Faults)]
+    [Kind(TestKind.Exclusive)]
+    public Task Large_transactions_do_not_delay_another_user() =>
+        AssertSucceedsAsync([
+            "hostile",
+            .. CreateOptions("raft", seconds: 60),
+            "--only",
+            "flood:*:zk.*:*",
+            "flood:writer:zk.Multi.*:distinct-10000",
+            "never-read:*:*:large",
+        ]);
+
     /// <summary>
     /// Checks that a run can fail. The other bugs are left to a manual run, because each needs a build.
     /// </summary>

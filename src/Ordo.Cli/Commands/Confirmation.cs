@@ -11,7 +11,7 @@ internal static class Confirmation
     {
         if (Console.IsInputRedirected)
         {
-            throw CommandException.Usage($"Deleting {description} in a script needs --yes. Nothing was deleted.");
+            throw CommandException.Usage($"In a script, deleting {description} needs --yes. Nothing was deleted.");
         }
 
         Confirm($"This permanently deletes {description}.", label, expected);

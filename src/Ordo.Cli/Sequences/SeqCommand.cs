@@ -219,7 +219,7 @@ internal static class SeqCommand
             var purges = parsed.GetValue(purge);
             if (!parsed.GetValue(yes))
             {
-                var data = purges ? "every record of the numbers that it has used" : "its idempotency keys";
+                var data = purges ? "every record of its used numbers" : "its idempotency keys";
                 Confirmation.ConfirmDeletion($"the sequence '{target}' and {data}", "name", target);
             }
 

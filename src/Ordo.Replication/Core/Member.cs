@@ -570,7 +570,7 @@ public sealed class Member
 
         RecordApplied(entry);
         _proposals.LogSpace.OnApplied(entry.Command.Span, State);
-        Pacer.OnApplied(State.WorkDone - workBefore, applied.Origin.Member);
+        Pacer.OnApplied(State.WorkDone - workBefore, applied.Origin.Member, entry.Command.Span, State);
         CompleteOwnCommand(applied);
         return true;
     }

@@ -7,8 +7,13 @@ namespace Ordo.Replication;
 /// <remarks>
 /// <para>
 /// A command is oversized if its work exceeds <see cref="CommandWork.Expensive"/>. After applying one, every member
-/// holds back its own oversized commands for as long as that took. The members then get their turns one after another,
-/// and the member that proposed the command comes last. This needs no messages, because all members see the same log.
+/// holds back its own oversized commands for as long as that took. After this rest, the members get their turns one
+/// after another, and the member that proposed the command comes last. This needs no messages, because all members see
+/// the same log.
+/// </para>
+/// <para>
+/// Waiting for a turn can take seconds, and delays all later commands of the same source. A source that has not caused
+/// any of the recent rests may therefore propose out of turn, so that it does not pay for another user's flood.
 /// </para>
 /// <para>
 /// While a peer lags, a source also pauses after each heavy command, in proportion to the work of that command.
@@ -28,10 +33,14 @@ internal sealed class CommandPacer(MemberId self, bool isEnabled)
     /// <summary>A turn must be long enough for the next member to see the command that was proposed in it.</summary>
     private static readonly TimeSpan MinTurn = TimeSpan.FromMilliseconds(25);
 
+    /// <summary>The sources that have caused a recent rest, and until when each must wait for its turns.</summary>
+    private readonly Dictionary<CommandSource, Instant> _takesTurnsUntil = [];
+
     private Instant _now;
     private int _memberCount = 1;
     private Instant _restEndsAt = Instant.DistantPast;
     private Instant _turnStartsAt = Instant.DistantPast;
+    private Instant _lastOutOfTurnAt = Instant.DistantPast;
 
     // A slow member finishes each rest after the others, and might never get its turn. It therefore waits only for
     // about as long as the turns of all members take.
@@ -42,17 +51,23 @@ internal sealed class CommandPacer(MemberId self, bool isEnabled)
     private (Instant StartedAt, long Work)? _unfinished;
 
     /// <summary>The oversized command that this step has finished. Only the next step knows its duration.</summary>
-    private (Instant StartedAt, MemberId Origin)? _finished;
+    private (Instant StartedAt, MemberId Origin, CommandSource Source)? _finished;
 
     public LagDetector Lag { get; } = new();
 
     public Instant NextStepAt => _finished is null ? Instant.DistantFuture : _now;
 
+    private Instant NextTurnAt =>
+        Instant.Min(
+            _unfinished is null ? _turnStartsAt : Instant.DistantFuture,
+            _waitingForTurnSince + _maxWaitForTurn
+        );
+
     public void BeginStep(Instant now, ClusterConfiguration configuration)
     {
         _now = now;
         _memberCount = configuration.Members.Count;
-        if (_finished is var (startedAt, origin))
+        if (_finished is var (startedAt, origin, source))
         {
             _finished = null;
             var duration = LimitPause(now - startedAt);
@@ -62,6 +77,7 @@ internal sealed class CommandPacer(MemberId self, bool isEnabled)
             _restEndsAt = Instant.Min(Instant.Max(_restEndsAt + duration, now) + duration, now + MaxPause);
             _turnStartsAt = _restEndsAt + (turn * CountEarlierTurns(origin, configuration));
             _maxWaitForTurn = MaxPause + (2 * _memberCount * duration);
+            RequireTurns(source);
         }
     }
 
@@ -73,13 +89,13 @@ internal sealed class CommandPacer(MemberId self, bool isEnabled)
     }
 
     /// <summary>Counts the work with which this step has finished a command of any member.</summary>
-    public void OnApplied(long work, MemberId origin)
+    public void OnApplied(long work, MemberId origin, ReadOnlySpan<byte> command, OrdoState state)
     {
         var (startedAt, earlierWork) = _unfinished ?? (_now, 0);
         _unfinished = null;
         if (earlierWork + work > CommandWork.Expensive)
         {
-            _finished = (startedAt, origin);
+            _finished = (startedAt, origin, CommandSource.Of(command, state));
         }
     }
 
@@ -101,8 +117,7 @@ internal sealed class CommandPacer(MemberId self, bool isEnabled)
             return readyAt;
         }
 
-        var turnStartsAt = _unfinished is null ? _turnStartsAt : Instant.DistantFuture;
-        return Instant.Max(readyAt, Instant.Min(turnStartsAt, _waitingForTurnSince + _maxWaitForTurn));
+        return Instant.Max(readyAt, Instant.Min(NextTurnAt, GetOutOfTurnAt(queue)));
     }
 
     public void OnHeld(SourceQueue queue)
@@ -124,14 +139,50 @@ internal sealed class CommandPacer(MemberId self, bool isEnabled)
 
         if (queue.FirstWork > CommandWork.Expensive)
         {
-            _waitingForTurnSince = Instant.DistantFuture;
+            var hasTurn = NextTurnAt <= _now;
+            if (!hasTurn)
+            {
+                _lastOutOfTurnAt = _now;
+            }
+
+            // A proposal out of turn must not restart the wait of other sources.
+            if (hasTurn || heldSourceCount == 0)
+            {
+                _waitingForTurnSince = Instant.DistantFuture;
+            }
         }
 
-        var pause = TimeSpan.FromTicks(queue.FirstWork / TimeSpan.NanosecondsPerTick * LagSlowdown * _memberCount);
+        var pause = EstimateDuration(queue) * (LagSlowdown * _memberCount);
         queue.PausedUntil = _now + (LimitPause(pause) * (1 + heldSourceCount));
     }
 
     private static TimeSpan LimitPause(TimeSpan pause) => pause < MaxPause ? pause : MaxPause;
+
+    private static TimeSpan EstimateDuration(SourceQueue queue) =>
+        TimeSpan.FromTicks(queue.FirstWork / TimeSpan.NanosecondsPerTick);
+
+    private void RequireTurns(CommandSource source)
+    {
+        _takesTurnsUntil[source] = _now + _maxWaitForTurn;
+        foreach (var (other, until) in _takesTurnsUntil)
+        {
+            if (until <= _now)
+            {
+                _takesTurnsUntil.Remove(other);
+            }
+        }
+    }
+
+    /// <summary>Returns the time from which a queue may propose an oversized command without a turn.</summary>
+    /// <remarks>
+    /// Such commands are spaced so that their estimates add up to at most half of the time, even if many users send
+    /// them to all members. An estimate can be too low, so the counted work decides who must take turns afterward.
+    /// </remarks>
+    private Instant GetOutOfTurnAt(SourceQueue queue) =>
+        Instant.Max(
+            _lastOutOfTurnAt + (EstimateDuration(queue) * (2 * _memberCount)),
+            _takesTurnsUntil.GetValueOrDefault(queue.Source, Instant.DistantPast)
+        );
 
     /// <remarks>A batch is not paced, because it consists of light commands.</remarks>
     private bool IsPaced(SourceQueue queue) =>

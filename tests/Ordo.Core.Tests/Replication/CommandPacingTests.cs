@@ -11,6 +11,7 @@ public sealed class CommandPacingTests
 
     private static readonly UpdateTreeCommand Heavy = UpdateTree(new SetNodeData("/large", new byte[120_000]));
     private static readonly UpdateTreeCommand Oversized = UpdateTree(new CheckNode("/"), TreeRules.MaxOperations);
+    private static readonly UpdateTreeCommand SlightlyOversized = UpdateTree(new CheckNode("/"), count: 1_500);
     private static readonly NextIdsCommand NextId = new("ids");
 
     private readonly ThreeMemberCluster _cluster = new();
@@ -46,12 +47,7 @@ public sealed class CommandPacingTests
     [Fact]
     public void Only_oversized_commands_wait_for_as_long_as_the_previous_one_took()
     {
-        var state = _cluster[_cluster.LeaderId].State;
-        var pausesAt = state.WorkDone + MemberOptions.DefaultMaxWorkPerStep;
-        var first = _cluster.SubmitCommand(_cluster.LeaderId, Oversized);
-        _cluster.RunUntil(() => state.WorkDone >= pausesAt);
-        _cluster.PauseAllMembers(200);
-        _cluster.RunUntil(() => first.Result is not null);
+        ApplyOversizedCommandSlowly();
         var second = _cluster.SubmitCommand(_cluster.LeaderId, Oversized, principal: Principal.Anonymous);
 
         Assert.InRange(Measure(NextId) + Measure(Heavy) + Measure(new SweepTreeCommand(), count: 3), 0, PromptMs);
@@ -59,6 +55,27 @@ public sealed class CommandPacingTests
 
         Assert.Null(second.Result);
         _cluster.RunUntil(() => second.Result is not null, timeoutMs: 300);
+    }
+
+    [Fact]
+    public void User_does_not_wait_for_a_rest_that_another_user_has_caused()
+    {
+        ApplyOversizedCommandSlowly();
+        var flood = _cluster.SubmitCommand(_cluster.LeaderId, SlightlyOversized, principal: Principal.Anonymous);
+
+        Assert.InRange(Measure(Oversized) + Measure(NextId), 0, PromptMs);
+        _cluster.RunFor(200);
+
+        Assert.Null(flood.Result);
+    }
+
+    [Fact]
+    public void Commands_that_are_proposed_out_of_turn_are_spaced_by_their_estimates()
+    {
+        ApplyOversizedCommandSlowly();
+
+        // The estimate is about 23 ms. With three members, the second command waits six times as long.
+        Assert.InRange(Measure(SlightlyOversized, count: 2), 130, 130 + PromptMs);
     }
 
     [Fact]
@@ -131,6 +148,17 @@ public sealed class CommandPacingTests
 
     private static UpdateTreeCommand UpdateTree(TreeOperation operation, int count = 1) =>
         new([.. Enumerable.Repeat(operation, count)], AclIdentity.Anyone);
+
+    /// <summary>An anonymous user's command takes 200 ms. The leader's next turn begins 400 ms after that.</summary>
+    private void ApplyOversizedCommandSlowly()
+    {
+        var state = _cluster[_cluster.LeaderId].State;
+        var pausesAt = state.WorkDone + MemberOptions.DefaultMaxWorkPerStep;
+        var command = _cluster.SubmitCommand(_cluster.LeaderId, Oversized, principal: Principal.Anonymous);
+        _cluster.RunUntil(() => state.WorkDone >= pausesAt);
+        _cluster.PauseAllMembers(200);
+        _cluster.RunUntil(() => command.Result is not null);
+    }
 
     private MemberId LeaveFollowerBehind()
     {
