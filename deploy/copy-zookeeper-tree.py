@@ -32,7 +32,7 @@ from kazoo.handlers.threading import KazooTimeoutError
 from kazoo.hosts import collect_hosts
 
 NODES_PER_BATCH = 200
-# Half of the packet limit. This also keeps a multi below Ordo's limit of 10,000 operations.
+# Half of the packet limit. This also keeps a multi below Ordo's limit of 12,000 operations.
 BYTES_PER_MULTI = 500_000
 OPERATION_OVERHEAD_BYTES = 50
 
