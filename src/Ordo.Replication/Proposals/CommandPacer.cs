@@ -12,8 +12,9 @@ namespace Ordo.Replication;
 /// the same log.
 /// </para>
 /// <para>
-/// Waiting for a turn can take seconds, and delays all later commands of the same source. A source that has not caused
-/// any of the recent rests may therefore propose out of turn, so that it does not pay for another user's flood.
+/// Waiting for a turn can take seconds, and delays all later commands of the same source. A source must therefore take
+/// turns only for a fixed multiple of the cost of its own last oversized command. Afterward it may propose out of turn,
+/// so that it does not pay for another user's flood.
 /// </para>
 /// <para>
 /// While a peer lags, a source also pauses after each heavy command, in proportion to the work of that command.
@@ -50,7 +51,7 @@ internal sealed class CommandPacer(MemberId self, bool isEnabled)
     /// <summary>The command that earlier steps have begun to apply.</summary>
     private (Instant StartedAt, long Work)? _unfinished;
 
-    /// <summary>The oversized command that this step has finished. Only the next step knows its duration.</summary>
+    /// <summary>The first oversized command that this step has finished. The next step knows its duration.</summary>
     private (Instant StartedAt, MemberId Origin, CommandSource Source)? _finished;
 
     public LagDetector Lag { get; } = new();
@@ -76,8 +77,8 @@ internal sealed class CommandPacer(MemberId self, bool isEnabled)
             // The rests of commands that were applied back to back add up.
             _restEndsAt = Instant.Min(Instant.Max(_restEndsAt + duration, now) + duration, now + MaxPause);
             _turnStartsAt = _restEndsAt + (turn * CountEarlierTurns(origin, configuration));
-            _maxWaitForTurn = MaxPause + (2 * _memberCount * duration);
-            RequireTurns(source);
+            _maxWaitForTurn = MaxPause + GetRoundDuration(duration);
+            RequireTurns(source, duration);
         }
     }
 
@@ -95,7 +96,11 @@ internal sealed class CommandPacer(MemberId self, bool isEnabled)
         _unfinished = null;
         if (earlierWork + work > CommandWork.Expensive)
         {
-            _finished = (startedAt, origin, CommandSource.Of(command, state));
+            var source = CommandSource.Of(command, state);
+            RequireTurns(source, LimitPause(ToDuration(earlierWork + work)));
+
+            // If this step has already finished such a command, that one's duration includes this one's.
+            _finished ??= (startedAt, origin, source);
         }
     }
 
@@ -152,18 +157,24 @@ internal sealed class CommandPacer(MemberId self, bool isEnabled)
             }
         }
 
-        var pause = EstimateDuration(queue) * (LagSlowdown * _memberCount);
+        var pause = ToDuration(queue.FirstWork) * (LagSlowdown * _memberCount);
         queue.PausedUntil = _now + (LimitPause(pause) * (1 + heldSourceCount));
     }
 
     private static TimeSpan LimitPause(TimeSpan pause) => pause < MaxPause ? pause : MaxPause;
 
-    private static TimeSpan EstimateDuration(SourceQueue queue) =>
-        TimeSpan.FromTicks(queue.FirstWork / TimeSpan.NanosecondsPerTick);
+    private static TimeSpan ToDuration(long work) => TimeSpan.FromTicks(work / TimeSpan.NanosecondsPerTick);
 
-    private void RequireTurns(CommandSource source)
+    /// <summary>Returns the time for one command of this duration from each member, including the rests.</summary>
+    private TimeSpan GetRoundDuration(TimeSpan commandDuration) => commandDuration * (2 * _memberCount);
+
+    private Instant GetTakesTurnsUntil(CommandSource source) =>
+        _takesTurnsUntil.GetValueOrDefault(source, Instant.DistantPast);
+
+    /// <summary>Makes a source take turns for one round. A flood renews this with each of its commands.</summary>
+    private void RequireTurns(CommandSource source, TimeSpan commandDuration)
     {
-        _takesTurnsUntil[source] = _now + _maxWaitForTurn;
+        _takesTurnsUntil[source] = Instant.Max(GetTakesTurnsUntil(source), _now + GetRoundDuration(commandDuration));
         foreach (var (other, until) in _takesTurnsUntil)
         {
             if (until <= _now)
@@ -179,10 +190,7 @@ internal sealed class CommandPacer(MemberId self, bool isEnabled)
     /// them to all members. An estimate can be too low, so the counted work decides who must take turns afterward.
     /// </remarks>
     private Instant GetOutOfTurnAt(SourceQueue queue) =>
-        Instant.Max(
-            _lastOutOfTurnAt + (EstimateDuration(queue) * (2 * _memberCount)),
-            _takesTurnsUntil.GetValueOrDefault(queue.Source, Instant.DistantPast)
-        );
+        Instant.Max(_lastOutOfTurnAt + GetRoundDuration(ToDuration(queue.FirstWork)), GetTakesTurnsUntil(queue.Source));
 
     /// <remarks>A batch is not paced, because it consists of light commands.</remarks>
     private bool IsPaced(SourceQueue queue) =>

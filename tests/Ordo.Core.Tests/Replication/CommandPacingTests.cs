@@ -70,6 +70,15 @@ public sealed class CommandPacingTests
     }
 
     [Fact]
+    public void Wait_of_a_user_who_has_caused_a_rest_depends_only_on_its_own_command()
+    {
+        Measure(Oversized);
+        ApplyOversizedCommandSlowly(durationMs: 2_000);
+
+        Assert.InRange(Measure(Oversized) + Measure(NextId), 0, PromptMs);
+    }
+
+    [Fact]
     public void Commands_that_are_proposed_out_of_turn_are_spaced_by_their_estimates()
     {
         ApplyOversizedCommandSlowly();
@@ -149,14 +158,14 @@ public sealed class CommandPacingTests
     private static UpdateTreeCommand UpdateTree(TreeOperation operation, int count = 1) =>
         new([.. Enumerable.Repeat(operation, count)], AclIdentity.Anyone);
 
-    /// <summary>An anonymous user's command takes 200 ms. The leader's next turn begins 400 ms after that.</summary>
-    private void ApplyOversizedCommandSlowly()
+    /// <summary>An anonymous user's command takes this long. The leader's next turn is twice as far away.</summary>
+    private void ApplyOversizedCommandSlowly(int durationMs = 200)
     {
         var state = _cluster[_cluster.LeaderId].State;
         var pausesAt = state.WorkDone + MemberOptions.DefaultMaxWorkPerStep;
         var command = _cluster.SubmitCommand(_cluster.LeaderId, Oversized, principal: Principal.Anonymous);
         _cluster.RunUntil(() => state.WorkDone >= pausesAt);
-        _cluster.PauseAllMembers(200);
+        _cluster.PauseAllMembers(durationMs);
         _cluster.RunUntil(() => command.Result is not null);
     }
 
