@@ -89,5 +89,12 @@ public sealed class ProgramTests
         var exitCode = await process.ExitCodeTask.WaitAsync(TestContext.Current.CancellationToken);
 
         Assert.True(exitCode == 0, string.Join('\n', [.. process.ErrorLines, .. process.OutputLines]));
+
+        // Keep the measurements of a run that has passed, such as how close a wait came to its limit.
+        await File.AppendAllLinesAsync(
+            Repository.GetFullPath("artifacts/faults/passed-runs.txt"),
+            [$"$ ./test faults {string.Join(' ', arguments)}", .. process.ErrorLines, .. process.OutputLines],
+            TestContext.Current.CancellationToken
+        );
     }
 }
