@@ -13,8 +13,8 @@ namespace Ordo.Replication;
 /// </para>
 /// <para>
 /// Waiting for a turn can take seconds, and delays all later commands of the same source. A source must therefore take
-/// turns only for a fixed multiple of the cost of its own last oversized command. Afterward it may propose out of turn,
-/// so that it does not pay for another user's flood.
+/// turns only for a fixed multiple of the cost of its own recent commands. Afterward it may propose out of turn, so
+/// that it does not pay for another user's flood.
 /// </para>
 /// <para>
 /// While a peer lags, a source also pauses after each heavy command, in proportion to the work of that command.
@@ -52,7 +52,7 @@ internal sealed class CommandPacer(MemberId self, bool isEnabled)
     private (Instant StartedAt, long Work)? _unfinished;
 
     /// <summary>The first oversized command that this step has finished. The next step knows its duration.</summary>
-    private (Instant StartedAt, MemberId Origin, CommandSource Source)? _finished;
+    private (Instant StartedAt, MemberId Origin, CommandSource? Source)? _finished;
 
     public LagDetector Lag { get; } = new();
 
@@ -78,7 +78,10 @@ internal sealed class CommandPacer(MemberId self, bool isEnabled)
             _restEndsAt = Instant.Min(Instant.Max(_restEndsAt + duration, now) + duration, now + MaxPause);
             _turnStartsAt = _restEndsAt + (turn * CountEarlierTurns(origin, configuration));
             _maxWaitForTurn = MaxPause + GetRoundDuration(duration);
-            RequireTurns(source, duration);
+            if (source is not null)
+            {
+                RequireTurns(source.Value, duration);
+            }
         }
     }
 
@@ -99,8 +102,9 @@ internal sealed class CommandPacer(MemberId self, bool isEnabled)
             var source = CommandSource.Of(command, state);
             RequireTurns(source, LimitPause(ToDuration(earlierWork + work)));
 
-            // If this step has already finished such a command, that one's duration includes this one's.
-            _finished ??= (startedAt, origin, source);
+            // Commands that finish in one step are timed together. No source is charged for another's share.
+            var first = _finished ?? (startedAt, origin, source);
+            _finished = first.Source == source ? first : first with { Source = null };
         }
     }
 
@@ -171,7 +175,7 @@ internal sealed class CommandPacer(MemberId self, bool isEnabled)
     private Instant GetTakesTurnsUntil(CommandSource source) =>
         _takesTurnsUntil.GetValueOrDefault(source, Instant.DistantPast);
 
-    /// <summary>Makes a source take turns for one round. A flood renews this with each of its commands.</summary>
+    /// <summary>Makes a source take turns for one round. This never shortens an earlier requirement.</summary>
     private void RequireTurns(CommandSource source, TimeSpan commandDuration)
     {
         _takesTurnsUntil[source] = Instant.Max(GetTakesTurnsUntil(source), _now + GetRoundDuration(commandDuration));

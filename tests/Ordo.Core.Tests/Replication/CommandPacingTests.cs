@@ -79,6 +79,31 @@ public sealed class CommandPacingTests
     }
 
     [Fact]
+    public void User_is_not_charged_for_a_slow_command_that_finishes_in_the_same_step()
+    {
+        var leader = _cluster[_cluster.LeaderId];
+        var pacer = new CommandPacer(_cluster.LeaderId, isEnabled: true);
+        var work = CommandWork.Expensive + 1;
+        var origin = new Origin(_cluster.LeaderId, Incarnation: 1, CommandNumber: 1);
+        var start = new Instant(0);
+        pacer.BeginStep(start, leader.Configuration);
+        foreach (var sender in new[] { Principal.Anonymous, Principal.System })
+        {
+            var encoded = new ByteWriter();
+            CommandCodec.Encode(encoded, origin, timeMs: 0, null, SlightlyOversized, wallClockMs: 0, sender);
+            pacer.OnApplied(work, _cluster.LeaderId, encoded.WrittenSpan, leader.State);
+        }
+
+        pacer.BeginStep(start + TimeSpan.FromSeconds(2), leader.Configuration);
+
+        var callback = new ResultRecordingCallback();
+        var next = new SubmitCommandInput(callback, Oversized, null, Instant.DistantFuture, Principal.Anonymous);
+        var queue = new SourceQueue(CommandSource.Of(next, leader.State)) { FirstWork = work };
+        queue.Enqueue(next);
+        Assert.False(pacer.MustHold(queue));
+    }
+
+    [Fact]
     public void Commands_that_are_proposed_out_of_turn_are_spaced_by_their_estimates()
     {
         ApplyOversizedCommandSlowly();
