@@ -52,6 +52,7 @@ internal sealed class CommandPacer(MemberId self, bool isEnabled)
     private (Instant StartedAt, long Work)? _unfinished;
 
     /// <summary>The first oversized command that this step has finished. The next step knows its duration.</summary>
+    /// <remarks>The source is null if the step has finished oversized commands of several sources.</remarks>
     private (Instant StartedAt, MemberId Origin, CommandSource? Source)? _finished;
 
     public LagDetector Lag { get; } = new();
