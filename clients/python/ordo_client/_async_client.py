@@ -1,9 +1,9 @@
 """The asyncio client. The synchronous client runs the same methods, so they use only the members of BaseClient."""
 
 import base64
-import contextlib
 import datetime
-from collections.abc import AsyncGenerator, AsyncIterator, Mapping
+from collections.abc import AsyncGenerator, Mapping
+from contextlib import AbstractAsyncContextManager
 from typing import Self
 
 from . import _arguments as check
@@ -12,8 +12,8 @@ from ._attempts import Retry
 from ._base_client import BaseClient
 from ._http import Request
 from ._invoker import Invoker
-from ._locks import AsyncHeldLock, BaseHeldLock, LockAcquirer
-from ._models import DocumentNumber, Json, LockFence, RegisterEntry, TopicCursor, TopicMessage, to_document_number
+from ._locks import AsyncHeldLock, AsyncLockScope, BaseHeldLock, LockAcquirer
+from ._models import DocumentNumber, Json, LockFence, RegisterEntry, TopicCursor, TopicMessage, to_document_numbers
 from ._runtime import AsyncioRuntime
 
 
@@ -27,18 +27,25 @@ class AsyncOrdoClient(BaseClient):
     _runtime_type = AsyncioRuntime
 
     async def next_id(
-        self: BaseClient, sequence: str, *, idempotency_key: str | None = None, fence: LockFence | None = None
+        self: BaseClient,
+        sequence: str,
+        *,
+        must_exist: bool = False,
+        idempotency_key: str | None = None,
+        fence: LockFence | None = None,
     ) -> int:
         """Returns the next ID. By default, the cluster creates a missing sequence, which starts at 1.
 
         Args:
             sequence: The name of the sequence, which has 1 to 200 letters, digits, ".", "_", ":" or "-".
+            must_exist: Whether a missing sequence is rejected with "sequence-not-found" instead of being created.
             idempotency_key: 1 to 200 visible ASCII characters. The same call with the same key gets the same result,
                 even in another process. A key lasts 7 days by default. That of a document number also lasts until the
                 number is archived.
             fence: The `fence` of a lock that must still be held when the cluster applies the write.
         """
-        response = await _request_next(self._current.invoker, sequence, {}, idempotency_key, fence)
+        body = {"mustExist": check.boolean("must_exist", must_exist)}
+        response = await _request_next(self._current.invoker, sequence, body, idempotency_key, fence)
         return int(response["first"])
 
     async def next_range(
@@ -46,12 +53,16 @@ class AsyncOrdoClient(BaseClient):
         sequence: str,
         count: int,
         *,
+        must_exist: bool = False,
         idempotency_key: str | None = None,
         fence: LockFence | None = None,
     ) -> range:
         """Like next_id, but returns 1 to 100,000 consecutive IDs."""
-        query = {"count": check.integer("count", count, 1, 100_000)}
-        response = await _request_next(self._current.invoker, sequence, query, idempotency_key, fence)
+        body = {
+            "count": check.integer("count", count, 1, 100_000),
+            "mustExist": check.boolean("must_exist", must_exist),
+        }
+        response = await _request_next(self._current.invoker, sequence, body, idempotency_key, fence)
         return range(response["first"], response["last"] + 1, response.get("step", 1))
 
     async def next_number(
@@ -66,14 +77,34 @@ class AsyncOrdoClient(BaseClient):
         """Returns the next document number of a sequence that has a format. See next_id for the other arguments.
 
         Args:
-            date: The date of the document, from 2001 to 2099. It selects the period.
+            date: The date of the document in the time zone of the business, from 2001 to 2099. It selects the period.
             series: Selects the counter if the format contains {series}.
 
         Raises:
             OrdoRejectedError: For example with "sequence-not-found", "period-closed" or "number-voided".
         """
-        query = {"date": check.date("date", date).isoformat(), "series": check.series.optional("series", series)}
-        return to_document_number(await _request_next(self._current.invoker, sequence, query, idempotency_key, fence))
+        numbers = await AsyncOrdoClient.next_numbers(
+            self, sequence, date, 1, series=series, idempotency_key=idempotency_key, fence=fence
+        )
+        return numbers[0]
+
+    async def next_numbers(
+        self: BaseClient,
+        sequence: str,
+        date: datetime.date,
+        count: int,
+        *,
+        series: str | None = None,
+        idempotency_key: str | None = None,
+        fence: LockFence | None = None,
+    ) -> list[DocumentNumber]:
+        """Like next_number, but returns 1 to 1,000 consecutive document numbers. It issues all of them or none."""
+        body = {
+            "date": check.date("date", date).isoformat(),
+            "count": check.integer("count", count, 1, 1000),
+            "series": check.series.optional("series", series),
+        }
+        return to_document_numbers(await _request_next(self._current.invoker, sequence, body, idempotency_key, fence))
 
     async def void_number(
         self: BaseClient, sequence: str, number: str, reason: str, *, fence: LockFence | None = None
@@ -114,35 +145,41 @@ class AsyncOrdoClient(BaseClient):
         *,
         content_type: str = "",
         headers: Mapping[str, str] | None = None,
+        must_exist: bool = False,
         idempotency_key: str | None = None,
         fence: LockFence | None = None,
     ) -> int:
-        """Appends a message, and returns its offset. A missing topic is created. See next_id for the other arguments.
+        """Appends a message, and returns its offset. See next_id for the other arguments.
 
         Args:
             data: Up to 1,000,000 bytes. A str is encoded as UTF-8.
             content_type: The media type, such as "application/json".
             headers: Up to 8,192 bytes of metadata. Their names follow the rules for the names of sequences.
+            must_exist: Whether a missing topic is rejected with "topic-not-found" instead of being created.
         """
         message = {
             "dataBase64": base64.b64encode(check.data("data", data)).decode(),
             "contentType": check.content_type("content_type", content_type),
             "headers": check.headers("headers", headers),
         }
-        request = Request("POST", f"topics/{check.name('topic', topic)}/publish", body={"messages": [message]})
+        body = {"messages": [message], "mustExist": check.boolean("must_exist", must_exist)}
+        request = Request("POST", f"topics/{check.name('topic', topic)}/publish", body=body)
         response = await _write(self._current.invoker, request, idempotency_key, fence)
         return int(response["first"])
 
-    def watch(self: BaseClient, topic: str, *, start: TopicCursor | None = None) -> AsyncGenerator[TopicMessage, None]:
+    def watch(
+        self: BaseClient, topic: str, *, start: TopicCursor | None = None, must_exist: bool = False
+    ) -> AsyncGenerator[TopicMessage, None]:
         """Yields each message once and in order, from `start` or from the oldest message, and then waits for more.
 
-        It waits for the topic to be created. Once it has begun, it also waits through outages.
+        It waits for the topic to be created, unless `must_exist` is True. Once it has begun, it waits through outages.
 
         Raises:
             OrdoRejectedError: With "offset-out-of-range" if unread messages were trimmed, or the cursor is from a
                 topic that was recreated or restored.
         """
-        return _readers.watch(self._current.invoker, check.name("topic", topic), check.cursor("start", start))
+        topic, start = check.name("topic", topic), check.cursor("start", start)
+        return _readers.watch(self._current.invoker, topic, start, check.boolean("must_exist", must_exist))
 
     def consume(
         self: BaseClient, topic: str, consumer: str, *, lock: BaseHeldLock | None = None
@@ -161,15 +198,19 @@ class AsyncOrdoClient(BaseClient):
         topic, consumer = check.name("topic", topic), check.name("consumer", consumer)
         return _readers.ConsumerReader(self._current.invoker, topic, consumer, lock).read()
 
-    @contextlib.asynccontextmanager
-    async def lock(self, name: str, *, ttl: float = 10, wait: float | None = None) -> AsyncIterator[AsyncHeldLock]:
+    def lock(
+        self, name: str, *, ttl: float = 10, wait: float | None = None
+    ) -> AbstractAsyncContextManager[AsyncHeldLock]:
         """Like OrdoClient.lock, but for `async with`. A task renews the lock, so a blocked event loop can lose it."""
-        leases = self._current.leases
-        lease, fence = await LockAcquirer(leases, name, ttl, wait).acquire()
-        try:
-            yield AsyncHeldLock(lease, fence)
-        finally:
-            await leases.delete(lease)
+
+        async def hold() -> AsyncGenerator[AsyncHeldLock, None]:
+            acquirer = LockAcquirer(self._current.leases, name, ttl, wait)
+            try:
+                yield AsyncHeldLock(*await acquirer.acquire())
+            finally:
+                await acquirer.release()
+
+        return AsyncLockScope(hold())
 
     async def aclose(self) -> None:
         """Ends the client session, and closes the connections. Locks that are still held are lost."""
@@ -182,12 +223,12 @@ class AsyncOrdoClient(BaseClient):
         await self.aclose()
 
 
-async def _request_next(invoker: Invoker, sequence: str, query: Json, key: str | None, fence: LockFence | None) -> Json:
-    request = Request("POST", f"sequences/{check.name('sequence', sequence)}/next", query)
+async def _request_next(invoker: Invoker, sequence: str, body: Json, key: str | None, fence: LockFence | None) -> Json:
+    request = Request("POST", f"sequences/{check.name('sequence', sequence)}/next", body=body)
     return await _write(invoker, request, key, fence)
 
 
 async def _write(invoker: Invoker, request: Request, key: str | None, fence: LockFence | None) -> Json:
-    request.query["idempotencyKey"] = check.key.optional("idempotency_key", key)
+    request.body["idempotencyKey"] = check.key.optional("idempotency_key", key)
     request.fence = check.fence("fence", fence)
     return await invoker.call(request, Retry.IN_SESSION if key is None else Retry.BY_KEY)

@@ -17,7 +17,7 @@ class Retry(enum.Enum):
 
 
 class SessionEndedError(Exception):
-    """The session has ended, and no attempt of the request was executed in it."""
+    """The session has ended, or a copy of this process uses it. No attempt of the request was executed in it."""
 
 
 class Attempts:
@@ -31,7 +31,9 @@ class Attempts:
     def record(self, address: str, failure: AttemptError, was_sent: bool, addresses: list[str]) -> Exception | None:
         """Returns the error that ends the request, or None if another attempt may succeed."""
         self._latest[address] = failure
-        if failure.code == "session-not-found":
+        if failure.code == "request-number-reused":
+            return SessionEndedError()  # A copy of this process used the number first, so no attempt can be executed.
+        if failure.code in ("session-not-found", "response-discarded"):
             return _outcome_unknown(str(failure)) if self._may_have_taken_effect else SessionEndedError()
         if failure.kind != "rejected":
             if was_sent and failure.kind != "unavailable" and self._retry is not Retry.HARMLESS:

@@ -6,7 +6,7 @@ from . import _arguments as check
 from ._invoker import Invoker
 from ._leases import Leases
 from ._runtime import Runtime
-from ._settings import FilePath, Settings, load_certificates
+from ._settings import FilePath, Settings
 
 
 class BaseClient:
@@ -30,7 +30,7 @@ class BaseClient:
         Args:
             connection_string: "HOST:PORT,HOST:PORT" or "Endpoints=https://HOST:PORT;Token=TOKEN". The client discovers
                 the other members. All use TLS if one endpoint does, or if you pass a certificate.
-            token: The bearer token, or a function that returns the current one without blocking.
+            token: The bearer token, or a function that returns the current one without blocking, in any thread.
             ca_certificate: A PEM file with the CAs that verify the members, instead of the system's trust store.
             certificate: A PEM file with a certificate that authenticates the client.
             certificate_key: An unencrypted PEM file with the private key of that certificate.
@@ -39,13 +39,13 @@ class BaseClient:
             timeout: The seconds for which a call is retried, from 0.01 to 600.
             stall_timeout: The seconds after which the client leaves a member that does not respond, from 0.1 to 600.
         """
-        ssl_context = load_certificates(ca_certificate, certificate, certificate_key)
-        self._settings = Settings(connection_string, token, ssl_context, allow_insecure_token, timeout, stall_timeout)
+        tls_files = (ca_certificate, certificate, certificate_key)
+        self._settings = Settings(connection_string, token, tls_files, allow_insecure_token, timeout, stall_timeout)
         self._state = self._create_state(check.uuid.optional("cluster_id", cluster_id))
 
     @property
     def _current(self) -> "ClientState":
-        """Starts again after a fork. A child that used its parent's session could receive its parent's numbers."""
+        """Starts again after a fork. A child that used its parent's connections could receive its parent's numbers."""
         state = self._state
         while state.invoker.runtime.is_obsolete():
             state.invoker.check_open()
@@ -55,7 +55,7 @@ class BaseClient:
         return state
 
     def _create_state(self, cluster_id: str | None) -> "ClientState":
-        return ClientState(Invoker(self._settings, self._runtime_type(self._settings.ssl_context), cluster_id))
+        return ClientState(Invoker(self._settings, self._runtime_type(self._settings.get_ssl_context), cluster_id))
 
     async def _close(self) -> None:
         state = self._state

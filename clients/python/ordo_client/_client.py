@@ -1,15 +1,15 @@
 """The synchronous client."""
 
-import contextlib
 import functools
 import inspect
-from collections.abc import AsyncGenerator, Awaitable, Callable, Generator, Iterator
+from collections.abc import AsyncGenerator, Awaitable, Callable, Generator
+from contextlib import AbstractContextManager
 from types import GenericAlias
 from typing import ParamSpec, Self, TypeVar, get_args
 
 from ._async_client import AsyncOrdoClient
 from ._base_client import BaseClient
-from ._locks import HeldLock, LockAcquirer
+from ._locks import HeldLock, LockAcquirer, LockScope
 from ._runtime import BlockingRuntime, run_blocking
 
 P = ParamSpec("P")
@@ -58,14 +58,14 @@ class OrdoClient(BaseClient):
     next_id = _blocking(AsyncOrdoClient.next_id)
     next_range = _blocking(AsyncOrdoClient.next_range)
     next_number = _blocking(AsyncOrdoClient.next_number)
+    next_numbers = _blocking(AsyncOrdoClient.next_numbers)
     void_number = _blocking(AsyncOrdoClient.void_number)
     list_entries = _blocking_iterator(AsyncOrdoClient.list_entries)
     publish = _blocking(AsyncOrdoClient.publish)
     watch = _blocking_iterator(AsyncOrdoClient.watch)
     consume = _blocking_iterator(AsyncOrdoClient.consume)
 
-    @contextlib.contextmanager
-    def lock(self, name: str, *, ttl: float = 10, wait: float | None = None) -> Iterator[HeldLock]:
+    def lock(self, name: str, *, ttl: float = 10, wait: float | None = None) -> AbstractContextManager[HeldLock]:
         """Holds a lock during a `with` block, and renews it from a thread. The lock is not reentrant.
 
         Waiters are served in order. Once the caller is in the queue, it keeps waiting through outages.
@@ -77,12 +77,18 @@ class OrdoClient(BaseClient):
         Raises:
             OrdoRejectedError: With "lock-held" if someone else still holds the lock after `wait`.
         """
-        leases = self._current.leases
-        lease, fence = run_blocking(LockAcquirer(leases, name, ttl, wait).acquire())
-        try:
-            yield HeldLock(lease, fence)
-        finally:
-            run_blocking(leases.delete(lease))
+
+        def hold() -> Generator[HeldLock, None, None]:
+            acquirer = LockAcquirer(self._current.leases, name, ttl, wait)
+            try:
+                yield HeldLock(*run_blocking(acquirer.acquire()))
+            finally:
+                # The renewal must end before the first call, because a signal handler can interrupt any call.
+                if acquirer.lease is not None:
+                    acquirer.lease.has_ended = True
+                run_blocking(acquirer.release())
+
+        return LockScope(hold())
 
     def close(self) -> None:
         """Ends the client session, and closes the connections. Locks that are still held are lost."""

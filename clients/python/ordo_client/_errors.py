@@ -11,7 +11,8 @@ class OrdoRejectedError(OrdoError):
     """The request had no effect, and fails again until the cause is fixed. An example of `code` is "period-closed"."""
 
     def __init__(self, message: str, code: str = "rejected") -> None:
-        super().__init__(message)
+        # Frameworks such as Celery rebuild an error from its class and its `args`.
+        super().__init__(message, code)
         self.code = code
 
     def __str__(self) -> str:

@@ -17,7 +17,7 @@ class Request:
     """The part of the path after /v1/."""
     query: Json = field(default_factory=dict)
     """Parameters whose value is None are omitted."""
-    body: Json | None = None
+    body: Json = field(default_factory=dict)
     fence: LockFence | None = None
     wait: float = 0
     """How many seconds the member may wait for an event before it responds."""
@@ -36,16 +36,23 @@ class AttemptError(Exception):
 
 async def send(runtime: Runtime, origin: str, request: Request, headers: dict[str, str], timeout: float) -> Json:
     """Returns the body of a successful response, or raises AttemptError."""
+    # httpx mistakes the TimeoutError of a signal handler for its own, can deadlock after an interrupt, and can swallow
+    # a cancellation while it connects.
+    return await runtime.isolate(_exchange(runtime, origin, request, headers, timeout))
+
+
+async def _exchange(runtime: Runtime, origin: str, request: Request, headers: dict[str, str], timeout: float) -> Json:
     query = {name: value for name, value in request.query.items() if value is not None}
     if request.wait > 0:
         query["wait"] = format_duration(request.wait)
+    body = dict(request.body)
     if request.fence is not None:
-        headers = {**headers, "Ordo-Fence": f"{request.fence.lock_name}={request.fence.token}"}
+        body["fence"] = {"lockName": request.fence.lock_name, "token": request.fence.token}
     message = httpx.Request(
         request.method,
         f"{origin}/v1/{request.path}?{urlencode(query)}",
         headers=headers,
-        json=request.body,
+        json=body or None,
         extensions={"timeout": {"connect": timeout, "write": timeout, "read": timeout + request.wait}},
     )
 
@@ -54,6 +61,8 @@ async def send(runtime: Runtime, origin: str, request: Request, headers: dict[st
     except (httpx.ConnectError, httpx.ConnectTimeout) as error:
         raise AttemptError("unavailable", _describe(error)) from error
     except (httpx.RequestError, OSError) as error:
+        # If a NAT has forgotten this connection, each of the other idle ones would also take an attempt to fail.
+        runtime.close_idle_connections()
         raise AttemptError("outcome-unknown", _describe(error)) from error
     return _parse(response)
 

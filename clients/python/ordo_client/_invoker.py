@@ -1,14 +1,16 @@
 """Retries requests on all members. Deadlines are values of time.monotonic()."""
 
 import contextlib
+import dataclasses
 import functools
 import logging
 import random
+import secrets
 from collections.abc import AsyncIterator, Callable, Iterator
 from time import monotonic
 
 from ._attempts import Attempts, Retry, SessionEndedError
-from ._errors import OrdoUnavailableError
+from ._errors import OrdoError, OrdoUnavailableError
 from ._http import AttemptError, Request
 from ._members import Members
 from ._models import Json
@@ -48,6 +50,7 @@ class Invoker:
         self.runtime = runtime
         self.members = Members(settings, runtime, cluster_id)
         self._session: Session | None = None
+        self._is_creating_session = False
         self._calls = CallQueue(runtime, settings.timeout)
         # A cleanup must not delay its caller for long, but allows for one frozen member.
         self._cleanups = CallQueue(runtime, min(settings.timeout, 2 * settings.stall_timeout))
@@ -71,17 +74,21 @@ class Invoker:
                 logger.warning("Waiting for the cluster. %s", error)
 
     async def clean_up(self, request: Request) -> None:
-        """Sends a harmless request whose failure the caller could not handle."""
-        with contextlib.suppress(Exception):
-            async with self._cleanups.admit() as deadline:
-                await self.send(request, deadline)
+        """Sends a harmless request whose failure the caller could not handle, even if the caller is canceled."""
+
+        async def try_send() -> None:
+            with contextlib.suppress(OrdoError):
+                async with self._cleanups.admit() as deadline:
+                    await self.send(request, deadline)
+
+        await self.runtime.shield(try_send())
 
     async def send(
         self,
         request: Request,
         deadline: float,
         retry: Retry = Retry.HARMLESS,
-        get_session_headers: Callable[[], dict[str, str]] = dict,
+        get_session_fields: Callable[[], Json] = dict,
     ) -> Json:
         """Tries the members in turn, until there is a result or the deadline passes."""
         token = self.settings.get_token()
@@ -100,7 +107,8 @@ class Invoker:
                 if problem is not None and retry is not Retry.HARMLESS:
                     raise AttemptError("unavailable", problem)
                 was_sent = True
-                return await self.members.send(address, request, credentials | get_session_headers(), get_timeout())
+                attempt = dataclasses.replace(request, body=request.body | get_session_fields())
+                return await self.members.send(address, attempt, credentials, get_timeout())
             except AttemptError as failure:
                 if error := attempts.record(address, failure, was_sent, self.members.addresses):
                     raise error from None
@@ -120,19 +128,23 @@ class Invoker:
 
     async def close(self) -> None:
         session, self._session = self._session, None
-        # Calls in progress still need the session. It then expires by itself.
-        if session is not None and session.is_idle:
-            await self.clean_up(Request("DELETE", f"sessions/{session.id}"))
-        await self.runtime.close()
+        try:
+            # Calls in progress, or a copy of this process, may still need the session. It then expires by itself.
+            if session is not None and session.is_idle and not session.has_ended:
+                await self.clean_up(Request("DELETE", f"sessions/{session.id}"))
+        finally:
+            await self.runtime.close()
 
     async def _send_in_session(self, request: Request, deadline: float) -> Json:
+        # The nonce distinguishes a retry from the request of a copy of this process, which has the same session and
+        # the same state of the module `random`.
+        nonce = secrets.randbits(63)
         for delay in _delays_until(deadline):
             session = await self._get_session(deadline)
-            number = session.begin_request()
-            if number is not None:
-                get_headers = functools.partial(session.get_headers, number)
+            if session is not None and (number := session.begin_request(deadline)):
+                get_fields = functools.partial(session.get_fields, number, nonce)
                 try:
-                    return await self.send(request, deadline, Retry.IN_SESSION, get_headers)
+                    return await self.send(request, deadline, Retry.IN_SESSION, get_fields)
                 except SessionEndedError:
                     session.has_ended = True
                 finally:
@@ -143,13 +155,20 @@ class Invoker:
             "session. Check the cluster's health and the user's quota."
         )
 
-    async def _get_session(self, deadline: float) -> Session:
-        async with self.runtime.session_mutex:
-            session = self._session
-            if session is None or session.has_ended:
-                response = await self.send(Request("POST", "sessions"), deadline)
-                session = self._session = Session(response["id"])
+    async def _get_session(self, deadline: float) -> Session | None:
+        """Returns None while another call creates the session. If two threads still create one each, both work."""
+        session = self._session
+        if session is not None and not session.has_ended:
             return session
+        if self._is_creating_session:
+            return None
+        try:
+            self._is_creating_session = True
+            response = await self.send(Request("POST", "sessions"), deadline)
+            self._session = Session(response["id"])
+            return self._session
+        finally:
+            self._is_creating_session = False
 
 
 def _delays_until(deadline: float) -> Iterator[float]:

@@ -22,13 +22,13 @@ class Lease:
         self.id = id
         self.ttl = ttl
         self._renewed_at = requested_at
-        self._has_ended = False
+        self.has_ended = False
 
     @property
     def is_valid(self) -> bool:
         if monotonic() >= self._renewed_at + USABLE_FRACTION * self.ttl or self.runtime.is_obsolete():
-            self._has_ended = True
-        return not self._has_ended
+            self.has_ended = True
+        return not self.has_ended
 
     @property
     def needs_renewal(self) -> bool:
@@ -39,16 +39,13 @@ class Lease:
         if self.is_valid:
             self._renewed_at = sent_at
 
-    def end(self) -> None:
-        self._has_ended = True
-
 
 class Leases:
     """The leases of one client. While there are any, one thread or task renews them together."""
 
     def __init__(self, invoker: Invoker) -> None:
         self.invoker = invoker
-        self._lock = threading.Lock()
+        self._lock = threading.RLock()
         self._leases: set[Lease] = set()
         self._is_renewing = False
 
@@ -62,34 +59,34 @@ class Leases:
         # Each attempt creates its own lease, so the time before the successful attempt does not count.
         request = Request("POST", "leases", {"ttl": format_duration(ttl)}, before_attempt=note_time)
         response = await self.invoker.call(request)
-        lease = Lease(self.invoker.runtime, response["id"], ttl, requested_at)
+        return Lease(self.invoker.runtime, response["id"], ttl, requested_at)
+
+    def start_renewing(self, lease: Lease) -> None:
         with self._lock:
             self._leases.add(lease)
             if not self._is_renewing:
                 self.invoker.runtime.spawn(self._keep_alive())
                 self._is_renewing = True
-        return lease
 
     async def delete(self, lease: Lease) -> None:
         """Ends a lease, which releases its lock. If the cluster is unavailable, the lease expires by itself."""
-        lease.end()
+        lease.has_ended = True
         if lease.runtime.is_obsolete():
             return  # After a fork, the parent still uses the lease.
-        with self._lock:
-            self._leases.remove(lease)
         await self.invoker.clean_up(Request("DELETE", f"leases/{lease.id}"))
 
     def end_all(self) -> None:
         """Tells all holders that their locks are lost. Each lock stays taken until its holder stops or it expires."""
         with self._lock:
             for lease in self._leases:
-                lease.end()
+                lease.has_ended = True
 
     async def _keep_alive(self) -> None:
         while True:
             await self.invoker.runtime.sleep(CHECK_INTERVAL)
             with self._lock:
                 leases = [lease for lease in self._leases if lease.is_valid]
+                self._leases = set(leases)
                 if not leases:
                     self._is_renewing = False
                     return
@@ -112,4 +109,4 @@ class Leases:
             if lease.id in renewed_ids:
                 lease.extend(sent_at)
             else:
-                lease.end()
+                lease.has_ended = True

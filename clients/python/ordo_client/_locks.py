@@ -1,7 +1,10 @@
 """Acquires locks. Each acquisition has its own lease, so deleting that lease undoes it in any state."""
 
+import io
 import math
+from collections.abc import AsyncGenerator, Generator
 from time import monotonic
+from typing import NoReturn
 
 from . import _arguments as check
 from ._errors import OrdoRejectedError, OrdoUnavailableError
@@ -50,8 +53,56 @@ class AsyncHeldLock(BaseHeldLock):
         return await self._wait_lost(timeout)
 
 
+class BaseLockScope:
+    """Unlike the context managers of contextlib, a scope is no decorator."""
+
+    _was_entered = False
+
+    def __call__(self, function: object) -> NoReturn:
+        # The body of a coroutine or generator would run after the release, and other decorators can hide its kind.
+        raise TypeError("A lock cannot decorate a function. Use `with` or `async with` inside the function.")
+
+    def _check_first_use(self) -> None:
+        if self._was_entered:
+            raise RuntimeError("The result of lock() can be entered only once. Call lock() for each block.")
+        self._was_entered = True
+
+
+class LockScope(BaseLockScope, io.IOBase):
+    """Runs a generator that holds a lock, and closes it at the end of the block.
+
+    A signal handler can raise before the first statement of an __exit__ method that is written in Python. The lock
+    would then be renewed forever. IOBase.__exit__ is written in C and calls `close`, so nothing can interrupt the way
+    to the generator's `finally` block.
+    """
+
+    def __init__(self, holder: Generator[HeldLock, None, None]) -> None:
+        self._holder = holder
+        vars(self)["close"] = holder.close
+
+    def __enter__(self) -> HeldLock:  # type: ignore[override]
+        self._check_first_use()
+        try:
+            return next(self._holder)
+        except BaseException:
+            self._holder.close()
+            raise
+
+
+class AsyncLockScope(BaseLockScope):
+    def __init__(self, holder: AsyncGenerator[AsyncHeldLock, None]) -> None:
+        self._holder = holder
+
+    async def __aenter__(self) -> AsyncHeldLock:
+        self._check_first_use()
+        return await anext(self._holder)
+
+    async def __aexit__(self, *exception: object) -> None:
+        await self._holder.aclose()
+
+
 class LockAcquirer:
-    """Performs one acquisition, with as many leases as that takes."""
+    """Performs one acquisition, with as many leases as that takes. Call `release` even if `acquire` fails."""
 
     def __init__(self, leases: Leases, name: str, ttl: float, wait: float | None) -> None:
         self._leases = leases
@@ -60,6 +111,7 @@ class LockAcquirer:
         self._ttl = check.seconds("ttl", ttl, 1, 3600)
         self._wait_until = math.inf if wait is None else monotonic() + check.seconds("wait", wait, 0, math.inf)
         self._has_joined_queue = False
+        self.lease: Lease | None = None
 
     async def acquire(self) -> tuple[Lease, LockFence]:
         while monotonic() < self._wait_until + self._invoker.settings.timeout:
@@ -77,18 +129,21 @@ class LockAcquirer:
             "Check the cluster's health, or use a longer ttl."
         )
 
+    async def release(self) -> None:
+        if self.lease is not None:
+            await self._leases.delete(self.lease)
+            self.lease = None
+
     async def _try_with_new_lease(self) -> tuple[Lease, LockFence] | None:
-        lease = await self._leases.create(self._ttl)
-        grant = None
-        try:
-            token = await self._request_token(lease)
-            # The response may have been delayed for so long that the lease has expired.
-            if token is not None and lease.is_valid:
-                grant = lease, LockFence(self._name, token)
-            return grant
-        finally:
-            if grant is None:
-                await self._leases.delete(lease)
+        await self.release()
+        # The lease is renewed only once `release` can find it.
+        lease = self.lease = await self._leases.create(self._ttl)
+        self._leases.start_renewing(lease)
+        token = await self._request_token(lease)
+        # The response may have been delayed for so long that the lease has expired.
+        if token is None or not lease.is_valid:
+            return None
+        return lease, LockFence(self._name, token)
 
     async def _request_token(self, lease: Lease) -> int | None:
         """Returns None if the lease ends during the wait."""

@@ -12,6 +12,7 @@ from ._settings import Settings, parse_address
 
 DISCOVERY_INTERVAL = 60
 CLUSTER_ID_CHECK_TIMEOUT = 0.5
+CLUSTER_ID_CHECK_INTERVAL = 0.005
 GET_CLUSTER = Request("GET", "cluster")
 
 
@@ -19,11 +20,14 @@ class Members:
     def __init__(self, settings: Settings, runtime: Runtime, cluster_id: str | None) -> None:
         self._settings = settings
         self._runtime = runtime
-        self._lock = threading.Lock()
+        self._lock = threading.RLock()
         self._discover_at: dict[str, float] = {}
+        self._check_deadline = 0.0
+        self._reported_ids: dict[str, str | None] = {}
+        """The results of the current check of the endpoints. An endpoint that has failed has None."""
         self.cluster_id = cluster_id
         self.addresses = list(dict.fromkeys(settings.addresses))
-        """All calls use the first address. One that fails moves to the end."""
+        """All calls use the first address. One that fails moves to the end. If threads race, either list will do."""
 
     async def send(self, address: str, request: Request, headers: dict[str, str], timeout: float) -> Json:
         """Makes one attempt, which a member of another cluster rejects."""
@@ -47,11 +51,13 @@ class Members:
         advertised = [parse_address(member.get("address", "")) for member in cluster["members"]]
         discovered = [other for other in advertised if other is not None and self._settings.allows(other)]
         if self.cluster_id is None:
-            await self._check_other_endpoints(address, cluster["id"], discovered, headers)
-        with self._lock:
-            self.cluster_id = self.cluster_id or cluster["id"]
-            wanted = [address, *self._settings.addresses, *discovered]
-            self.addresses = [other for other in dict.fromkeys(self.addresses + wanted) if other in wanted]
+            await self._check_other_endpoints(address, cluster["id"], headers)
+            with self._lock:
+                self.cluster_id = self.cluster_id or cluster["id"]
+        if self.cluster_id.lower() != cluster["id"]:
+            raise AttemptError("rejected", f"It is not in the cluster {self.cluster_id}.", "cluster-mismatch")
+        wanted = [address, *self._settings.addresses, *discovered]
+        self.addresses = [other for other in dict.fromkeys(self.addresses + wanted) if other in wanted]
 
         if not backend.get("healthy"):
             return problem
@@ -59,19 +65,34 @@ class Members:
         return None
 
     def fail_over(self, failed_address: str) -> None:
-        with self._lock:
-            self._discover_at.pop(failed_address, None)
-            self.addresses = sorted(self.addresses, key=lambda address: address == failed_address)
+        self._discover_at.pop(failed_address, None)
+        self.addresses = sorted(self.addresses, key=lambda address: address == failed_address)
 
-    async def _check_other_endpoints(
-        self, address: str, cluster_id: str, members: list[str], headers: dict[str, str]
-    ) -> None:
-        """Fails if the endpoints belong to several clusters, because the client cannot know which one is meant."""
-        for other in set(self._settings.addresses) - {address, *members}:
+    async def _check_other_endpoints(self, address: str, cluster_id: str, headers: dict[str, str]) -> None:
+        """Fails if the endpoints belong to several clusters, because the client cannot know which one is meant.
+
+        It also asks the cluster's own members, because one of them may have been restored as a new cluster. Concurrent
+        calls share one check. A burst of checks could time out because of its own load.
+        """
+        endpoints = set(self._settings.addresses)
+
+        async def read_id(other: str, results: dict[str, str | None]) -> None:
             try:
-                other_id = (await self.send(other, GET_CLUSTER, headers, CLUSTER_ID_CHECK_TIMEOUT)).get("id")
+                results[other] = (await self.send(other, GET_CLUSTER, headers, CLUSTER_ID_CHECK_TIMEOUT)).get("id")
             except AttemptError:
-                continue
+                results[other] = None
+
+        with self._lock:
+            if monotonic() >= self._check_deadline:
+                self._reported_ids = {address: cluster_id}
+                for other in endpoints - {address}:
+                    self._runtime.spawn(read_id(other, self._reported_ids))
+                self._check_deadline = monotonic() + CLUSTER_ID_CHECK_TIMEOUT
+            reported_ids, deadline = self._reported_ids, self._check_deadline
+        while len(reported_ids) < len(endpoints) and monotonic() < deadline:
+            await self._runtime.sleep(CLUSTER_ID_CHECK_INTERVAL)
+
+        for other, other_id in reported_ids.copy().items():
             if other_id not in (None, cluster_id):
                 raise OrdoRejectedError(
                     f"The endpoints belong to different clusters: {address} is in {cluster_id}, but {other} is in "

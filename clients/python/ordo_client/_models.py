@@ -74,8 +74,9 @@ class TopicMessage:
         return self.data.decode()
 
 
-def to_document_number(response: Json) -> DocumentNumber:
-    return DocumentNumber(response["number"], response["first"], datetime.date.fromisoformat(response["date"]))
+def to_document_numbers(response: Json) -> list[DocumentNumber]:
+    date = datetime.date.fromisoformat(response["date"])
+    return [DocumentNumber(number, id, date) for id, number in enumerate(response["numbers"], response["first"])]
 
 
 def to_register_entry(entry: Json) -> RegisterEntry:

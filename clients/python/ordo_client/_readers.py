@@ -25,10 +25,15 @@ async def list_entries(invoker: Invoker, sequence: str, filters: Json) -> AsyncG
         query["after"] = page["nextAfter"]
 
 
-async def watch(invoker: Invoker, topic: str, start: TopicCursor | None) -> AsyncGenerator[TopicMessage, None]:
+async def watch(
+    invoker: Invoker, topic: str, start: TopicCursor | None, must_exist: bool
+) -> AsyncGenerator[TopicMessage, None]:
     path = f"topics/{topic}/messages"
     query = {} if start is None else {"offset": start.offset, "topicId": start.topic_id}
-    page = await _call_when_topic_exists(invoker, Request("GET", path, query), Retry.HARMLESS)
+    if must_exist:
+        page = await invoker.call(Request("GET", path, query))
+    else:
+        page = await _call_when_topic_exists(invoker, Request("GET", path, query), Retry.HARMLESS)
     while True:
         for message in page["messages"]:
             yield to_message(message)

@@ -5,17 +5,24 @@ their thread and never suspend. With that runtime, a coroutine ends in its first
 
 Each request has an httpx transport to itself. A shared pool inspects all its connections for each request, which makes
 it several times slower with many callers.
+
+A signal handler can raise any exception in the caller's thread. CPython runs handlers when a function starts, after a
+call and at the end of a loop's body. State that must be reset therefore expires, or a `finally` block resets it before
+it calls anything.
 """
 
+import _thread
 import asyncio
 import contextlib
+import contextvars
 import os
 import socket
 import ssl
+import sys
 import threading
 import time
 from abc import ABC, abstractmethod
-from collections.abc import Awaitable, Coroutine
+from collections.abc import Awaitable, Callable, Coroutine
 from typing import Any, TypeVar, cast
 
 import httpx
@@ -27,19 +34,21 @@ MAX_IDLE_CONNECTIONS = 128
 # A member closes a connection after 130 idle seconds.
 SINGLE_CONNECTION = httpx.Limits(max_connections=1, keepalive_expiry=60)
 
+# A child in a new PID namespace can have the ID of its parent. Servers that fork in C can skip this hook.
+_forks: list[None] = []
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=lambda: _forks.append(None))
+
 
 class Runtime(ABC):
-    session_mutex: contextlib.AbstractAsyncContextManager[None]
-    """Is held while a call creates the client session."""
-
-    def __init__(self, ssl_context: ssl.SSLContext) -> None:
-        self._ssl_context = ssl_context
-        self._process_id = os.getpid()
+    def __init__(self, get_ssl_context: Callable[[], ssl.SSLContext]) -> None:
+        self._get_ssl_context = get_ssl_context
+        self._process = (os.getpid(), len(_forks))
         self._max_idle = MAX_IDLE_CONNECTIONS
 
     def is_obsolete(self) -> bool:
         """Returns whether the runtime belongs to the parent of this process, or to an event loop that has ended."""
-        return self._process_id != os.getpid()
+        return self._process != (os.getpid(), len(_forks))
 
     @abstractmethod
     def create_limiter(self) -> contextlib.AbstractAsyncContextManager[None]:
@@ -54,12 +63,25 @@ class Runtime(ABC):
         """Waits."""
 
     @abstractmethod
-    def spawn(self, coroutine: Coroutine[Any, Any, None]) -> None:
+    def spawn(self, coroutine: Coroutine[Any, Any, None]) -> object:
         """Runs a coroutine in the background."""
 
     @abstractmethod
+    async def isolate(self, coroutine: Coroutine[Any, Any, T]) -> T:
+        """Runs a coroutine in its own thread or task, where it cannot catch an exception meant for the caller."""
+
+    @abstractmethod
+    async def shield(self, coroutine: Coroutine[Any, Any, None]) -> None:
+        """Like isolate, but the coroutine always continues if the caller is interrupted or canceled."""
+
+    @abstractmethod
+    def close_idle_connections(self) -> None:
+        """Makes the next request open a new connection."""
+
     async def close(self) -> None:
         """Closes the idle connections now, and the others when their requests end."""
+        self._max_idle = 0
+        self.close_idle_connections()
 
 
 def run_blocking(coroutine: Awaitable[T]) -> T:
@@ -71,28 +93,16 @@ def run_blocking(coroutine: Awaitable[T]) -> T:
     raise AssertionError("A coroutine of the synchronous client was suspended.")
 
 
-class BlockingMutex:
-    def __init__(self) -> None:
-        self._lock = threading.Lock()
-
-    async def __aenter__(self) -> None:
-        self._lock.acquire()
-
-    async def __aexit__(self, *exception: object) -> None:
-        self._lock.release()
-
-
 class BlockingRuntime(Runtime):
-    def __init__(self, ssl_context: ssl.SSLContext) -> None:
-        super().__init__(ssl_context)
-        self.session_mutex = BlockingMutex()
+    def __init__(self, get_ssl_context: Callable[[], ssl.SSLContext]) -> None:
+        super().__init__(get_ssl_context)
         self._idle: list[httpx.HTTPTransport] = []
 
     def create_limiter(self) -> contextlib.AbstractAsyncContextManager[None]:
         return contextlib.nullcontext()  # The number of threads is the limit.
 
     async def send(self, request: httpx.Request) -> httpx.Response:
-        transport = _pop(self._idle) or httpx.HTTPTransport(verify=self._ssl_context, limits=SINGLE_CONNECTION)
+        transport = _pop(self._idle) or httpx.HTTPTransport(verify=self._get_ssl_context(), limits=SINGLE_CONNECTION)
         is_reusable = False
         try:
             with contextlib.closing(transport.handle_request(request)) as response:
@@ -110,18 +120,48 @@ class BlockingRuntime(Runtime):
         time.sleep(seconds)
 
     def spawn(self, coroutine: Coroutine[Any, Any, None]) -> None:
-        threading.Thread(target=run_blocking, args=[coroutine], name="ordo-client", daemon=True).start()
+        # An interrupt can corrupt the locks in threading.Thread.start. Under gevent, this starts a greenlet.
+        _thread.start_new_thread(contextvars.copy_context().run, (run_blocking, coroutine))
 
-    async def close(self) -> None:
-        self._max_idle = 0
+    async def isolate(self, coroutine: Coroutine[Any, Any, T]) -> T:
+        if sys.is_finalizing():
+            return await coroutine  # No other thread runs anymore.
+        results: list[T] = []
+        errors: list[BaseException] = []
+        running = threading.Lock()
+        running.acquire()
+
+        async def run() -> None:
+            try:
+                results.append(await coroutine)
+            except BaseException as error:
+                errors.append(error)
+            finally:
+                running.release()
+
+        work = run()
+        try:
+            self.spawn(work)
+        except RuntimeError as error:
+            if "interpreter shutdown" not in str(error):
+                raise
+            await work  # Python 3.12 starts no threads in an atexit handler.
+        running.acquire()
+        if errors:
+            raise errors.pop()
+        return results.pop()
+
+    async def shield(self, coroutine: Coroutine[Any, Any, None]) -> None:
+        await self.isolate(coroutine)
+
+    def close_idle_connections(self) -> None:
         while transport := _pop(self._idle):
             transport.close()
 
 
 class AsyncioRuntime(Runtime):
-    def __init__(self, ssl_context: ssl.SSLContext) -> None:
-        super().__init__(ssl_context)
-        self.session_mutex = asyncio.Lock()
+    def __init__(self, get_ssl_context: Callable[[], ssl.SSLContext]) -> None:
+        super().__init__(get_ssl_context)
         self._loop: asyncio.AbstractEventLoop | None = None
         self._idle: list[httpx.AsyncHTTPTransport] = []
         self._tasks: set[asyncio.Task[None]] = set()  # The event loop has only weak references to its tasks.
@@ -136,18 +176,9 @@ class AsyncioRuntime(Runtime):
         self._loop = self._loop or asyncio.get_running_loop()
         if asyncio.get_running_loop() is not self._loop:
             raise RuntimeError("This AsyncOrdoClient is in use by another event loop. Create one client for each loop.")
-        # httpx can swallow a cancellation while it connects, so it must not run in the caller's task.
-        exchange = asyncio.create_task(self._exchange(request))
-        try:
-            await asyncio.wait([exchange])
-        except asyncio.CancelledError:
-            exchange.cancel()
-            exchange.add_done_callback(_ignore_failure)
-            raise
-        return exchange.result()
-
-    async def _exchange(self, request: httpx.Request) -> httpx.Response:
-        transport = _pop(self._idle) or httpx.AsyncHTTPTransport(verify=self._ssl_context, limits=SINGLE_CONNECTION)
+        transport = _pop(self._idle) or httpx.AsyncHTTPTransport(
+            verify=self._get_ssl_context(), limits=SINGLE_CONNECTION
+        )
         is_reusable = False
         try:
             async with contextlib.aclosing(await transport.handle_async_request(request)) as response:
@@ -163,18 +194,34 @@ class AsyncioRuntime(Runtime):
     async def sleep(self, seconds: float) -> None:
         await asyncio.sleep(seconds)
 
-    def spawn(self, coroutine: Coroutine[Any, Any, None]) -> None:
+    def spawn(self, coroutine: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
         task = asyncio.create_task(coroutine, name="ordo-client")
         self._tasks.add(task)
         task.add_done_callback(self._tasks.discard)
+        return task
+
+    async def isolate(self, coroutine: Coroutine[Any, Any, T]) -> T:
+        task = asyncio.create_task(coroutine)
+        try:
+            await asyncio.wait([task])
+        except asyncio.CancelledError:
+            task.cancel()
+            task.add_done_callback(_ignore_failure)
+            raise
+        return task.result()
+
+    async def shield(self, coroutine: Coroutine[Any, Any, None]) -> None:
+        await asyncio.shield(self.spawn(coroutine))
+
+    def close_idle_connections(self) -> None:
+        while transport := _pop(self._idle):
+            self.spawn(transport.aclose())
 
     async def close(self) -> None:
-        self._max_idle = 0
-        for task in self._tasks:
-            task.cancel()
-        await asyncio.gather(*self._tasks, return_exceptions=True)
-        while transport := _pop(self._idle):
-            await transport.aclose()
+        await super().close()
+        # The locks of canceled tasks must be released before the event loop ends.
+        if self._tasks:
+            await asyncio.wait(self._tasks)
 
 
 def _ignore_failure(task: asyncio.Task[Any]) -> None:

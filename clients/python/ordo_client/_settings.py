@@ -17,6 +17,8 @@ FilePath = str | os.PathLike[str]
 
 ENDPOINT = re.compile(r"(?ai)(?:https?://)?(?P<host>[\w.-]+|\[[0-9a-f:.]+\]):(?P<port>\d{1,5})/?")
 TOKEN = re.compile(r"[ -~]+")
+# OSError would include the TimeoutError of a signal handler.
+PEM_FILE_ERRORS = (FileNotFoundError, IsADirectoryError, PermissionError, ssl.SSLError, TypeError)
 SYNTAX_ADVICE = "Use 'HOST:PORT,HOST:PORT' or 'Endpoints=https://HOST:PORT,https://HOST:PORT;Token=TOKEN'."
 
 
@@ -27,7 +29,7 @@ class Settings:
         self,
         connection_string: str,
         token: str | Callable[[], str] | None,
-        ssl_context: ssl.SSLContext | None,
+        tls_files: tuple[FilePath | None, FilePath | None, FilePath | None],
         allow_insecure_token: bool,
         timeout: float,
         stall_timeout: float,
@@ -43,12 +45,18 @@ class Settings:
         if not callable(self._token):
             self.get_token()
 
-        if ssl_context is None and any(endpoint.lower().startswith("https://") for endpoint in endpoints):
-            ssl_context = ssl.create_default_context()
-        self.scheme = "http" if ssl_context is None else "https"
-        # Without a context, httpx would load its CAs for each connection, even one that does not use TLS.
-        self.ssl_context = ssl_context or ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        has_tls_files = any(file is not None for file in tls_files)
+        has_tls_endpoint = any(endpoint.lower().startswith("https://") for endpoint in endpoints)
+        self.scheme = "https" if has_tls_files or has_tls_endpoint else "http"
+        self._tls_files = tls_files
+        self._ssl_context = self._create_ssl_context()
         self.addresses = [self._check_endpoint(position, text) for position, text in enumerate(endpoints, 1)]
+
+    def get_ssl_context(self) -> ssl.SSLContext:
+        # gevent replaces the class, and cannot use an earlier context. With --preload, Gunicorn does so after the fork.
+        if not isinstance(self._ssl_context, ssl.SSLContext):
+            self._ssl_context = self._create_ssl_context()
+        return self._ssl_context
 
     def get_token(self) -> str | None:
         if self._token is None:
@@ -61,6 +69,12 @@ class Settings:
     def allows(self, address: str) -> bool:
         """Returns whether the client may connect to a configured or discovered address."""
         return self._token is None or self.scheme == "https" or self._allow_insecure_token or _is_loopback(address)
+
+    def _create_ssl_context(self) -> ssl.SSLContext:
+        if self.scheme == "http":
+            # Without a context, httpx would load its CAs for each connection, even one that does not use TLS.
+            return ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        return _load_certificates(*self._tls_files)
 
     def _check_endpoint(self, position: int, endpoint: str) -> str:
         address = parse_address(endpoint)
@@ -87,12 +101,11 @@ def parse_address(endpoint: str) -> str | None:
     return address
 
 
-def load_certificates(ca: FilePath | None, certificate: FilePath | None, key: FilePath | None) -> ssl.SSLContext | None:
-    """Returns None if no file is given."""
+def _load_certificates(ca: FilePath | None, certificate: FilePath | None, key: FilePath | None) -> ssl.SSLContext:
     if certificate is None and key is not None:
         raise ValueError("Invalid certificate_key, because certificate is missing. Pass both.")
     if ca is None and certificate is None:
-        return None
+        return ssl.create_default_context()
 
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     try:
@@ -100,12 +113,12 @@ def load_certificates(ca: FilePath | None, certificate: FilePath | None, key: Fi
             context.load_default_certs()
         else:
             context.load_verify_locations(ca)
-    except (OSError, TypeError) as error:
+    except PEM_FILE_ERRORS as error:
         raise ValueError(f"Invalid ca_certificate. Use the path of a PEM file. {error}") from None
     try:
         if certificate is not None:
             context.load_cert_chain(certificate, key, password="")
-    except (OSError, TypeError) as error:
+    except PEM_FILE_ERRORS as error:
         raise ValueError(
             f"Invalid certificate or certificate_key. Use paths of unencrypted PEM files. {error}"
         ) from None

@@ -50,6 +50,13 @@ class Driver:
             case ["number", name, date]:
                 issued = await resolve(client.next_number(name, datetime.date.fromisoformat(date)))
                 return f"{issued.number} {issued.id} {issued.date}"
+            case ["numbers", name, date, count]:
+                batch = await resolve(client.next_numbers(name, datetime.date.fromisoformat(date), int(count)))
+                return " ".join(f"{issued.number}:{issued.id}" for issued in batch)
+            case ["existing-id", name]:
+                return await resolve(client.next_id(name, must_exist=True))
+            case ["existing-publish", topic]:
+                return await resolve(client.publish(topic, b"a", must_exist=True))
             case ["void", name, number, reason]:
                 await resolve(client.void_number(name, number, reason))
             case ["register", name]:

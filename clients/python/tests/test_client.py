@@ -1,18 +1,39 @@
 """Tests what is specific to Python. ORDO_URL must name a running member."""
 
 import asyncio
+import contextlib
+import copy
 import datetime
 import enum
+import gc
+import http.server
+import itertools
+import json
+import math
 import multiprocessing
 import os
+import pathlib
 import pickle
+import random
+import signal
+import ssl
+import subprocess
+import sys
+import tempfile
+import textwrap
+import threading
+import time
 import unittest
 import uuid
+import warnings
+from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
+from unittest import mock
 
+import anyio
 import httpx
-from ordo_client import AsyncOrdoClient, OrdoClient, OrdoRejectedError
+from ordo_client import AsyncOrdoClient, OrdoClient, OrdoOutcomeUnknownError, OrdoRejectedError, OrdoUnavailableError
 from ordo_client._attempts import Attempts, Retry
 from ordo_client._http import AttemptError
 from ordo_client._session import WINDOW_SIZE, Session
@@ -23,6 +44,67 @@ TIMEOUT = 120
 
 def unique_name() -> str:
     return uuid.uuid4().hex
+
+
+def call_api(method: str, path: str) -> Any:
+    return httpx.request(method, f"{URL}/v1/{path}", timeout=TIMEOUT, trust_env=False).json()
+
+
+class FakeMemberHandler(http.server.BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+    server: "FakeMember"
+
+    def respond(self) -> None:
+        self.body = json.loads(self.rfile.read(int(self.headers.get("Content-Length", 0))) or "{}")
+        self.server.on_request(self)
+        response = self.server.cluster if "/cluster" in self.path else {"id": 1, "first": 1, "token": 1}
+        data = json.dumps(response).encode()
+        self.wfile.write(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s" % (len(data), data))
+
+    do_GET = do_POST = do_DELETE = respond
+
+    def handle(self) -> None:
+        with contextlib.suppress(OSError):
+            super().handle()
+
+
+class FakeMember(http.server.ThreadingHTTPServer):
+    """Grants every request. Its `on_request` can delay the response, or break the connection by raising OSError."""
+
+    request_queue_size = 128
+
+    def __init__(self, test: unittest.TestCase, tls: ssl.SSLContext | None = None) -> None:
+        super().__init__(("127.0.0.1", 0), FakeMemberHandler)
+        if tls is not None:
+            self.socket = tls.wrap_socket(self.socket, server_side=True)
+        self.address = f"127.0.0.1:{self.server_port}"
+        self.cluster: Any = {"id": str(uuid.uuid4()), "members": [], "backend": {"healthy": True}}
+        self.on_request: Callable[[FakeMemberHandler], object] = lambda request: None
+        threading.Thread(target=self.serve_forever, args=[0.01]).start()
+        test.addCleanup(self.server_close)
+        test.addCleanup(self.shutdown)
+
+
+@contextlib.contextmanager
+def interrupt_at(step: int, raised: list[Exception]) -> Iterator[None]:
+    """Raises TimeoutError at one of the places in the package where CPython would run a signal handler."""
+    steps = itertools.count()
+
+    def profile(frame: Any, event: str, argument: object) -> None:
+        # Closing a generator is reported as a call, but runs no signal handler.
+        is_checkpoint = event == "c_return" or (event == "call" and frame.f_lineno == frame.f_code.co_firstlineno)
+        if is_checkpoint and "ordo_client" in frame.f_code.co_filename and next(steps) == step:
+            raised.append(TimeoutError(step))
+            raise raised[0]
+
+    # A finalizer would swallow the exception.
+    gc.disable()
+    sys.setprofile(profile)
+    try:
+        yield
+    finally:
+        sys.setprofile(None)
+        gc.enable()
 
 
 class ArgumentTests(unittest.TestCase):
@@ -36,6 +118,8 @@ class ArgumentTests(unittest.TestCase):
             ("idempotency_key", lambda: client.next_id("a", idempotency_key="")),
             ("fence", lambda: client.next_id("a", fence=17)),
             ("count", lambda: client.next_range("a", True)),
+            ("count", lambda: client.next_numbers("a", datetime.date(2026, 12, 31), 1001)),
+            ("must_exist", lambda: client.next_id("a", must_exist="no")),
             ("date", lambda: client.next_number("a", datetime.datetime(2026, 12, 31))),
             ("reason", lambda: client.void_number("a", "1", " ")),
             ("period", lambda: client.list_entries("a", period=2026)),
@@ -53,13 +137,29 @@ class ArgumentTests(unittest.TestCase):
                 with self.assertRaisesRegex((TypeError, ValueError), f"^Invalid {argument}(?!.*secret)"):
                     call()
 
+    def test_documented_worker_takes_its_date_in_a_named_time_zone(self) -> None:
+        readme = pathlib.Path(__file__).parent.parent / "README.md"
+        self.assertIn("published_at.astimezone(ZoneInfo(", readme.read_text("utf-8"))
+
+    def test_lock_is_no_decorator(self) -> None:
+        clients: list[Any] = [OrdoClient(URL), AsyncOrdoClient(URL)]
+        for client in clients:
+            self.assertRaisesRegex(TypeError, "cannot decorate", client.lock("a"), asyncio.sleep)
+
 
 class RetryTests(unittest.TestCase):
+    def test_errors_keep_their_meaning_in_another_process(self) -> None:
+        for error in [OrdoRejectedError("a", "lock-held"), OrdoUnavailableError("b"), OrdoOutcomeUnknownError("c")]:
+            from_celery = type(error)(*json.loads(json.dumps(error.args)))
+            for moved in [from_celery, copy.copy(error), pickle.loads(pickle.dumps(error))]:
+                self.assertEqual((type(error), error.code, str(error)), (type(moved), moved.code, str(moved)))
+
     def test_rejection_after_a_lost_response_is_final_only_if_the_session_stored_it(self) -> None:
         for retry, code, expected in [
             (Retry.IN_SESSION, "period-closed", "period-closed"),
             (Retry.IN_SESSION, "forbidden", "outcome-unknown"),
             (Retry.IN_SESSION, "session-not-found", "outcome-unknown"),
+            (Retry.IN_SESSION, "response-discarded", "outcome-unknown"),
             (Retry.IN_SESSION, "cluster-mismatch", "outcome-unknown"),
             (Retry.BY_KEY, "period-closed", "outcome-unknown"),
             (Retry.HARMLESS, "forbidden", "forbidden"),
@@ -67,7 +167,7 @@ class RetryTests(unittest.TestCase):
             attempts = Attempts(retry)
             self.assertIsNone(attempts.record("a", AttemptError("outcome-unknown", ""), True, ["a"]))
             error: Any = attempts.record("a", AttemptError("rejected", "", code), True, ["a"])
-            self.assertEqual(expected, pickle.loads(pickle.dumps(error)).code)
+            self.assertEqual(expected, error.code)
 
     def test_restore_is_reported_even_if_an_old_member_is_gone(self) -> None:
         attempts = Attempts(Retry.BY_KEY)
@@ -77,13 +177,142 @@ class RetryTests(unittest.TestCase):
 
     def test_slow_request_holds_back_the_window(self) -> None:
         session = Session(1)
-        session.begin_request()
+        session.begin_request(math.inf)
         for number in range(2, WINDOW_SIZE + 1):
-            self.assertEqual(number, session.begin_request())
+            self.assertEqual(number, session.begin_request(math.inf))
             session.complete_request(number)
-        self.assertIsNone(session.begin_request())
+        self.assertIsNone(session.begin_request(math.inf))
         session.complete_request(1)
-        self.assertEqual(WINDOW_SIZE + 1, session.begin_request())
+        self.assertEqual(WINDOW_SIZE + 1, session.begin_request(math.inf))
+
+    def test_abandoned_request_leaves_the_window_at_its_deadline(self) -> None:
+        session = Session(1)
+        session.begin_request(deadline=0)
+        self.assertTrue(session.is_idle)
+
+
+class FakeMemberTests(unittest.TestCase):
+    def setUp(self) -> None:
+        self.member = FakeMember(self)
+        self.client = self.enterContext(OrdoClient(self.member.address, timeout=TIMEOUT, stall_timeout=TIMEOUT))
+
+    def run_script(self, script: str, *arguments: str) -> str:
+        command = [sys.executable, "-Wignore", "-c", textwrap.dedent(script), *arguments]
+        return subprocess.check_output(command, text=True, timeout=TIMEOUT).strip()
+
+    def test_fence_key_and_session_are_in_the_body(self) -> None:
+        bodies = []
+        self.member.on_request = lambda request: bodies.append(request.body)
+        with self.client.lock("a", ttl=3600) as held:
+            self.client.next_id("a", fence=held.fence)
+            self.assertLessEqual({"fence", "session"}, bodies[-1].keys())
+            self.client.publish("a", "", idempotency_key="b")
+            self.assertEqual("b", bodies[-1]["idempotencyKey"])
+
+    def test_exception_of_a_signal_handler_passes_through_a_request(self) -> None:
+        def raise_once(*arguments: object) -> None:
+            if errors:
+                raise errors.pop()
+
+        def interrupt(request: FakeMemberHandler) -> None:
+            if request.command == method:
+                errors.append(error_type("time limit"))
+            # CPython overlooks a signal that arrives just before a thread blocks.
+            while errors:
+                signal.pthread_kill(main_thread, signal.SIGUSR1)
+                time.sleep(0.01)
+
+        errors: list[Exception] = []
+        main_thread = threading.get_ident()
+        signal.signal(signal.SIGUSR1, raise_once)
+        self.member.on_request = interrupt
+        # A finalizer would swallow the exception.
+        gc.disable()
+        self.addCleanup(gc.enable)
+        for method, error_type in itertools.product(["POST", "DELETE"], [TimeoutError, OSError, LookupError]):
+            with self.assertRaisesRegex(error_type, "time limit"), self.client.lock("a", ttl=3600):
+                pass
+
+    def test_exception_of_a_token_function_passes_through_a_release(self) -> None:
+        get_token = mock.Mock(return_value="a")
+        with OrdoClient(self.member.address, token=get_token, timeout=TIMEOUT) as client:
+            with self.assertRaises(ConnectionError), client.lock("a", ttl=3600):
+                get_token.side_effect = ConnectionError
+
+    def test_interrupt_at_any_point_ends_the_renewal_and_leaves_the_client_usable(self) -> None:
+        self.enterContext(warnings.catch_warnings(action="ignore"))
+        self.addCleanup(gc.collect)  # Interrupts leave coroutines that were never awaited.
+        for step in itertools.count():
+            raised: list[Exception] = []
+            caught = []
+            with OrdoClient(self.member.address, timeout=TIMEOUT, stall_timeout=TIMEOUT) as client:
+                try:
+                    with interrupt_at(step, raised), client.lock("a", ttl=3600):
+                        client.next_id("a")
+                except TimeoutError as error:
+                    caught.append(error)  # Its traceback keeps all objects alive, so no finalizer can help.
+                self.assertEqual(raised, caught)
+                self.assertFalse(any(lease.is_valid for lease in client._current.leases._leases), step)
+                client.next_id("a")
+            if not raised:
+                break
+
+    def test_one_dead_idle_connection_discards_the_others(self) -> None:
+        def open_connection(request: FakeMemberHandler) -> None:
+            dead.add(request)
+            if "/next" in request.path:
+                barrier.wait(TIMEOUT)
+
+        def fail_if_dead(request: FakeMemberHandler) -> None:
+            if request in dead:
+                failed.append(request)
+                raise OSError
+
+        barrier = threading.Barrier(4)
+        dead: set[FakeMemberHandler] = set()
+        failed: list[FakeMemberHandler] = []
+        self.member.on_request = open_connection
+        with ThreadPoolExecutor(4) as threads:
+            list(threads.map(self.client.next_id, "abcd"))
+        self.member.on_request = fail_if_dead
+        self.client.next_id("a")
+        self.assertEqual(1, len(failed))
+
+    @mock.patch("ordo_client._members.CLUSTER_ID_CHECK_TIMEOUT", TIMEOUT)
+    def test_all_first_calls_refuse_an_old_cluster_that_lists_a_restored_member(self) -> None:
+        others = [FakeMember(self), FakeMember(self)]
+        self.member.cluster["members"] = [{"address": other.address} for other in others]
+        both_were_asked = threading.Barrier(2)
+        for other in others:
+            other.on_request = lambda request: both_were_asked.wait(TIMEOUT)
+        endpoints = ",".join(member.address for member in [self.member, *others])
+        with OrdoClient(endpoints, timeout=TIMEOUT, stall_timeout=TIMEOUT) as client, ThreadPoolExecutor(4) as threads:
+            for call in [threads.submit(client.next_id, "a", idempotency_key=key) for key in "abcd"]:
+                self.assertRaisesRegex(OrdoRejectedError, "cluster-mismatch", call.result)
+
+    def test_tls_works_if_gevent_patches_after_the_client_was_created(self) -> None:
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        command = "openssl req -x509 -newkey ed25519 -nodes -keyout key -out ca -subj /CN=a -addext"
+        subprocess.run([*command.split(), "subjectAltName=IP:127.0.0.1"], cwd=folder, check=True, capture_output=True)
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(f"{folder}/ca", f"{folder}/key")
+        script = """
+            import gevent.monkey, ordo_client, sys
+            client = ordo_client.OrdoClient(sys.argv[1], ca_certificate=sys.argv[2], timeout=100)
+            gevent.monkey.patch_all()
+            print(client.next_id("a"))
+        """
+        self.assertEqual("1", self.run_script(script, FakeMember(self, tls).address, f"{folder}/ca"))
+
+    def test_process_can_make_calls_and_hold_a_lock_while_it_exits(self) -> None:
+        script = """
+            import atexit, ordo_client, sys
+            client = ordo_client.OrdoClient(sys.argv[1], timeout=100)
+            scope = client.lock("a", ttl=3600)
+            scope.__enter__()
+            atexit.register(lambda: print(client.next_id("a")))
+        """
+        self.assertEqual("1", self.run_script(script, self.member.address))
 
 
 class ClientTests(unittest.TestCase):
@@ -117,6 +346,41 @@ class ClientTests(unittest.TestCase):
                 ids += child_ids
             ids.append(self.client.next_id(self.name, fence=held.fence))
         self.assertEqual(list(range(1, 102)), sorted(ids))
+
+    def test_copies_of_a_process_get_different_ids(self) -> None:
+        # A retry after a stall could have an unknown outcome, because another copy has discarded the responses.
+        client = self.enterContext(OrdoClient(URL, timeout=TIMEOUT, stall_timeout=TIMEOUT))
+        ids = [client.next_id(self.name)]
+        invoker = client._current.invoker
+        random_state = random.getstate()
+        # The second copy finds its request number in use, and the fourth finds it discarded.
+        for first_copy_count in [1, 2]:
+            snapshot = invoker._session
+            for count in [first_copy_count, 1]:
+                invoker._session = copy.copy(snapshot)
+                random.setstate(random_state)
+                ids += [client.next_id(self.name) for _ in range(count)]
+        self.assertEqual([1, 2, 3, 4, 5, 6], ids)
+
+    def test_batch_of_document_numbers(self) -> None:
+        call_api("PUT", f"sequences/{self.name}?format=R{{id}}")
+        batch = self.client.next_numbers(self.name, datetime.date(2026, 12, 31), 2)
+        self.assertEqual([("R1", 1), ("R2", 2)], [(issued.number, issued.id) for issued in batch])
+
+    def test_must_exist_rejects_a_missing_name(self) -> None:
+        for call in [
+            lambda: self.client.next_id(self.name, must_exist=True),
+            lambda: self.client.next_range(self.name, 2, must_exist=True),
+            lambda: self.client.publish(self.name, "", must_exist=True),
+            lambda: next(self.client.watch(self.name, must_exist=True)),
+        ]:
+            self.assertRaisesRegex(OrdoRejectedError, "-not-found", call)
+
+    def test_second_entry_of_a_lock_fails_without_releasing_it(self) -> None:
+        scope = self.client.lock(self.name, ttl=3600)
+        with scope as held:
+            self.assertRaisesRegex(RuntimeError, "only once", scope.__enter__)
+            self.assertTrue(held.is_held)
 
     def test_member_of_an_enum_stands_for_its_value(self) -> None:
         class Sequences(str, enum.Enum):
@@ -167,9 +431,18 @@ class AsyncClientTests(unittest.IsolatedAsyncioTestCase):
             await asyncio.wait([reader], timeout=TIMEOUT / 2)
             self.assertTrue(reader.cancelled())
 
+    async def test_holder_releases_its_lock_even_if_every_await_is_canceled(self) -> None:
+        async with AsyncOrdoClient(URL, timeout=TIMEOUT, stall_timeout=TIMEOUT) as client:
+            # Starlette cancels a request in this way.
+            with anyio.CancelScope() as scope:
+                async with client.lock(self.name, ttl=3600) as held:
+                    scope.cancel()
+                    await held.wait_lost()
+        self.assertEqual(0, call_api("GET", f"locks/{self.name}")["holderCount"])
+
     async def test_canceled_waiter_leaves_the_queue(self) -> None:
         def count_waiters() -> Any:
-            return httpx.get(f"{URL}/v1/locks/{self.name}", timeout=TIMEOUT, trust_env=False).json()["waiterCount"]
+            return call_api("GET", f"locks/{self.name}")["waiterCount"]
 
         async with self.client.lock(self.name, ttl=3600):
             waiter = asyncio.create_task(self.client.lock(self.name, ttl=3600).__aenter__())

@@ -13,5 +13,5 @@ ALLOWED_HOSTS = ["localhost", "127.0.0.1"]
 INSTALLED_APPS = ["billing"]
 ROOT_URLCONF = "billing.views"
 SECRET_KEY = "only-for-this-sample"
-TIME_ZONE = "UTC"
+TIME_ZONE = "Europe/Berlin"  # Use the time zone of the business. It determines the date and year of an invoice.
 USE_TZ = True
