@@ -50,11 +50,8 @@ internal sealed record ClientSettings(
     /// <summary>Whether concurrent requests for one ID may form a <see cref="Requests.RequestGroup"/>.</summary>
     public bool MergeIdRequests { get; init; } = true;
 
-    /// <summary>
-    /// How long the client waits for the other endpoints to report their cluster IDs when it first connects. The client
-    /// uses the IDs to check that all endpoints belong to one cluster.
-    /// </summary>
-    public TimeSpan ClusterIdCheckTimeout { get; init; } = TimeSpan.FromMilliseconds(250);
+    /// <summary>How long a new client waits to learn whether its other endpoints belong to another cluster.</summary>
+    public TimeSpan ClusterIdCheckTimeout { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>How long disposal waits for sessions to close. Sessions that stay open expire after a day.</summary>
     public TimeSpan CloseSessionTimeout { get; init; } = TimeSpan.FromMilliseconds(500);

@@ -25,7 +25,8 @@ public sealed class OrdoClientOptions
 
     /// <summary>The ID of the expected cluster, or null to accept the first cluster that the client reaches.</summary>
     /// <remarks>
-    /// The client never uses members of another cluster. <see cref="IOrdoClient.GetClusterAsync"/> returns the ID.
+    /// Every request carries the ID, and other clusters reject it. <see cref="IOrdoClient.GetClusterAsync"/> returns the
+    /// ID. Without this option, a new client refuses endpoints of two clusters only if both answer within 0.5 seconds.
     /// </remarks>
     public Guid? ClusterId { get; set; }
 

@@ -60,7 +60,7 @@ public sealed class FieldNameTests
     ];
 
     /// <summary>These fields of a request come from the handle, or are parameters of the method.</summary>
-    private static readonly string[] ArgumentFields = ["name", "path", "data", "readLevel", "wait"];
+    private static readonly string[] ArgumentFields = ["name", "path", "data", "readLevel", "wait", "fence", "session"];
 
     private static readonly string[] AllowedDifferences =
     [
@@ -126,7 +126,7 @@ public sealed class FieldNameTests
     public void Written_JSON_has_exactly_the_fields_of_the_messages() =>
         Assert.All(Protos.Messages, type =>
             AssertSameNames(
-                GetFieldNames(type),
+                GetFieldNames(type).Except(["session"]),
                 type.Fields.InDeclarationOrder().SelectMany(field => GetKeys(WriteMessageWith(field)))
             )
         );
@@ -176,12 +176,8 @@ public sealed class FieldNameTests
         ];
     }
 
-    /// <remarks>The fence and the session are HTTP headers. In .NET, the handle or the client has them.</remarks>
     private static IEnumerable<string> GetFieldNames(MessageDescriptor type) =>
-        type
-            .Fields.InDeclarationOrder()
-            .Select(field => JsonNamingPolicy.CamelCase.ConvertName(field.PropertyName))
-            .Except(["fence", "session"]);
+        type.Fields.InDeclarationOrder().Select(field => JsonNamingPolicy.CamelCase.ConvertName(field.PropertyName));
 
     private static IEnumerable<string> GetPropertyNames(Type model) =>
         model

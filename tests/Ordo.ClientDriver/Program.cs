@@ -47,6 +47,13 @@ async Task<object> RunAsync(string[] command)
         case ["number", var name, var date]:
             var issued = await client.GetSequence(name).NextNumberAsync(DateOnly.Parse(date));
             return $"{issued.Number} {issued.Id} {issued.Date:O}";
+        case ["numbers", var name, var date, var count]:
+            var numbers = await client.GetSequence(name).NextNumbersAsync(DateOnly.Parse(date), int.Parse(count));
+            return string.Join(' ', numbers.Select(item => $"{item.Number}:{item.Id}"));
+        case ["existing-id", var name]:
+            return await client.GetSequence(name, mustExist: true).NextAsync();
+        case ["existing-publish", var topic]:
+            return await client.GetTopic(topic, mustExist: true).PublishAsync(new NewMessage(new byte[1]));
         case ["void", var name, var number, var reason]:
             await client.GetSequence(name).VoidNumberAsync(number, reason);
             return "ok";

@@ -28,14 +28,15 @@ internal sealed class DocumentEntry(EntityEntry entry, DocumentType type)
     /// <summary>Sets the record for the next save, which succeeds only if the row still has its version.</summary>
     /// <remarks>
     /// Every save of a draft changes the version, because any property may decide on its sequence or make it final.
-    /// The version is random, because a counter would reach the same value again after a rollback.
+    /// The version is random, because a counter would reach the same value again after a rollback. It comes from a
+    /// GUID, because copies of a process would get the same values from <see cref="Random"/>.
     /// </remarks>
     public void Write(NumberingRecord record)
     {
         var needsVersion = entry.State == EntityState.Added || record.IsDraft || record != Original;
         type.Write(entry.CurrentValues, record);
         entry.CurrentValues[Columns.Version] = needsVersion
-            ? Random.Shared.NextInt64(1, long.MaxValue)
+            ? BitConverter.ToInt64(Guid.NewGuid().ToByteArray())
             : entry.OriginalValues[Columns.Version];
     }
 

@@ -13,7 +13,7 @@ namespace Ordo.Client.Connections;
 internal interface IClientTransport
 {
     /// <summary>
-    /// Whether the transport can connect to different members. If true, the client checks each member's cluster ID,
+    /// Whether the transport can connect to different members. If true, the client sends its cluster's ID,
     /// discovers the other members, and switches members when one stays unavailable. If false, as for an embedded
     /// member, every connection goes to the same member.
     /// </summary>

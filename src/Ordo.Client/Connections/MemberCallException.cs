@@ -17,7 +17,13 @@ internal sealed class MemberCallException(StatusCode statusCode, string detail, 
     private const int InadequateSecurity = 0xC;
 
     public MemberCallException(RpcException failure)
-        : this(failure.StatusCode, FormatStatus(failure.Status), failure) => Problem = failure.FindProblem();
+        : this(failure.StatusCode, FormatStatus(failure.Status), failure)
+    {
+        var problem = failure.FindProblem();
+        IsClusterMismatch = problem?.GetErrorCode() == OrdoErrorCode.ClusterMismatch;
+        Problem = IsClusterMismatch ? null : problem;
+        WasRequestSent = !IsClusterMismatch;
+    }
 
     public StatusCode StatusCode { get; } = statusCode;
 
@@ -25,6 +31,12 @@ internal sealed class MemberCallException(StatusCode statusCode, string detail, 
     public Problem? Problem { get; }
 
     public OrdoErrorCode? ErrorCode => Problem?.GetErrorCode();
+
+    /// <summary>
+    /// Whether a member of another cluster has answered. The request did not reach the client's cluster, so this counts
+    /// as a failure of the transport, and the client tries another address.
+    /// </summary>
+    public bool IsClusterMismatch { get; }
 
     /// <summary>Whether the member did not accept the client's credentials.</summary>
     public bool IsAuthenticationFailure =>

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using Grpc.Core;
+using Grpc.Core.Interceptors;
 using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Connections;
@@ -7,6 +8,9 @@ namespace Ordo.Client.Connections;
 /// <summary>The gRPC services of one member, over one connection of any transport.</summary>
 internal sealed class MemberChannel : IDisposable
 {
+    /// <summary>A member rejects a request if this header names another cluster.</summary>
+    public const string ClusterIdHeader = "ordo-cluster-id";
+
     private const string ClosedMessage = "The connection was closed.";
 
     /// <summary>From this size on, a request can delay a probe by seconds on a slow link.</summary>
@@ -16,20 +20,26 @@ internal sealed class MemberChannel : IDisposable
     private readonly TimeProvider _clock;
     private volatile string? _closeReason;
 
-    public MemberChannel(ITransportConnection connection, TimeProvider clock)
+    /// <param name="addHeaders">Completes the metadata of every call.</param>
+    public MemberChannel(
+        ITransportConnection connection,
+        TimeProvider clock,
+        Func<Metadata, Metadata>? addHeaders = null
+    )
     {
         _connection = connection;
         _clock = clock;
-        Cluster = new(connection.Invoker);
-        Tree = new(connection.Invoker);
-        Sessions = new(connection.Invoker);
-        Sequences = new(connection.Invoker);
-        Registers = new(connection.Invoker);
-        Topics = new(connection.Invoker);
-        Consumers = new(connection.Invoker);
-        Leases = new(connection.Invoker);
-        Locks = new(connection.Invoker);
-        Users = new(connection.Invoker);
+        var invoker = addHeaders is null ? connection.Invoker : connection.Invoker.Intercept(addHeaders);
+        Cluster = new(invoker);
+        Tree = new(invoker);
+        Sessions = new(invoker);
+        Sequences = new(invoker);
+        Registers = new(invoker);
+        Topics = new(invoker);
+        Consumers = new(invoker);
+        Leases = new(invoker);
+        Locks = new(invoker);
+        Users = new(invoker);
     }
 
     public ClusterService.ClusterServiceClient Cluster { get; }
@@ -117,10 +127,12 @@ internal sealed class MemberChannel : IDisposable
                 RpcException status when !wasAborted || _closeReason is null => new MemberCallException(status),
                 _ => new MemberCallException(StatusCode.Unavailable, _closeReason ?? ClosedMessage, failure),
             };
-            error =
-                (sendTracker?.Complete() ?? true) && !error.IsHttp2RefusedStream
-                    ? error
-                    : new MemberCallException(error.StatusCode, error.Message, error) { WasRequestSent = false };
+            var wasWritten = sendTracker?.Complete() ?? true;
+            if (error.WasRequestSent && (!wasWritten || error.IsHttp2RefusedStream))
+            {
+                error = new MemberCallException(error.StatusCode, error.Message, error) { WasRequestSent = false };
+            }
+
             throw wasCanceled && cancellationToken.IsCancellationRequested
                 ? new OperationCanceledException(error.Message, error, cancellationToken)
                 : error;

@@ -132,11 +132,7 @@ internal sealed partial class MemberConnectionManager
         previous?.Channel.Dispose();
     }
 
-    private bool IsFromLeader(Cluster? status) =>
-        status is not null
-        && status.Leader == status.Responder
-        && Guid.TryParse(status.Id, out var clusterId)
-        && clusterId == _expectedClusterId;
+    private static bool IsFromLeader(Cluster status) => status.Leader == status.Responder;
 
     private async Task<Cluster?> TryGetClusterAsync(MemberConnection connection, TimeSpan timeout)
     {

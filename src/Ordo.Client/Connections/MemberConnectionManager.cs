@@ -25,7 +25,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     private readonly Dictionary<Uri, MemberCallException> _connectFailures = [];
     private MemberConnection? _currentConnection;
     private Task<MemberConnection?>? _connectTask;
-    private Guid? _expectedClusterId;
+    private volatile string? _clusterId;
 
     public MemberConnectionManager(
         ClientSettings settings,
@@ -38,7 +38,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         _settings = settings;
         _transport = transport;
         _logger = logger;
-        _expectedClusterId = settings.ClusterId;
+        _clusterId = settings.ClusterId?.ToString();
         _memberSelector = new MemberSelector(settings.Random, settings.MaxBackoff);
         _hostConnector = new HostConnector(settings.Clock) { AttemptDelay = settings.ConnectionAttemptDelay };
         _configuredEndpoints = [.. settings.Endpoints];
@@ -47,6 +47,11 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
             _memberSelector.AddMember(address);
         }
     }
+
+    /// <summary>
+    /// The ID that every request carries. Unless it is configured, it is null until the first member has answered.
+    /// </summary>
+    public string? ClusterId => _clusterId;
 
     /// <summary>Why the last connection failed. This text is included in timeout errors.</summary>
     public string LastFailureMessage { get; private set; } = "The first attempt to connect has not completed.";
@@ -118,10 +123,10 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     }
 
     /// <summary>Returns the connection, or makes one attempt to connect after the required backoff.</summary>
-    /// <returns>Null if the attempt failed, or if the client or its transport is shutting down.</returns>
+    /// <returns>Null if the attempt failed, the client is closing, or there is a permanent error.</returns>
     public ValueTask<MemberConnection?> TryGetOrCreateConnectionAsync()
     {
-        if (_transport.ShutdownReason is not null)
+        if (PermanentError is not null)
         {
             return default;
         }
@@ -268,7 +273,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     }
 
     /// <summary>
-    /// Connects without checking the cluster ID, because this transport always reaches the same member.
+    /// Connects without a cluster ID, because this transport always reaches the same member.
     /// </summary>
     private MemberConnection? ConnectToOnlyMember(Uri address)
     {
@@ -313,7 +318,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         List<ConnectionAttempt> pending = [StartAttempt(first, race.Token)];
         try
         {
-            while (pending.Count > 0)
+            while (pending.Count > 0 && ClusterMismatchError is null)
             {
                 Task anyResponse = Task.WhenAny(pending.Select(attempt => attempt.Opening));
                 var next = FindUntriedMember(tried);
@@ -362,7 +367,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
 
     /// <summary>
     /// Connects to the first IP address of a member that returns the cluster status. A TCP handshake is not enough,
-    /// because the kernel completes it for a frozen process too. The caller must check the cluster ID.
+    /// because the kernel completes it for a frozen process too.
     /// </summary>
     /// <param name="timeout">The time limit for resolving the name, and for each IP address.</param>
     /// <exception cref="MemberCallException">No address returned the status.</exception>
@@ -387,7 +392,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
 
         async Task<OpenedConnection> OpenAtAsync(IPEndPoint endPoint, CancellationToken attemptToken)
         {
-            var channel = new MemberChannel(_transport.Connect(address, endPoint), _settings.Clock);
+            var channel = new MemberChannel(_transport.Connect(address, endPoint), _settings.Clock, AddClusterId);
             try
             {
                 var status = await GetClusterAsync(channel, timeout, attemptToken).ConfigureAwait(false);
@@ -435,13 +440,18 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
                 _connectFailures.Remove(address);
             }
 
-            if (await ValidateMemberClusterIdAsync(address, opened.Status).ConfigureAwait(false) is { } reason)
+            if (await AcceptClusterAsync(address, opened.Status).ConfigureAwait(false) is { } reason)
             {
                 RecordConnectFailure(address, reason);
                 return null;
             }
 
             return connection = AdoptConnection(opened.Connection, opened.Status);
+        }
+        catch (MemberCallException failure) when (failure.IsClusterMismatch)
+        {
+            ExcludeMember(address, failure.Message);
+            return null;
         }
         catch (MemberCallException failure)
         {
@@ -467,8 +477,8 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         }
     }
 
-    /// <summary>Returns why a reachable member cannot be used, or null if it can.</summary>
-    private async Task<string?> ValidateMemberClusterIdAsync(Uri address, Cluster description)
+    /// <summary>Adopts the ID of the first cluster that answers. Returns why the member is unusable, or null.</summary>
+    private async Task<string?> AcceptClusterAsync(Uri address, Cluster description)
     {
         if (!Guid.TryParse(description.Id, out var clusterId))
         {
@@ -476,77 +486,82 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
             return description.Backend?.Detail is { Length: > 0 } advice ? advice : "The member belongs to no cluster.";
         }
 
-        if (_expectedClusterId is null)
-        {
-            await CheckEndpointClusterIdsAsync(address, clusterId, description).ConfigureAwait(false);
-            _expectedClusterId ??= clusterId;
-        }
-
-        if (clusterId == _expectedClusterId && ClusterMismatchError is null)
+        if (_clusterId is not null)
         {
             return null;
         }
 
-        var reason = ClusterMismatchError?.Message
-            ?? $"{FormatAddress(address)} is a member of cluster {clusterId}, but this client expects "
-                + $"cluster {_expectedClusterId}.";
+        // The members that this cluster lists are asked too. After a restore, the old cluster still lists the address
+        // of the restored member.
+        _clusterId = clusterId.ToString();
+        var others = _configuredEndpoints.Where(endpoint => endpoint != address).ToList();
+        var isInOtherCluster = await Task.WhenAll(others.Select(IsInOtherClusterAsync)).ConfigureAwait(false);
+        if (others.Where((_, index) => isInOtherCluster[index]).FirstOrDefault() is { } other)
+        {
+            ClusterMismatchError = new OrdoRejectedException(
+                OrdoErrorCode.ClusterMismatch,
+                $"The endpoints belong to different clusters: {FormatAddress(address)} is in cluster {clusterId}, but "
+                    + $"{FormatAddress(other)} is not. List the members of only one cluster. After a restore, stop "
+                    + "the members of the old cluster."
+            );
+        }
+
+        return ClusterMismatchError?.Message;
+    }
+
+    /// <summary>Returns false if the endpoint does not answer quickly.</summary>
+    private async Task<bool> IsInOtherClusterAsync(Uri address)
+    {
+        using var timeout = new CancellationTokenSource(_settings.ClusterIdCheckTimeout, _settings.Clock);
+        using var abort = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, _clientClosingToken);
+        try
+        {
+            using var opened = await OpenAsync(address, Timeout.InfiniteTimeSpan, abort.Token).ConfigureAwait(false);
+            return false;
+        }
+        catch (Exception failure) when (failure is MemberCallException or OperationCanceledException)
+        {
+            return failure is MemberCallException { IsClusterMismatch: true };
+        }
+    }
+
+    /// <summary>Stops using an address that belongs to another cluster.</summary>
+    private void ExcludeMember(Uri address, string detail)
+    {
+        var reason = $"{FormatAddress(address)}: {detail}";
         lock (_lock)
         {
-            _memberSelector.ExcludeMember(address, reason);
-            if (_memberSelector.AllMembersExcludedReason is { } exclusionReason)
+            LastFailureMessage = reason;
+            _memberSelector.ExcludeMember(address);
+            if (_memberSelector.AreAllMembersExcluded)
             {
-                ClusterMismatchError ??= new OrdoRejectedException(
-                    OrdoErrorCode.ClusterMismatch,
-                    $"{exclusionReason} Set the client's endpoints to members of the intended cluster. A cluster "
-                        + "gets a new ID when it is restored from a backup, so restart this application after a "
-                        + "restore."
-                );
+                ClusterMismatchError = new OrdoRejectedException(OrdoErrorCode.ClusterMismatch, reason);
             }
         }
 
         LogClusterMismatch(reason);
-        return reason;
     }
 
-    /// <summary>
-    /// Checks that all configured endpoints belong to one cluster, before the first request is sent. If they belong to
-    /// several, the client cannot know which cluster the application means.
-    /// </summary>
-    private async Task CheckEndpointClusterIdsAsync(Uri address, Guid clusterId, Cluster description)
+    private Metadata AddClusterId(Metadata headers)
     {
-        var knownAddresses = description
-            .Members.Select(member =>
-                MemberAddress.TryParse(member.Address, address, out var memberAddress) ? memberAddress : null
-            )
-            .Append(address)
-            .ToHashSet();
-        var others = await Task.WhenAll(
-                _configuredEndpoints.Where(endpoint => !knownAddresses.Contains(endpoint)).Select(QueryClusterIdAsync)
-            )
-            .ConfigureAwait(false);
-        var foreignMembers = others
-            .Where(other => other.ClusterId is { } otherClusterId && otherClusterId != clusterId)
-            .ToList();
-        if (foreignMembers.Count > 0)
+        if (_clusterId is { } clusterId)
         {
-            ClusterMismatchError = new OrdoRejectedException(
-                OrdoErrorCode.ClusterMismatch,
-                $"The endpoints belong to different clusters: {FormatAddress(address)} is in cluster "
-                    + $"{clusterId}, but {FormatAddress(foreignMembers[0].Address)} is in cluster "
-                    + $"{foreignMembers[0].ClusterId}. List the members of only one cluster, or set ClusterId to "
-                    + "the cluster that you want."
-            );
+            headers.Add(MemberChannel.ClusterIdHeader, clusterId);
+        }
+
+        return headers;
+    }
+
+    /// <summary>Returns the configured and the discovered addresses, starting with the one that is in use.</summary>
+    public List<Uri> GetKnownAddresses()
+    {
+        lock (_lock)
+        {
+            return [.. _memberSelector.Addresses.OrderByDescending(address => address == _currentConnection?.Address)];
         }
     }
 
-    private async Task<(Uri Address, Guid? ClusterId)> QueryClusterIdAsync(Uri address)
-    {
-        // Ignore an unreachable endpoint for now. Its cluster ID is checked if the client connects to it later.
-        using var opened = await TryOpenAsync(address, _settings.ClusterIdCheckTimeout).ConfigureAwait(false);
-        return (address, Guid.TryParse(opened?.Status.Id, out var clusterId) ? clusterId : null);
-    }
-
-    private void LearnMembers(Uri source, Cluster description)
+    public void LearnMembers(Uri source, Cluster description)
     {
         lock (_lock)
         {
@@ -586,9 +601,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         lock (_lock)
         {
             _memberSelector.RecordFailure(address, _settings.ElapsedSinceCreation, isUntrusted);
-            LastFailureMessage = reason.StartsWith(FormatAddress(address), StringComparison.Ordinal)
-                ? reason
-                : $"{FormatAddress(address)}: {reason}";
+            LastFailureMessage = $"{FormatAddress(address)}: {reason}";
             CertificateTrustError = _memberSelector.AreAllMembersUntrusted
                 ? CreateTrustError(address, isUnauthenticated)
                 : null;

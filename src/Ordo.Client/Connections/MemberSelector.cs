@@ -19,14 +19,8 @@ internal sealed class MemberSelector(Random random, TimeSpan maxBackoff)
     private readonly Dictionary<Uri, MemberHealth> _healthByAddress = [];
     private TimeSpan _reconnectNotBefore;
 
-    /// <summary>
-    /// The error text to report if all known members belong to another cluster. The text describes the first member.
-    /// Null if any member is still usable.
-    /// </summary>
-    public string? AllMembersExcludedReason =>
-        _healthByAddress.Count > 0 && _healthByAddress.Values.All(entry => entry.ExclusionReason is not null)
-            ? _healthByAddress.Values.First().ExclusionReason
-            : null;
+    /// <summary>Whether all known members belong to another cluster.</summary>
+    public bool AreAllMembersExcluded => _healthByAddress.Values.All(entry => entry.IsExcluded);
 
     /// <summary>
     /// Whether TLS or authentication keeps failing at every member. If so, waiting is unlikely to help. Members of
@@ -34,7 +28,7 @@ internal sealed class MemberSelector(Random random, TimeSpan maxBackoff)
     /// </summary>
     public bool AreAllMembersUntrusted =>
         _healthByAddress
-            .Values.Where(entry => entry.ExclusionReason is null)
+            .Values.Where(entry => !entry.IsExcluded)
             .All(entry => entry.ConsecutiveTrustFailures >= TrustFailureThreshold);
 
     public IEnumerable<Uri> Addresses => _healthByAddress.Keys;
@@ -44,7 +38,7 @@ internal sealed class MemberSelector(Random random, TimeSpan maxBackoff)
     /// <summary>Returns the members that may be tried now, starting with those that have failed least.</summary>
     public IEnumerable<Uri> GetAvailable(TimeSpan now) =>
         _healthByAddress
-            .Where(entry => entry.Value.ExclusionReason is null && entry.Value.NextAttemptAt <= now)
+            .Where(entry => !entry.Value.IsExcluded && entry.Value.NextAttemptAt <= now)
             .OrderBy(entry => entry.Value.ConsecutiveFailures)
             .Select(entry => entry.Key);
 
@@ -65,7 +59,7 @@ internal sealed class MemberSelector(Random random, TimeSpan maxBackoff)
             // Among the available members, prefer those that have failed least. The first backoff is very short, and
             // returning to a frozen member costs a whole connect timeout, during which leases can expire.
             var rank = (availableAt, entry.ConsecutiveFailures);
-            if (entry.ExclusionReason is not null || rank.CompareTo(bestRank) > 0)
+            if (entry.IsExcluded || rank.CompareTo(bestRank) > 0)
             {
                 continue;
             }
@@ -113,13 +107,13 @@ internal sealed class MemberSelector(Random random, TimeSpan maxBackoff)
     }
 
     /// <summary>Permanently excludes a member that belongs to another cluster.</summary>
-    public void ExcludeMember(Uri address, string reason) => _healthByAddress[address].ExclusionReason = reason;
+    public void ExcludeMember(Uri address) => _healthByAddress[address].IsExcluded = true;
 
     private sealed class MemberHealth
     {
         public int ConsecutiveFailures { get; set; }
         public TimeSpan NextAttemptAt { get; set; }
-        public string? ExclusionReason { get; set; }
+        public bool IsExcluded { get; set; }
         public int ConsecutiveTrustFailures { get; set; }
     }
 }

@@ -18,8 +18,7 @@ internal sealed class NetworkTransport(ClientSettings settings) : IClientTranspo
 
 /// <summary>A gRPC channel that uses exactly one TCP connection.</summary>
 /// <remarks>
-/// It must not reconnect by itself. A member of another cluster may have taken over the address, so the client checks
-/// the cluster ID on each new connection.
+/// It does not reconnect by itself, so that the client chooses the member and the backoff for each new connection.
 /// </remarks>
 internal sealed class NetworkConnection : ITransportConnection
 {
@@ -86,10 +85,7 @@ internal sealed class NetworkConnection : ITransportConnection
             ObjectDisposedException.ThrowIf(_isDisposed, this);
             socket = _socket = _socket is null
                 ? new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true }
-                : throw new IOException(
-                    "The connection to the member was closed. The client will check the member's cluster "
-                        + "ID again when it reconnects."
-                );
+                : throw new IOException("The connection to the member was closed.");
         }
 
         try

@@ -99,6 +99,7 @@ internal sealed class SessionWriteInvoker(
             SessionId = SessionId,
             RequestNumber = _lastRequestNumber,
             LowestPending = _lastRequestNumber,
+            Nonce = UniqueNumber.Create(),
         };
     }
 
@@ -151,17 +152,10 @@ internal sealed class SessionWriteInvoker(
 
         public void RecordFailureOrThrow(MemberCallException failure)
         {
-            if (failure.ErrorCode == OrdoErrorCode.SessionNotFound)
+            if (failure.ErrorCode is { } code && code.RequiresNewSession())
             {
+                IsOutcomeUnknown &= !ErrorTable.Get(code).IsStoredInSession;
                 throw new SessionEndedException();
-            }
-
-            if (failure.ErrorCode == OrdoErrorCode.ResponseDiscarded)
-            {
-                // The cluster has deleted its stored response to this request, so a retry cannot reveal the outcome.
-                throw new OrdoOutcomeUnknownException(
-                    "The cluster no longer stores the response to the request. The request may have taken effect."
-                );
             }
 
             if (failure.ToRejectionOrNull() is OrdoRejectedException rejection)

@@ -327,7 +327,7 @@ internal sealed class UnaryCallInvoker(
                 {
                     policy.OnFailure?.Invoke(failure);
                 }
-                catch (OrdoOutcomeUnknownException) when (failure.ErrorCode != OrdoErrorCode.ResponseDiscarded)
+                catch (OrdoOutcomeUnknownException)
                 {
                     // This write cannot be retried. Still report the failure, so that later calls use another member.
                     // Blame the member for a timeout only if it had at least StallTimeout to respond.

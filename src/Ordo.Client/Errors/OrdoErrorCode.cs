@@ -71,6 +71,7 @@ public enum OrdoErrorCode
 
     /// <summary>
     /// The response is no longer stored. The client has acknowledged it, or its document numbers have been archived.
+    /// This attempt was not executed, but the outcome of earlier attempts is unknown.
     /// </summary>
     /// <remarks>Do not send this request number again.</remarks>
     ResponseDiscarded = 13,
@@ -219,4 +220,11 @@ public enum OrdoErrorCode
     /// the application.
     /// </remarks>
     ClusterMismatch = 39,
+
+    /// <summary>
+    /// The client session has used this request number for another request, for example from a copy of the process. No
+    /// attempt of this request was executed.
+    /// </summary>
+    /// <remarks>Send the request in a new session. Ordo's clients do that automatically.</remarks>
+    RequestNumberReused = 40,
 }

@@ -21,6 +21,12 @@ internal static class ProblemClassifier
         };
     }
 
+    /// <summary>
+    /// Whether the session has ended, or a copy of this process may be using it. The attempt was not executed.
+    /// </summary>
+    public static bool RequiresNewSession(this OrdoErrorCode code) =>
+        code is OrdoErrorCode.SessionNotFound or OrdoErrorCode.RequestNumberReused or OrdoErrorCode.ResponseDiscarded;
+
     /// <summary>Returns the exception for the caller if the member has rejected the request, or null.</summary>
     public static OrdoException? ToRejectionOrNull(this Problem problem)
     {

@@ -31,6 +31,7 @@ public interface IReplica<out TState> : IAsyncDisposable
     /// change the state or return a mutable object that belongs to the state.
     /// </param>
     /// <returns>The result of the query.</returns>
+    /// <exception cref="ArgumentException">The query returns a <see cref="Task"/>.</exception>
     /// <exception cref="OrdoUnavailableException">
     /// The replica has not finished its initial load, or is reloading its state.
     /// </exception>

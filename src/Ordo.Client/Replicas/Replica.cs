@@ -55,14 +55,12 @@ internal sealed partial class Replica<TState>(
     private readonly CheckpointScheduler _checkpointScheduler = new(topic, options, IsUnderTest(topic));
     private readonly CancellationTokenSource _disposeTokenSource = new();
     private readonly Lock _lock = new();
-    private readonly string _replicaId = $"{Random.Shared.NextInt64():x16}";
     private Task _applyLoopTask = Task.CompletedTask;
     private TState? _state;
     private TopicCursor _nextMessageCursor;
 
     // Reloading a checkpoint can move the state back in time. Reads fail until the replica reaches this offset again.
     private long _minReadableOffset;
-    private long _lastCommandNumber;
     private long _applyStartedAt = NotApplying; // When the replica started to apply the current command.
     private volatile bool _hasJoined;
     private volatile Exception? _lastTopicFailure; // Why the apply loop cannot read the topic, or null if it can.
@@ -87,6 +85,15 @@ internal sealed partial class Replica<TState>(
     public TResult Read<TResult>(Func<TState, TResult> query)
     {
         ArgumentNullException.ThrowIfNull(query);
+        if (typeof(TResult).IsAssignableTo(typeof(Task)))
+        {
+            throw new ArgumentException(
+                "The query is asynchronous, so the state could change while it runs. Return a copy of the data, and "
+                    + "await afterward.",
+                nameof(query)
+            );
+        }
+
         lock (_lock)
         {
             return _hasJoined && _state is { } state && _nextMessageCursor.Offset >= _minReadableOffset
@@ -336,7 +343,7 @@ internal sealed partial class Replica<TState>(
 
     private async Task<object?> SubmitWithoutKeyAsync(ITopic target, byte[] json, CancellationToken cancellationToken)
     {
-        var id = $"{_replicaId}-{Interlocked.Increment(ref _lastCommandNumber)}";
+        var id = $"{UniqueNumber.Create():x16}";
         var applied = new TaskCompletionSource<object?>(TaskCreationOptions.RunContinuationsAsynchronously);
         _pendingResultsByCommandId[id] = applied;
         try

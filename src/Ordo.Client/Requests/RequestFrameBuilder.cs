@@ -19,8 +19,12 @@ internal sealed class RequestFrameBuilder
 
     private readonly List<RequestItem> _reusableItems = [];
     private int _batchBytes;
+    private ulong? _nonce;
 
     public ExecuteRequest Frame { get; } = new();
+
+    /// <summary>The nonce of the groups that are first sent in this frame. Sharing it saves system calls.</summary>
+    public ulong Nonce => _nonce ??= UniqueNumber.Create();
 
     /// <summary>Whether the request fits into the frame. The first request always fits.</summary>
     public bool HasCapacityFor(PendingRequest request) =>
@@ -32,6 +36,7 @@ internal sealed class RequestFrameBuilder
         Frame.SessionId = sessionId;
         Frame.LowestPending = lowestPending;
         _batchBytes = 0;
+        _nonce = null;
     }
 
     /// <summary>Adds the item that represents the request's whole group.</summary>
@@ -45,6 +50,7 @@ internal sealed class RequestFrameBuilder
 
         var item = _reusableItems[index];
         item.RequestNumber = request.Group.LastNumber;
+        item.Nonce = request.Group.Nonce;
         item.TraceParent = request.TraceParent ?? "";
         switch (request.Payload)
         {

@@ -13,7 +13,7 @@ namespace Ordo.Client.Requests;
 /// any request of the group is pending.
 /// </para>
 /// </remarks>
-internal readonly record struct RequestGroup(ulong FirstNumber, ulong LastNumber)
+internal readonly record struct RequestGroup(ulong FirstNumber, ulong LastNumber, ulong Nonce)
 {
     public int Count => (int)(LastNumber - FirstNumber) + 1;
 

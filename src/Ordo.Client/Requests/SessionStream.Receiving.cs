@@ -50,7 +50,8 @@ internal sealed partial class SessionStream
             catch (MemberCallException failure)
             {
                 wasDrained =
-                    failure.ErrorCode
+                    failure.IsClusterMismatch
+                    || failure.ErrorCode
                         is OrdoErrorCode.Unavailable
                             or OrdoErrorCode.Unauthenticated
                             or OrdoErrorCode.TooManyFailures;
@@ -257,7 +258,7 @@ internal sealed partial class SessionStream
     /// </summary>
     /// <param name="wasDrained">
     /// Whether an attempt without a reply was certainly not executed. A member replies to every accepted request before
-    /// it ends a stream as unavailable. It ends a stream with an authentication error only before the first request.
+    /// it ends a stream as unavailable. It checks the cluster ID and the credentials before the first request.
     /// </param>
     private void OnStreamClosed(bool wasDrained)
     {
@@ -403,24 +404,17 @@ internal sealed partial class SessionStream
             case OrdoErrorCode.ResponseQuotaExceeded:
                 Throttle(request, item);
                 break;
-            case OrdoErrorCode.SessionNotFound:
+            case var _ when code.RequiresNewSession():
                 _isSessionLost = true;
                 request.LastUnavailableMessage = problem.Detail;
-                request.UnresolvedAttemptCount--;
+                request.UnresolvedAttemptCount = ErrorTable.Get(code).IsStoredInSession
+                    ? 0
+                    : request.UnresolvedAttemptCount - 1;
                 if (request.UnresolvedAttemptCount > 0)
                 {
                     QueueFailure(request, CreateSessionEndedException(request));
                 }
 
-                break;
-            case OrdoErrorCode.ResponseDiscarded:
-                QueueFailure(
-                    request,
-                    new OrdoOutcomeUnknownException(
-                        $"The cluster no longer stores the response to the request: {request.OutcomeUnknownPhrase}. "
-                            + "Use an idempotency key to make a retry safe."
-                    )
-                );
                 break;
             default:
                 FailOrRetryAfterErrorReply(request, item);

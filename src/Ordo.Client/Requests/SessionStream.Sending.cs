@@ -187,7 +187,7 @@ internal sealed partial class SessionStream
             lastNumber++;
         }
 
-        return new RequestGroup(first.RequestNumber, lastNumber);
+        return new RequestGroup(first.RequestNumber, lastNumber, _frameBuilder.Nonce);
     }
 
     private void RecordAttempt(PendingRequest request, RequestGroup group)

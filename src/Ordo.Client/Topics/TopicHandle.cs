@@ -273,7 +273,7 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
         {
             Name = name,
             Fence = Fence,
-            UploadId = (ulong)Random.Shared.NextInt64(),
+            UploadId = UniqueNumber.Create(),
         };
         var remaining = checkpoint.Data;
         do

@@ -248,6 +248,7 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
                 continue;
             }
 
+            // A client concludes from ResponseDiscarded that this attempt was not executed, which may be false here.
             if (
                 state.TryFindStoredResult(
                     covered.Input.SessionRequestId,
@@ -255,6 +256,7 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
                     covered.Input.Principal,
                     out var result
                 )
+                && result.Status != CommandStatus.ResponseDiscarded
             )
             {
                 effects.CommandResults.Add((covered.Input.Callback, result, state.Position));

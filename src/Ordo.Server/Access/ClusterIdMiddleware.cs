@@ -8,7 +8,7 @@ namespace Ordo.Server.Access;
 
 /// <summary>Rejects a request whose <c>Ordo-Cluster-Id</c> header names another cluster.</summary>
 /// <remarks>
-/// HTTP libraries reconnect without telling their callers, so a client cannot check the cluster once per connection.
+/// Proxies and HTTP libraries reconnect without notice, so a client cannot check the cluster once per connection.
 /// The check precedes authentication, because the other cluster may not know the user. It reveals no cluster ID.
 /// </remarks>
 internal static class ClusterIdMiddleware

@@ -3,6 +3,7 @@ using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing.Patterns;
+using Ordo.Protocol.V1;
 using Ordo.Server.Json;
 
 namespace Ordo.Server.Http;
@@ -10,7 +11,7 @@ namespace Ordo.Server.Http;
 /// <summary>Builds the request of an operation from the body, path, query and headers of an HTTP request.</summary>
 /// <remarks>
 /// Every field that has a text form can be sent in the query instead of the body. That includes the fields of a nested
-/// message, so <c>?last=5</c> means <c>{"start":{"last":5}}</c>.
+/// message, so <c>?last=5</c> means <c>{"start":{"last":5}}</c>. The fence and the session have headers instead.
 /// </remarks>
 internal sealed class RequestBinder
 {
@@ -36,6 +37,7 @@ internal sealed class RequestBinder
         ];
         QueryFields = Fields
             .Except(PathFields.Select(parameter => parameter.Field))
+            .Where(field => !field.Is<Fence>() && !field.Is<SessionRequest>())
             .SelectMany(Flatten)
             .Where(parameter => !FieldBinder.IsObject(parameter.Field))
             .ToDictionary(parameter => parameter.Field.JsonName, StringComparer.OrdinalIgnoreCase);

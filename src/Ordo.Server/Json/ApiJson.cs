@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using Google.Protobuf.Reflection;
-using Ordo.Protocol.V1;
 
 namespace Ordo.Server.Json;
 
@@ -18,11 +17,8 @@ internal static class ApiJson
 
     private static readonly ConcurrentDictionary<MessageDescriptor, FieldDescriptor[]> FieldsByType = new();
 
-    /// <summary>Returns the fields of a message without the fence and the session, which are HTTP headers.</summary>
     public static FieldDescriptor[] GetFields(MessageDescriptor type) =>
-        FieldsByType.GetOrAdd(type, static message =>
-            [.. message.Fields.InDeclarationOrder().Where(field => !field.Is<Fence>() && !field.Is<SessionRequest>())]
-        );
+        FieldsByType.GetOrAdd(type, static message => [.. message.Fields.InDeclarationOrder()]);
 
     public static bool Is<TMessage>(this FieldDescriptor field) =>
         field.FieldType == FieldType.Message && field.MessageType.ClrType == typeof(TMessage);

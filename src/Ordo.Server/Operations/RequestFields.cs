@@ -19,7 +19,7 @@ internal static class RequestFields
         fence is null ? command : command with { Fence = new CommandFence(fence.LockName, fence.Token) };
 
     public static SessionRequestId ToRequestId(this SessionRequest session) =>
-        new(session.SessionId, session.RequestNumber, session.LowestPending);
+        new(session.SessionId, session.RequestNumber, session.LowestPending, session.Nonce);
 
     public static string? ValidateEnum<T>(T value)
         where T : struct, Enum =>

@@ -246,7 +246,7 @@ public sealed class OrdoState : IStateView
             && _sessions.TryFindResponse(request.SessionId, request.RequestNumber, context, out var response)
         )
         {
-            var stored = response.ReadResultIfDigestMatches(ComputeDigest(command), Registry.Results);
+            var stored = response.ReadResultIfDigestMatches(ComputeDigest(command, request.Nonce), Registry.Results);
             result = module.ReviseStoredResult(command, stored, ClusterTimeMs);
             return true;
         }
@@ -406,7 +406,7 @@ public sealed class OrdoState : IStateView
         CommandContext context
     )
     {
-        var digest = StoredResponse.ComputeRequestDigest(command.Body);
+        var digest = StoredResponse.ComputeRequestDigest(command.Body, request.Nonce);
         if (_sessions.AdmitOrReplayRequest(request, digest, context, out var result) is not { } session)
         {
             return result.IsReplayed
@@ -445,11 +445,11 @@ public sealed class OrdoState : IStateView
             : CommandResult.FromStatus(CommandStatus.StaleFencingToken);
     }
 
-    private ulong ComputeDigest(Command command)
+    private ulong ComputeDigest(Command command, ulong nonce)
     {
         _scratch.Clear();
         command.WriteTo(_scratch);
-        return StoredResponse.ComputeRequestDigest(_scratch.WrittenSpan);
+        return StoredResponse.ComputeRequestDigest(_scratch.WrittenSpan, nonce);
     }
 
     /// <summary>

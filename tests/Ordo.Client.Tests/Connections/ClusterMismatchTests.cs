@@ -11,6 +11,10 @@ public sealed class ClusterMismatchTests
         var (cluster, otherCluster) = (new FakeCluster(), new FakeCluster());
         await using var member = await FakeMember.StartAsync(cluster);
         await using var foreignMember = await FakeMember.StartAsync(otherCluster);
+
+        // After a restore, both clusters can list the same addresses.
+        cluster.Members.Add(foreignMember);
+        otherCluster.Members.Add(member);
         await using var client = ClientHarness.CreateClient(
             ClientHarness.CreateClientOptions(members: [member, foreignMember])
         );
@@ -18,8 +22,8 @@ public sealed class ClusterMismatchTests
             await client.GetSequence("orders").NextAsync()
         );
         Assert.Equal(OrdoErrorCode.ClusterMismatch, rejected.ErrorCode);
-        Assert.Contains(cluster.ClusterId.ToString(), rejected.Message, StringComparison.Ordinal);
-        Assert.Contains(otherCluster.ClusterId.ToString(), rejected.Message, StringComparison.Ordinal);
+        Assert.Contains(member.Address, rejected.Message, StringComparison.Ordinal);
+        Assert.Contains(foreignMember.Address, rejected.Message, StringComparison.Ordinal);
         Assert.Equal(
             OrdoErrorCode.ClusterMismatch,
             (
@@ -75,22 +79,26 @@ public sealed class ClusterMismatchTests
         Assert.Equal(1, await client.GetSequence("orders").NextAsync());
     }
 
-    [Fact]
-    public async Task Rejects_an_address_reused_by_another_cluster_after_a_read()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Rejects_another_cluster_behind_the_same_connection(bool useSessions)
     {
-        var (cluster, otherCluster) = (new FakeCluster(), new FakeCluster());
-        await using var member = await FakeMember.StartAsync(cluster);
-        await using var client = ClientHarness.CreateClient(CreateOptionsWithClusterId(cluster.ClusterId, member));
-        Assert.Null(await client.GetSequence("orders").GetAsync());
-        await member.StopAsync();
-        await using var foreignMember = await FakeMember.StartAsync(otherCluster, port: member.Port);
+        await using var harness = await ClientHarness.StartAsync(configure: options =>
+        {
+            options.ClusterId = null;
+            options.UseSessions = useSessions;
+        });
+        var orders = harness.Client.GetSequence("orders");
+        Assert.Null(await orders.GetAsync());
+
+        // A proxy keeps the client's connection open while its backend changes.
+        harness.Cluster.ClusterId = Guid.NewGuid();
+
         var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(() =>
-            client.SkipBackoffsAsync(client.GetSequence("orders").NextAsync())
+            harness.Client.SkipBackoffsAsync(orders.NextAsync())
         );
         Assert.Equal(OrdoErrorCode.ClusterMismatch, rejected.ErrorCode);
-        rejected = await Assert.ThrowsAsync<OrdoRejectedException>(() => client.GetSequence("orders").GetAsync());
-        Assert.Equal(OrdoErrorCode.ClusterMismatch, rejected.ErrorCode);
-        Assert.Equal(0, otherCluster.GetIssuedIdCount("orders"));
     }
 
     [Fact]

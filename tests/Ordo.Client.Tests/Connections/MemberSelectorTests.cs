@@ -103,11 +103,11 @@ public sealed class MemberSelectorTests
         var selector = CreateSelector(new Random(1));
         foreach (var address in selector.Addresses.ToList())
         {
-            Assert.Null(selector.AllMembersExcludedReason);
-            selector.ExcludeMember(address, "another cluster");
+            Assert.False(selector.AreAllMembersExcluded);
+            selector.ExcludeMember(address);
         }
 
-        Assert.Equal("another cluster", selector.AllMembersExcludedReason);
+        Assert.True(selector.AreAllMembersExcluded);
         Assert.Null(selector.SelectNext(TimeSpan.Zero));
     }
 

@@ -40,6 +40,7 @@ internal sealed class ClientHarness : IAsyncDisposable
         }
 
         var options = CreateClientOptions();
+        options.ClusterId = cluster.ClusterId;
         started.ForEach(member => options.Endpoints.Add(member.Address));
         configure?.Invoke(options);
         return new ClientHarness(cluster, started, options);

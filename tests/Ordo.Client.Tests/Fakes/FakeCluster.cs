@@ -14,11 +14,12 @@ internal sealed class FakeCluster
     private readonly Lock _lock = new();
     private readonly Dictionary<string, Sequence> _sequencesByName = [];
     private readonly Dictionary<ulong, Dictionary<ulong, ResponseItem>> _repliesBySessionId = [];
+    private readonly Dictionary<(ulong Session, ulong Number), ulong> _nonces = [];
     private ulong _nextSessionId = 1;
     private ulong _lastLeaseId;
     private ulong _lastToken;
 
-    public Guid ClusterId { get; } = Guid.NewGuid();
+    public Guid ClusterId { get; set; } = Guid.NewGuid();
 
     /// <summary>Whether the cluster has been initialized. Until then, its members report no cluster ID.</summary>
     public bool IsInitialized { get; set; } = true;
@@ -104,9 +105,11 @@ internal sealed class FakeCluster
             {
                 response = responses[item.RequestNumber] = Execute(item);
                 response.RequestNumber = item.RequestNumber;
+                _nonces[(session, item.RequestNumber)] = item.Nonce;
             }
 
-            return response;
+            var isSameRequest = _nonces[(session, item.RequestNumber)] == item.Nonce;
+            return isSameRequest ? response : CreateErrorReply(item, OrdoErrorCode.RequestNumberReused);
         }
     }
 

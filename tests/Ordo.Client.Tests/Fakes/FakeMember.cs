@@ -188,6 +188,14 @@ internal sealed class FakeMember : IAsyncDisposable
         limits.RequestHeadersTimeout = Timeout.InfiniteTimeSpan;
     }
 
+    private void CheckClusterId(ServerCallContext call)
+    {
+        if (call.RequestHeaders.GetValue("ordo-cluster-id") is { } id && Guid.Parse(id) != _cluster.ClusterId)
+        {
+            throw FakeCluster.CreateRpcException(OrdoErrorCode.ClusterMismatch);
+        }
+    }
+
     private async Task<T> HandleUnaryCallAsync<T>(ServerCallContext call, Func<T> createReply)
     {
         var method = call.Method[(call.Method.LastIndexOf('/') + 1)..];
@@ -196,6 +204,7 @@ internal sealed class FakeMember : IAsyncDisposable
         {
             OnUnaryCallReceived(method);
             await BeforeUnaryCallHook(method).WaitAsync(call.CancellationToken);
+            CheckClusterId(call);
             return UnaryCallErrorSelector(method) is { } failure ? throw failure : createReply();
         }
         finally
@@ -243,6 +252,7 @@ internal sealed class FakeMember : IAsyncDisposable
         ServerCallContext call
     )
     {
+        CheckClusterId(call);
         Interlocked.Increment(ref _openStreamCount);
         try
         {

@@ -273,7 +273,12 @@ public sealed class LockLeaseTests : IAsyncLifetime
     {
         var settings = ClientHarness.CreateSettings(ClientHarness.CreateClientOptions(_member));
         var endPoint = IPEndPoint.Parse(_member.Address);
-        using var connection = new NetworkLeaseConnection(settings.Endpoints[0], endPoint, settings);
+        using var connection = new NetworkLeaseConnection(
+            settings.Endpoints[0],
+            endPoint,
+            $"{_cluster.ClusterId}",
+            settings
+        );
         _cluster.Leases[ulong.MaxValue] = new Lease();
         var request = new BatchKeepAliveRequest { Ids = { Enumerable.Repeat(ulong.MaxValue, 1000) } };
         var cancellation = TestContext.Current.CancellationToken;

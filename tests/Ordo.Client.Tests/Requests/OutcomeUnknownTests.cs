@@ -41,38 +41,6 @@ public sealed class OutcomeUnknownTests
         Assert.Equal(OrdoErrorCode.QuotaExceeded, rejected.ErrorCode);
     }
 
-    [Fact]
-    public async Task Evicted_response_gives_an_unknown_outcome()
-    {
-        await using var harness = await ClientHarness.StartAsync();
-        harness.FakeMembers[0].NextIdReplyOverride = item =>
-            FakeCluster.CreateErrorReply(item, OrdoErrorCode.ResponseDiscarded);
-        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(async () =>
-            await harness.Client.GetSequence("orders").NextAsync()
-        );
-    }
-
-    [Fact]
-    public async Task Write_with_an_evicted_response_fails_without_retry_or_failover()
-    {
-        await using var harness = await ClientHarness.StartAsync();
-        var member = harness.FakeMembers[0];
-        var calls = 0;
-        member.OnUnaryCallReceived = method => calls += method == "CreateSequence" ? 1 : 0;
-        member.UnaryCallErrorSelector = method =>
-            method == "CreateSequence" ? FakeCluster.CreateRpcException(OrdoErrorCode.ResponseDiscarded) : null;
-        var orders = harness.Client.GetSequence("orders");
-        for (var attempts = 1; attempts <= 5; attempts++)
-        {
-            await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => orders.CreateAsync());
-            Assert.Equal(attempts, calls);
-        }
-
-        member.UnaryCallErrorSelector = _ => null;
-        await orders.CreateAsync();
-        Assert.Equal(1, member.TotalAcceptedConnectionCount);
-    }
-
     [Theory]
     [InlineData(StatusCode.ResourceExhausted)]
     [InlineData(StatusCode.FailedPrecondition)]

@@ -79,9 +79,9 @@ public sealed class CommandCodecTests
             new CreateSessionCommand()
         );
         AssertEncodesToHexAndDecodesBack(
-            "01" + "02" + "03" + "E807" + "00" + "01070605" + "11" + "00" + "07",
+            "01" + "02" + "03" + "E807" + "00" + "0107060509" + "11" + "00" + "07",
             new DeleteSessionCommand(7),
-            new SessionRequestId(7, 6, 5)
+            new SessionRequestId(7, 6, 5, 9)
         );
     }
 
@@ -254,9 +254,9 @@ public sealed class CommandCodecTests
     [Fact]
     public void Fence_encoding_matches_the_documented_format() =>
         AssertEncodesToHexAndDecodesBack(
-            "01" + "02" + "03" + "E807" + "00" + "09" + "070605" + "0162" + "04" + "03" + "0161" + "00",
+            "01" + "02" + "03" + "E807" + "00" + "09" + "07060509" + "0162" + "04" + "03" + "0161" + "00",
             new DeleteSequenceCommand("a") { Fence = new CommandFence("b", 4) },
-            new SessionRequestId(7, 6, 5)
+            new SessionRequestId(7, 6, 5, 9)
         );
 
     [Fact]
@@ -266,8 +266,8 @@ public sealed class CommandCodecTests
         var release = new ReleaseLockCommand("a", 7);
         var fenced = release with { Fence = new CommandFence("b", 4) };
         AssertEncodingAfterHeader(
-            "2100" + "02" + "00" + "00" + releaseHex + "01070605" + "01016204" + releaseHex,
-            new BatchCommand([new(release), new(fenced, new SessionRequestId(7, 6, 5))])
+            "2100" + "02" + "00" + "00" + releaseHex + "0107060509" + "01016204" + releaseHex,
+            new BatchCommand([new(release), new(fenced, new SessionRequestId(7, 6, 5, 9))])
         );
     }
 

@@ -228,6 +228,20 @@ public sealed class SessionTests
     }
 
     [Fact]
+    public void Same_request_with_another_nonce_is_not_a_retry()
+    {
+        var next = new NextIdsCommand("a");
+        var original = new SessionRequestId(_driver.OpenSession(), 1, 1, Nonce: 17);
+        var copy = original with { Nonce = 18 };
+        var first = _driver.Apply(next, original);
+
+        Assert.Equal(CommandStatus.RequestNumberReused, _driver.Apply(next, copy).Status);
+        Assert.True(_driver.State.TryFindStoredResult(copy, next, Principal.System, out var stored));
+        Assert.Equal(CommandStatus.RequestNumberReused, stored.Status);
+        Assert.Equal(first.Ids, _driver.Apply(next, original).Ids);
+    }
+
+    [Fact]
     public void Rejects_a_request_number_reused_for_a_different_command()
     {
         var id = _driver.OpenSession();

@@ -14,6 +14,7 @@ public sealed class ConformanceTests(ClientPackages packages) : IAsyncLifetime
             Start("python", packages.PythonPath, ClientPackages.GetPythonProgram("driver"), "sync"),
             Start("asyncio", packages.PythonPath, ClientPackages.GetPythonProgram("driver"), "asyncio"),
             Start("typescript", "node", packages.GetNodeProgram("driver")),
+            Start("traced", "node", [.. ClientPackages.NodeTracingArguments, packages.GetNodeProgram("driver")]),
         ];
 
         static ClientDriver Start(string name, string program, params string[] arguments) =>
@@ -53,6 +54,10 @@ public sealed class ConformanceTests(ClientPackages packages) : IAsyncLifetime
             $"{string.Join(' ', Enumerable.Range(1, 1000).Select(id => $"R/{id}"))} jam"
         );
 
+        await ExpectAsync("numbers NAME.inv 2026-12-31 2", "R/1002:1002 R/1003:1003");
+        await ExpectAsync("existing-id NAME.missing", "rejected sequence-not-found");
+
+        await ExpectAsync("existing-publish NAME", "rejected topic-not-found");
         await ExpectAsync("publish NAME 00ff", "1");
         await ExpectAsync("publish NAME efbbbfc3a9", "2");
         await ExpectAsync("watch NAME 2", "1:00ff:Zoë 2:efbbbfc3a9:Zoë");

@@ -40,6 +40,7 @@ public sealed class ReplicaContractTests(ClientContractFixture clients) : IClass
             (50, 50),
             (replica.Read(state => state.Counters["a"]), otherReplica.Read(state => state.Counters["a"]))
         );
+        await Assert.ThrowsAsync<ArgumentException>(() => replica.Read(async _ => await Task.Yield()));
     }
 
     [Fact]

@@ -40,6 +40,13 @@ public sealed class FenceHeaderTests(ListeningMemberFixture member) : IClassFixt
     }
 
     [Theory]
+    [InlineData("""{ "fence": { "lockName": "free", "token": 1 } }""", "stale-fencing-token")]
+    [InlineData("""{ "fence": {} }""", "invalid")]
+    [InlineData("""{ "session": {} }""", "invalid")]
+    public async Task Fence_or_session_in_the_body_is_never_ignored(string body, string errorCode) =>
+        Assert.Equal(errorCode, (await _api.SendAsync("POST", "/v1/sequences/stale/next", body)).ErrorCode);
+
+    [Theory]
     [InlineData("POST", "/v1/sequences/stale/next", null)]
     [InlineData("PUT", "/v1/sequences/stale", "{}")]
     [InlineData("POST", "/v1/topics/stale/messages", "{}")]

@@ -6,7 +6,8 @@ namespace Ordo.Server.Tests.Http;
 public sealed class NextIdEndpointTests(SingleMemberFixture member) : IClassFixture<SingleMemberFixture>
 {
     private const string IdempotencyKeyHeaderName = "Idempotency-Key";
-    private const string AllowedFields = "Allowed fields: name, count, mustExist, idempotencyKey, date, series.";
+    private const string AllowedFields =
+        "Allowed fields: name, count, mustExist, idempotencyKey, date, series, fence, session.";
     private const string InvalidBodyMessage =
         $"The body is not a valid JSON object, or it repeats a field. {AllowedFields}";
 

@@ -175,7 +175,7 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
     [InlineData("null")]
     [InlineData(
         """{"keyRetention":"1s","step":1}""",
-        "Unknown field 'step'. Allowed fields: name, keyRetention, format, fromPeriod."
+        "Unknown field 'step'. Allowed fields: name, keyRetention, format, fromPeriod,"
     )]
     [InlineData("""{"keyRetention":"0d"}""", "1 second to 30 days")]
     public async Task Rejects_an_invalid_update_body(

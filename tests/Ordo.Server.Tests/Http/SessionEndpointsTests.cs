@@ -43,7 +43,7 @@ public sealed class SessionEndpointsTests(SingleMemberFixture member) : IClassFi
         var session = await OpenSessionAsync();
         await PostNextIdInSessionAsync("mine", session, requestNumber: 1, lowestPending: 1);
         var removed = await _api.DeleteAsync("/v1/sequences/mine", CreateSessionHeaders(session, 1, 1));
-        Assert.Equal((HttpStatusCode.Conflict, "rejected"), (removed.Status, removed.ErrorCode));
+        Assert.Equal((HttpStatusCode.Conflict, "request-number-reused"), (removed.Status, removed.ErrorCode));
         Assert.Contains("for another request", removed.BodyText, StringComparison.Ordinal);
         Assert.Equal(1, (long)(await _api.GetAsync("/v1/sequences/mine")).BodyJson["lastId"]!);
     }

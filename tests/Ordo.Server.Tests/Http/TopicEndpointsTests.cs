@@ -40,7 +40,7 @@ public sealed class TopicEndpointsTests(SingleMemberFixture member) : IClassFixt
 
     [Theory]
     [InlineData("""{"retention":[]}""", "Use an object with the fields maxMessages,")]
-    [InlineData("""{"maxAge":"3s"}""", "Unknown field 'maxAge'. Allowed fields: name, retention, clear.")]
+    [InlineData("""{"maxAge":"3s"}""", "Unknown field 'maxAge'. Allowed fields: name, retention, clear,")]
     [InlineData("""{"retention":{"maxMessages":-3}}""", "Invalid maxMessages '-3'.")]
     [InlineData("""{"retention":{"maxMessages":0}}""", "must be positive")]
     [InlineData("""{"retention":{"maxBytes":1},"clear":["max-bytes"]}""", "does not also set it")]

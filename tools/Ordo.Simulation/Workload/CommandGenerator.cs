@@ -167,7 +167,12 @@ internal sealed partial class CommandGenerator
         var number = (ulong)_random.NextInRange(1, 6);
         return new GeneratedRequest(
             command,
-            new SessionRequestId(PickSessionId(), number, _random.NextBool(0.1) ? number : 1),
+            new SessionRequestId(
+                PickSessionId(),
+                number,
+                _random.NextBool(0.1) ? number : 1,
+                Nonce: (ulong)_random.Next(2)
+            ),
             principal
         );
     }

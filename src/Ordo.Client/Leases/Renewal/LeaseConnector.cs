@@ -136,13 +136,9 @@ internal sealed partial class LeaseConnector(
         NetworkLeaseConnection? connection = null;
         try
         {
-            connection = new NetworkLeaseConnection(address, endPoint, settings);
-            if (!connections.TryLearnMembers(address, connection.GetCluster(race.Ended)))
-            {
-                // Another cluster could have a lease with the same ID.
-                LogFailure(logger, address, "The member does not belong to the client's cluster.");
-            }
-            else if (race.TryWin(connection))
+            connection = new NetworkLeaseConnection(address, endPoint, connections.ClusterId!, settings);
+            connections.LearnMembers(address, connection.GetCluster(race.Ended));
+            if (race.TryWin(connection))
             {
                 connection = null;
             }

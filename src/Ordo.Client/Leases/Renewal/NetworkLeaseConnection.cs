@@ -6,6 +6,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography;
 using Google.Protobuf;
 using Grpc.Core;
+using Ordo.Client.Connections;
 using Ordo.Protocol.V1;
 
 namespace Ordo.Client;
@@ -15,8 +16,12 @@ namespace Ordo.Client;
 /// A member sends a reply message only if the call has succeeded. The renewer treats all failures alike, so it does not
 /// need the gRPC status.
 /// </remarks>
-internal sealed class NetworkLeaseConnection(Uri address, IPEndPoint endPoint, ClientSettings settings)
-    : ILeaseConnection
+internal sealed class NetworkLeaseConnection(
+    Uri address,
+    IPEndPoint endPoint,
+    string clusterId,
+    ClientSettings settings
+) : ILeaseConnection
 {
     /// <summary>A gRPC message starts with a compression flag and a 32-bit length.</summary>
     private const int MessagePrefixBytes = 5;
@@ -124,6 +129,7 @@ internal sealed class NetworkLeaseConnection(Uri address, IPEndPoint endPoint, C
         yield return (":path", path);
         yield return ("content-type", "application/grpc");
         yield return ("te", "trailers");
+        yield return (MemberChannel.ClusterIdHeader, clusterId);
         if (settings.Token?.GetLatest() is { } token)
         {
             yield return ("authorization", $"Bearer {token}");

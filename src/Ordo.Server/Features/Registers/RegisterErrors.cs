@@ -22,9 +22,8 @@ internal static class RegisterErrors
             ),
             CommandStatus.DateRequired => new(
                 OrdoErrorCode.FormatMismatch,
-                $"'{name}' issues document numbers, which need the date of the document. Call your client's "
-                    + "method for the next number, such as NextNumberAsync, send "
-                    + "a date such as 2026-12-31 over HTTP or gRPC, or use --date with 'ordo next'."
+                $"'{name}' issues document numbers, which need the date of the document. Request a number with "
+                    + "a date instead of a plain ID. With 'ordo next', use --date."
             ),
             CommandStatus.PeriodClosed => new(
                 OrdoErrorCode.PeriodClosed,
@@ -103,8 +102,8 @@ internal static class RegisterErrors
             ),
             CommandStatus.SeriesRequired => new(
                 OrdoErrorCode.FormatMismatch,
-                $"The format of '{name}' contains {{series}}, but the request has no series. Call WithSeries in .NET, "
-                    + "send the field 'series' over HTTP or gRPC, or use --series with 'ordo next'."
+                $"The format of '{name}' contains {{series}}, but the request has no series. Specify the series. "
+                    + "With 'ordo next', use --series."
             ),
             CommandStatus.SeriesNotAllowed => new(
                 OrdoErrorCode.FormatMismatch,

@@ -290,7 +290,9 @@ internal sealed class RequestStream(IDuplexStream<ExecuteRequest, ExecuteRespons
     }
 
     private static SessionRequestId? GetSession(ExecuteRequest frame, in StreamRequest request) =>
-        frame.HasSessionId ? new SessionRequestId(frame.SessionId, request.Number, frame.LowestPending) : null;
+        frame.HasSessionId
+            ? new SessionRequestId(frame.SessionId, request.Number, frame.LowestPending, request.Nonce)
+            : null;
 
     private void Reject(in StreamRequest request, OperationError error)
     {

@@ -32,9 +32,9 @@ internal static class SessionErrors
                     + "document numbers have been archived. Do not send this request number again."
             ),
             CommandStatus.RequestNumberReused => new(
-                OrdoErrorCode.Rejected,
-                "The session used this request number for another request. To retry the earlier request, send it "
-                    + "unchanged. For a new request, use the next request number."
+                OrdoErrorCode.RequestNumberReused,
+                "The session used this request number for another request, possibly from a copy of this process. "
+                    + "Send this request in a new session."
             ),
             CommandStatus.IdempotencyKeyReused when result.Payload is ReusedIdempotencyKey { Number: not "" } key =>
                 new(

@@ -7,7 +7,7 @@ namespace Ordo.Server.Features;
 
 /// <summary>One request of a <see cref="RequestStream"/>, translated into a command.</summary>
 /// <param name="Bytes">How much memory the request holds until its reply has been sent.</param>
-internal readonly record struct StreamRequest(ulong Number, Command Command, long Bytes)
+internal readonly record struct StreamRequest(ulong Number, ulong Nonce, Command Command, long Bytes)
 {
     /// <summary>The memory of a command with a name and a key, or of a reply with an error message.</summary>
     public const int BytesPerItem = 1024;
@@ -18,7 +18,7 @@ internal readonly record struct StreamRequest(ulong Number, Command Command, lon
     public static StreamRequest From(RequestItem item)
     {
         var command = ToCommand(item);
-        return new StreamRequest(item.RequestNumber, command, EstimateBytes(item, command));
+        return new StreamRequest(item.RequestNumber, item.Nonce, command, EstimateBytes(item, command));
     }
 
     /// <summary>Checks the fields of an item that its command does not contain.</summary>

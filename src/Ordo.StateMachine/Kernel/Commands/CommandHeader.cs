@@ -3,8 +3,8 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>
-/// The fields that precede every command in the log. A session recognizes a retry by a hash of the command. That hash
-/// excludes these fields, because they can differ between attempts.
+/// The fields that precede every command in the log. A session recognizes a retry by its nonce and a hash of the
+/// command. That hash excludes these fields, because they can differ between attempts.
 /// </summary>
 /// <param name="ClusterTimeMs">The cluster time, in Unix milliseconds, or 0 if the leader did not advance it.</param>
 /// <param name="WallClockMs">The wall clock of the member that received the request, in Unix milliseconds.</param>

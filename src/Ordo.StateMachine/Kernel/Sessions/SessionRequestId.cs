@@ -6,7 +6,16 @@ namespace Ordo.StateMachine;
 /// <param name="LowestPendingRequestNumber">
 /// The lowest request number for which the client still needs a response. The session discards all earlier responses.
 /// </param>
-public readonly record struct SessionRequestId(ulong SessionId, ulong RequestNumber, ulong LowestPendingRequestNumber)
+/// <param name="Nonce">
+/// A random number that the client keeps for all attempts of the request. Copies of a process share their session and
+/// request numbers, so only the nonce distinguishes their requests from a retry.
+/// </param>
+public readonly record struct SessionRequestId(
+    ulong SessionId,
+    ulong RequestNumber,
+    ulong LowestPendingRequestNumber,
+    ulong Nonce = 0
+)
 {
     /// <summary>
     /// Limits how far a client may run ahead of its oldest pending request. For example, while request 1 is pending,
@@ -33,9 +42,10 @@ public readonly record struct SessionRequestId(ulong SessionId, ulong RequestNum
         writer.WriteVarUInt64(SessionId);
         writer.WriteVarUInt64(RequestNumber);
         writer.WriteVarUInt64(LowestPendingRequestNumber);
+        writer.WriteVarUInt64(Nonce);
     }
 
     /// <summary>Reads what <see cref="WriteTo"/> wrote. The caller must validate the result.</summary>
     internal static SessionRequestId Read(ref ByteReader reader) =>
-        new(reader.ReadVarUInt64(), reader.ReadVarUInt64(), reader.ReadVarUInt64());
+        new(reader.ReadVarUInt64(), reader.ReadVarUInt64(), reader.ReadVarUInt64(), reader.ReadVarUInt64());
 }

@@ -25,8 +25,8 @@ internal readonly struct StoredResponse
     /// </summary>
     public ulong RequestDigest => BinaryPrimitives.ReadUInt64LittleEndian(Bytes.AsSpan(RequestDigestByteOffset));
 
-    /// <summary>Computes the digest of a request from the body of its encoded command.</summary>
-    public static ulong ComputeRequestDigest(ReadOnlySpan<byte> body) => Hash64.Compute(body);
+    /// <summary>Computes the digest of a request from the body of its encoded command and its nonce.</summary>
+    public static ulong ComputeRequestDigest(ReadOnlySpan<byte> body, ulong nonce) => Hash64.Compute(body) ^ nonce;
 
     public CommandResult ReadResult(ResultCodec codec)
     {
