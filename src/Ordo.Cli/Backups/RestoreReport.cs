@@ -62,8 +62,8 @@ internal static class RestoreReport
         if (users.Count == 0)
         {
             output.WriteLine(
-                "The backup has no users, so the cluster is open to everyone unless you configure an admin "
-                    + "with the setting access:adminToken."
+                "The backup has no users, so the cluster is open to everyone. To create an admin, run: "
+                    + "ordo user create root --admin ''"
             );
             return;
         }

@@ -301,7 +301,8 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
         {
             DataDirectories.InitializeCluster(
                 cluster.Members.ToDictionary(member => member.Id, member => ClusterFile.GetDataDirectory(path, member)),
-                voters
+                voters,
+                ServerConfiguration.ReadAdminTokenHashFromEnvironment()
             );
         }
 

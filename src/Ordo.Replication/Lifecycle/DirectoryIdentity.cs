@@ -34,15 +34,20 @@ public sealed record DirectoryIdentity(MemberId Member, Guid DirectoryId, Cluste
 
     /// <summary>Creates the identities of a new cluster, for a caller that writes all directories itself.</summary>
     /// <param name="voterCount">How many members vote, starting with the lowest number. Null for all.</param>
+    /// <param name="adminTokenHash">See <see cref="ClusterConfiguration.AdminTokenHash"/>.</param>
     public static IReadOnlyList<DirectoryIdentity> CreateForNewCluster(
         Guid clusterId,
         IReadOnlyList<MemberId> members,
         Func<Guid> newDirectoryId,
-        int? voterCount = null
+        int? voterCount = null,
+        string adminTokenHash = ""
     )
     {
         var directoryIds = members.ToDictionary(member => member, _ => newDirectoryId());
-        var configuration = ClusterConfiguration.CreateInitial(clusterId, directoryIds, voterCount);
+        var configuration = ClusterConfiguration.CreateInitial(clusterId, directoryIds, voterCount) with
+        {
+            AdminTokenHash = adminTokenHash,
+        };
         return [.. members.Select(member => new DirectoryIdentity(member, directoryIds[member], configuration))];
     }
 }

@@ -40,6 +40,9 @@ public sealed record InitializationResult(InitializationOutcome Outcome, string 
 /// <param name="DirectoryIds">The data directory of each member.</param>
 public sealed record ClusterProposal(Guid ClusterId, Guid AttemptId, IReadOnlyDictionary<MemberId, Guid> DirectoryIds)
 {
+    /// <inheritdoc cref="ClusterConfiguration.AdminTokenHash"/>
+    public string AdminTokenHash { get; init; } = "";
+
     public bool ListsExactly(IReadOnlyDictionary<MemberId, Guid> directoryIds) =>
         DirectoryIds.ToHashSet().SetEquals(directoryIds);
 
@@ -48,6 +51,7 @@ public sealed record ClusterProposal(Guid ClusterId, Guid AttemptId, IReadOnlyDi
         other is not null
         && ClusterId == other.ClusterId
         && AttemptId == other.AttemptId
+        && AdminTokenHash == other.AdminTokenHash
         && ListsExactly(other.DirectoryIds);
 
     public override int GetHashCode() => ClusterId.GetHashCode();
@@ -55,13 +59,13 @@ public sealed record ClusterProposal(Guid ClusterId, Guid AttemptId, IReadOnlyDi
 
 /// <summary>What a member without a cluster reports to the member that coordinates an initialization.</summary>
 /// <param name="Settings">A description of the settings that must be the same on all members.</param>
-/// <param name="AdminTokenFingerprint">A short hash of the member's admin token, or null if it has none.</param>
+/// <param name="AdminTokenHash">The hash of the member's admin token, or empty if it has none.</param>
 /// <param name="AcceptedProposal">The proposal that the directory has durably accepted, or null.</param>
 /// <param name="Refusal">Why the member refuses to create a cluster, or null.</param>
 /// <param name="WaitReason">Why the member cannot participate yet, or null.</param>
 public sealed record InitializationReport(
     string Settings,
-    uint? AdminTokenFingerprint = null,
+    string AdminTokenHash = "",
     ClusterProposal? AcceptedProposal = null,
     string? Refusal = null,
     string? WaitReason = null
@@ -77,7 +81,7 @@ public abstract record ExternalLogState
     public sealed record Empty(string Location) : ExternalLogState;
 
     /// <summary>The log belongs to a cluster that this member may join.</summary>
-    public sealed record Joinable(Guid ClusterId) : ExternalLogState;
+    public sealed record Joinable(Guid ClusterId, string AdminTokenHash) : ExternalLogState;
 
     /// <summary>The log is not empty, and this member cannot join it.</summary>
     public sealed record Occupied(string Reason) : ExternalLogState;

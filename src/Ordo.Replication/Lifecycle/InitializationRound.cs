@@ -92,7 +92,10 @@ internal sealed class InitializationRound(IReadOnlyList<LifecycleEffect.ProbePee
         if (accepted.Count == 0)
         {
             return new InitializationStep.Offer(
-                new ClusterProposal(newClusterId(), attemptId, directoryIds),
+                new ClusterProposal(newClusterId(), attemptId, directoryIds)
+                {
+                    AdminTokenHash = ownReport.AdminTokenHash,
+                },
                 [answers[0].From]
             );
         }
@@ -107,6 +110,14 @@ internal sealed class InitializationRound(IReadOnlyList<LifecycleEffect.ProbePee
                 "An earlier initialization began with other members or data directories, and its cluster may have "
                     + $"issued numbers. {string.Concat(changed)}Put the original directories back and repeat the "
                     + $"command, or restore a backup. {LifecycleMessages.StartOverAdvice}"
+            );
+        }
+
+        if (proposal.AdminTokenHash != ownReport.AdminTokenHash)
+        {
+            return new InitializationStep.Refuse(
+                "An earlier initialization began with another access:adminToken setting. Restart the members with "
+                    + $"that setting, and repeat the command. {LifecycleMessages.StartOverAdvice}"
             );
         }
 
@@ -125,9 +136,8 @@ internal sealed class InitializationRound(IReadOnlyList<LifecycleEffect.ProbePee
                 + "Restart the members with the same settings.";
         }
 
-        // Only the coordinator has checked the caller's token, but any member's token can become the first admin's.
-        // Until that user exists, a member without a token would let anyone in.
-        return peerReport.AdminTokenFingerprint != ownReport.AdminTokenFingerprint
+        // Only the coordinator checks the caller's token, so a member without a token must not initialize the others.
+        return peerReport.AdminTokenHash != ownReport.AdminTokenHash
             ? $"Members {own.From} and {peer.From} have different admin tokens, or only one of them has a token. "
                 + "Restart the members with the same access:adminToken setting."
             : null;

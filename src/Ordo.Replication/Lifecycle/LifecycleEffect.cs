@@ -29,11 +29,8 @@ public sealed record LifecycleOptions
 
     public bool SupportsPeerTls { get; init; }
 
-    /// <summary>
-    /// A short hash of the configured admin token, or null if there is none. With a token, the member does not report
-    /// itself as ready until its state contains a user.
-    /// </summary>
-    public uint? AdminTokenFingerprint { get; init; }
+    /// <summary>The <see cref="ClusterConfiguration.AdminTokenHash"/> for a new cluster.</summary>
+    public string AdminTokenHash { get; init; } = "";
 
     /// <summary>The version of the program, which peers show in the cluster status.</summary>
     public string ServerVersion { get; init; } = "";
@@ -147,7 +144,7 @@ public abstract record LifecycleEffect
     /// Create the external log of a new cluster atomically, if the log is empty. This commits an initialization.
     /// Every member learns the result through <see cref="MemberLifecycle.OnExternalLogRead"/>.
     /// </summary>
-    public sealed record CreateExternalLog(Guid ClusterId) : LifecycleEffect;
+    public sealed record CreateExternalLog(ClusterProposal Proposal) : LifecycleEffect;
 
     /// <summary>
     /// Call <see cref="MemberDirectory.OpenStorage"/> and report the result. From now on, the host must queue inputs

@@ -122,7 +122,8 @@ public sealed class MemberDirectory : IDisposable
             options,
             (uint)_environment.NextRandom(),
             IncarnationRecord.GetBaseIncarnation(Identity.MemberIdWithGeneration),
-            modules
+            modules,
+            Identity.Configuration.AdminTokenHash
         );
     }
 

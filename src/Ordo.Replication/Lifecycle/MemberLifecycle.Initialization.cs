@@ -89,7 +89,8 @@ public sealed partial class MemberLifecycle
             }
             else
             {
-                UpdateAdmission(now, () => _admission.JoinCluster(CreateStaticConfiguration(log.ClusterId)!));
+                var configuration = CreateStaticConfiguration(log.ClusterId, log.AdminTokenHash)!;
+                UpdateAdmission(now, () => _admission.JoinCluster(configuration));
             }
         }
 
@@ -155,6 +156,7 @@ public sealed partial class MemberLifecycle
                 var configuration = ClusterConfiguration.CreateInitial(proposal.ClusterId, proposal.DirectoryIds) with
                 {
                     RequiresPeerTls = Options.SupportsPeerTls,
+                    AdminTokenHash = proposal.AdminTokenHash,
                 };
                 UpdateAdmission(now, () => _admission.JoinCluster(configuration));
 
@@ -163,7 +165,7 @@ public sealed partial class MemberLifecycle
                 break;
             case InitializationStep.Commit commit:
                 initialization.HasRequestedExternalLog = true;
-                Effects.Enqueue(new LifecycleEffect.CreateExternalLog(commit.Proposal.ClusterId));
+                Effects.Enqueue(new LifecycleEffect.CreateExternalLog(commit.Proposal));
                 initialization.WaitForNextSurvey(
                     $"{Options.LogBackend.Name} has not confirmed the new cluster. See the member's log.",
                     now
@@ -193,7 +195,7 @@ public sealed partial class MemberLifecycle
 
         var report = new InitializationReport(
             _messages.DescribeSharedSettings(_externalLog),
-            Options.AdminTokenFingerprint,
+            Options.AdminTokenHash,
             identity.AcceptedProposal,
             Options.InitializationRefusal
         );

@@ -76,7 +76,10 @@ public sealed partial class MemberLifecycle
         _externalLog = options.LogBackend.StoresLogLocally
             ? null
             : new ExternalLogState.Unavailable($"{options.LogBackend.Name} has not answered yet.");
-        if (identity.Configuration is { } stored && CreateStaticConfiguration(stored.ClusterId) is { } configuration)
+        if (
+            identity.Configuration is { } stored
+            && CreateStaticConfiguration(stored.ClusterId, stored.AdminTokenHash) is { } configuration
+        )
         {
             identity = identity with { Configuration = configuration };
         }
@@ -562,8 +565,11 @@ public sealed partial class MemberLifecycle
         }
     }
 
-    private ClusterConfiguration? CreateStaticConfiguration(Guid clusterId) =>
-        Options
+    private ClusterConfiguration? CreateStaticConfiguration(Guid clusterId, string adminTokenHash)
+    {
+        var configuration = Options
             .LogBackend.CreateStaticConfiguration(clusterId, MemberIds, _self.Id, _directory.Identity.DirectoryId)
             ?.WithDefaultAddresses(Options.Members);
+        return configuration is null ? null : configuration with { AdminTokenHash = adminTokenHash };
+    }
 }

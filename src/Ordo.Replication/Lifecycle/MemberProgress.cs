@@ -14,7 +14,6 @@ public sealed class MemberProgress
     private ulong _flushedRecordNumber;
     private volatile int _clusterFeatureLevel;
     private volatile IReadOnlyList<AccessUser> _users = [];
-    private volatile bool _hasAppliedUser;
     private volatile bool _hasRecoveredUsers;
     private LogIndex _lastUserChangeIndex;
 
@@ -33,9 +32,6 @@ public sealed class MemberProgress
     /// The users in the state that this member has applied so far. The list is empty if the cluster has no users.
     /// </summary>
     public IReadOnlyList<AccessUser> Users => _users;
-
-    /// <summary>Whether <see cref="Users"/> has ever contained a user in this process.</summary>
-    public bool HasAppliedUser => _hasAppliedUser;
 
     /// <summary>
     /// Whether <see cref="Users"/> reflects all user changes that were in the member's log at startup.
@@ -71,7 +67,6 @@ public sealed class MemberProgress
         BackendHealth = member.LogBackend.Health;
         _clusterFeatureLevel = member.State.ClusterFeatureLevel;
         _users = member.State.AccessControl.Users;
-        _hasAppliedUser |= _users.Count > 0;
 
         // The user list is recovered once the last user change in the log is applied. A new leader may have truncated
         // that entry, so applying the whole log is also enough.

@@ -6,9 +6,7 @@ namespace Ordo.Replication;
 /// <summary>Decides whether a member is ready. All health checks use this type.</summary>
 /// <remarks>
 /// The probe is submitted as a linearizable read, so it detects a lost quorum even on an idle member. The member is
-/// ready if a quorum confirms the read in time and three further conditions hold at that moment. The member must be
-/// running. Its log backend must accept commands. If the member's startup options define a first admin, a user must
-/// exist.
+/// ready if a quorum confirms the read in time, the member is running, and its log backend accepts commands.
 /// </remarks>
 /// <param name="lifecycle">The life cycle of the member.</param>
 /// <param name="getTime">Reads the member's monotonic clock.</param>
@@ -21,9 +19,6 @@ public sealed class ReadinessProbe(
     Action<Readiness> onCompleted
 ) : IStateReadCallback
 {
-    public const string NoFirstAdminMessage =
-        "The first admin of this cluster has not been created yet. Retry in a moment.";
-
     private readonly Instant _deadline = getTime() + timeout;
 
     /// <summary>The request to submit to the member.</summary>
@@ -31,10 +26,7 @@ public sealed class ReadinessProbe(
 
     public void OnReadReady(IStateView state)
     {
-        var lacksFirstAdmin = lifecycle.Options.AdminTokenFingerprint is not null && !lifecycle.Progress.HasAppliedUser;
-        var reason = lifecycle.Status.Rejection
-            ?? lifecycle.Progress.BackendHealth.CommandRejection
-            ?? (lacksFirstAdmin ? NoFirstAdminMessage : null);
+        var reason = lifecycle.Status.Rejection ?? lifecycle.Progress.BackendHealth.CommandRejection;
         onCompleted(new Readiness(reason));
     }
 

@@ -50,6 +50,12 @@ public sealed record ClusterConfiguration(
     public string LogBackendName { get; init; } = DefaultLogBackendName;
 
     /// <summary>
+    /// The SHA-256 hash of the admin token that the cluster was initialized with, in hexadecimal, or empty for none. It
+    /// determines the state before the first log entry, so it stays the same even if that admin is deleted.
+    /// </summary>
+    public string AdminTokenHash { get; init; } = "";
+
+    /// <summary>
     /// The members that vote. The list is empty if an external backend, such as etcd, stores the log.
     /// </summary>
     public IReadOnlyList<MemberId> Voters => [.. Members.Where(entry => entry.IsVoter).Select(entry => entry.Id)];
@@ -150,6 +156,7 @@ public sealed record ClusterConfiguration(
         && ClusterId == other.ClusterId
         && Version == other.Version
         && LogBackendName == other.LogBackendName
+        && AdminTokenHash == other.AdminTokenHash
         && RequiresPeerTls == other.RequiresPeerTls
         && Members.SequenceEqual(other.Members);
 

@@ -49,7 +49,8 @@ public sealed class MemberStorage : IDisposable
         WalOptions options,
         uint random,
         ulong baseIncarnation,
-        ModuleSet modules
+        ModuleSet modules,
+        string adminTokenHash
     )
     {
         _modules = modules;
@@ -59,7 +60,7 @@ public sealed class MemberStorage : IDisposable
         var replay = new LogReplay();
         _snapshotStore = SnapshotStore.Open(disk, identity);
         using var snapshot = _snapshotStore.TryOpenLatest();
-        var state = LoadState(snapshot, modules, _snapshotPartBytes);
+        var state = LoadState(snapshot, modules, adminTokenHash, _snapshotPartBytes);
         _wal = WriteAheadLog.Open(disk, identity, options, (number, segmentGeneration, payload) =>
         {
             var record = DecodeRecord(number, payload);
@@ -97,13 +98,15 @@ public sealed class MemberStorage : IDisposable
     /// <param name="random">The random bits of the new incarnation.</param>
     /// <param name="baseIncarnation">The result of <see cref="IncarnationRecord.GetBaseIncarnation"/>.</param>
     /// <param name="modules">The state machine's modules, or null for the default modules.</param>
+    /// <param name="adminTokenHash">See <see cref="ClusterConfiguration.AdminTokenHash"/>.</param>
     public static MemberStorage Open(
         IDisk disk,
         StorageIdentity identity,
         WalOptions options,
         uint random,
         ulong baseIncarnation = 0,
-        ModuleSet? modules = null
+        ModuleSet? modules = null,
+        string adminTokenHash = ""
     )
     {
         var storage = new MemberStorage(
@@ -112,7 +115,8 @@ public sealed class MemberStorage : IDisposable
             options,
             random,
             baseIncarnation,
-            modules ?? OrdoModules.Default
+            modules ?? OrdoModules.Default,
+            adminTokenHash
         );
         var raftState = storage.RecoveredState.RaftState;
         var last =
@@ -143,10 +147,14 @@ public sealed class MemberStorage : IDisposable
     }
 
     /// <summary>Reads the latest snapshot and the log entries after it, without changing the directory.</summary>
-    public static (OrdoState State, ReadOnlyMemory<RaftEntry> Entries) Read(IDisk disk, StorageIdentity identity)
+    public static (OrdoState State, ReadOnlyMemory<RaftEntry> Entries) Read(
+        IDisk disk,
+        StorageIdentity identity,
+        string adminTokenHash
+    )
     {
         using var snapshot = SnapshotStore.TryReadLatest(disk, identity);
-        var state = LoadState(snapshot, OrdoModules.Default, MaxSnapshotPartBytes);
+        var state = LoadState(snapshot, OrdoModules.Default, adminTokenHash, MaxSnapshotPartBytes);
         var replay = new LogReplay();
         foreach (var record in WriteAheadLog.ReadRecords(disk, identity))
         {
@@ -402,12 +410,17 @@ public sealed class MemberStorage : IDisposable
                 + "Run the version that wrote it."
         );
 
-    /// <summary>Loads a snapshot, or returns an empty state if no snapshot exists.</summary>
-    private static OrdoState LoadState(SnapshotReader? reader, ModuleSet modules, int bufferBytes)
+    /// <summary>Loads a snapshot, or returns the initial state if no snapshot exists.</summary>
+    private static OrdoState LoadState(
+        SnapshotReader? reader,
+        ModuleSet modules,
+        string adminTokenHash,
+        int bufferBytes
+    )
     {
         if (reader is null)
         {
-            return new OrdoState(modules);
+            return OrdoState.CreateInitial(modules, adminTokenHash);
         }
 
         var loader = new StateSnapshotLoader(modules);

@@ -1,5 +1,6 @@
 using Ordo.Primitives;
 using Ordo.Raft;
+using Ordo.StateMachine;
 
 namespace Ordo.Replication.Wire;
 
@@ -54,6 +55,7 @@ public static class ClusterConfigurationCodec
 
         WriteGuid(writer, proposal.ClusterId);
         WriteGuid(writer, proposal.AttemptId);
+        WriteTokenHash(writer, proposal.AdminTokenHash);
         writer.WriteVarUInt64((ulong)proposal.DirectoryIds.Count);
         foreach (var (member, directoryId) in proposal.DirectoryIds)
         {
@@ -71,6 +73,7 @@ public static class ClusterConfigurationCodec
 
         var clusterId = ReadGuid(ref reader);
         var attemptId = ReadGuid(ref reader);
+        var adminTokenHash = ReadTokenHash(ref reader);
         var count = reader.ReadBoundedVarInt32(MemberId.MaxValue);
         var directoryIds = new Dictionary<MemberId, Guid>(count);
         for (var i = 0; i < count && !reader.HasFailed; i++)
@@ -81,7 +84,7 @@ public static class ClusterConfigurationCodec
             }
         }
 
-        return new ClusterProposal(clusterId, attemptId, directoryIds);
+        return new ClusterProposal(clusterId, attemptId, directoryIds) { AdminTokenHash = adminTokenHash };
     }
 
     /// <summary>
@@ -139,6 +142,7 @@ public static class ClusterConfigurationCodec
         writer.WriteVarInt64(configuration.Version);
         writer.WriteBool(configuration.RequiresPeerTls);
         writer.WriteString(configuration.LogBackendName);
+        WriteTokenHash(writer, configuration.AdminTokenHash);
     }
 
     internal static ClusterConfiguration? Read(ref ByteReader reader)
@@ -169,6 +173,7 @@ public static class ClusterConfigurationCodec
         var configuration = new ClusterConfiguration(clusterId, members, reader.ReadVarInt64(), reader.ReadBool())
         {
             LogBackendName = reader.ReadString(),
+            AdminTokenHash = ReadTokenHash(ref reader),
         };
         if (!HasValidMembers(configuration))
         {
@@ -188,6 +193,15 @@ public static class ClusterConfigurationCodec
         return members.DistinctBy(entry => entry.Id.Value).Count() == members.Count
             && (!needsVoter || configuration.Voters.Count > 0);
     }
+
+    private static void WriteTokenHash(ByteWriter writer, string hash)
+    {
+        writer.WriteBool(hash.Length > 0);
+        writer.WriteBytes(Convert.FromHexString(hash));
+    }
+
+    private static string ReadTokenHash(ref ByteReader reader) =>
+        reader.ReadBool() ? Convert.ToHexStringLower(reader.ReadBytes(AccessUser.TokenHashLength)) : "";
 
     private static void WriteGuid(ByteWriter writer, Guid value) =>
         value.TryWriteBytes(writer.AppendSpan(GuidBytes), bigEndian: true, out _);

@@ -211,22 +211,15 @@ internal static class ProtobufMapper
         );
     }
 
-    private static InitializationReportMessage ToMessage(InitializationReport report)
-    {
-        var message = new InitializationReportMessage
+    private static InitializationReportMessage ToMessage(InitializationReport report) =>
+        new()
         {
             Settings = report.Settings,
+            AdminTokenHash = report.AdminTokenHash,
             AcceptedProposal = ToBytes(report.AcceptedProposal),
             Refusal = report.Refusal ?? "",
             WaitReason = report.WaitReason ?? "",
         };
-        if (report.AdminTokenFingerprint is { } fingerprint)
-        {
-            message.AdminTokenFingerprint = fingerprint;
-        }
-
-        return message;
-    }
 
     private static InitializationReport? ToReport(InitializationReportMessage? message)
     {
@@ -237,8 +230,7 @@ internal static class ProtobufMapper
 
         var refusal = message.Refusal.Length > 0 ? message.Refusal : null;
         var waitReason = message.WaitReason.Length > 0 ? message.WaitReason : null;
-        uint? fingerprint = message.HasAdminTokenFingerprint ? message.AdminTokenFingerprint : null;
-        return new InitializationReport(message.Settings, fingerprint, accepted, refusal, waitReason);
+        return new InitializationReport(message.Settings, message.AdminTokenHash, accepted, refusal, waitReason);
     }
 
     private static ByteString ToBytes(ClusterProposal? proposal)

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Text;
-using Ordo.Replication;
 using Ordo.Server.Operations;
 using Ordo.Server.Options;
 using Ordo.Server.Runtime;
@@ -19,8 +18,8 @@ internal sealed class Authenticator(
     AuthenticationThrottle throttle
 )
 {
-    private readonly IReadOnlyList<AccessUser> _usersBeforeFirstAdminCreated =
-        firstAdminToken.Length == 0 ? [] : [CreateFirstAdmin(firstAdminToken)];
+    private readonly IReadOnlyList<AccessUser> _placeholderUsers =
+        firstAdminToken.Length == 0 ? [] : [AccessUser.CreateFirstAdmin(AdminTokenSetting.GetHash(firstAdminToken))];
 
     /// <summary>Each read gets half of the deadline, because a caller can have to wait for two reads.</summary>
     private readonly SharedRead<ReadOutcome<bool>> _sharedRead = new(() =>
@@ -34,19 +33,14 @@ internal sealed class Authenticator(
     /// The users in this member's copy of the replicated state. If the list is empty, access control is disabled.
     /// </summary>
     /// <remarks>
-    /// Until the first admin is created, the list holds a placeholder user with the configured admin token. This lets
-    /// an operator initialize the cluster, and see its status before it has a quorum. The placeholder does not exist in
-    /// the replicated state, so it cannot send commands.
+    /// While the member knows no users, the list holds a placeholder with the configured admin token and the ID 0. A
+    /// member with that setting is therefore never open, even if it has no cluster or its cluster has no users.
     /// </remarks>
-    public IReadOnlyList<AccessUser> Users =>
-        host.Users is { Count: > 0 } users ? users : _usersBeforeFirstAdminCreated;
+    public IReadOnlyList<AccessUser> Users => host.Users is { Count: > 0 } users ? users : _placeholderUsers;
 
     public TimeProvider Clock => host.Clock;
 
     public bool BelongsToCluster => host.ClusterId != Guid.Empty;
-
-    public static AccessUser CreateFirstAdmin(string token) =>
-        new("admin", AdminTokenSetting.GetHash(token), [new AccessRule(Permission.Admin, "")]);
 
     public static byte[] HashToken(string token) => SHA256.HashData(Encoding.UTF8.GetBytes(token));
 
@@ -78,7 +72,7 @@ internal sealed class Authenticator(
             return OperationError.Unavailable("This member has not loaded the list of users yet. Retry in a moment.");
         }
 
-        if (host.FirstAdminCreatedTask.IsCompleted && (_hasCaughtUp || !host.MayHaveUsers))
+        if (_hasCaughtUp || !host.MayHaveUsers)
         {
             return null;
         }
@@ -91,14 +85,7 @@ internal sealed class Authenticator(
             return null;
         }
 
-        if (await CatchUpAsync(deadline) is { } unavailable)
-        {
-            return unavailable;
-        }
-
-        return await CompletesBeforeDeadlineAsync(host.FirstAdminCreatedTask)
-            ? null
-            : OperationError.Unavailable(ReadinessProbe.NoFirstAdminMessage);
+        return await CatchUpAsync(deadline);
     }
 
     private OperationError? CompleteCatchUp(ReadOutcome<bool> outcome)

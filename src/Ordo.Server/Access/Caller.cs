@@ -81,6 +81,8 @@ internal sealed class Caller
         User switch
         {
             null => _authenticator is null ? Principal.System : Principal.Anonymous,
+            // The state does not know the placeholder admin, and accepts its commands only while there are no users.
+            { Id: 0 } => Principal.Anonymous,
             var user => _tokenDigest is null ? user.CertificatePrincipal : user.TokenPrincipal,
         };
 

@@ -2,15 +2,12 @@ using System.Net;
 using Microsoft.Extensions.Logging;
 using Ordo.Server.Options;
 using Ordo.Server.Runtime;
-using Ordo.StateMachine;
 
 namespace Ordo.Server.Access;
 
-/// <summary>Checks at startup that the ports are protected, and creates the first admin of a new cluster.</summary>
+/// <summary>Checks at startup that the ports are protected.</summary>
 internal static partial class StartupSecurity
 {
-    private static readonly TimeSpan FirstAdminProposalTimeout = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan FirstAdminRetryDelay = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan UserCheckTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan UserCheckRetryDelay = TimeSpan.FromSeconds(1);
 
@@ -52,7 +49,7 @@ internal static partial class StartupSecurity
         _ = WarnIfClusterHasNoUsersAsync(host, options, address, log);
     }
 
-    /// <summary>Logs a warning once a quorum confirms that the cluster of an exposed member has no users.</summary>
+    /// <summary>Logs a warning once a quorum confirms that the cluster has no users, unless that is harmless.</summary>
     public static async Task WarnIfClusterHasNoUsersAsync(
         MemberHost host,
         OrdoMemberOptions options,
@@ -60,8 +57,8 @@ internal static partial class StartupSecurity
         ILogger log
     )
     {
-        // A member with an admin token creates the first admin, and requires that token until then.
-        if (IPAddress.IsLoopback(address) || options.FirstAdminToken.Length > 0)
+        // An operator who has set an admin token expects an admin, but only an initialization creates one.
+        if (IPAddress.IsLoopback(address) && options.FirstAdminToken.Length == 0)
         {
             return;
         }
@@ -85,24 +82,6 @@ internal static partial class StartupSecurity
         }
     }
 
-    /// <summary>Proposes the first admin of a new cluster, and retries until it exists or the member stops.</summary>
-    /// <remarks>Every member proposes this command. Only the first one to be applied has an effect.</remarks>
-    public static async Task ProposeFirstAdminAsync(MemberHost host, string token)
-    {
-        var admin = Authenticator.CreateFirstAdmin(token);
-        var command = new CreateUserCommand(admin.Name, admin.TokenHash, admin.Rules, OnlyIfNoUsers: true);
-        await Task.WhenAny(host.StartupFinishedTask, host.StopReasonTask);
-        while (
-            !host.FirstAdminCreatedTask.IsCompleted
-            && !host.StopReasonTask.IsCompleted
-            && (await host.SubmitAsync(Principal.System, command, session: null, FirstAdminProposalTimeout)).Failure
-                is not null
-        )
-        {
-            await Task.WhenAny(host.StopReasonTask, Task.Delay(FirstAdminRetryDelay, host.Clock));
-        }
-    }
-
     private static bool IsProtected(OrdoMemberOptions options, IPAddress address, bool needsAdminToken) =>
         IPAddress.IsLoopback(address)
         || (options.Certificate is { HasCa: true } && (!needsAdminToken || options.FirstAdminToken.Length > 0));
@@ -122,7 +101,8 @@ internal static partial class StartupSecurity
         EventId = 32,
         Level = LogLevel.Warning,
         Message = "Member {MemberId} is not secured on {Address}, because its cluster has no users. Anyone who can "
-            + "reach its ports can change all data. To create an admin, run: ordo user create root --admin ''"
+            + "reach a member without access:adminToken can change all data. That setting creates an admin only in a "
+            + "new cluster. To create one now, run: ordo user create root --admin ''"
     )]
     private static partial void LogNoUsers(ILogger log, int memberId, IPAddress address);
 }

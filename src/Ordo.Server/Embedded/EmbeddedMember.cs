@@ -6,7 +6,6 @@ using Ordo.Client.Declarations;
 using Ordo.Client.Hosting;
 using Ordo.Primitives;
 using Ordo.Replication;
-using Ordo.Server.Access;
 using Ordo.Server.Options;
 using Ordo.Server.Runtime;
 
@@ -167,7 +166,6 @@ internal sealed partial class EmbeddedMember(
         }
 
         host.Start();
-        _ = StartupSecurity.ProposeFirstAdminAsync(host, Options.FirstAdminToken);
     }
 
     private void WarnAboutConflictingSettings(OrdoMemberOptions options)

@@ -35,7 +35,7 @@ internal static class MemberHostFactory
             SelfId = options.MemberId,
             Members = [.. options.Members.Select(ToConfiguredMember)],
             DataDirectory = options.DataDirectory,
-            AdminTokenFingerprint = AdminTokenSetting.GetFingerprint(options.FirstAdminToken),
+            AdminTokenHash = AdminTokenSetting.GetHash(options.FirstAdminToken),
             SettingPrefix = options.SettingNamePrefixInMessages,
             LogBackend = CreateLogBackend(options),
             CertificateProvider = options.Certificate is { HasCa: true } certificate ? () => certificate.Current : null,

@@ -12,10 +12,8 @@ internal sealed class OrdoServer : IAsyncDisposable
 {
     private readonly MemberHost _memberHost;
     private readonly MemberWebHost _webHost;
-    private readonly string _firstAdminToken;
 
-    private OrdoServer(MemberHost host, MemberWebHost webHost, string firstAdminToken) =>
-        (_memberHost, _webHost, _firstAdminToken) = (host, webHost, firstAdminToken);
+    private OrdoServer(MemberHost host, MemberWebHost webHost) => (_memberHost, _webHost) = (host, webHost);
 
     /// <summary>
     /// Completes when the member accepts requests, even if it knows no leader yet. It never completes if the member
@@ -58,8 +56,7 @@ internal sealed class OrdoServer : IAsyncDisposable
                     loggerFactory,
                     configure,
                     OtlpConfiguration.GetEndpoint(options)
-                ),
-                options.FirstAdminToken
+                )
             );
         }
         catch
@@ -82,7 +79,6 @@ internal sealed class OrdoServer : IAsyncDisposable
     {
         await _webHost.StartAsync(cancellation);
         _memberHost.Start();
-        _ = StartupSecurity.ProposeFirstAdminAsync(_memberHost, _firstAdminToken);
     }
 
     /// <summary>

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
 
@@ -11,28 +10,23 @@ internal static class AdminTokenSetting
     private const int MinTokenLength = 20;
 
     /// <summary>Returns a value that lets a member recognize a token, but does not let anyone use it.</summary>
-    public static string Conceal(string token) => HashPrefix + Convert.ToHexStringLower(GetHash(token));
+    public static string Conceal(string token) => HashPrefix + ComputeHash(token);
 
     /// <remarks>The hash of an empty token is what a script produces if its variable is not set.</remarks>
     public static bool IsValid(string value) =>
         FindHash(value) is { } hash
-            ? hash.Length == 2 * SHA256.HashSizeInBytes
-                && hash.All(char.IsAsciiHexDigit)
-                && !GetHash(value).SequenceEqual(GetHash(""))
+            ? hash.Length == 2 * SHA256.HashSizeInBytes && hash.All(char.IsAsciiHexDigit) && hash != ComputeHash("")
             : value.Trim().Length >= MinTokenLength;
 
-    /// <remarks>A value from a file often ends with a line break, which no request could contain.</remarks>
-    public static byte[] GetHash(string value) =>
-        FindHash(value) is { } hash
-            ? Convert.FromHexString(hash)
-            : SHA256.HashData(Encoding.UTF8.GetBytes(value.Trim()));
+    /// <summary>Returns the token's hash in lowercase hexadecimal, or an empty string if there is no token.</summary>
+    public static string GetHash(string value) => value.Length == 0 ? "" : FindHash(value) ?? ComputeHash(value);
 
-    /// <summary>Returns a short hash by which members compare their settings, or null for no token.</summary>
-    public static uint? GetFingerprint(string value) =>
-        value.Length == 0 ? null : BinaryPrimitives.ReadUInt32LittleEndian(GetHash(value));
+    /// <remarks>A value from a file often ends with a line break, which no request could contain.</remarks>
+    private static string ComputeHash(string token) =>
+        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(token.Trim())));
 
     private static string? FindHash(string value) =>
         value.Trim() is var text && text.StartsWith(HashPrefix, StringComparison.Ordinal)
-            ? text[HashPrefix.Length..]
+            ? text[HashPrefix.Length..].ToLowerInvariant()
             : null;
 }

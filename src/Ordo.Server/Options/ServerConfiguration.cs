@@ -63,6 +63,16 @@ internal sealed class ServerConfiguration
     /// <exception cref="ConfigurationException">The file cannot be read, or a value is not allowed.</exception>
     public static ServerConfiguration ReadFileWithoutOverrides(string path) => Build(CreateBuilder(path), path);
 
+    /// <summary>Reads the hash of the admin token from the environment, for a cluster that has no file yet.</summary>
+    /// <exception cref="ConfigurationException">A value is not allowed.</exception>
+    public static string ReadAdminTokenHashFromEnvironment()
+    {
+        var root = new ConfigurationBuilder().AddEnvironmentVariables(EnvironmentPrefix).Build();
+        var errors = new SettingErrorFormatter(keyPrefix: "", _ => "environment");
+        var options = new MemberOptionsBinder(SettingScope.Standalone, errors).Bind(root);
+        return AdminTokenSetting.GetHash(options.FirstAdminToken);
+    }
+
     /// <summary>Returns the name of the environment variable for a setting.</summary>
     public static string GetVariableName(string key) =>
         EnvironmentPrefix + key.Replace(":", "__", StringComparison.Ordinal).ToUpperInvariant();

@@ -99,6 +99,22 @@ public sealed class OrdoState : IStateView
 
     internal ModuleRegistry Registry { get; } = new();
 
+    /// <summary>Creates the state to which a new cluster applies the first entry of its log.</summary>
+    /// <param name="adminTokenHash">The token hash of the first admin in hexadecimal, or empty for no users.</param>
+    public static OrdoState CreateInitial(ModuleSet modules, string adminTokenHash)
+    {
+        var state = new OrdoState(modules);
+        if (adminTokenHash.Length > 0)
+        {
+            var admin = AccessUser.CreateFirstAdmin(adminTokenHash);
+            var command = new CreateUserCommand(admin.Name, admin.TokenHash, admin.Rules);
+            var result = state._access.Create(command, new CommandContext(LogPosition: 1, ClusterTimeMs: 0));
+            state.AdvancePosition(count: 1, clusterTimeMs: 0, result);
+        }
+
+        return state;
+    }
+
     /// <inheritdoc/>
     public TView GetView<TView>()
         where TView : class => Registry.GetView<TView>();

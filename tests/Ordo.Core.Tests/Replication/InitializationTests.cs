@@ -7,6 +7,7 @@ namespace Ordo.Replication.Tests;
 /// <summary>Runs initializations on three life cycles, and delivers their probes one by one.</summary>
 public sealed class InitializationTests : IDisposable
 {
+    private static readonly string AdminTokenHash = new('a', 64);
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
     private static readonly MemberEnvironment Environment = new(Guid.NewGuid, () => 7, () => DateTimeOffset.UnixEpoch);
     private static readonly LifecycleOptions Defaults = new()
@@ -51,6 +52,36 @@ public sealed class InitializationTests : IDisposable
         Assert.All(Identities, identity => Assert.Equal(result.ClusterId, identity.Configuration?.ClusterId));
         Assert.Equal(result, Initialize(2, attemptId));
         Assert.Equal(AlreadyInitialized, Initialize(2).Outcome);
+    }
+
+    [Fact]
+    public void Cluster_has_its_admin_even_if_all_members_crash_at_the_commit_and_lose_the_setting()
+    {
+        StartAllEmpty(Defaults with { AdminTokenHash = AdminTokenHash });
+        Initialize(1);
+        Array.ForEach([1, 2, 3], id => Restart(id));
+        ExchangeHandshakes();
+
+        foreach (var directory in _directories.Values)
+        {
+            using var storage = directory.OpenStorage(new WalOptions());
+            var admin = Assert.Single(storage.RecoveredState.StateMachineState.AccessControl.Users);
+            Assert.Equal(AdminTokenHash, Convert.ToHexStringLower(admin.TokenHash.Span));
+        }
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Interrupted_attempt_completes_only_with_the_same_admin_token(bool beginsWithAdmin)
+    {
+        var secured = Defaults with { AdminTokenHash = AdminTokenHash };
+        StartAllEmpty(beginsWithAdmin ? secured : Defaults);
+        Begin(1);
+        DeliverProbes(2);
+        Array.ForEach([1, 2, 3], id => Restart(id, beginsWithAdmin ? Defaults : secured));
+
+        AssertRefused("another access:adminToken");
     }
 
     [Fact]
@@ -140,7 +171,7 @@ public sealed class InitializationTests : IDisposable
         {
             "member list [1, 3]" => Defaults with { Members = [Defaults.Members[0], Defaults.Members[2]] },
             "peer TLS on" => Defaults with { SupportsPeerTls = true },
-            "admin token" => Defaults with { AdminTokenFingerprint = 1 },
+            "admin token" => Defaults with { AdminTokenHash = AdminTokenHash },
             _ => Defaults with { InitializationRefusal = problem },
         };
         Restart(3, options);

@@ -27,19 +27,6 @@ public sealed class AccessControlTests
     }
 
     [Fact]
-    public void Initial_admin_is_not_created_when_a_user_exists()
-    {
-        CreateUser("boss", AdminRules);
-        Assert.True(
-            _driver
-                .Apply(new CreateUserCommand("admin", new byte[32], AdminRules, OnlyIfNoUsers: true))
-                .GetPayload<CreatedUser>()
-                .AlreadyExisted
-        );
-        Assert.Equal("boss", Assert.Single(_driver.State.AccessControl.Users).Name);
-    }
-
-    [Fact]
     public void Permission_implies_lower_permissions_within_its_prefix()
     {
         var user = new AccessUser("shop", default, [new(Permission.Write, "shop."), new(Permission.Read, "")]);

@@ -114,8 +114,8 @@ public sealed class CommandCodecTests
             new UpdateRetentionCommand("a", MaxMessages: 5, RequireCheckpoint: false)
         );
         AssertEncodingAfterHeader(
-            "40" + "00" + "0161" + "00" + "01" + "020162" + "14" + "01",
-            new CreateUserCommand("a", default, [new(Permission.Write, "b")], QuotaPercent: 20, OnlyIfNoUsers: true)
+            "40" + "00" + "0161" + "00" + "01" + "020162" + "14",
+            new CreateUserCommand("a", default, [new(Permission.Write, "b")], QuotaPercent: 20)
         );
         AssertEncodingAfterHeader("41" + "00" + "0161" + "00" + "00" + "00", new UpdateUserCommand("a"));
         AssertEncodingAfterHeader("42" + "00" + "0161", new DeleteUserCommand("a"));

@@ -222,7 +222,7 @@ internal static class CommandGenerators
         int? quotaPercent = random.NextBool(0.5) ? null : 1 + random.Next(100);
         return random.Next(3) switch
         {
-            0 => new CreateUserCommand(name, tokenHash, rules, quotaPercent, random.NextBool(0.2)),
+            0 => new CreateUserCommand(name, tokenHash, rules, quotaPercent),
             1 => new UpdateUserCommand(name, tokenHash, random.NextBool(0.5) ? null : rules, quotaPercent),
             _ => new DeleteUserCommand(name),
         };

@@ -114,14 +114,9 @@ public sealed class BrowserGuardTests(BrowserGuardTests.AllowlistedMemberFixture
     [Fact]
     public async Task Allowed_origin_passes_preflight_without_a_token_and_can_read_errors()
     {
-        await using var cluster = new TestCluster(1)
+        await using var cluster = new TestCluster(1, adminToken: AdminToken)
         {
-            ConfigureOptions = options =>
-                options with
-                {
-                    AllowedOrigins = [AllowedOrigin],
-                    FirstAdminToken = AdminToken,
-                },
+            ConfigureOptions = options => options with { AllowedOrigins = [AllowedOrigin] },
         };
         await cluster.StartMemberAsync(1);
         var api = cluster.CreateApiClient(1);

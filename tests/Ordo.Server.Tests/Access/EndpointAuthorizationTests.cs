@@ -25,10 +25,7 @@ public sealed class EndpointAuthorizationTests
     [Fact]
     public async Task Every_nonpublic_HTTP_endpoint_requires_authentication_and_permission()
     {
-        await using var cluster = new Hosting.TestCluster(1)
-        {
-            ConfigureOptions = options => options with { FirstAdminToken = AdminToken },
-        };
+        await using var cluster = new Hosting.TestCluster(1, adminToken: AdminToken);
         var server = await cluster.StartMemberAsync(1);
         using var http = new HttpClient { BaseAddress = cluster.CreateApiClient(1).BaseAddress };
         await SetLimitedUserPermissionAsync(http, "read", "PUT");
@@ -122,10 +119,7 @@ public sealed class EndpointAuthorizationTests
     [Fact]
     public async Task Every_gRPC_method_requires_authentication_and_checks_permissions()
     {
-        await using var cluster = new Hosting.TestCluster(1)
-        {
-            ConfigureOptions = options => options with { FirstAdminToken = AdminToken },
-        };
+        await using var cluster = new Hosting.TestCluster(1, adminToken: AdminToken);
         await cluster.StartMemberAsync(1);
         using var http = new HttpClient { BaseAddress = cluster.CreateApiClient(1).BaseAddress };
         await SetLimitedUserPermissionAsync(http, "read", "PUT");

@@ -118,34 +118,6 @@ public sealed class MultiTenancyTests
         Assert.Equal(HttpStatusCode.Created, (await api.PostAsync("/v1/sessions", admin)).Status);
     }
 
-    [Fact]
-    public async Task A_member_that_reports_ready_has_its_first_admin()
-    {
-        const string token = "a-token-of-more-than-20";
-        await using var cluster = new TestCluster(3)
-        {
-            ConfigureOptions = options => options with { FirstAdminToken = token },
-        };
-
-        // Two members form a quorum, but users cannot be created until the third member has connected at least once.
-        await Task.WhenAll(cluster.StartMemberAsync(1), cluster.StartMemberAsync(2));
-        await cluster.WaitForLeaderAsync();
-        await cluster.Clock.RunUntilAsync(
-            Eventually.TrueAsync("only the first admin is missing", async () =>
-                (await cluster.CreateApiClient(1).GetAsync("/health/ready")).BodyText.Contains(
-                    "first admin",
-                    StringComparison.Ordinal
-                )
-            )
-        );
-        await cluster.StartAllAsync();
-
-        var users = await cluster
-            .CreateApiClient(1)
-            .SendAsync("GET", "/v1/users", headers: ("Authorization", $"Bearer {token}"));
-        Assert.Equal("admin", (string?)users.BodyJson["users"]![0]!["name"]);
-    }
-
     private sealed class SumState : IReplicatedState<int, int>
     {
         public int Value { get; set; }

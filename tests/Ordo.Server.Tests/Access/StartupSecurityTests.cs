@@ -77,7 +77,7 @@ public sealed class StartupSecurityTests
     [Theory]
     [InlineData("0.0.0.0", "", false, true)]
     [InlineData("0.0.0.0", "", true, false)]
-    [InlineData("0.0.0.0", "the-token-of-the-first-admin", false, false)]
+    [InlineData("127.0.0.1", "the-token-of-the-first-admin", false, true)]
     [InlineData("127.0.0.1", "", false, false)]
     [Kind(TestKind.RealTime)]
     public async Task Member_that_starts_without_a_quorum_warns_only_if_the_cluster_is_open(

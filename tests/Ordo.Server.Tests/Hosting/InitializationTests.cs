@@ -2,6 +2,7 @@ using System.Net;
 using Microsoft.Extensions.Logging;
 using Ordo.Client;
 using Ordo.Replication;
+using Ordo.Server.Runtime;
 using Ordo.Server.Tests.Runtime;
 
 namespace Ordo.Server.Tests.Hosting;
@@ -65,6 +66,37 @@ public sealed class InitializationTests
         );
         Assert.Equal(OrdoErrorCode.Unauthenticated, await GetRejectionAsync(cluster, 1));
         Assert.Equal(OrdoErrorCode.AlreadyInitialized, await GetRejectionAsync(cluster, 1, AdminToken));
+    }
+
+    [Fact]
+    public async Task Recovery_without_a_snapshot_keeps_the_first_admin()
+    {
+        await using var cluster = new TestCluster(1, adminToken: AdminToken);
+        await cluster.StartMemberAsync(1);
+        await cluster.StopMemberAsync(1);
+
+        var (_, state) = DataDirectories.RecoverStateIncludingUncommitted(cluster.MemberConfigEntries[0].Data);
+        Assert.Equal("admin", Assert.Single(state.AccessControl.Users).Name);
+    }
+
+    [Fact]
+    public async Task Token_that_is_set_after_the_initialization_is_required_until_a_user_exists()
+    {
+        await using var cluster = new TestCluster(1);
+        cluster.ConfigureOptions = options => options with { FirstAdminToken = AdminToken };
+        await cluster.StartMemberAsync(1);
+        var api = cluster.CreateApiClient(1);
+        Assert.Equal("unauthenticated", (await api.PostAsync("/v1/sequences/orders/next")).ErrorCode);
+
+        await using var client = cluster.CreateClient(1, AdminToken);
+        await client.Admin.CreateUserAsync(
+            "root",
+            new() { Permissions = new() { Admin = [""] } },
+            TestCancellationToken
+        );
+
+        var response = await api.PostAsync("/v1/sequences/orders/next", ("Authorization", $"Bearer {AdminToken}"));
+        Assert.Equal("unauthenticated", response.ErrorCode);
     }
 
     [Theory]

@@ -18,13 +18,19 @@ internal sealed class TestCluster : IAsyncDisposable
     private readonly Dictionary<int, OrdoServer> _runningServers = [];
     private readonly List<HttpClient> _createdHttpClients = [];
 
-    public TestCluster(int memberCount, bool opensZooKeeperPorts = false, bool isInitialized = true)
+    public TestCluster(
+        int memberCount,
+        bool opensZooKeeperPorts = false,
+        bool isInitialized = true,
+        string adminToken = ""
+    )
     {
         MemberConfigEntries = CreateMemberConfigEntries(_temporaryDataFolder, memberCount, opensZooKeeperPorts);
         if (isInitialized)
         {
             DataDirectories.InitializeCluster(
-                MemberConfigEntries.ToDictionary(member => member.Id, member => member.Data)
+                MemberConfigEntries.ToDictionary(member => member.Id, member => member.Data),
+                adminTokenHash: AdminTokenSetting.GetHash(adminToken)
             );
         }
     }

@@ -11,7 +11,7 @@ public sealed class TokenProviderTests : IAsyncLifetime
 
     private static readonly LockOptions Lease = new() { Ttl = TimeSpan.FromMinutes(1) };
 
-    private readonly TestCluster _cluster = new(1);
+    private readonly TestCluster _cluster = new(1, adminToken: AdminToken);
     private readonly TestClock _clock = new();
     private volatile Task<string> _token = Task.FromResult(OrdoToken.Generate());
     private OrdoClient _admin = null!;
@@ -21,7 +21,6 @@ public sealed class TokenProviderTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _cluster.ConfigureOptions = options => options with { FirstAdminToken = AdminToken };
         await _cluster.StartMemberAsync(1);
         _admin = _cluster.CreateClient(1, AdminToken);
         var user = new UserOptions

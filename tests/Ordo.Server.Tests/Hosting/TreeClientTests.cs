@@ -62,10 +62,7 @@ public sealed class TreeClientTests
     [Fact]
     public async Task User_reaches_only_the_permitted_subtrees_until_revoked()
     {
-        await using var cluster = new TestCluster(1)
-        {
-            ConfigureOptions = options => options with { FirstAdminToken = AdminToken },
-        };
+        await using var cluster = new TestCluster(1, adminToken: AdminToken);
         await cluster.StartMemberAsync(1);
         await using var admin = new OrdoClient(CreateOptions(cluster, AdminToken));
         await admin.CreateAllAsync("/apps", "/apps/shop2", "/shared");

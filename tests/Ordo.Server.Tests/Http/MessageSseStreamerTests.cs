@@ -131,14 +131,9 @@ public sealed class MessageSseStreamerTests
     [InlineData("a-token-that-is-long-enough-for-an-admin")]
     public async Task Stream_sends_a_reconnect_delay_when_there_is_no_quorum(string firstAdminToken)
     {
-        await using var cluster = new TestCluster(2)
+        await using var cluster = new TestCluster(2, adminToken: firstAdminToken)
         {
-            ConfigureOptions = options =>
-                options with
-                {
-                    RequestDeadline = TimeSpan.FromMilliseconds(50),
-                    FirstAdminToken = firstAdminToken,
-                },
+            ConfigureOptions = options => options with { RequestDeadline = TimeSpan.FromMilliseconds(50) },
         };
         await using var server = cluster.BuildUnstartedMember(1);
         await server.StartAsync(TestContext.Current.CancellationToken);

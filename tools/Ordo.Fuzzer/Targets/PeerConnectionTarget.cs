@@ -36,7 +36,7 @@ internal sealed class PeerConnectionTarget : AsyncFuzzTarget
                 SenderConfiguration = null,
                 InitializationReport = new(
                     "settings",
-                    AdminTokenFingerprint: 1,
+                    AdminTokenHash: new string('a', 64),
                     SampleCluster.Proposal,
                     "refusal",
                     "wait"

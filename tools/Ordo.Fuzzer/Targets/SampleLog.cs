@@ -209,7 +209,7 @@ internal sealed class SampleLog
     {
         var log = new SampleLog();
         var create = new CreateUserCommand("app", TokenHash: default, [new(Permission.Read, "a")]);
-        log.Append(new CreateUserCommand("root", TokenHash: default, [new(Permission.Admin, "")], OnlyIfNoUsers: true));
+        log.Append(new CreateUserCommand("root", TokenHash: default, [new(Permission.Admin, "")]));
         log.Append(create);
         log.Append(create);
         log.Append(new UpdateUserCommand("app", new byte[AccessUser.TokenHashLength]));

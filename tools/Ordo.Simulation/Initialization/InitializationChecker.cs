@@ -48,6 +48,14 @@ internal sealed class InitializationChecker
         }
     }
 
+    public static void CheckFirstAdmin(DirectoryIdentity identity, string adminTokenHash)
+    {
+        if (identity.Configuration!.AdminTokenHash != adminTokenHash)
+        {
+            throw Violation($"M{identity.Member} started without the admin that its cluster was initialized with");
+        }
+    }
+
     public void OnExternalLogCreated(Guid clusterId)
     {
         if (_startedClusters.Contains(clusterId))

@@ -133,7 +133,7 @@ internal sealed class InitializationTrial(SimulationWorld world)
     {
         _hasLostData = true;
         world.Hosts.ToList().ForEach(Kill);
-        world.Initialization.ExternalLogClusterId = null;
+        world.Initialization.ExternalLogCluster = null;
     }
 
     private void SwapDisk(SimulatedHost host, MemoryDisk disk)

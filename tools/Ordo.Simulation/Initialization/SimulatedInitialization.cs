@@ -12,8 +12,11 @@ internal sealed class SimulatedInitialization(SimulationWorld world)
 
     public InitializationChecker Checker { get; } = new();
 
+    /// <summary>Only trials have an admin, because the checkers of the main run start with an empty state.</summary>
+    public string AdminTokenHash => world.IsInitializationTrial ? new string('a', 64) : "";
+
     /// <summary>The cluster that the external log belongs to, or null if that log is empty.</summary>
-    public Guid? ExternalLogClusterId { get; set; }
+    public ClusterProposal? ExternalLogCluster { get; set; }
 
     /// <summary>
     /// Starts two careless operators. They send requests to random members until the run ends, so they also try to
@@ -33,13 +36,13 @@ internal sealed class SimulatedInitialization(SimulationWorld world)
             return;
         }
 
-        ExternalLogState state = ExternalLogClusterId switch
+        ExternalLogState state = ExternalLogCluster switch
         {
             null => new ExternalLogState.Empty("simulated"),
             _ when process.Identity.AcceptedProposal is null => new ExternalLogState.Occupied(
                 "The member ID is in use."
             ),
-            { } clusterId => new ExternalLogState.Joinable(clusterId),
+            { } cluster => new ExternalLogState.Joinable(cluster.ClusterId, cluster.AdminTokenHash),
         };
         process.ScheduleAction(PickDelay(maxMs: 100), () =>
         {
@@ -48,13 +51,13 @@ internal sealed class SimulatedInitialization(SimulationWorld world)
         });
     }
 
-    public void CreateExternalLog(MemberProcess process, Guid clusterId) =>
+    public void CreateExternalLog(MemberProcess process, ClusterProposal proposal) =>
         process.ScheduleAction(PickDelay(maxMs: 50), () =>
         {
-            if (ExternalLogClusterId is null)
+            if (ExternalLogCluster is null)
             {
-                Checker.OnExternalLogCreated(clusterId);
-                ExternalLogClusterId = clusterId;
+                Checker.OnExternalLogCreated(proposal.ClusterId);
+                ExternalLogCluster = proposal;
             }
         });
 

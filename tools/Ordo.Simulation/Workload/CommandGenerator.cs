@@ -425,7 +425,7 @@ internal sealed partial class CommandGenerator
         new(state.ClusterFeatureLevel);
 
     private CreateUserCommand GenerateCreateUser() =>
-        new(PickUserName(), PickTokenHash(), PickRules(), PickQuotaPercent(), OnlyIfNoUsers: _random.NextBool(0.1));
+        new(PickUserName(), PickTokenHash(), PickRules(), PickQuotaPercent());
 
     private UpdateUserCommand GenerateUpdateUser() =>
         new(PickUserName(), PickTokenHash(), _random.NextBool(0.3) ? null : PickRules(), PickQuotaPercent());

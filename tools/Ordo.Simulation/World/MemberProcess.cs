@@ -322,6 +322,11 @@ internal sealed class MemberProcess
         };
         var environment = Host.CreateEnvironment(_random);
         _directory = MemberDirectory.Open(Host.Disk, options.DataDirectory, MemberId, environment);
+        if (_directory.Identity.Configuration is null)
+        {
+            options = options with { AdminTokenHash = _world.Initialization.AdminTokenHash };
+        }
+
         _lifecycle = new MemberLifecycle(options, _directory, environment);
         _initializationAttemptId = _world.NewGuid();
     }
@@ -361,12 +366,13 @@ internal sealed class MemberProcess
                 _world.Network[MemberId, probe.Peer].Probe(this, probe);
                 break;
             case LifecycleEffect.CreateExternalLog create:
-                _world.Initialization.CreateExternalLog(this, create.ClusterId);
+                _world.Initialization.CreateExternalLog(this, create.Proposal);
                 break;
             case LifecycleEffect.OpenStorage:
                 if (Identity.AcceptedProposal is { } proposal)
                 {
                     _world.Initialization.Checker.OnClusterStarted(proposal);
+                    InitializationChecker.CheckFirstAdmin(Identity, _world.Initialization.AdminTokenHash);
                 }
 
                 ScheduleDiskOperation(

@@ -1,6 +1,7 @@
 using Ordo.Primitives;
 using Ordo.Replication;
 using Ordo.Replication.Wire;
+using Ordo.StateMachine;
 
 namespace Ordo.Server.Backends.Etcd;
 
@@ -14,6 +15,7 @@ internal sealed class EtcdClusterRegistry(PrefixedEtcdStore keys, Handshake self
     private const long FormatVersion = 11;
     private const string FormatKey = "format";
     private const string ClusterIdKey = "cluster";
+    private const string AdminKey = "admin";
 
     public string DirectoryIdKey => $"directories/{self.From}";
 
@@ -22,7 +24,7 @@ internal sealed class EtcdClusterRegistry(PrefixedEtcdStore keys, Handshake self
     {
         while (true)
         {
-            var result = await keys.ReadAsync(FormatKey, ClusterIdKey, DirectoryIdKey, "members/");
+            var result = await keys.ReadAsync(FormatKey, ClusterIdKey, AdminKey, DirectoryIdKey, "members/");
             if (result[FormatKey]?.ValueAsNumber is { } version and not FormatVersion)
             {
                 return new ExternalLogState.Occupied(
@@ -36,7 +38,7 @@ internal sealed class EtcdClusterRegistry(PrefixedEtcdStore keys, Handshake self
             {
                 return FindConflict(result) is { } conflict
                     ? new ExternalLogState.Occupied(conflict)
-                    : new ExternalLogState.Joinable(clusterId);
+                    : new ExternalLogState.Joinable(clusterId, ReadAdminTokenHash(result));
             }
 
             var (key, etcdClusterId) = await keys.FindFirstKeyAsync();
@@ -62,12 +64,14 @@ internal sealed class EtcdClusterRegistry(PrefixedEtcdStore keys, Handshake self
     /// <see cref="ReadAsync"/> to learn the outcome.
     /// </summary>
     /// <param name="clusterId">The ID of the new cluster.</param>
+    /// <param name="adminTokenHash">See <see cref="ClusterConfiguration.AdminTokenHash"/>.</param>
     /// <param name="logStartRevision">The revision at which the member's initial state ends.</param>
     /// <param name="clusterTimeMs">The initial cluster time.</param>
-    public Task TryCreateAsync(Guid clusterId, long logStartRevision, long clusterTimeMs) =>
+    public Task TryCreateAsync(Guid clusterId, string adminTokenHash, long logStartRevision, long clusterTimeMs) =>
         keys.TryWriteIfEmptyAsync([
             keys.CreatePutOp(FormatKey, FormatVersion),
             keys.CreatePutOp(ClusterIdKey, clusterId.ToString()),
+            keys.CreatePutOp(AdminKey, Convert.FromHexString(adminTokenHash)),
             keys.CreatePutOp("floor", logStartRevision),
             keys.CreatePutOp("clock", clusterTimeMs),
             .. CreateRegistrationOps(),
@@ -84,6 +88,14 @@ internal sealed class EtcdClusterRegistry(PrefixedEtcdStore keys, Handshake self
             keys.CreatePutOp($"members/{self.From}", writer.WrittenMemory),
         ];
     }
+
+    private string ReadAdminTokenHash(EtcdReadResult result) =>
+        result[AdminKey] is { Value.Length: 0 or AccessUser.TokenHashLength } admin
+            ? Convert.ToHexStringLower(admin.Value.Span)
+            : throw new MemberInvariantException(
+                $"The key '{keys.KeyPrefix}{AdminKey}' in etcd is missing or malformed. Set a new etcd:prefix, and "
+                    + "rebuild the cluster with 'ordo cluster recover'."
+            );
 
     /// <summary>Returns why this member cannot be part of the cluster under the prefix, or null if it can.</summary>
     private string? FindConflict(EtcdReadResult result)

@@ -27,13 +27,15 @@ internal sealed class EtcdExternalLog : IExternalLog
     }
 
     /// <inheritdoc/>
-    public void BeginCreate(Guid clusterId)
+    public void BeginCreate(ClusterProposal proposal)
     {
         if (_createTask.IsCompleted)
         {
             // The cluster time starts at the current Unix time, so that its values resemble real dates.
             var nowMs = _context.Clock.GetUtcNow().ToUnixTimeMilliseconds();
-            _createTask = RunInBackgroundAsync(() => _registry.TryCreateAsync(clusterId, logStartRevision: 0, nowMs));
+            _createTask = RunInBackgroundAsync(() =>
+                _registry.TryCreateAsync(proposal.ClusterId, proposal.AdminTokenHash, logStartRevision: 0, nowMs)
+            );
         }
     }
 

@@ -177,7 +177,7 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
             _recoveredClusterTimeMs > 0 ? _recoveredClusterTimeMs : context.Clock.GetUtcNow().ToUnixTimeMilliseconds();
         while (await _registry.ReadAsync() is ExternalLogState.Empty)
         {
-            await _registry.TryCreateAsync(ClusterId, EtcdSequencer.RestoredStateRevision, timeMs);
+            await _registry.TryCreateAsync(ClusterId, adminTokenHash: "", EtcdSequencer.RestoredStateRevision, timeMs);
         }
     }
 

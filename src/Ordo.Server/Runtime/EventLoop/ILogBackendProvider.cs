@@ -37,7 +37,7 @@ internal interface ILogBackendProvider
 internal interface IExternalLog : IAsyncDisposable
 {
     /// <summary>Carries out <see cref="LifecycleEffect.CreateExternalLog"/> in the background.</summary>
-    void BeginCreate(Guid clusterId);
+    void BeginCreate(ClusterProposal proposal);
 }
 
 /// <summary>The parts of a member that an <see cref="IExternalLog"/> may use.</summary>

@@ -54,8 +54,7 @@ internal sealed class InitializationCall(MemberHost host, MemberSupervisor super
     /// <summary>Returns whether the cluster serves requests before the deadline.</summary>
     private async Task<bool> WaitUntilServingAsync()
     {
-        var started = Task.WhenAll(host.StartupFinishedTask, host.FirstAdminCreatedTask);
-        Task startedOrStopped = Task.WhenAny(started, host.StopReasonTask);
+        Task startedOrStopped = Task.WhenAny(host.StartupFinishedTask, host.StopReasonTask);
         await startedOrStopped
             .WaitAsync(RemainingTime, host.Clock)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -69,6 +68,6 @@ internal sealed class InitializationCall(MemberHost host, MemberSupervisor super
             await Task.Delay(ReadRetryDelay, host.Clock);
         }
 
-        return host.FirstAdminCreatedTask.IsCompleted;
+        return true;
     }
 }

@@ -110,7 +110,7 @@ internal sealed class MemberHost : IAsyncDisposable
 
     /// <summary>Whether the cluster may have users that this member has not applied yet.</summary>
     public bool MayHaveUsers =>
-        _lifecycle.Progress.HasAppliedUser
+        Users.Count > 0
         || _options.CertificateProvider is not null
         || !_options.LogBackend.Factory.StoresLogLocally
         || _lifecycle.Status.Identity.Configuration is { Version: > 0 };
@@ -140,13 +140,6 @@ internal sealed class MemberHost : IAsyncDisposable
     /// </summary>
     public Task UsersRecoveredTask =>
         DirectoryState == DirectoryState.Admitted ? _supervisor.Milestones.UsersRecovered : Task.CompletedTask;
-
-    /// <summary>
-    /// Completes when this member has applied the command that creates the first user. If no admin token is configured,
-    /// the task completes immediately.
-    /// </summary>
-    public Task FirstAdminCreatedTask =>
-        _options.AdminTokenFingerprint is not null ? _supervisor.Milestones.FirstUserApplied : Task.CompletedTask;
 
     /// <inheritdoc cref="MemberMilestones.StopReason"/>
     public Task<string?> StopReasonTask => _supervisor.Milestones.StopReason;

@@ -35,8 +35,8 @@ internal sealed record MemberHostOptions : MemberSettings
 
     public ILogBackendProvider LogBackend { get; init; } = new RaftBackendProvider();
 
-    /// <inheritdoc cref="LifecycleOptions.AdminTokenFingerprint"/>
-    public uint? AdminTokenFingerprint { get; init; }
+    /// <inheritdoc cref="LifecycleOptions.AdminTokenHash"/>
+    public string AdminTokenHash { get; init; } = "";
 
     /// <summary>The prefix that messages put before the name of a setting, such as <c>--</c> for the CLI.</summary>
     public string SettingPrefix { get; init; } = "--";
@@ -68,7 +68,7 @@ internal sealed record MemberHostOptions : MemberSettings
             InitializationRefusal = InitializationRefusal,
             DiscoveryPeriod = hasPeerPort ? DiscoveryPeriod : TimeSpan.Zero,
             SupportsPeerTls = CertificateProvider is not null,
-            AdminTokenFingerprint = AdminTokenFingerprint,
+            AdminTokenHash = AdminTokenHash,
             ServerVersion = ProductVersion.InformationalVersion,
             DataDirectory = DataDirectory,
             SettingPrefix = SettingPrefix,

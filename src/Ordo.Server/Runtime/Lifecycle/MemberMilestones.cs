@@ -10,7 +10,6 @@ internal sealed class MemberMilestones
 {
     private readonly TaskCompletionSource _startupFinished = CreateSignal();
     private readonly TaskCompletionSource _usersRecovered = CreateSignal();
-    private readonly TaskCompletionSource _firstUserApplied = CreateSignal();
     private readonly TaskCompletionSource _stopped = CreateSignal();
     private readonly TaskCompletionSource<string?> _stopReason = new(
         TaskCreationOptions.RunContinuationsAsynchronously
@@ -19,8 +18,6 @@ internal sealed class MemberMilestones
     public Task StartupFinished => _startupFinished.Task;
 
     public Task UsersRecovered => _usersRecovered.Task;
-
-    public Task FirstUserApplied => _firstUserApplied.Task;
 
     public Task Stopped => _stopped.Task;
 
@@ -57,11 +54,6 @@ internal sealed class MemberMilestones
 
     public void OnStepEnded(MemberProgress progress)
     {
-        if (progress.HasAppliedUser)
-        {
-            _firstUserApplied.TrySetResult();
-        }
-
         if (progress.HasRecoveredUsers)
         {
             _usersRecovered.TrySetResult();

@@ -236,7 +236,7 @@ internal sealed class MemberSupervisor : IAsyncDisposable
                 _runTask = Task.Run(() => SuperviseAsync(run));
                 break;
             case LifecycleEffect.CreateExternalLog create:
-                _externalLog!.BeginCreate(create.ClusterId);
+                _externalLog!.BeginCreate(create.Proposal);
                 break;
             case LifecycleEffect.StartMember start:
                 _run!.StartMember(start.Identity);

@@ -45,10 +45,22 @@ internal static class DataDirectories
     /// <param name="voters">
     /// The number of voters, or null to make all members voters. The members with the lowest IDs are chosen.
     /// </param>
-    public static void InitializeCluster(IReadOnlyDictionary<int, string> paths, int? voters = null)
+    /// <param name="adminTokenHash">See <see cref="ClusterConfiguration.AdminTokenHash"/>.</param>
+    public static void InitializeCluster(
+        IReadOnlyDictionary<int, string> paths,
+        int? voters = null,
+        string adminTokenHash = ""
+    )
     {
         var members = paths.Keys.Order().Select(id => new MemberId(id)).ToList();
-        foreach (var identity in DirectoryIdentity.CreateForNewCluster(Guid.NewGuid(), members, Guid.NewGuid, voters))
+        var identities = DirectoryIdentity.CreateForNewCluster(
+            Guid.NewGuid(),
+            members,
+            Guid.NewGuid,
+            voters,
+            adminTokenHash
+        );
+        foreach (var identity in identities)
         {
             MemberDirectory.SaveIdentity(PosixDisk.CreateDirectory(paths[identity.Member.Value]), identity);
         }
@@ -85,7 +97,11 @@ internal static class DataDirectories
         }
 
         var clusterId = identity.Configuration!.ClusterId;
-        var (state, entries) = MemberStorage.Read(disk, new StorageIdentity(clusterId, identity.Member));
+        var (state, entries) = MemberStorage.Read(
+            disk,
+            new StorageIdentity(clusterId, identity.Member),
+            identity.Configuration.AdminTokenHash
+        );
         foreach (var entry in entries.Span)
         {
             if (entry.Kind == EntryKind.Command)

@@ -92,13 +92,8 @@ internal sealed class AccessTable(Ledger ledger, SessionTable sessions) : StateM
         && first.Rules.SequenceEqual(second.Rules)
         && first.EffectiveQuotaPercent == second.EffectiveQuotaPercent;
 
-    private CommandResult Create(CreateUserCommand request, CommandContext context)
+    internal CommandResult Create(CreateUserCommand request, CommandContext context)
     {
-        if (request.OnlyIfNoUsers && Users.Count > 0)
-        {
-            return CommandResult.Ok(new CreatedUser(AlreadyExisted: true));
-        }
-
         if (Find(request.UserName) is { } existing)
         {
             return HasSameSettings(existing, request.User)

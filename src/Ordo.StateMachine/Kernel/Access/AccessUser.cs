@@ -135,6 +135,11 @@ public sealed record AccessUser(string Name, ReadOnlyMemory<byte> TokenHash, IRe
     /// <summary>The <see cref="QuotaPercent"/>, or 100 if no admin has set one.</summary>
     public int EffectiveQuotaPercent => QuotaPercent > 0 ? QuotaPercent : 100;
 
+    /// <summary>Returns the user that a cluster starts with if it is initialized with an admin token.</summary>
+    /// <param name="tokenHash">The hash of the token, in hexadecimal.</param>
+    public static AccessUser CreateFirstAdmin(string tokenHash) =>
+        new("admin", Convert.FromHexString(tokenHash), [new AccessRule(Permission.Admin, "")]);
+
     /// <summary>
     /// Returns whether the user has a permission on the named sequence or topic. Pass an empty name to check for the
     /// permission on all resources.

@@ -27,16 +27,11 @@ public abstract record UserCommand(string UserName) : Command
 /// <remarks>The payload of a success is <see cref="CreatedUser"/>.</remarks>
 /// <param name="TokenHash">The hash of the token. It is empty for a user who has only certificates.</param>
 /// <param name="QuotaPercent">From 1 to 100. The default is 100.</param>
-/// <param name="OnlyIfNoUsers">
-/// Whether the command does nothing once the cluster has a user. Every member of a new cluster proposes the first
-/// admin, and only the first proposal takes effect.
-/// </param>
 public sealed record CreateUserCommand(
     string UserName,
     ReadOnlyMemory<byte> TokenHash,
     IReadOnlyList<AccessRule> Rules,
-    int? QuotaPercent = null,
-    bool OnlyIfNoUsers = false
+    int? QuotaPercent = null
 ) : UserCommand(UserName)
 {
     internal static CommandDefinition<CreateUserCommand> Definition { get; } = new(kind: 64, Permission.Admin, Read);
@@ -47,17 +42,13 @@ public sealed record CreateUserCommand(
 
     internal override CommandDefinition GetDefinition() => Definition;
 
-    internal override void WriteFields(ByteWriter writer)
-    {
-        User.WriteTo(writer);
-        writer.WriteBool(OnlyIfNoUsers);
-    }
+    internal override void WriteFields(ByteWriter writer) => User.WriteTo(writer);
 
     private static CreateUserCommand Read(string targetName, ref ByteReader reader)
     {
         var user = AccessUser.Read(ref reader);
         int? quotaPercent = user.QuotaPercent == 0 ? null : user.QuotaPercent;
-        return new(user.Name, user.TokenHash, user.Rules, quotaPercent, OnlyIfNoUsers: reader.ReadBool());
+        return new(user.Name, user.TokenHash, user.Rules, quotaPercent);
     }
 }
 
@@ -105,9 +96,6 @@ public sealed record DeleteUserCommand(string UserName) : UserCommand(UserName)
 }
 
 /// <summary>The result of a successful <see cref="CreateUserCommand"/>.</summary>
-/// <param name="AlreadyExisted">
-/// Whether the user existed before. With <see cref="CreateUserCommand.OnlyIfNoUsers"/>, whether any user existed.
-/// </param>
 public sealed record CreatedUser(bool AlreadyExisted) : ResultPayload
 {
     internal static ResultDefinition Definition { get; } =
