@@ -243,6 +243,9 @@ public enum CommandStatus
     /// <summary>The consumer has not finished its previous replay.</summary>
     ReplayInProgress = 93,
 
+    /// <summary>The topic does not have <see cref="TopicRetention.RequireCheckpoint"/>.</summary>
+    CheckpointsDisabled = 94,
+
     /// <summary>The lease does not exist, has ended, or belongs to another user.</summary>
     LeaseNotFound = 96,
 

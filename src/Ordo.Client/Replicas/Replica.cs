@@ -461,6 +461,15 @@ internal sealed partial class Replica<TState>(
         var cursor = checkpoint?.NextCursor ?? new TopicCursor(1, topicInfo.Id);
         try
         {
+            var hasLimit = topicInfo.Retention is not { MaxMessages: null, MaxBytes: null, MaxAge: null };
+            if (hasLimit && topicInfo.Retention.RequireCheckpoint != true)
+            {
+                throw new NotSupportedException(
+                    "The retention of the topic would delete commands that replicas need. Enable "
+                        + $"{nameof(TopicRetention.RequireCheckpoint)} in its retention settings."
+                );
+            }
+
             if (checkpoint is null && topicInfo.FirstOffset > 1)
             {
                 throw new NotSupportedException(

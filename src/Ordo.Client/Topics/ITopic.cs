@@ -165,9 +165,8 @@ public interface ITopic
 
     /// <summary>Permanently deletes the messages before an offset, even if consumers have not read them.</summary>
     /// <remarks>
-    /// Messages after the oldest stored checkpoint are kept, because replicas need them. If
-    /// <see cref="TopicRetention.RequireCheckpoint"/> is set and no checkpoint exists yet, all messages are kept. The
-    /// call needs the admin permission.
+    /// With <see cref="TopicRetention.RequireCheckpoint"/>, only messages that the oldest stored checkpoint covers are
+    /// deleted, because replicas need the others. The call needs the admin permission.
     /// </remarks>
     /// <param name="before">The first message to keep, from offset 1 up to the next message to be published.</param>
     /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
@@ -233,7 +232,8 @@ public interface ITopic
     /// <returns>A task that completes when the checkpoint is saved.</returns>
     /// <exception cref="ArgumentException">The offset is below 1, or the state is too large.</exception>
     /// <exception cref="OrdoRejectedException">
-    /// A newer checkpoint exists, the message does not exist, or a quota is exhausted.
+    /// A newer checkpoint exists, the message does not exist, a quota is exhausted, or the topic does not have
+    /// <see cref="TopicRetention.RequireCheckpoint"/>.
     /// </exception>
     /// <exception cref="OrdoUnavailableException">The timeout expired, and nothing happened.</exception>
     /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect. A retry is safe.</exception>

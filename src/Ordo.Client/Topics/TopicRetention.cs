@@ -17,7 +17,7 @@ public sealed record TopicRetention
 
     /// <summary>
     /// Whether a message is trimmed only after a checkpoint was saved at or after its offset. Replicas need this
-    /// setting, so that they can always rebuild their state.
+    /// setting, so that they can always rebuild their state. A topic without it accepts no checkpoints.
     /// </summary>
     public bool? RequireCheckpoint { get; init; }
 }

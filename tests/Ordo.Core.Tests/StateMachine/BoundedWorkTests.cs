@@ -313,6 +313,7 @@ public sealed class BoundedWorkTests
     {
         const int budgetBytes = 100_000;
         FillAsTwoUsers(PublishBatch);
+        _driver.Apply(new UpdateRetentionCommand("t", RequireCheckpoint: true));
         _driver.Apply(new CheckpointPartCommand("t", UploadId: 1, PartIndex: 0, new byte[1]));
         _driver.Apply(new SealCheckpointCommand("t", UploadId: 1, PartCount: 1, RecordCount));
         _driver.SetBudget(budgetBytes);

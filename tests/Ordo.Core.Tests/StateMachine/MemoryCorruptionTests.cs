@@ -132,6 +132,7 @@ public sealed class MemoryCorruptionTests
         );
         driver.Apply(new CreateConsumerCommand("t", "r", TopicStart.Oldest));
         driver.Apply(new SkipMessageCommand("t", 1));
+        driver.Apply(new UpdateRetentionCommand("t", RequireCheckpoint: true));
         driver.Apply(new CheckpointPartCommand("t", 7, 0, new byte[10]));
         driver.Apply(new SealCheckpointCommand("t", 7, 1, 1));
         driver.Apply(new CheckpointPartCommand("t", 8, 0, new byte[10]));

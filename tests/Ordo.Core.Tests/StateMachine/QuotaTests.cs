@@ -20,6 +20,7 @@ public sealed class QuotaTests
         _driver.Apply(new CreateRegisterCommand("invoices", "R{id}", new PeriodRule(PeriodKind.None)));
         _driver.Apply(new IssueNumbersCommand("invoices", SampleDocumentDate, Count: 1000));
         _driver.Apply(CreatePublishCommand("events", bytes: 1));
+        _driver.Apply(new UpdateRetentionCommand("events", RequireCheckpoint: true));
     }
 
     public static TheoryData<string> FloodScenarioNames => [.. FloodScenarios.Keys];
@@ -314,7 +315,7 @@ public sealed class QuotaTests
         _driver.SetBudget(2 * SmallBudget);
         FloodUntilRejected(Principal.System, FloodScenarios["messages"].Command);
 
-        _driver.Apply(new UpdateRetentionCommand("events", MaxMessages: 1));
+        _driver.Apply(new UpdateRetentionCommand("events", MaxMessages: 1, RequireCheckpoint: false));
         _driver.ClusterTimeMs += 8 * StateMachineDriver.DayMs;
         while (_driver.State.IdempotencyKeyCount > 0)
         {
@@ -494,7 +495,11 @@ public sealed class QuotaTests
             7 => new ChangeFormatCommand(name, random.NextBool(0.5) ? "A{yyyy}/{id}" : "BB{yyyy}/{id}"),
             8 => new ClosePeriodCommand(name, "2030", random.NextBool(0.5)),
             9 => new CreateSessionCommand(),
-            10 => new UpdateRetentionCommand(name, MaxMessages: random.Next(20)),
+            10 => new UpdateRetentionCommand(
+                name,
+                MaxMessages: random.Next(20),
+                RequireCheckpoint: random.NextBool(0.7)
+            ),
             11 when random.NextBool(0.2) => new DeleteTopicCommand(name),
             12 when random.NextBool(0.3) => new DeleteConsumerCommand(name, $"c{random.Next(4)}"),
             12 => new CreateConsumerCommand(name, $"c{random.Next(4)}", TopicStart.Oldest),

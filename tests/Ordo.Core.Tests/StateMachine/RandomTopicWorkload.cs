@@ -88,7 +88,7 @@ internal sealed class RandomTopicWorkload(ulong seed, bool hasTightBudget)
             _random.NextBool(0.5) ? 0 : _random.NextInRange(1, 300),
             _random.NextBool(0.5) ? 0 : _random.NextInRange(1, 3000)
         );
-        return retention with { RequireCheckpoint = retention.MaxBytes % 5 == 1 };
+        return retention with { RequireCheckpoint = _random.NextBool(0.7) };
     }
 
     private UpdateRetentionCommand NextRetentionUpdate(TopicRetention retention) =>

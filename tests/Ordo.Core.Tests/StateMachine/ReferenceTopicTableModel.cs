@@ -320,7 +320,7 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
     {
         var bytes = publish.Messages.Sum(message => message.ContentType.Length + message.Data.Length + 3);
         var trimCount = topic?.CountMessagesToTrim(publish.Messages.Count, bytes, timeMs) ?? 0;
-        if (topic?.Checkpoints.Count > 0)
+        if (topic is { IsCheckpointed: true })
         {
             topic.Messages.RemoveRange(0, trimCount);
             trimCount = 0;
@@ -346,7 +346,7 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
                 return false;
             }
 
-            while (missingBytes > 0 && candidate.CanTrimFirstMessage && candidate.Checkpoints.Count > 0)
+            while (missingBytes > 0 && candidate.CanTrimFirstMessage && candidate.IsCheckpointed)
             {
                 missingBytes -= candidate.Messages[0].SizeBytes;
                 candidate.Messages.RemoveAt(0);
@@ -410,6 +410,11 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
 
     private CommandResult AddCheckpointPart(ModelTopic topic, CheckpointPartCommand part)
     {
+        if (!topic.Retention.RequireCheckpoint)
+        {
+            return CommandResult.FromStatus(CommandStatus.CheckpointsDisabled);
+        }
+
         var isFirstPart = part.PartIndex == 0;
         if (
             !isFirstPart
@@ -447,7 +452,16 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
 
         public SortedDictionary<string, long> NextOffsetByConsumer { get; } = new(StringComparer.Ordinal);
 
-        public List<ModelCheckpoint> Checkpoints { get; } = [];
+        public List<ModelCheckpoint> Checkpoints
+        {
+            get
+            {
+                field.RemoveAll(checkpoint => checkpoint.Offset < FirstOffset - 1);
+                return field;
+            }
+        } = [];
+
+        public bool IsCheckpointed => Retention.RequireCheckpoint && Checkpoints.Count > 0;
 
         public ModelCheckpoint? PendingCheckpoint { get; set; }
 
@@ -496,6 +510,7 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
                 update.MaxAgeMs ?? Retention.MaxAgeMs,
                 update.RequireCheckpoint ?? Retention.RequireCheckpoint
             );
+            PendingCheckpoint = Retention.RequireCheckpoint ? PendingCheckpoint : null;
             TrimMessages(timeMs);
             return CommandResult.Ok();
         }
@@ -577,7 +592,7 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
         }
 
         private bool CanTrimMessage(ModelMessage message) =>
-            Checkpoints.Count == 0 ? !Retention.RequireCheckpoint : message.Offset <= Checkpoints[0].Offset;
+            IsCheckpointed ? message.Offset <= Checkpoints[0].Offset : !Retention.RequireCheckpoint;
 
         private bool ExceedsRetention(int trimCount, int addedCount, long addedBytes)
         {

@@ -278,7 +278,7 @@ public sealed class StateSnapshotTests
             IdempotencyKey: "k"
         );
         driver.Apply(publish);
-        driver.Apply(new UpdateRetentionCommand("ab", 5, 600, 7000));
+        driver.Apply(new UpdateRetentionCommand("ab", 5, 600, 7000, RequireCheckpoint: true));
         driver.Apply(new CreateConsumerCommand("ab", "r", new TopicStart.Last(0)));
         driver.Apply(new SkipMessageCommand("ab", 2));
         driver.Apply(new CheckpointPartCommand("ab", 7, 0, "y"u8.ToArray()));
@@ -298,7 +298,7 @@ public sealed class StateSnapshotTests
             SectionHeaderHex("quotas"),
             DefaultQuotasRecordHex,
             SectionHeaderHex("topics"),
-            $"01 02 6162 {FormatUInt64AsHex(TopicIds.Create(1, 2000))} 0100000000000000 0500000000000000 5802000000000000 581B000000000000 00 00",
+            $"01 02 6162 {FormatUInt64AsHex(TopicIds.Create(1, 2000))} 0100000000000000 0500000000000000 5802000000000000 581B000000000000 01 00",
             "02 01 D00F E807 00 0174 0401680176 78",
             "02 02 D00F E807 00 00 00",
             $"03 {KeyDigestHex} 1D {digest} 01 E88FB2A002 00",

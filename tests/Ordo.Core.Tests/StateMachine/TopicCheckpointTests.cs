@@ -10,10 +10,41 @@ public sealed class TopicCheckpointTests
 
     private readonly TopicDriver _topicDriver = new();
 
+    public TopicCheckpointTests() => _topicDriver.SetRetention(new TopicRetention(RequireCheckpoint: true));
+
+    [Fact]
+    public void Ordinary_topic_rejects_checkpoints()
+    {
+        _topicDriver.Publish("a");
+        var part = CreateCheckpointPartCommand(7, 0, "one");
+        _topicDriver.Apply(part);
+        _topicDriver.SetRetention(default);
+
+        Assert.Equal(CommandStatus.CheckpointsDisabled, _topicDriver.ApplyExpectingNoChange(part));
+        Assert.Equal(CommandStatus.CheckpointIncomplete, SealCheckpoint(7, partCount: 1, offset: 1));
+    }
+
+    [Fact]
+    public void Checkpoint_that_is_no_longer_required_neither_causes_nor_prevents_trimming()
+    {
+        _topicDriver.Publish("a", "b", "c", "d");
+        _topicDriver.SaveCheckpoint(2);
+        _topicDriver.SetRetention(default);
+        _topicDriver.LimitFreeBytes(MessageHeaderSlackBytes);
+        Assert.Equal(QuotaResource.Messages, _topicDriver.Publish("e").ExhaustedResource);
+        Assert.Equal("1a 2b 3c 4d", _topicDriver.FormatRetainedMessages());
+
+        _topicDriver.SetRetention(new TopicRetention(MaxMessages: 2));
+        Assert.Equal((2, "state"), GetLatestCheckpoint());
+
+        _topicDriver.SetRetention(new TopicRetention(MaxMessages: 1));
+        Assert.Equal("4d", _topicDriver.FormatRetainedMessages());
+        Assert.Null(_topicDriver.State.Topics.FindCheckpoint("t"));
+    }
+
     [Fact]
     public void An_oversized_checkpoint_is_not_a_quota_error()
     {
-        _topicDriver.SetRetention(default);
         var data = new byte[TopicRules.MaxCheckpointPartBytes];
         var maxParts = TopicRules.MaxCheckpointBytes / data.Length;
         for (var part = 0; part <= maxParts; part++)

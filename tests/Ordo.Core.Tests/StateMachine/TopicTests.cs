@@ -415,6 +415,7 @@ public sealed class TopicTests
             CommandStatus.TopicReplaced,
             driver.Apply(new CreateConsumerCommand("t", "r", new TopicStart.At(cursor))).Status
         );
+        driver.Apply(new UpdateRetentionCommand("t", RequireCheckpoint: true));
         driver.Apply(new CheckpointPartCommand("t", 9, 0, new byte[5]));
         Assert.Equal(
             CommandStatus.TopicReplaced,
@@ -614,10 +615,11 @@ internal sealed class TopicDriver
     }
 
     /// <summary>
-    /// Uploads the parts of a checkpoint, and then applies the command that marks the checkpoint as complete.
+    /// Makes the topic accept checkpoints, uploads the parts of one, and marks it as complete.
     /// </summary>
     public CommandStatus SaveCheckpoint(long offset, params string[] parts)
     {
+        Apply(new UpdateRetentionCommand("t", RequireCheckpoint: true));
         _lastCheckpointUploadId++;
         parts = parts is [] ? ["state"] : parts;
         foreach (var (index, part) in parts.Index())

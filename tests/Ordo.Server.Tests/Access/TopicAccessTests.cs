@@ -169,6 +169,7 @@ public sealed class TopicAccessTests : IAsyncLifetime
     public async Task A_stalled_download_does_not_keep_a_replaced_checkpoint()
     {
         var topic = _cluster.CreateClient(1, "token-of-root").GetTopic("orders");
+        await _api.SendAsync("PATCH", "/v1/topics/orders?requireCheckpoint=true", headers: _admin);
         var threeParts = new byte[(2 * StateMachine.TopicRules.MaxCheckpointPartBytes) + 1];
         await topic.SaveCheckpointAsync(new TopicCheckpoint { Offset = 1, Data = threeParts }, TestToken);
         var host = new OperationHost(_cluster.GetHost(1), Eventually.DefaultTimeout, TestToken);

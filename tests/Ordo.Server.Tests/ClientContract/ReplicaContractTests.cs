@@ -286,17 +286,22 @@ public sealed class ReplicaContractTests(ClientContractFixture clients) : IClass
 
     [Theory]
     [ClassData(typeof(AllTransports))]
-    public async Task Join_is_rejected_for_a_trimmed_topic_without_a_checkpoint(Transport transport)
+    public async Task Join_is_rejected_for_a_topic_that_trims_without_a_checkpoint(Transport transport)
     {
         var topic = clients.GetClient(transport).GetTopic($"trimmed-{transport}");
         await topic.CreateAsync(
             new TopicOptions { Retention = new TopicRetention { MaxMessages = 1 } },
             TestCancellationToken
         );
+        await Assert.ThrowsAsync<OrdoRejectedException>(() =>
+            topic.JoinAsync<CounterState>(cancellationToken: TestCancellationToken)
+        );
+
         await topic.PublishAsync(
             [new("1"u8.ToArray()), new("2"u8.ToArray())],
             cancellationToken: TestCancellationToken
         );
+        await topic.UpdateAsync(new() { Retention = new() { RequireCheckpoint = true } }, TestCancellationToken);
         var exception = await Assert.ThrowsAsync<OrdoRejectedException>(() =>
             topic.JoinAsync<CounterState>(cancellationToken: TestCancellationToken)
         );

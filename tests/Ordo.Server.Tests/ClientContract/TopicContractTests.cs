@@ -69,6 +69,7 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
         );
         Assert.Equal(OrdoErrorCode.TopicNotFound, rejected.ErrorCode);
 
+        await topic.UpdateAsync(new() { Retention = new() { RequireCheckpoint = true } }, TestCancellationToken);
         await topic.SaveCheckpointAsync(
             new TopicCheckpoint
             {
@@ -192,6 +193,7 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
     {
         var topic = clients.GetClient(transport).GetTopic($"checkpoints-{transport}");
         Assert.Null(await topic.GetCheckpointAsync(cancellationToken: TestCancellationToken));
+        await topic.CreateAsync(new() { Retention = new() { RequireCheckpoint = true } }, TestCancellationToken);
         await topic.PublishAsync(
             [new("1"u8.ToArray()), new("2"u8.ToArray())],
             cancellationToken: TestCancellationToken
@@ -300,6 +302,7 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
         var topic = clients.GetClient(transport).GetTopic($"successor-{transport}");
         var removed = await topic.CreateAsync(cancellationToken: TestCancellationToken);
         await topic.DeleteAsync(TestCancellationToken);
+        await topic.CreateAsync(new() { Retention = new() { RequireCheckpoint = true } }, TestCancellationToken);
         await topic.PublishAsync("new", cancellationToken: TestCancellationToken);
         await Assert.ThrowsAsync<OrdoRejectedException>(() =>
             topic.SaveCheckpointAsync(

@@ -61,6 +61,9 @@ public sealed class FailoverTests : IAsyncLifetime
                 cancellationToken: cancellation
             );
         await other.GetTopic("empty").CreateAsync(cancellationToken: cancellation);
+        await other
+            .GetTopic("news")
+            .CreateAsync(new() { Retention = new() { RequireCheckpoint = true } }, cancellation);
         await other.GetTopic("news").PublishAsync("first", cancellationToken: cancellation);
         var held = await other.GetLock("job", LongLease).AcquireAsync(cancellationToken: cancellation);
         await using var proxy = new ResponseDroppingProxy(_cluster.MemberConfigEntries[0].ApiPort);

@@ -27,6 +27,9 @@ public sealed class CheckpointEndpointsTests
         await api.PublishBatchAsync("/v1/topics/state", "1", "2", "3");
         Assert.Equal("not-found", (await api.GetAsync("/v1/topics/state/checkpoint")).ErrorCode);
 
+        Assert.Equal("rejected", (await api.PutAsync("/v1/topics/state/checkpoint?offset=2", "state")).ErrorCode);
+        await api.SendAsync("PATCH", "/v1/topics/state?requireCheckpoint=true");
+
         var saved = RandomNumberGenerator.GetBytes(CheckpointSizeInBytes);
         Assert.Equal(HttpStatusCode.NoContent, await SaveCheckpointAsync(client, "state", 2, saved));
         using var loaded = await client.GetAsync("/v1/topics/state/checkpoint", TestContext.Current.CancellationToken);
@@ -57,7 +60,7 @@ public sealed class CheckpointEndpointsTests
             "topic-not-found",
             (await cluster.CreateApiClient(1).GetAsync("/v1/topics/unknown/checkpoint")).ErrorCode
         );
-        await cluster.CreateApiClient(1).PutAsync("/v1/topics/full", "{}");
+        await cluster.CreateApiClient(1).PutAsync("/v1/topics/full?requireCheckpoint=true", "{}");
 
         // After rejecting a request, Kestrel keeps reading its body for only 5 seconds. With "Expect: 100-continue",
         // the client receives the rejection before it sends the body.

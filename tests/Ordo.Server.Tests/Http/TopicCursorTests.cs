@@ -60,8 +60,11 @@ public sealed class TopicCursorTests(SingleMemberFixture member) : IClassFixture
 
         Task<TestHttpResponse> CreateConsumerAsync() =>
             _api.PutAsync($"{topic}/consumers/mailer?offset=2&topicId={topicId}", "");
-        Task<TestHttpResponse> SaveCheckpointAsync() =>
-            _api.SendAsync("PUT", $"{topic}/checkpoint?offset=1&topicId={topicId}", "state");
+        async Task<TestHttpResponse> SaveCheckpointAsync()
+        {
+            await _api.SendAsync("PATCH", $"{topic}?requireCheckpoint=true");
+            return await _api.SendAsync("PUT", $"{topic}/checkpoint?offset=1&topicId={topicId}", "state");
+        }
     }
 
     private static string FormatCursor(JsonNode response) =>

@@ -567,6 +567,14 @@ public abstract class OperationTests(SingleMemberFixture member) : IClassFixture
     public async Task A_checkpoint_can_be_downloaded_once_it_is_saved()
     {
         var topics = new TopicServiceClient(Invoker);
+        await topics.CreateTopicAsync(
+            new()
+            {
+                Name = "state",
+                Retention = new() { RequireCheckpoint = true },
+            },
+            Options
+        );
         await PublishAsync(topics, "state", count: 1);
         await AssertFailsAsync(
             StatusCode.NotFound,

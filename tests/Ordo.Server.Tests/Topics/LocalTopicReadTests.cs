@@ -17,6 +17,7 @@ public sealed class LocalTopicReadTests
         // Closing a session would need a quorum.
         await using var client = cluster.CreateClient(leader, useSessions: false);
         var topic = client.GetTopic("news");
+        await topic.CreateAsync(new() { Retention = new() { RequireCheckpoint = true } }, token);
         await topic.PublishAsync("first", cancellationToken: token);
         await topic.SaveCheckpointAsync(new TopicCheckpoint { Offset = 1, Data = new byte[1] }, token);
 

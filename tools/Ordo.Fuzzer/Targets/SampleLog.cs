@@ -161,7 +161,7 @@ internal sealed class SampleLog
     {
         var log = new SampleLog();
         var message = new MessageContent(new byte[1]);
-        log.Append(new CreateTopicCommand("t", new TopicRetention(MaxAgeMs: TtlMs)));
+        log.Append(new CreateTopicCommand("t", new TopicRetention(MaxAgeMs: TtlMs, RequireCheckpoint: true)));
         log.Append(new PublishCommand("t", [message, message, message], IdempotencyKey: "key"));
         log.Append(new CreateConsumerCommand("t", "reader", TopicStart.Oldest));
         log.Append(new SkipMessageCommand("t", Offset: 3));

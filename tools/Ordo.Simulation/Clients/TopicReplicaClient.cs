@@ -43,7 +43,8 @@ internal sealed class TopicReplicaClient(SimulationWorld world, int number)
 
         if (Random.NextBool(0.1))
         {
-            SaveCheckpoint(Random.NextUInt64(), part: 0);
+            var update = GenerateRetentionUpdate(TopicName) with { RequireCheckpoint = true };
+            SendCommandWithoutRetry(update, () => SaveCheckpoint(Random.NextUInt64(), part: 0));
         }
         else if (Random.NextBool(0.03))
         {
@@ -72,8 +73,6 @@ internal sealed class TopicReplicaClient(SimulationWorld world, int number)
             return;
         }
 
-        // Set retention limits only after a checkpoint exists. Without a checkpoint, the topic could delete messages
-        // that replicas still need.
         SendCommandWithoutRetry(
             new SealCheckpointCommand(
                 TopicName,
@@ -85,7 +84,7 @@ internal sealed class TopicReplicaClient(SimulationWorld world, int number)
             () =>
             {
                 World.Counters.CheckpointsSaved++;
-                SendCommandWithoutRetry(GenerateRetentionUpdate(TopicName), ScheduleNextRequest);
+                ScheduleNextRequest();
             }
         );
     }

@@ -260,7 +260,7 @@ internal sealed partial class CommandGenerator
             MaxMessages: PickOneOf(0, 2, 10),
             MaxBytes: PickOneOf(0, 200),
             MaxAgeMs: PickOneOf(0, 1500),
-            _random.NextBool(0.3)
+            _random.NextBool(0.7)
         );
 
     private UpdateRetentionCommand GenerateUpdateRetention()

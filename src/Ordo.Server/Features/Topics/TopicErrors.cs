@@ -47,6 +47,11 @@ internal static class TopicErrors
                 OrdoErrorCode.CheckpointOutdated,
                 "There is a newer checkpoint. Load the newer checkpoint instead of saving this one."
             ),
+            CommandStatus.CheckpointsDisabled => new(
+                OrdoErrorCode.Rejected,
+                $"The topic '{name}' accepts no checkpoints, because its retention does not require them. An admin "
+                    + $"can change that with 'ordo topic update {name} --require-checkpoint'."
+            ),
             CommandStatus.CheckpointTooLarge => OperationError.Invalid(
                 $"The checkpoint is too large. Save at most {TopicRules.MaxCheckpointBytes} bytes, in at most "
                     + $"{TopicRules.MaxCheckpointParts} parts."

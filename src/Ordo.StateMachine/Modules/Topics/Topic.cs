@@ -66,9 +66,10 @@ internal sealed class Topic : StoredRow<TopicRow>
     /// messages, so they are kept regardless of retention and quotas.
     /// </summary>
     public long MaxTrimmableOffset =>
-        Checkpoints.Count > 0 ? Checkpoints[0].LastCoveredOffset
-        : Row.Retention.RequireCheckpoint ? 0
-        : long.MaxValue;
+        Row.Retention.RequireCheckpoint ? _checkpoints.FirstOrDefault()?.LastCoveredOffset ?? 0 : long.MaxValue;
+
+    /// <summary>Whether a checkpoint replaces the messages up to <see cref="MaxTrimmableOffset"/>.</summary>
+    public bool IsCheckpointed => Row.Retention.RequireCheckpoint && Checkpoints.Count > 0;
 
     public TopicReference Reference => new(Row.Name, Row.Id);
 
@@ -83,6 +84,12 @@ internal sealed class Topic : StoredRow<TopicRow>
         while (SkippedMessages.Rows is [var oldest, ..] && oldest.Offset < Messages.FirstOffset)
         {
             SkippedMessages.Remove(oldest);
+        }
+
+        // A checkpoint is useless without all later messages. They are trimmed once checkpoints are no longer required.
+        while (_checkpoints is [var checkpoint, ..] && checkpoint.LastCoveredOffset < Messages.FirstOffset - 1)
+        {
+            RemoveOldestCheckpoint();
         }
     }
 
@@ -100,8 +107,7 @@ internal sealed class Topic : StoredRow<TopicRow>
         _checkpoints.Add(upload);
         if (_checkpoints.Count > 2)
         {
-            _checkpoints[0].Delete();
-            _checkpoints.RemoveAt(0);
+            RemoveOldestCheckpoint();
         }
     }
 
@@ -144,6 +150,12 @@ internal sealed class Topic : StoredRow<TopicRow>
     /// name, so a leading slash keeps their keys apart. No resource name can contain a slash.
     /// </summary>
     private static string GetIdempotencyScopeName(string name) => "/" + name;
+
+    private void RemoveOldestCheckpoint()
+    {
+        _checkpoints[0].Delete();
+        _checkpoints.RemoveAt(0);
+    }
 
     /// <remarks>
     /// Timestamps are only roughly sorted, because each member stamps the messages that it receives. The binary search

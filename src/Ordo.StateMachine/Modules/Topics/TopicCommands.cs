@@ -162,7 +162,7 @@ public sealed record CreateTopicCommand(string TopicName, TopicRetention Retenti
         );
 
     // Retention needs an admin, because it can delete messages. The topic of a replica is an exception, because it
-    // deletes only messages that a checkpoint covers. A writer can already save checkpoints and create topics.
+    // deletes only messages that a checkpoint covers, and its writers control the replicated state anyway.
     public override IReadOnlyList<(Permission Permission, string Name)> ExtraPermissions =>
         !Retention.RequireCheckpoint ? [(Permission.Admin, TopicName)] : [];
 

@@ -1,11 +1,10 @@
 namespace Ordo.StateMachine;
 
 /// <summary>The limits beyond which the oldest messages of a topic are trimmed. 0 means no limit.</summary>
-/// <remarks>
-/// If the topic has checkpoints (saved application states), messages after the oldest checkpoint are never trimmed,
-/// because replicas need them to catch up.
-/// </remarks>
-/// <param name="RequireCheckpoint">Whether all messages are kept until the topic has a checkpoint.</param>
+/// <param name="RequireCheckpoint">
+/// Whether the topic accepts checkpoints (saved application states), and trims only messages that its oldest checkpoint
+/// covers. Replicas need the later messages to catch up.
+/// </param>
 public readonly record struct TopicRetention(
     long MaxMessages = 0,
     long MaxBytes = 0,

@@ -227,6 +227,11 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         }
 
         topic.Update(topic.Row with { Retention = request.ApplyTo(topic.Row.Retention) });
+        if (!topic.Row.Retention.RequireCheckpoint)
+        {
+            topic.DiscardUpload();
+        }
+
         TrimMessages(topic, CountMessagesExceedingRetention(topic, 0, 0, context.ClusterTimeMs));
         return CommandResult.Ok();
     }
@@ -322,6 +327,12 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         if (!TryFindTopic(request.TopicName, topicId: 0, out var topic, out var notFound))
         {
             return notFound;
+        }
+
+        // A checkpoint decides which messages are trimmed, so a writer must not be able to add one to just any topic.
+        if (!topic.Row.Retention.RequireCheckpoint)
+        {
+            return CommandResult.FromStatus(CommandStatus.CheckpointsDisabled);
         }
 
         var pendingUpload = request.PartIndex == 0 ? null : topic.UploadingCheckpoint;
@@ -479,7 +490,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
             request.Payload.Length,
             context.ClusterTimeMs
         );
-        if (topic.Checkpoints.Count > 0)
+        if (topic.IsCheckpointed)
         {
             // A checkpoint already includes the effect of these messages, so trimming them is safe even if the command
             // is then rejected.
@@ -591,7 +602,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
     {
         var (log, maxAgeMs) = (topic.Messages, topic.Row.Retention.MaxAgeMs);
         var canTrim = log.Count > 0 && log.FirstOffset <= topic.MaxTrimmableOffset;
-        if (canTrim && topic.Checkpoints.Count > 0)
+        if (canTrim && topic.IsCheckpointed)
         {
             _trimmableTopicNames.Add(topic.Row.Name);
         }
