@@ -56,7 +56,7 @@ public sealed class OrdoState : IStateView
         _sessions = new SessionTable(_ledger, limits, _quotas, Registry.Results);
         _access = new AccessTable(_ledger, _sessions);
 
-        var services = new ModuleServices(_ledger, limits, _quotas, _idempotencyKeys);
+        var services = new ModuleServices(_ledger, limits, _quotas, _idempotencyKeys, _access);
         _modules = [_core, _quotas, _access, _sessions, .. modules.CreateModules(services)];
         Array.ForEach(_modules, Registry.AddModule);
     }

@@ -154,6 +154,33 @@ public sealed class LockReservationTests
         Assert.Null(_driver.State.Locks.Find(LockName));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_deleted_user_leaves_no_reservation_even_if_its_name_is_reused(bool restarts)
+    {
+        var admin = _driver.CreateOrUpdateUserWithPermission("root", Permission.Admin);
+        var user = _driver.CreateOrUpdateUserWithPermission("app", Permission.Write);
+        _driver.SenderPrincipal = admin.TokenPrincipal;
+        _driver.Apply(new DeleteLeaseCommand(Claim(limit: 3)));
+        _driver.SenderPrincipal = user.TokenPrincipal;
+        _driver.Apply(new DeleteLeaseCommand(Claim(limit: 3)));
+        var holder = Claim(limit: 3);
+
+        _driver.SenderPrincipal = Principal.System;
+        _driver.Apply(new DeleteUserCommand("app"));
+        _driver.CreateOrUpdateUserWithPermission("app", Permission.Write);
+        _driver = restarts ? _driver.Restart() : _driver;
+        Assert.True(_driver.State.Locks.NextSweepAtMs <= _driver.ClusterTimeMs);
+        SweepAfter(ms: 0);
+        Assert.Single(_driver.State.Locks.Find(LockName)!.Holders);
+        _driver.Apply(new ExpireLeaseCommand(holder, RenewalPosition: holder));
+
+        var remaining = Assert.Single(_driver.State.Locks.Find(LockName)!.Reservations);
+        Assert.Equal(admin.Id, remaining.OwnerUserId);
+        Assert.Equal(remaining.HoldUntilMs, _driver.State.Locks.NextSweepAtMs);
+    }
+
     private ulong Claim(int limit = 1)
     {
         var lease = _driver.GrantLease();

@@ -22,12 +22,18 @@ internal sealed class AccessTable(Ledger ledger, SessionTable sessions) : StateM
     private readonly UserRevocationTable _userRevocations = new(ledger);
     private readonly Dictionary<Principal, AccessUser> _usersByPrincipal = [];
 
+    public event Action? UserDeleted;
+
     public override string SectionName => "access";
 
     public IReadOnlyList<AccessUser> Users { get; private set; } = [];
 
     public bool IsAllowed(Principal principal, Permission permission, string name) =>
         TryResolveUser(principal, out var user) && (user is null || user.HasPermission(permission, name));
+
+    /// <summary>Returns whether the owner of a record has been deleted. The ID 0 stands for no owner.</summary>
+    internal bool IsDeleted(ulong ownerUserId) =>
+        ownerUserId != 0 && !_usersByPrincipal.ContainsKey(new Principal(PrincipalKind.Certificate, ownerUserId));
 
     /// <inheritdoc cref="OrdoState.RecordUserRevocation"/>
     internal void RecordUserRevocation(string? name, long timeMs)
@@ -152,6 +158,7 @@ internal sealed class AccessTable(Ledger ledger, SessionTable sessions) : StateM
         _userRevocations.Add(user.Name, context.WallClockMs);
         _rows.Remove(user.Name);
         IndexUsers();
+        UserDeleted?.Invoke();
         return CommandResult.Ok();
     }
 

@@ -106,7 +106,8 @@ internal sealed record ModuleServices(
     Ledger Ledger,
     StateLimits Limits,
     QuotaTable Quotas,
-    IdempotencyKeyStore IdempotencyKeys
+    IdempotencyKeyStore IdempotencyKeys,
+    AccessTable Access
 )
 {
     public WorkMeter Work => Ledger.Work;

@@ -12,7 +12,8 @@ namespace Ordo.StateMachine;
 /// <para>The command that ends a lease also removes the lease from all queues, so a lock is never granted to a lease
 /// that ended while it waited. Jepsen's analysis of etcd 3.4.3 describes what happens without this rule.</para>
 /// <para>A holder that ends before its <see cref="LockClaim.HoldUntilMs"/> leaves a reservation in its place. Unlike a
-/// lease, a reservation is measured in cluster time, so a leader change does not start it again.</para>
+/// lease, a reservation is measured in cluster time, so a leader change does not start it again. It also ends when
+/// its owner is deleted.</para>
 /// </remarks>
 internal sealed class LockTable(ModuleServices services, LeaseTable leases)
     : StateModule,
@@ -31,11 +32,14 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
         )
     );
 
+    /// <summary>How many reservations belong to deleted users. Sweeps remove them in batches.</summary>
+    private int _orphanCount;
+
     public override string SectionName => "locks";
 
     public int Count => _locks.Count;
 
-    public long? NextSweepAtMs => _reservations.Min?.Value.HoldUntilMs;
+    public long? NextSweepAtMs => _orphanCount > 0 ? 0 : _reservations.Min?.Value.HoldUntilMs;
 
     public LockDescription? Find(string name) => _locks.TryGet(name, out var state) ? Describe(state) : null;
 
@@ -62,6 +66,7 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
         registry.AddView<ILocksView>(this);
         registry.AddView<ILockFenceView>(this);
         leases.AddObserver(this);
+        services.Access.UserDeleted += CountOrphans;
     }
 
     /// <summary>Removes the lease from all queues. The locks that it holds stay blocked until it is removed.</summary>
@@ -257,10 +262,13 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
 
     private CommandResult Sweep(CommandContext context)
     {
-        var ended = _reservations
-            .TakeWhile(node => node.Value.HoldUntilMs <= context.ClusterTimeMs)
-            .Take(LockRules.MaxReservationsPerSweep);
-        RemoveReservations([.. ended], context);
+        // Orphans can be anywhere in the index, whereas the other ended reservations are at its start.
+        services.Work.CountScan(_orphanCount > 0 ? _reservations.Count : 0);
+        var ended =
+            _orphanCount > 0
+                ? _reservations.Where(node => HasHoldEnded(node.Value, context))
+                : _reservations.TakeWhile(node => HasHoldEnded(node.Value, context));
+        RemoveReservations([.. ended.Take(LockRules.MaxReservationsPerSweep)], context);
         return CommandResult.Ok();
     }
 
@@ -280,7 +288,7 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
     /// <summary>Frees one place of a lock for the first waiter, or else for the current request.</summary>
     private void RemoveEndedReservation(string name, CommandContext context)
     {
-        if (CopyReservationsOf(name).Find(node => node.Value.HoldUntilMs <= context.ClusterTimeMs) is { } ended)
+        if (CopyReservationsOf(name).Find(node => HasHoldEnded(node.Value, context)) is { } ended)
         {
             Vacate(ended, context);
         }
@@ -306,7 +314,7 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
     private void EndClaim(LinkedListNode<LockClaim> node, CommandContext context)
     {
         var claim = node.Value;
-        if (claim.IsGranted && claim.HoldUntilMs > context.ClusterTimeMs)
+        if (claim.IsGranted && !HasHoldEnded(claim, context))
         {
             Reindex(node, claim with { LeaseId = 0 });
             context.Emit(new LockHoldersChanged(claim.LockName));
@@ -387,6 +395,7 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
         if (claim.IsReservation)
         {
             _reservations.Add(node);
+            _orphanCount += IsOrphan(claim) ? 1 : 0;
             return;
         }
 
@@ -405,6 +414,7 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
         if (claim.IsReservation)
         {
             _reservations.Remove(node);
+            _orphanCount -= IsOrphan(claim) ? 1 : 0;
             return;
         }
 
@@ -444,6 +454,17 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
 
         return reservations;
     }
+
+    private void CountOrphans()
+    {
+        services.Work.CountScan(_reservations.Count);
+        _orphanCount = _reservations.Count(node => IsOrphan(node.Value));
+    }
+
+    private bool IsOrphan(LockClaim claim) => services.Access.IsDeleted(claim.OwnerUserId);
+
+    private bool HasHoldEnded(LockClaim claim, CommandContext context) =>
+        claim.HoldUntilMs <= context.ClusterTimeMs || IsOrphan(claim);
 
     private bool HasValidLease(LockClaim claim) => leases.Find(claim.LeaseId) is { IsRevoked: false };
 
