@@ -21,7 +21,7 @@ internal sealed record FileFormatHeader(ulong Magic, uint Version)
     );
     public static readonly FileFormatHeader AtomicFileFormat = new(
         BinaryPrimitives.ReadUInt64LittleEndian("ORDOFILE"u8),
-        4
+        5
     );
 
     public void Write(Span<byte> header)
