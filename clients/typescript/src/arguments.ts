@@ -81,10 +81,15 @@ export const fence = having({ lockName: name, token: int64 });
 export const cursor = having({ offset: int64, topicId: int64 });
 export const heldLock = having({ fence, lost: signal });
 
-export const count: Check = (argument, value) => {
-  if (typeof value !== 'number' || !Number.isInteger(value)) fail(TypeError, argument, value, 'a whole number');
-  if (value < 1 || value > 100_000) fail(RangeError, argument, value, '1 to 100,000');
-};
+function count(maximum: number): Check {
+  return (argument, value) => {
+    if (typeof value !== 'number' || !Number.isInteger(value)) fail(TypeError, argument, value, 'a whole number');
+    if (value < 1 || value > maximum) fail(RangeError, argument, value, `1 to ${maximum.toLocaleString('en-US')}`);
+  };
+}
+
+export const idCount = count(100_000);
+export const numberCount = count(1000);
 
 // A Date is not accepted. Its day depends on the time zone, which only the application knows.
 export const date: Check = (argument, value) => {

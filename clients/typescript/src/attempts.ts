@@ -8,8 +8,8 @@ import type { AttemptError } from './transport.js';
  */
 export type Retry = 'harmless' | 'by-key' | 'in-session';
 
-/** The session has ended, and no attempt of the request was executed in it. */
-export class SessionEndedError extends Error {}
+/** The session has ended, or a copy of this process uses it. No attempt of the request is ever executed in it. */
+export class SessionLostError extends Error {}
 
 /** The failed attempts of one request, and what they prove about its outcome. */
 export class Attempts {
@@ -21,8 +21,10 @@ export class Attempts {
   /** Returns the error that ends the request, or undefined if another attempt may succeed. */
   record(address: string, failure: AttemptError, wasSent: boolean, addresses: string[]): Error | undefined {
     this.latest.set(address, failure);
-    if (failure.code === 'session-not-found') {
-      return this.mayHaveTakenEffect ? outcomeUnknown(failure.message) : new SessionEndedError();
+    // The session has stored another request under this number, so it has not executed an earlier attempt either.
+    if (failure.code === 'request-number-reused') return new SessionLostError();
+    if (this.retry === 'in-session' && ['session-not-found', 'response-discarded'].includes(failure.code)) {
+      return this.mayHaveTakenEffect ? outcomeUnknown(failure.message) : new SessionLostError();
     }
     if (failure.kind !== 'rejected') {
       this.mayHaveTakenEffect ||= wasSent && failure.kind !== 'unavailable' && this.retry !== 'harmless';

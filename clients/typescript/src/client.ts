@@ -5,7 +5,6 @@ import { LockAcquirer } from './locks.js';
 import * as readers from './readers.js';
 import type { NumberResponse, RangeResponse } from './responses.js';
 import { Settings } from './settings.js';
-import type { Query } from './transport.js';
 import type {
   ClientOptions,
   ConsumeOptions,
@@ -23,9 +22,13 @@ import type {
   WriteOptions,
 } from './types.js';
 
+// Before version 24, Node.js defines this symbol only in the main realm. Jest runs tests in another one.
+(Symbol as { asyncDispose: symbol }).asyncDispose ??= Symbol.for('nodejs.asyncDispose');
+
 const callChecks = { signal: check.signal };
 const writeChecks = { ...callChecks, fence: check.fence };
-const idempotentWriteChecks = { ...writeChecks, idempotencyKey: check.key };
+const idempotentWriteChecks = { ...writeChecks, idempotencyKey: check.key, mustExist: check.boolean };
+const topicReadChecks = { ...callChecks, mustExist: check.boolean };
 
 /**
  * A client of an Ordo cluster. Share one in the whole process.
@@ -59,7 +62,7 @@ export class OrdoClient implements AsyncDisposable {
   /** Like {@link nextId}, but returns 1 to 100,000 consecutive IDs. */
   async nextRange(sequence: string, count: number, options: IdempotentWriteOptions = {}): Promise<IdRange> {
     check.name('sequence', sequence);
-    check.count('count', count);
+    check.idCount('count', count);
     check.options(options, idempotentWriteChecks);
     const { first, last, step } = await this.#write<RangeResponse>(`sequences/${sequence}/next`, options, { count });
     return { first: BigInt(first), last: BigInt(last), step: BigInt(step ?? 1) };
@@ -68,16 +71,29 @@ export class OrdoClient implements AsyncDisposable {
   /**
    * Returns the next document number of a sequence that has a format.
    *
-   * @param date The date of the document, such as `2026-12-31`. It selects the period.
+   * @param date The date of the document in the time zone of the business, such as `2026-12-31`. It selects the period.
    * @throws `OrdoRejectedError`, for example with `sequence-not-found`, `period-closed` or `number-voided`.
    */
   async nextNumber(sequence: string, date: string, options: NumberOptions = {}): Promise<DocumentNumber> {
+    const [issued] = await this.nextNumbers(sequence, date, 1, options);
+    return issued!;
+  }
+
+  /** Like {@link nextNumber}, but returns 1 to 1,000 consecutive numbers. The cluster issues all of them or none. */
+  async nextNumbers(
+    sequence: string,
+    date: string,
+    count: number,
+    options: NumberOptions = {},
+  ): Promise<DocumentNumber[]> {
     check.name('sequence', sequence);
     check.date('date', date);
+    check.numberCount('count', count);
     check.options(options, { ...idempotentWriteChecks, series: check.series });
-    const query = { date, series: options.series };
-    const response = await this.#write<NumberResponse>(`sequences/${sequence}/next`, options, query);
-    return { number: response.number, id: BigInt(response.first), date: response.date };
+    const fields = { date, count, series: options.series };
+    const response = await this.#write<NumberResponse>(`sequences/${sequence}/next`, options, fields);
+    const first = BigInt(response.first);
+    return response.numbers.map((number, index) => ({ number, id: first + BigInt(index), date: response.date }));
   }
 
   /**
@@ -90,7 +106,7 @@ export class OrdoClient implements AsyncDisposable {
     check.number('number', number);
     check.reason('reason', reason);
     check.options(options, writeChecks);
-    await this.#write(`sequences/${sequence}/void`, options, {}, { number, reason });
+    await this.#write(`sequences/${sequence}/void`, options, { number, reason });
   }
 
   /** Yields the entries of a register. It reads 1,000 at a time, so a later entry can reflect a later state. */
@@ -101,7 +117,7 @@ export class OrdoClient implements AsyncDisposable {
   }
 
   /**
-   * Appends a message, and returns its offset. A missing topic is created.
+   * Appends a message, and returns its offset. By default, a missing topic is created.
    *
    * @param data Up to 1,000,000 bytes. A string is encoded as UTF-8.
    */
@@ -116,21 +132,21 @@ export class OrdoClient implements AsyncDisposable {
       contentType: options.contentType,
       headers: { ...options.headers },
     };
-    const { first } = await this.#write<RangeResponse>(`topics/${topic}/publish`, options, {}, { messages: [message] });
+    const { first } = await this.#write<RangeResponse>(`topics/${topic}/publish`, options, { messages: [message] });
     return BigInt(first);
   }
 
   /**
    * Yields each message once and in order, and then waits for more.
    *
-   * It waits for the topic to be created. Once it has begun, it also waits through outages.
+   * By default, it waits for the topic to be created. Once it has begun, it also waits through outages.
    *
    * @throws `OrdoRejectedError` with `offset-out-of-range` if unread messages were trimmed, or the cursor is from a
    * topic that was recreated or restored.
    */
   watch(topic: string, options: WatchOptions = {}): AsyncGenerator<TopicMessage, void> {
     check.name('topic', topic);
-    check.options(options, { ...callChecks, start: check.cursor });
+    check.options(options, { ...topicReadChecks, start: check.cursor });
     return readers.watch(this.#invoker, topic, options);
   }
 
@@ -143,7 +159,7 @@ export class OrdoClient implements AsyncDisposable {
   consume(topic: string, consumer: string, options: ConsumeOptions = {}): AsyncGenerator<TopicMessage, void> {
     check.name('topic', topic);
     check.name('consumer', consumer);
-    check.options(options, { ...callChecks, lock: check.heldLock });
+    check.options(options, { ...topicReadChecks, lock: check.heldLock });
     return readers.consume(this.#invoker, topic, consumer, options);
   }
 
@@ -156,6 +172,10 @@ export class OrdoClient implements AsyncDisposable {
    * @throws `OrdoRejectedError` with `lock-held` if someone else still holds the lock after `waitMs`.
    */
   async lock(name: string, options: LockOptions = {}): Promise<HeldLock> {
+    // Other lock libraries take a callback. Ignoring one would skip its work, and nobody would release the lock.
+    if ([...arguments].some((argument) => typeof argument === 'function')) {
+      throw new TypeError('Invalid callback. Use `await using held = await client.lock(name)` before the work.');
+    }
     check.name('name', name);
     check.options(options, {
       ...callChecks,
@@ -167,7 +187,7 @@ export class OrdoClient implements AsyncDisposable {
 
   /** Ends the client session, and closes the connections. Locks that are still held are lost. */
   async close(): Promise<void> {
-    this.#leases.endAll();
+    this.#leases.close();
     await this.#invoker.close();
   }
 
@@ -175,10 +195,10 @@ export class OrdoClient implements AsyncDisposable {
     return this.close();
   }
 
-  #write<T>(path: string, options: IdempotentWriteOptions, query?: Query, body?: object): Promise<T> {
-    const { idempotencyKey, fence, signal } = options;
+  #write<T>(path: string, options: IdempotentWriteOptions, fields?: object): Promise<T> {
+    const { idempotencyKey, mustExist, fence, signal } = options;
     return this.#invoker.call<T>(
-      { method: 'POST', path, query: { idempotencyKey, ...query }, body, fence, signal },
+      { method: 'POST', path, body: { idempotencyKey, mustExist, ...fields }, fence, signal },
       idempotencyKey === undefined ? 'in-session' : 'by-key',
     );
   }

@@ -1,31 +1,40 @@
 /** A failed call. The subclass says whether it took effect. */
 export abstract class OrdoError extends Error {
-  /** Identifies the cause, such as `period-closed`. */
-  abstract readonly code: string;
+  /** Identifies the cause, such as `period-closed`. The message also starts with it. */
+  readonly code: string;
+
+  constructor(message: string, code: string, options?: ErrorOptions) {
+    // Structured cloning and many job queues keep the message of an error, but neither its class nor its properties.
+    super(`${code}: ${message}`, options);
+    this.code = code;
+  }
+
+  toJSON(): { name: string; code: string; message: string } {
+    return { name: this.name, code: this.code, message: this.message };
+  }
 }
 
 /** The request had no effect, and fails again until the cause is fixed. */
 export class OrdoRejectedError extends OrdoError {
   override readonly name = 'OrdoRejectedError';
-
-  constructor(
-    message: string,
-    readonly code: string,
-  ) {
-    super(message);
-  }
 }
 
 /** The request had no effect. It is safe to retry. */
 export class OrdoUnavailableError extends OrdoError {
   override readonly name = 'OrdoUnavailableError';
-  readonly code = 'unavailable';
+
+  constructor(message: string, options?: ErrorOptions) {
+    super(message, 'unavailable', options);
+  }
 }
 
 /** The request may have taken effect, or may still. Only a retry with the same idempotency key is safe. */
 export class OrdoOutcomeUnknownError extends OrdoError {
   override readonly name = 'OrdoOutcomeUnknownError';
-  readonly code = 'outcome-unknown';
+
+  constructor(message: string, options?: ErrorOptions) {
+    super(message, 'outcome-unknown', options);
+  }
 }
 
 export function isRejection(error: unknown, ...codes: string[]): boolean {

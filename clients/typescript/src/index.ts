@@ -1,3 +1,4 @@
+/// <reference lib="es2022.error" preserve="true" />
 /// <reference lib="esnext.disposable" preserve="true" />
 export { OrdoClient } from './client.js';
 export { OrdoError, OrdoOutcomeUnknownError, OrdoRejectedError, OrdoUnavailableError } from './errors.js';

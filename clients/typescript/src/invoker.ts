@@ -1,6 +1,7 @@
-import { Attempts, SessionEndedError, type Retry } from './attempts.js';
-import { OrdoUnavailableError, warn } from './errors.js';
+import { Attempts, SessionLostError, type Retry } from './attempts.js';
+import { OrdoError, OrdoUnavailableError, warn } from './errors.js';
 import { Members } from './members.js';
+import { createNonce } from './nonce.js';
 import { Session } from './session.js';
 import type { Settings } from './settings.js';
 import { AttemptError, Transport, type Headers, type Request } from './transport.js';
@@ -45,26 +46,26 @@ export class Invoker {
       try {
         return await this.send<T>(request, performance.now() + this.settings.timeoutMs + (request.waitMs ?? 0));
       } catch (error) {
+        request.signal?.throwIfAborted();
         if (!(error instanceof OrdoUnavailableError)) throw error;
         warn('Waiting for the cluster.', error);
       }
     }
   }
 
-  /** Sends a harmless request whose failure the caller could not handle. */
+  /** Sends a harmless request whose failure the caller could not handle. Errors of the application pass through. */
   async cleanUp(request: Request): Promise<void> {
-    await this.cleanups.run((deadline) => this.send(request, deadline)).catch(() => {});
+    try {
+      await this.cleanups.run((deadline) => this.send(request, deadline));
+    } catch (error) {
+      if (!(error instanceof OrdoError)) throw error;
+    }
   }
 
   /** Tries the members in turn, until there is a result or the deadline passes. */
-  async send<T>(
-    request: Request,
-    deadline: number,
-    retry: Retry = 'harmless',
-    getSessionHeaders: () => Headers = () => [],
-  ): Promise<T> {
+  async send<T>(request: Request, deadline: number, retry: Retry = 'harmless', getSession?: () => object): Promise<T> {
     const token = this.settings.getToken();
-    const credentials: Headers = token ? ['Authorization', `Bearer ${token}`] : [];
+    const credentials: Headers = token ? { Authorization: `Bearer ${token}` } : {};
     const attempts = new Attempts(retry);
     const getTimeout = () =>
       Math.max(minAttemptMs, Math.min(this.settings.stallTimeoutMs, deadline - performance.now()));
@@ -78,7 +79,7 @@ export class Invoker {
         if (problem !== undefined && retry !== 'harmless') throw new AttemptError('unavailable', problem);
         attempts.throwIfAborted(request.signal);
         wasSent = true;
-        return await this.members.send<T>(address, request, [...credentials, ...getSessionHeaders()], getTimeout());
+        return await this.members.send<T>(address, { session: getSession?.(), ...request }, credentials, getTimeout());
       } catch (failure) {
         if (!(failure instanceof AttemptError)) throw failure;
         const error = attempts.record(address, failure, wasSent, this.members.addresses);
@@ -87,6 +88,7 @@ export class Invoker {
         if (failure.code !== 'response-quota-exceeded') this.members.failOver(address);
       }
       await sleep(delayMs, request.signal);
+      attempts.throwIfAborted(request.signal);
     }
     throw attempts.toTimeoutError();
   }
@@ -95,9 +97,12 @@ export class Invoker {
     const session = this.session;
     this.isClosed = true;
     this.session = undefined;
-    // Calls in progress still need the session. It then expires by itself.
-    if (session?.isIdle) await this.cleanUp({ method: 'DELETE', path: `sessions/${session.id}` });
-    this.transport.close();
+    try {
+      // Calls in progress still need the session. It then expires by itself.
+      if (session?.isIdle) await this.cleanUp({ method: 'DELETE', path: `sessions/${session.id}` });
+    } finally {
+      this.transport.close();
+    }
   }
 
   private checkOpen(): void {
@@ -105,21 +110,23 @@ export class Invoker {
   }
 
   private async sendInSession<T>(request: Request, deadline: number): Promise<T> {
+    const nonce = createNonce();
     for (const delayMs of delaysUntil(deadline)) {
-      request.signal?.throwIfAborted();
       const session = this.session ?? (await this.createSession(deadline, request.signal));
       const number = session.beginRequest();
       if (number !== undefined) {
         try {
-          return await this.send<T>(request, deadline, 'in-session', () => session.getHeaders(number));
+          return await this.send<T>(request, deadline, 'in-session', () => session.identify(number, nonce));
         } catch (error) {
-          if (!(error instanceof SessionEndedError)) throw error;
+          if (!(error instanceof SessionLostError)) throw error;
+          // The session is not deleted, because a copy of this process may still use it.
           if (this.session === session) this.session = undefined;
         } finally {
           session.completeRequest(number);
         }
       }
       await sleep(delayMs, request.signal);
+      request.signal?.throwIfAborted();
     }
     throw new OrdoUnavailableError(
       "The request had no effect. Earlier calls used up its timeout, or the cluster keeps evicting the client's " +

@@ -70,6 +70,7 @@ export class Lease {
 /** The leases of one client. While there are any, one loop renews them together. */
 export class Leases {
   private readonly leases = new Set<Lease>();
+  private readonly closing = new AbortController();
   private isRenewing = false;
 
   constructor(readonly invoker: Invoker) {}
@@ -99,14 +100,16 @@ export class Leases {
   }
 
   /** Tells all holders that their locks are lost. Each lock stays taken until its holder releases it or it expires. */
-  endAll(): void {
+  close(): void {
+    this.closing.abort();
     for (const lease of this.leases) lease.end();
   }
 
   private async keepAlive(): Promise<void> {
     this.isRenewing = true;
-    while (this.leases.size > 0) {
-      await sleep(checkIntervalMs);
+    const { signal } = this.closing;
+    while (this.leases.size > 0 && !signal.aborted) {
+      await sleep(checkIntervalMs, signal);
       // A frozen member must leave time to renew the shortest lease at another one.
       let timeoutMs = this.invoker.settings.stallTimeoutMs;
       for (const lease of this.leases) {
@@ -114,14 +117,15 @@ export class Leases {
         else this.leases.delete(lease);
       }
       const due = [...this.leases].filter((lease) => lease.needsRenewal).sort((a, b) => a.ttlMs - b.ttlMs);
-      if (due.length > 0) await this.renew(due.slice(0, maxLeasesPerRenewal), timeoutMs);
+      if (due.length > 0) await this.renew(due.slice(0, maxLeasesPerRenewal), timeoutMs, signal);
     }
     this.isRenewing = false;
   }
 
-  private async renew(leases: Lease[], timeoutMs: number): Promise<void> {
+  private async renew(leases: Lease[], timeoutMs: number, signal: AbortSignal): Promise<void> {
     const sentAt = performance.now();
-    const request: Request = { method: 'POST', path: 'leases/keep-alive', body: { ids: leases.map(({ id }) => id) } };
+    const body = { ids: leases.map(({ id }) => id) };
+    const request: Request = { method: 'POST', path: 'leases/keep-alive', body, signal };
     try {
       const response = await this.invoker.send<{ renewedIds: string[] }>(request, sentAt + timeoutMs);
       const renewedIds = new Set(response.renewedIds);
@@ -130,8 +134,9 @@ export class Leases {
         else lease.end();
       }
     } catch (error) {
+      if (signal.aborted) return;
       warn(`Failed to renew the leases of ${leases.length} locks.`, error);
-      await sleep(sentAt + timeoutMs - performance.now());
+      await sleep(sentAt + timeoutMs - performance.now(), signal);
     }
   }
 }

@@ -45,6 +45,7 @@ export class LockAcquirer {
     let held: HeldLock | undefined;
     try {
       const { token } = await this.requestGrant(lease);
+      this.options.signal?.throwIfAborted();
       // The response may have been delayed for so long that the lease has expired.
       if (token !== undefined && lease.isValid) held = this.createHeldLock(lease, BigInt(token));
       return held;
@@ -69,6 +70,7 @@ export class LockAcquirer {
       try {
         grant = await this.invoker.send<Grant>(request, performance.now() + waitMs + this.invoker.settings.timeoutMs);
       } catch (error) {
+        signal?.throwIfAborted();
         this.tolerateOutage(error);
       }
     }

@@ -5,13 +5,15 @@ import { AttemptError, type Headers, type Request, type Transport } from './tran
 
 const discoveryIntervalMs = 60_000;
 const clusterIdCheckTimeoutMs = 500;
-const getCluster: Request = { method: 'GET', path: 'cluster' };
+const getCluster: Request = { method: 'GET', path: 'cluster', hasFixedTimeout: true };
 
 /** Discovers the members of the cluster, and chooses the one that gets the requests. */
 export class Members {
   /** All calls use the first address. One that fails moves to the end. The list is never empty. */
   addresses: string[];
   private clusterId: string | undefined;
+  /** All calls share one choice. A refusal is final, because a second check could miss a cluster that is slow. */
+  private clusterChoice: Promise<string> | undefined;
   private readonly discoverAt = new Map<string, number>();
 
   constructor(
@@ -19,12 +21,12 @@ export class Members {
     private readonly transport: Transport,
   ) {
     this.addresses = [...new Set(settings.addresses)];
-    this.clusterId = settings.clusterId;
+    this.clusterId = settings.clusterId?.toLowerCase();
   }
 
   /** Makes one attempt, which a member of another cluster rejects. */
   send<T>(address: string, request: Request, headers: Headers, timeoutMs: number): Promise<T> {
-    const pinned = this.clusterId === undefined ? headers : ['Ordo-Cluster-Id', this.clusterId, ...headers];
+    const pinned = this.clusterId === undefined ? headers : { 'Ordo-Cluster-Id': this.clusterId, ...headers };
     return this.transport.send(address, request, pinned, timeoutMs);
   }
 
@@ -39,11 +41,18 @@ export class Members {
     const problem = cluster.backend?.detail || 'It is not a working member of an Ordo cluster.';
     if (!cluster.id || !cluster.members) throw new AttemptError('unavailable', problem);
 
+    if (this.clusterId === undefined) {
+      this.clusterChoice ??= this.chooseCluster(address, cluster.id, headers);
+      this.clusterId = await this.clusterChoice;
+    }
+    if (cluster.id !== this.clusterId) {
+      const detail = `The member is in the cluster ${cluster.id}, but the client uses ${this.clusterId}.`;
+      throw new AttemptError('rejected', detail, 'cluster-mismatch');
+    }
+
     const discovered = cluster.members
       .flatMap((member) => parseAddress(member.address ?? '') ?? [])
       .filter((other) => this.settings.allows(other));
-    if (this.clusterId === undefined) await this.checkOtherEndpoints(address, cluster.id, discovered, headers);
-    this.clusterId ??= cluster.id;
     const wanted = [address, ...this.settings.addresses, ...discovered];
     this.addresses = [...new Set([...this.addresses, ...wanted])].filter((other) => wanted.includes(other));
 
@@ -57,18 +66,25 @@ export class Members {
     this.addresses = [...this.addresses.filter((address) => address !== failedAddress), failedAddress];
   }
 
-  /** Fails if the endpoints belong to several clusters, because the client cannot know which one is meant. */
-  private async checkOtherEndpoints(address: string, id: string, members: string[], headers: Headers): Promise<void> {
-    for (const other of this.settings.addresses.filter((other) => other !== address && !members.includes(other))) {
+  /**
+   * Returns `id`, but fails if the endpoints belong to several clusters, because the client cannot know which is meant.
+   *
+   * It also asks the listed members of that cluster, because an old cluster still lists a member that was restored.
+   */
+  private async chooseCluster(address: string, id: string, headers: Headers): Promise<string> {
+    const others = this.settings.addresses.filter((other) => other !== address);
+    const checks = others.map(async (other) => {
       const response = this.send<ClusterResponse>(other, getCluster, headers, clusterIdCheckTimeoutMs);
       const otherId = (await response.catch(() => undefined))?.id;
-      if (otherId !== undefined && otherId !== id) {
+      if (otherId && otherId !== id) {
         throw new OrdoRejectedError(
           `The endpoints belong to different clusters: ${address} is in ${id}, but ${other} is in ${otherId}. ` +
-            'List the members of only one cluster, or set clusterId.',
+            'List the members of only one cluster, or set clusterId. Then create a new client.',
           'cluster-mismatch',
         );
       }
-    }
+    });
+    await Promise.all(checks);
+    return id;
   }
 }

@@ -35,11 +35,11 @@ export async function* listEntries(
 export async function* watch(
   invoker: Invoker,
   topic: string,
-  { start, signal }: WatchOptions,
+  { start, mustExist, signal }: WatchOptions,
 ): AsyncGenerator<TopicMessage, void> {
   const request: Request = { method: 'GET', path: `topics/${topic}/messages`, signal };
   const firstQuery = { offset: start?.offset, topicId: start?.topicId };
-  let page = await callWhenTopicExists<MessagePage>(invoker, { ...request, query: firstQuery }, 'harmless');
+  let page = await callWhenTopicExists<MessagePage>(invoker, { ...request, query: firstQuery }, 'harmless', mustExist);
   while (true) {
     for (const message of page.messages) {
       signal?.throwIfAborted();
@@ -54,7 +54,7 @@ export async function* consume(
   invoker: Invoker,
   topic: string,
   consumer: string,
-  { lock, signal }: ConsumeOptions,
+  { lock, mustExist, signal }: ConsumeOptions,
 ): AsyncGenerator<TopicMessage, void> {
   const path = `topics/${topic}/consumers/${consumer}`;
   const fence = lock?.fence;
@@ -68,7 +68,7 @@ export async function* consume(
   };
   const acknowledge: Request = { method: 'POST', path: `${path}/acknowledge`, fence, beforeAttempt: checkLock };
 
-  await callWhenTopicExists(invoker, { method: 'PUT', path, fence, signal }, 'in-session');
+  await callWhenTopicExists(invoker, { method: 'PUT', path, fence, signal }, 'in-session', mustExist);
   // Covers the messages that the caller has processed, until they are acknowledged.
   let ackId: string | undefined;
   try {
@@ -100,13 +100,13 @@ function ignoreMove(error: unknown): void {
 }
 
 /** A reader can start before the first publisher, which creates the topic. */
-async function callWhenTopicExists<T>(invoker: Invoker, request: Request, retry: Retry): Promise<T> {
+async function callWhenTopicExists<T>(invoker: Invoker, request: Request, retry: Retry, mustExist = false): Promise<T> {
   while (true) {
     try {
       return await invoker.call<T>(request, retry);
     } catch (error) {
       request.signal?.throwIfAborted();
-      if (!isRejection(error, 'topic-not-found') || request.query?.topicId !== undefined) throw error;
+      if (mustExist || !isRejection(error, 'topic-not-found') || request.query?.topicId !== undefined) throw error;
       if (request.query?.offset === undefined) {
         warn('Waiting for the topic.', error);
         // Starting at the oldest message would silently skip those that are trimmed before the next attempt.

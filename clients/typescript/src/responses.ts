@@ -14,7 +14,7 @@ export interface RangeResponse {
 }
 
 export interface NumberResponse extends RangeResponse {
-  number: string;
+  numbers: string[];
   date: string;
 }
 

@@ -1,5 +1,3 @@
-import type { Headers } from './transport.js';
-
 /** The cluster rejects a number that is this far above the lowest pending one. */
 const windowSize = 1024;
 
@@ -40,8 +38,8 @@ export class Session {
     while (this.completed.delete(this.lowestPending)) this.lowestPending++;
   }
 
-  getHeaders(number: number): Headers {
-    const lowest = String(this.lowestPending);
-    return ['Ordo-Session-Id', this.id, 'Ordo-Request-Number', String(number), 'Ordo-Lowest-Pending', lowest];
+  /** Returns the field `session` for one attempt of a request. */
+  identify(requestNumber: number, nonce: bigint): object {
+    return { sessionId: this.id, requestNumber, lowestPending: this.lowestPending, nonce: String(nonce) };
   }
 }

@@ -10,16 +10,19 @@ export interface Request {
   query?: Query;
   body?: object;
   fence?: LockFence;
+  session?: object;
   /** How long the member may wait for an event before it responds. */
   waitMs?: number;
+  /** By default, the timeout restarts with each part of the response, so that a large page survives a slow network. */
+  hasFixedTimeout?: boolean;
   signal?: AbortSignal;
   beforeAttempt?: () => void;
 }
 
 /** Parameters whose value is undefined are omitted. */
 export type Query = Record<string, string | number | bigint | boolean | undefined>;
-/** Alternating names and values. Node.js sends this form faster than an object. */
-export type Headers = string[];
+/** Node.js also accepts an array, but tracing libraries lose the headers in that form. */
+export type Headers = Record<string, string>;
 
 /** A failed attempt. Its `kind` and `code` are those of the HTTP API, also if no member has responded. */
 export class AttemptError extends Error {
@@ -56,17 +59,14 @@ export class Transport {
     const usesTls = this.#agent instanceof https.Agent;
     const portSeparator = address.lastIndexOf(':');
     const host = address.startsWith('[') ? address.slice(1, portSeparator - 1) : address.slice(0, portSeparator);
-    const body = request.body ? JSON.stringify(request.body) : '';
-    const allHeaders = ['Host', address, 'Content-Length', String(Buffer.byteLength(body)), ...headers];
-    if (body) allHeaders.push('Content-Type', 'application/json');
-    if (request.fence) allHeaders.push('Ordo-Fence', `${request.fence.lockName}=${request.fence.token}`);
+    const body = formatBody(request);
     const outgoing = (usesTls ? https : http).request({
       agent: this.#agent,
       host,
       port: address.slice(portSeparator + 1),
       method: request.method,
       path: formatPath(request),
-      headers: allHeaders,
+      headers: body ? { 'Content-Type': 'application/json', ...headers } : { ...headers },
       signal: request.signal,
     });
 
@@ -83,6 +83,8 @@ export class Transport {
       const timer = setTimeout(() => setImmediate(abandon), Math.ceil(timeoutMs + (request.waitMs ?? 0)));
       const fail = (error: Error) => {
         clearTimeout(timer);
+        // A NAT or a suspended machine loses all idle connections at once, and trying each would take a timeout.
+        if (outgoing.reusedSocket && !request.signal?.aborted) this.#closeIdleConnections();
         reject(new AttemptError(isConnected ? 'outcome-unknown' : 'unavailable', describe(error)));
       };
 
@@ -92,7 +94,7 @@ export class Transport {
         response.on('error', fail);
         response.on('data', (chunk: Buffer) => {
           chunks.push(chunk);
-          timer.refresh();
+          if (!request.hasFixedTimeout) timer.refresh();
         });
         response.on('end', () => {
           clearTimeout(timer);
@@ -108,12 +110,22 @@ export class Transport {
   /** Closes the idle connections now, and the others when their requests end. */
   close(): void {
     this.#agent.maxFreeSockets = 0;
+    this.#closeIdleConnections();
+  }
+
+  #closeIdleConnections(): void {
     for (const socket of Object.values(this.#agent.freeSockets).flat()) socket?.destroy();
   }
 }
 
 export function formatDuration(milliseconds: number): string {
   return `${Math.ceil(milliseconds)}ms`;
+}
+
+/** The fence and the session are in the body, so that a lost header cannot remove their guarantees. */
+function formatBody({ body, fence, session }: Request): string {
+  if (!body && !fence && !session) return '';
+  return JSON.stringify({ session, fence: fence && { lockName: fence.lockName, token: String(fence.token) }, ...body });
 }
 
 function formatPath({ path, query, waitMs }: Request): string {

@@ -22,7 +22,10 @@ export interface ClientOptions {
 }
 
 export interface CallOptions {
-  /** Ends the call with the signal's reason. A write that was already sent ends with `OrdoOutcomeUnknownError`. */
+  /**
+   * Ends the call with the signal's reason. A write that was already sent ends with `OrdoOutcomeUnknownError`, whose
+   * `cause` is that reason.
+   */
   signal?: AbortSignal;
 }
 
@@ -37,6 +40,8 @@ export interface IdempotentWriteOptions extends WriteOptions {
    * A key lasts 7 days by default. That of a document number also lasts until the number is archived.
    */
   idempotencyKey?: string;
+  /** Whether a missing sequence or topic is rejected instead of created. Document numbers never create a sequence. */
+  mustExist?: boolean;
 }
 
 export interface NumberOptions extends IdempotentWriteOptions {
@@ -59,12 +64,17 @@ export interface PublishOptions extends IdempotentWriteOptions {
   headers?: Record<string, string>;
 }
 
-export interface WatchOptions extends CallOptions {
+export interface TopicReadOptions extends CallOptions {
+  /** Whether a missing topic is rejected with `topic-not-found`. By default, the reader waits for it. */
+  mustExist?: boolean;
+}
+
+export interface WatchOptions extends TopicReadOptions {
   /** The default is the oldest retained message. */
   start?: TopicCursor;
 }
 
-export interface ConsumeOptions extends CallOptions {
+export interface ConsumeOptions extends TopicReadOptions {
   /**
    * A held lock that keeps other processes from handling the same messages. Once it is lost, the iterator throws
    * `OrdoRejectedError` with `stale-fencing-token`.

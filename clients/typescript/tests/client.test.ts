@@ -1,30 +1,50 @@
 // Tests what is specific to Node.js. ORDO_URL must name a running member.
 import assert from 'node:assert/strict';
 import { randomBytes, randomUUID } from 'node:crypto';
-import { subscribe } from 'node:diagnostics_channel';
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { once } from 'node:events';
-import { createServer, type RequestListener, type ServerResponse } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import fs from 'node:fs';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { createRequire, isBuiltin } from 'node:module';
+import type { AddressInfo, Socket } from 'node:net';
+import { text } from 'node:stream/consumers';
 import { test, type TestContext } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { inspect } from 'node:util';
-import { OrdoClient, OrdoOutcomeUnknownError, type HeldLock } from 'ordo-client';
+import { compileFunction, createContext } from 'node:vm';
+import { OrdoClient, OrdoOutcomeUnknownError, OrdoUnavailableError, type HeldLock } from 'ordo-client';
 
 const url = process.env.ORDO_URL!;
 const timeoutMs = 120_000;
+const timeouts = { timeoutMs, stallTimeoutMs: timeoutMs };
+const healthyCluster = { id: randomUUID(), members: [], backend: { healthy: true } };
 
-/** Connects to a fake member, which passes all requests for IDs to the listener. */
-async function connectToFake(context: TestContext, onNext: RequestListener): Promise<OrdoClient> {
-  const server = createServer((request, response) => {
-    if (request.url!.includes('/next')) onNext(request, response);
-    else response.end(JSON.stringify({ id: '1', members: [], backend: { healthy: true } }));
+type Listener = (request: IncomingMessage & { body: any }, response: ServerResponse) => void;
+
+/** Starts an HTTP server, and returns its address. */
+async function listen(context: TestContext, listener: Listener): Promise<string> {
+  const server = createServer({ keepAliveTimeout: timeoutMs }, async (request, response) => {
+    const body = await text(request).catch(() => '');
+    listener(Object.assign(request, { body: JSON.parse(body || '{}') }), response);
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   context.after(() => server.close().closeAllConnections());
-  return new OrdoClient(`127.0.0.1:${(server.address() as AddressInfo).port}`, {
-    timeoutMs,
-    stallTimeoutMs: timeoutMs,
+  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+/** Connects to a fake member, which passes all requests for IDs and messages to the listener. */
+async function connectToFake(context: TestContext, listener: Listener): Promise<OrdoClient> {
+  let lastId = 0;
+  const address = await listen(context, (request, response) => {
+    if (/next|messages/.test(request.url!)) listener(request, response);
+    else if (request.url!.includes('/cluster')) response.end(JSON.stringify(healthyCluster));
+    else response.end(JSON.stringify({ id: String(++lastId) }));
   });
+  return new OrdoClient(address, { ...timeouts, token: 'secret' });
+}
+
+function reject(response: ServerResponse, code: string): void {
+  response.writeHead(409).end(JSON.stringify({ kind: 'rejected', code, detail: '' }));
 }
 
 test('an error names the argument without reaching a member', async () => {
@@ -39,12 +59,14 @@ test('an error names the argument without reaching a member', async () => {
     ['count', () => client.nextRange('a', 1.5)],
     ['date', () => client.nextNumber('a', new Date())],
     ['date', () => client.nextNumber('a', '2026-02-30')],
+    ['count', () => client.nextNumbers('a', '2026-12-31', 1001)],
     ['reason', () => client.voidNumber('a', '1', ' ')],
     ['data', () => client.publish('a', Buffer.alloc(1_000_001))],
     ['headers', () => client.publish('a', '', { headers: new Map() })],
     ['start', () => client.watch('a', { start: 1 })],
     ['consumer', () => client.consume('a')],
     ['ttlMs', () => client.lock('a', { ttlMs: 10 })],
+    ['callback', () => client.lock('a', {}, () => {})],
     ['token', () => new OrdoClient(url, { token: 'secret\nsecret' })],
     ['caCertificate', () => new OrdoClient(url, { caCertificate: process.argv[1] })],
     ['connectionString', () => new OrdoClient(`${url},Token=secret`)],
@@ -63,13 +85,14 @@ test('a rejection after a lost response is final only if the session stored it',
     ['period-closed', 'period-closed'],
     ['forbidden', 'outcome-unknown'],
     ['session-not-found', 'outcome-unknown'],
+    ['response-discarded', 'outcome-unknown'],
     ['cluster-mismatch', 'outcome-unknown'],
     ['period-closed', 'outcome-unknown', 'key'],
   ]) {
     let attempts = 0;
     await using client = await connectToFake(context, (_, response) => {
       if (attempts++ === 0) response.writeHead(503).end('The error page of a proxy');
-      else response.writeHead(409).end(JSON.stringify({ kind: 'rejected', code, detail: '' }));
+      else reject(response, code);
     });
     await assert.rejects(client.nextId('a', { idempotencyKey }), { code: expected });
   }
@@ -78,9 +101,9 @@ test('a rejection after a lost response is final only if the session stored it',
 test('a slow request holds back the window', async (context) => {
   let slow: ServerResponse;
   let count = 0;
-  await using client = await connectToFake(context, ({ headers }, response) => {
-    const number = Number(headers['ordo-request-number']);
-    const distance = number - Number(headers['ordo-lowest-pending']);
+  await using client = await connectToFake(context, ({ body }, response) => {
+    const number = body.session.requestNumber;
+    const distance = number - body.session.lowestPending;
     if (number === 1) slow = response;
     else response.end(JSON.stringify({ first: String(distance) }));
     if (++count === 1024) slow.end('{"first":"0"}');
@@ -111,7 +134,7 @@ test('a lock is lost at once after a blocked event loop', async () => {
 });
 
 test('a burst of locks and releases opens few connections', async () => {
-  await using client = new OrdoClient(url, { timeoutMs, stallTimeoutMs: timeoutMs });
+  await using client = new OrdoClient(url, timeouts);
   let connections = 0;
   subscribe('net.client.socket', () => connections++);
   const locks = await Promise.all(Array.from({ length: 300 }, () => client.lock(randomUUID(), { ttlMs: 3_600_000 })));
@@ -128,9 +151,9 @@ test('an aborted waiter leaves the queue', async () => {
   const waiter = client.lock(name, { ttlMs: 3_600_000, signal: controller.signal });
   while (!(await hasWaiter())) await setTimeout(10);
 
-  controller.abort();
+  controller.abort(new OrdoUnavailableError('Another task failed.'));
 
-  await assert.rejects(waiter, { name: 'AbortError' });
+  await assert.rejects(waiter, (error) => error === controller.signal.reason);
   while (await hasWaiter()) await setTimeout(10);
 });
 
@@ -155,4 +178,174 @@ test('a consumer stops when its lock ends', async () => {
   await messages.next();
   await lock.release();
   await assert.rejects(messages.next(), { code: 'stale-fencing-token' });
+});
+
+test('only the token and the cluster ID depend on headers', async (context) => {
+  const requests: Parameters<Listener>[0][] = [];
+  await using client = await connectToFake(context, (request, response) => {
+    requests.push(request);
+    response.end('{"first":"1"}');
+  });
+  await client.nextId('a', { idempotencyKey: 'key', fence: { lockName: 'b', token: 7n } });
+  const [{ headers, body }] = requests;
+  assert.equal(headers.authorization, 'Bearer secret');
+  assert.equal(headers['ordo-cluster-id'], healthyCluster.id);
+  assert.deepEqual(body, { idempotencyKey: 'key', fence: { lockName: 'b', token: '7' } });
+});
+
+test('a call leaves a session that a copy of the process uses', async (context) => {
+  for (const failures of [['response-discarded'], ['lost', 'request-number-reused']]) {
+    const sessions: { sessionId: string; nonce: string }[] = [];
+    await using client = await connectToFake(context, ({ body }, response) => {
+      sessions.push(body.session);
+      const failure = failures.shift();
+      if (failure === 'lost') response.destroy();
+      else if (failure) reject(response, failure);
+      else response.end('{"first":"7"}');
+    });
+    assert.equal(await client.nextId('a'), 7n);
+    assert.notEqual(sessions.at(-1)!.sessionId, sessions[0].sessionId);
+    assert.equal(sessions[1].nonce, sessions[0].nonce);
+  }
+});
+
+test('each call reads its nonce from the operating system', async (context) => {
+  await using client = await connectToFake(context, ({ body }, response) => {
+    response.end(JSON.stringify({ first: body.session?.nonce }));
+  });
+  assert.notEqual(await client.nextId('a'), await client.nextId('a'));
+  context.mock.method(fs, 'readSync', (_: number, bytes: Buffer) => bytes.fill(0xff).length);
+  assert.equal(await client.nextId('a'), 2n ** 63n - 1n);
+});
+
+test('no call chooses between an old cluster and its restored member', async (context) => {
+  // Without timers, the check cannot give up on a busy machine, and it must ask its endpoints concurrently.
+  context.mock.method(globalThis, 'setTimeout', () => setInterval(() => {}, timeoutMs).unref());
+  let checks = 0;
+  const frozen = await listen(context, () => {});
+  const restored = await listen(context, (_, response) => {
+    checks++;
+    response.end(JSON.stringify({ id: randomUUID() }));
+  });
+  const members = [{ address: frozen }, { address: restored }];
+  const old = await listen(context, (_, response) => response.end(JSON.stringify({ ...healthyCluster, members })));
+  await using client = new OrdoClient(`${old},${frozen},${restored}`, timeouts);
+  const expectRefusal = () => assert.rejects(client.nextId('a'), { code: 'cluster-mismatch' });
+
+  await Promise.all([expectRefusal(), expectRefusal()]);
+  await expectRefusal();
+
+  assert.equal(checks, 1);
+});
+
+test('an endpoint that never completes its response does not block a new client', async (context) => {
+  const slow = await listen(context, (_, response) => {
+    const timer = setInterval(() => response.write(' '), 10).unref();
+    response.on('close', () => clearInterval(timer));
+  });
+  await using client = new OrdoClient(`${url},${slow}`, { timeoutMs });
+  assert.equal(await client.nextId(randomUUID()), 1n);
+});
+
+test('one dead idle connection discards the others', async (context) => {
+  const poolSize = 5;
+  const pool = new Map<Socket, ServerResponse>();
+  const result = JSON.stringify({ ...healthyCluster, first: '1' });
+  let failures = 0;
+  const address = await listen(context, ({ socket, method }, response) => {
+    if (pool.has(socket)) {
+      failures++;
+      socket.destroy();
+    } else if (method === 'POST' && pool.size < poolSize) {
+      pool.set(socket, response);
+      if (pool.size === poolSize) pool.forEach((pending) => pending.end(result));
+    } else {
+      response.setHeader('Connection', 'close').end(result);
+    }
+  });
+  await using client = new OrdoClient(address, timeouts);
+  const call = () => client.nextId('a', { idempotencyKey: 'key' });
+  await Promise.all(Array.from({ length: poolSize }, call));
+
+  await call();
+
+  assert.equal(failures, 1);
+});
+
+test('a reader does not mistake the reason for an abort for an outage', async (context) => {
+  const controller = new AbortController();
+  const { signal } = controller;
+  await using client = await connectToFake(context, (request, response) => {
+    if (request.url!.includes('wait=')) controller.abort(new OrdoUnavailableError('Another task failed.'));
+    else response.end('{"messages":[]}');
+  });
+  context.mock.method(process, 'emitWarning', assert.fail);
+  await assert.rejects(client.watch('a', { signal }).next(), (error) => error === signal.reason);
+});
+
+test('an acquisition that is aborted as its grant arrives leaves no lock', async (context) => {
+  await using client = new OrdoClient(url, timeouts);
+  const name = randomUUID();
+  const controller = new AbortController();
+  const onResponse = ({ request, response }: any) => {
+    if (request.path.includes('/acquire')) response.on('end', () => queueMicrotask(() => controller.abort()));
+  };
+  subscribe('http.client.response.finish', onResponse);
+  context.after(() => unsubscribe('http.client.response.finish', onResponse));
+
+  await assert.rejects(client.lock(name, { ttlMs: timeoutMs, signal: controller.signal }), { name: 'AbortError' });
+
+  await using _held = await client.lock(name, { ttlMs: timeoutMs, waitMs: 0 });
+});
+
+test('an error of the token function passes through a release', async (context) => {
+  const address = await listen(context, (_, response) =>
+    response.end(JSON.stringify({ ...healthyCluster, token: '1' })),
+  );
+  const token = context.mock.fn((): string => 'secret');
+  await using client = new OrdoClient(address, { ...timeouts, token });
+  const held = await client.lock('a', { ttlMs: timeoutMs });
+  token.mock.mockImplementation(() => assert.fail('The vault is sealed.'));
+  await assert.rejects(held.release(), { message: 'The vault is sealed.' });
+  assert.equal(held.isHeld, false);
+});
+
+test('an error keeps its meaning in another process', () => {
+  const error = new OrdoOutcomeUnknownError('No response.');
+  const message = 'outcome-unknown: No response.';
+  assert.equal(structuredClone(error).message, message);
+  assert.deepEqual(JSON.parse(JSON.stringify(error)), { name: error.name, code: 'outcome-unknown', message });
+});
+
+test('a reader can require that its topic exists', async () => {
+  await using client = new OrdoClient(url, { timeoutMs });
+  const options = { mustExist: true };
+  await assert.rejects(client.watch(randomUUID(), options).next(), { code: 'topic-not-found' });
+  await assert.rejects(client.consume(randomUUID(), 'worker', options).next(), { code: 'topic-not-found' });
+});
+
+test('the package runs as CommonJS in another realm, as in Jest, and leaves no timer', async () => {
+  const timers = { setTimeout: globalThis.setTimeout, clearTimeout, setImmediate };
+  const parsingContext = createContext({ ...timers, AbortController, AbortSignal, Buffer, URL, performance, process });
+  const modules = new Map<string, object>();
+  function load(name: string, parent: string): any {
+    const require = createRequire(parent);
+    if (isBuiltin(name)) return require(name);
+    const file = require.resolve(name);
+    if (!modules.has(file)) {
+      modules.set(file, {});
+      const run = compileFunction(fs.readFileSync(file, 'utf8'), ['exports', 'require'], { parsingContext });
+      run(modules.get(file), (dependency: string) => load(dependency, file));
+    }
+    return modules.get(file);
+  }
+  const ordo = load('ordo-client', import.meta.url);
+  const client: OrdoClient = new ordo.OrdoClient(url, { timeoutMs });
+
+  await assert.rejects(client.nextId(randomUUID(), { mustExist: true }), ordo.OrdoRejectedError);
+  const { fence, lost } = await client.lock(randomUUID(), { ttlMs: timeoutMs });
+  assert.equal(await client.publish(randomUUID(), new Uint8Array(1), { fence, signal: lost, headers: { a: 'b' } }), 1n);
+  await client[Symbol.asyncDispose]();
+
+  assert.ok(!process.getActiveResourcesInfo().includes('Timeout'));
 });

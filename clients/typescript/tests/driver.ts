@@ -23,6 +23,7 @@ const commands: Record<string, (...words: string[]) => unknown> = {
     client = new OrdoClient(connectionString, { ...timeouts, caCertificate, certificate, certificateKey });
   },
   id: (name, idempotencyKey) => client.nextId(name, { idempotencyKey }),
+  'existing-id': (name) => client.nextId(name, { mustExist: true }),
   async ids(name, count) {
     const ids = await Promise.all(Array.from({ length: Number(count) }, () => client.nextId(name)));
     ids.sort((a, b) => Number(a - b));
@@ -36,6 +37,10 @@ const commands: Record<string, (...words: string[]) => unknown> = {
     const issued = await client.nextNumber(name, date);
     return `${issued.number} ${issued.id} ${issued.date}`;
   },
+  async numbers(name, date, count) {
+    const issued = await client.nextNumbers(name, date, Number(count));
+    return issued.map(({ number, id }) => `${number}:${id}`).join(' ');
+  },
   void: (name, number, reason) => client.voidNumber(name, number, reason),
   async register(name) {
     const texts = [];
@@ -43,6 +48,7 @@ const commands: Record<string, (...words: string[]) => unknown> = {
     return texts.join(' ');
   },
   publish: (topic, data) => client.publish(topic, Buffer.from(data, 'hex'), { headers: { from: 'Zoë' } }),
+  'existing-publish': (topic) => client.publish(topic, Buffer.of(0), { mustExist: true }),
   watch: (topic, count) => take(client.watch(topic), count),
   consume: (topic, count) => take(client.consume(topic, 'worker'), count),
   async lock(name, ttl, wait) {

@@ -11,6 +11,10 @@ public sealed class ClientPackageTests(ClientPackages packages)
         RunTestsAsync("node", packages.GetNodeProgram("client.test"));
 
     [Fact]
+    public Task TypeScript_package_passes_its_own_tests_under_OpenTelemetry() =>
+        RunTestsAsync("node", [.. ClientPackages.NodeTracingArguments, packages.GetNodeProgram("client.test")]);
+
+    [Fact]
     public async Task Every_documented_example_prints_an_invoice_number_from_a_secured_member()
     {
         await packages.InstallAsync();
@@ -33,7 +37,7 @@ public sealed class ClientPackageTests(ClientPackages packages)
         }
     }
 
-    private async Task RunTestsAsync(string program, string file)
+    private async Task RunTestsAsync(string program, params IReadOnlyList<string> arguments)
     {
         await packages.InstallAsync();
         await using var cluster = await OrdoServeCluster.StartAsync(1);
@@ -41,6 +45,6 @@ public sealed class ClientPackageTests(ClientPackages packages)
         {
             ["ORDO_URL"] = $"http://{cluster.GetMemberClient(1).ApiAddress}",
         };
-        (await TestChildProcess.RunAsync(cluster.WorkingDirectory, program, [file], environment)).AssertSuccess();
+        (await TestChildProcess.RunAsync(cluster.WorkingDirectory, program, arguments, environment)).AssertSuccess();
     }
 }

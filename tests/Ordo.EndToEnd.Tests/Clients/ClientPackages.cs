@@ -18,6 +18,10 @@ public sealed class ClientPackages : IDisposable
     private readonly Lock _lock = new();
     private Task? _installation;
 
+    /// <summary>Makes Node.js run a program under OpenTelemetry, and end it if a request is not traced.</summary>
+    public static string[] NodeTracingArguments =>
+        ["--require", Repository.GetFullPath("clients/typescript/tests/tracing.cjs")];
+
     public string PythonPath => _folder["venv/bin/python"];
 
     /// <summary>A command for each Python and TypeScript code block of the documentation.</summary>
@@ -49,13 +53,12 @@ public sealed class ClientPackages : IDisposable
         await RunAsync(Python.InterpreterPath, "-m", "venv", "--system-site-packages", "venv");
         await RunAsync(PythonPath, "-m", "pip", "install", "--no-index", "ordo_client-1.2.3rc1-py3-none-any.whl");
 
-        File.WriteAllText(_folder["package.json"], """{ "type": "module" }""");
-        await RunAsync("npm", "install", "--offline", "--no-audit", "ordo-client-1.2.3-rc.1.tgz");
         foreach (var file in Directory.GetFiles(Repository.GetFullPath("clients/typescript/tests")))
         {
             File.Copy(file, _folder[Path.GetFileName(file)]);
         }
 
+        await RunAsync("npm", "install", "--offline", "--no-audit", "ordo-client-1.2.3-rc.1.tgz");
         SaveExamples("python", "py");
         SaveExamples("typescript", "ts");
         await RunAsync($"{NodeModules}/.bin/tsc", "--typeRoots", $"{NodeModules}/@types");
