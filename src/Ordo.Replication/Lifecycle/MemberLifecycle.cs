@@ -570,6 +570,12 @@ public sealed partial class MemberLifecycle
         var configuration = Options
             .LogBackend.CreateStaticConfiguration(clusterId, MemberIds, _self.Id, _directory.Identity.DirectoryId)
             ?.WithDefaultAddresses(Options.Members);
-        return configuration is null ? null : configuration with { AdminTokenHash = adminTokenHash };
+        return configuration is null
+            ? null
+            : configuration with
+            {
+                AdminTokenHash = adminTokenHash,
+                RequiresPeerTls = Options.SupportsPeerTls,
+            };
     }
 }
