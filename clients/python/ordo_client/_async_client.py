@@ -182,7 +182,7 @@ class AsyncOrdoClient(BaseClient):
         return _readers.watch(self._current.invoker, topic, start, check.boolean("must_exist", must_exist))
 
     def consume(
-        self: BaseClient, topic: str, consumer: str, *, lock: BaseHeldLock | None = None
+        self: BaseClient, topic: str, consumer: str, *, lock: BaseHeldLock | None = None, must_exist: bool = False
     ) -> AsyncGenerator[TopicMessage, None]:
         """Like watch, but the cluster stores the position under the name `consumer`. Delivery is at least once.
 
@@ -196,7 +196,8 @@ class AsyncOrdoClient(BaseClient):
         if lock is not None and not isinstance(lock, BaseHeldLock):
             check.fail(TypeError, "lock", lock, "a held lock")
         topic, consumer = check.name("topic", topic), check.name("consumer", consumer)
-        return _readers.ConsumerReader(self._current.invoker, topic, consumer, lock).read()
+        check.boolean("must_exist", must_exist)
+        return _readers.ConsumerReader(self._current.invoker, topic, consumer, lock).read(must_exist)
 
     def lock(
         self, name: str, *, ttl: float = 10, wait: float | None = None

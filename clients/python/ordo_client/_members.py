@@ -24,7 +24,7 @@ class Members:
         self._discover_at: dict[str, float] = {}
         self._check_deadline = 0.0
         self._reported_ids: dict[str, str | None] = {}
-        """The results of the current check of the endpoints. An endpoint that has failed has None."""
+        """The results of the check of the endpoints. An endpoint that has failed has None."""
         self.cluster_id = cluster_id
         self.addresses = list(dict.fromkeys(settings.addresses))
         """All calls use the first address. One that fails moves to the end. If threads race, either list will do."""
@@ -71,31 +71,34 @@ class Members:
     async def _check_other_endpoints(self, address: str, cluster_id: str, headers: dict[str, str]) -> None:
         """Fails if the endpoints belong to several clusters, because the client cannot know which one is meant.
 
-        It also asks the cluster's own members, because one of them may have been restored as a new cluster. Concurrent
-        calls share one check. A burst of checks could time out because of its own load.
+        It also asks the cluster's own members, because one of them may have been restored as a new cluster. All calls
+        share one check, and a refusal is final, because a second check could miss a slow cluster.
         """
         endpoints = set(self._settings.addresses)
 
-        async def read_id(other: str, results: dict[str, str | None]) -> None:
+        async def read_id(other: str) -> None:
+            # With this header, another cluster reveals itself even if it does not accept the credentials.
+            pinned = {**headers, "Ordo-Cluster-Id": cluster_id}
             try:
-                results[other] = (await self.send(other, GET_CLUSTER, headers, CLUSTER_ID_CHECK_TIMEOUT)).get("id")
-            except AttemptError:
-                results[other] = None
+                cluster = await self.send(other, GET_CLUSTER, pinned, CLUSTER_ID_CHECK_TIMEOUT)
+                self._reported_ids[other] = cluster.get("id")
+            except AttemptError as failure:
+                self._reported_ids[other] = "another cluster" if failure.code == "cluster-mismatch" else None
 
         with self._lock:
-            if monotonic() >= self._check_deadline:
+            if not self._check_deadline:
                 self._reported_ids = {address: cluster_id}
                 for other in endpoints - {address}:
-                    self._runtime.spawn(read_id(other, self._reported_ids))
+                    self._runtime.spawn(read_id(other))
                 self._check_deadline = monotonic() + CLUSTER_ID_CHECK_TIMEOUT
-            reported_ids, deadline = self._reported_ids, self._check_deadline
-        while len(reported_ids) < len(endpoints) and monotonic() < deadline:
+        while len(self._reported_ids) < len(endpoints) and monotonic() < self._check_deadline:
             await self._runtime.sleep(CLUSTER_ID_CHECK_INTERVAL)
 
-        for other, other_id in reported_ids.copy().items():
-            if other_id not in (None, cluster_id):
+        (first, first_id), *others = self._reported_ids.copy().items()
+        for other, other_id in [*others, (address, cluster_id)]:
+            if other_id not in (None, first_id):
                 raise OrdoRejectedError(
-                    f"The endpoints belong to different clusters: {address} is in {cluster_id}, but {other} is in "
-                    f"{other_id}. List the members of only one cluster, or pass cluster_id.",
+                    f"The endpoints belong to different clusters: {first} is in {first_id}, but {other} is not. "
+                    "List the members of only one cluster, or pass cluster_id. Then create a new client.",
                     "cluster-mismatch",
                 )

@@ -30,10 +30,7 @@ async def watch(
 ) -> AsyncGenerator[TopicMessage, None]:
     path = f"topics/{topic}/messages"
     query = {} if start is None else {"offset": start.offset, "topicId": start.topic_id}
-    if must_exist:
-        page = await invoker.call(Request("GET", path, query))
-    else:
-        page = await _call_when_topic_exists(invoker, Request("GET", path, query), Retry.HARMLESS)
+    page = await _call_when_topic_exists(invoker, Request("GET", path, query), Retry.HARMLESS, must_exist)
     while True:
         for message in page["messages"]:
             yield to_message(message)
@@ -50,8 +47,9 @@ class ConsumerReader:
         self._processed_ack_id: str | None = None
         """Covers the messages that the caller has processed, until they are acknowledged."""
 
-    async def read(self) -> AsyncGenerator[TopicMessage, None]:
-        await _call_when_topic_exists(self._invoker, Request("PUT", self._path, fence=self._fence), Retry.IN_SESSION)
+    async def read(self, must_exist: bool) -> AsyncGenerator[TopicMessage, None]:
+        creation = Request("PUT", self._path, fence=self._fence)
+        await _call_when_topic_exists(self._invoker, creation, Retry.IN_SESSION, must_exist)
         fetch = Request("GET", f"{self._path}/messages", wait=POLL_WAIT, before_attempt=self._check_lock)
         try:
             while True:
@@ -96,13 +94,13 @@ class ConsumerReader:
             raise OrdoRejectedError(message, "stale-fencing-token")
 
 
-async def _call_when_topic_exists(invoker: Invoker, request: Request, retry: Retry) -> Json:
+async def _call_when_topic_exists(invoker: Invoker, request: Request, retry: Retry, must_exist: bool) -> Json:
     """A reader can start before the first publisher, which creates the topic."""
     while True:
         try:
             return await invoker.call(request, retry)
         except OrdoRejectedError as error:
-            if error.code != "topic-not-found" or "topicId" in request.query:
+            if must_exist or error.code != "topic-not-found" or "topicId" in request.query:
                 raise
             if "offset" not in request.query:
                 logger.warning("Waiting for the topic. %s", error)

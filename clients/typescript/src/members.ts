@@ -73,12 +73,21 @@ export class Members {
    */
   private async chooseCluster(address: string, id: string, headers: Headers): Promise<string> {
     const others = this.settings.addresses.filter((other) => other !== address);
+    // With this header, another cluster reveals itself even if it does not accept the credentials.
+    const pinned = { ...headers, 'Ordo-Cluster-Id': id };
     const checks = others.map(async (other) => {
-      const response = this.send<ClusterResponse>(other, getCluster, headers, clusterIdCheckTimeoutMs);
-      const otherId = (await response.catch(() => undefined))?.id;
-      if (otherId && otherId !== id) {
+      const isInOtherCluster = await this.send<ClusterResponse>(
+        other,
+        getCluster,
+        pinned,
+        clusterIdCheckTimeoutMs,
+      ).then(
+        (cluster) => cluster.id !== undefined && cluster.id !== id,
+        (error) => error instanceof AttemptError && error.code === 'cluster-mismatch',
+      );
+      if (isInOtherCluster) {
         throw new OrdoRejectedError(
-          `The endpoints belong to different clusters: ${address} is in ${id}, but ${other} is in ${otherId}. ` +
+          `The endpoints belong to different clusters: ${address} is in ${id}, but ${other} is not. ` +
             'List the members of only one cluster, or set clusterId. Then create a new client.',
           'cluster-mismatch',
         );

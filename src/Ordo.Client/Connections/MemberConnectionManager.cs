@@ -488,7 +488,9 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
 
         if (_clusterId is not null)
         {
-            return null;
+            return _clusterId == description.Id
+                ? null
+                : $"The member is in another cluster, and a proxy drops the header {MemberChannel.ClusterIdHeader}.";
         }
 
         // The members that this cluster lists are asked too. After a restore, the old cluster still lists the address

@@ -48,6 +48,7 @@ internal static class ErrorTable
                 FailureKind.OutcomeUnknown
             ),
             OrdoErrorCode.ResponseQuotaExceeded => NotStored("response-quota-exceeded", 409, ResourceExhausted),
+            // The stored response of the other request gives every attempt this rejection.
             OrdoErrorCode.RequestNumberReused => Stored("request-number-reused", 409, FailedPrecondition),
             OrdoErrorCode.KeyReused => Stored("key-reused", 422, FailedPrecondition),
 

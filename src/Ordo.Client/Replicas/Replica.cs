@@ -743,9 +743,8 @@ internal sealed partial class Replica<TState>(
 
     private string FormatStallMessage(StallInfo stall) =>
         stall.OccurredWhileLoadingCheckpoint
-            ? $"The replica of {topic.Name} cannot load its saved state into this application's version of the "
-                + $"class {typeof(TState).Name}. The replica therefore cannot start at offset {stall.Cursor.Offset} "
-                + $"of the topic. {stall.Cause.Message}"
+            ? $"The replica of {topic.Name} cannot load its state, of the class {typeof(TState).Name}, at offset "
+                + $"{stall.Cursor.Offset}. {stall.Cause.Message}"
             : $"The replica of {topic.Name} is stuck at offset {stall.Cursor.Offset}: {stall.Cause.Message} Deploy a "
                 + "version of your application that can apply the command at that offset. If no replica has applied "
                 + $"the command, you can skip it instead (ordo topic skip {topic.Name} {stall.Cursor.Offset}).";

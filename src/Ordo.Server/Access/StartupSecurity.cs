@@ -100,9 +100,8 @@ internal static partial class StartupSecurity
     [LoggerMessage(
         EventId = 32,
         Level = LogLevel.Warning,
-        Message = "Member {MemberId} is not secured on {Address}, because its cluster has no users. Anyone who can "
-            + "reach a member without access:adminToken can change all data. That setting creates an admin only in a "
-            + "new cluster. To create one now, run: ordo user create root --admin ''"
+        Message = "Member {MemberId} listens on {Address}, but its cluster has no users. Members that lack the setting "
+            + "access:adminToken accept anyone. To create an admin, run: ordo user create root --admin ''"
     )]
     private static partial void LogNoUsers(ILogger log, int memberId, IPAddress address);
 }

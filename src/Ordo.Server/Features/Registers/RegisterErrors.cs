@@ -17,8 +17,8 @@ internal static class RegisterErrors
             ),
             CommandStatus.RegisterNotFound => new(
                 OrdoErrorCode.FormatMismatch,
-                $"The sequence '{name}' has no format, so it issues plain IDs. Omit the date, or create another "
-                    + "sequence with a format."
+                $"The sequence '{name}' has no format, so it issues plain IDs. Request an ID without a date, or "
+                    + "create another sequence with a format."
             ),
             CommandStatus.DateRequired => new(
                 OrdoErrorCode.FormatMismatch,

@@ -86,7 +86,7 @@ internal sealed class Topic : StoredRow<TopicRow>
             SkippedMessages.Remove(oldest);
         }
 
-        // A checkpoint is useless without all later messages. They are trimmed once checkpoints are no longer required.
+        // Without RequireCheckpoint, trimming can pass a checkpoint, which makes it useless.
         while (_checkpoints is [var checkpoint, ..] && checkpoint.LastCoveredOffset < Messages.FirstOffset - 1)
         {
             RemoveOldestCheckpoint();
