@@ -4,7 +4,7 @@ namespace Ordo.TestKit;
 public static class OlderVersionBuild
 {
     /// <summary>The commit to upgrade from. It must use the current storage and peer formats.</summary>
-    private const string BaselineCommit = "0465e56c6b5d1da2646958e5b56e4b3caadc7eb0";
+    private const string BaselineCommit = "2c06b2d5f019c0a7e609336e81108e03b3377e6f";
 
     /// <summary>
     /// Returns the path of the older executable, and builds it if necessary. As a <see cref="Prerequisite"/>, the Git
