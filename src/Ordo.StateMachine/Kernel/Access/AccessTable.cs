@@ -22,7 +22,8 @@ internal sealed class AccessTable(Ledger ledger, SessionTable sessions) : StateM
     private readonly UserRevocationTable _userRevocations = new(ledger);
     private readonly Dictionary<Principal, AccessUser> _usersByPrincipal = [];
 
-    public event Action? UserDeleted;
+    /// <summary>Runs after a user has been deleted, so that modules can end what the user left in force.</summary>
+    public Action? UserDeleted { get; set; }
 
     public override string SectionName => "access";
 
