@@ -178,7 +178,12 @@ public sealed class BenchTests
     [Fact]
     public async Task Reports_the_error_of_a_member_that_fails_to_start()
     {
-        var invalidEnvironment = new Dictionary<string, string> { ["ORDO_ELECTION__TIMEOUTMIN"] = "1ms" };
+        var invalidEnvironment = new Dictionary<string, string>
+        {
+            ["ORDO_TLS__CERTIFICATE"] = "missing.pem",
+            ["ORDO_TLS__KEY"] = "missing.key",
+            ["ORDO_TLS__CA"] = "missing.pem",
+        };
         using var folder = new TemporaryFolder();
         (
             await TestChildProcess.RunAsync(
@@ -187,7 +192,7 @@ public sealed class BenchTests
                 ["bench", "next", "--data", "."],
                 invalidEnvironment
             )
-        ).AssertFailedWithOneErrorLine(1, "exited during startup: exit code 2: ", "election:timeoutMin");
+        ).AssertFailedWithOneErrorLine(1, "exited during startup: exit code 1: ", "tls:certificate");
         Assert.Empty(Directory.GetFileSystemEntries(folder.Path));
     }
 

@@ -129,7 +129,9 @@ internal sealed class OpenApiGenerator(RestRoute route, SchemaCatalog schemas)
         }
 
         var fields = _binder.Fields.Except(_binder.PathFields.Select(parameter => parameter.Field)).ToList();
-        return HasJsonBody && fields.Count > 0
+
+        // Generated clients require an argument for every body. The fence and the session alone do not justify one.
+        return HasJsonBody && fields.Exists(field => field.Name is not ("fence" or "session"))
             ? CreateBody(ApiJson.ContentType, schemas.Add($"{route.Name}Body", _rpc.InputType, fields))
             : null;
     }

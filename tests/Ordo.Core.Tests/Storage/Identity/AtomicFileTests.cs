@@ -70,10 +70,10 @@ public sealed class AtomicFileTests
     {
         var disk = new MemoryDisk();
         var bytes = new byte[100];
-        new FileFormatHeader(FileFormatHeader.AtomicFileFormat.Magic, 5).Write(bytes);
+        new FileFormatHeader(FileFormatHeader.AtomicFileFormat.Magic, 1000).Write(bytes);
         disk.SetFileContent("boot", bytes);
         var exception = Assert.Throws<FormatTooNewException>(() => AtomicFile.TryLoad(disk, "boot"));
-        Assert.Contains("has format 5,", exception.Message, StringComparison.Ordinal);
+        Assert.Contains("has format 1000,", exception.Message, StringComparison.Ordinal);
     }
 
     private static bool TrySave(MemoryDisk disk, ReadOnlySpan<byte> content)
