@@ -95,8 +95,8 @@ public sealed class HostileTests
     }
 
     [Theory]
-    [InlineData(1_000, 1, "")]
-    [InlineData(1_001, 1, "wait")]
+    [InlineData(10_000, 1, "")]
+    [InlineData(10_001, 1, "wait")]
     [InlineData(10, 2, "no-election")]
     public void Long_wait_or_new_term_is_a_finding(int waitMs, int lastTerm, string checker)
     {

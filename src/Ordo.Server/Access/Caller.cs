@@ -130,7 +130,7 @@ internal sealed class Caller
     /// Whether this member can answer the request from its local state, without a quorum.
     /// </param>
     /// <returns>Null if the request may proceed.</returns>
-    public async ValueTask<OperationError?> AdmitAsync(Permission permission, string name, bool isLocalRead)
+    public async ValueTask<OperationError?> AuthorizeAsync(Permission permission, string name, bool isLocalRead)
     {
         if (_authenticator is null)
         {
@@ -161,14 +161,14 @@ internal sealed class Caller
             : error;
     }
 
-    /// <summary>Works like <see cref="AdmitAsync"/>, for a request to initialize the cluster.</summary>
+    /// <summary>Works like <see cref="AuthorizeAsync"/>, for a request to initialize the cluster.</summary>
     /// <remarks>
     /// A member without a cluster knows only its configured admin token. For other requests, an unknown token is
     /// "unavailable", because the member's future cluster may know it. For this request, the denial is final.
     /// </remarks>
-    public async ValueTask<OperationError?> AdmitInitializationAsync()
+    public async ValueTask<OperationError?> AuthorizeInitializationAsync()
     {
-        var error = await AdmitAsync(Permission.Admin, "", isLocalRead: true);
+        var error = await AuthorizeAsync(Permission.Admin, "", isLocalRead: true);
         if (error is null || _authenticator!.BelongsToCluster)
         {
             return error;

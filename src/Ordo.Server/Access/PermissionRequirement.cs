@@ -11,7 +11,7 @@ using Ordo.StateMachine;
 namespace Ordo.Server.Access;
 
 /// <summary>
-/// Checks the caller's credentials and permission with <see cref="Caller.AdmitAsync"/> before an endpoint runs.
+/// Checks the caller's credentials and permission with <see cref="Caller.AuthorizeAsync"/> before an endpoint runs.
 /// </summary>
 /// <remarks>
 /// Each operation also checks the permission, but only after the request body has been read. This earlier check keeps a
@@ -26,11 +26,11 @@ internal sealed class PermissionRequirement(Permission permission, Func<HttpCont
     {
         if (context.FindOperation() is InitializeOperation)
         {
-            return context.GetCaller().AdmitInitializationAsync();
+            return context.GetCaller().AuthorizeInitializationAsync();
         }
 
         var name = permission == Permission.None ? "" : GetTargetName(context);
-        return context.GetCaller().AdmitAsync(permission, name, isLocalRead(context));
+        return context.GetCaller().AuthorizeAsync(permission, name, isLocalRead(context));
     }
 
     /// <summary>Records a user's REST request that was forbidden before it could reach its operation.</summary>

@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
-using Ordo.Server.Admission;
+using Ordo.Server.FlowControl;
 using Ordo.Server.Multiplexing;
 using Ordo.Server.Options;
 using Ordo.Server.Runtime;
@@ -30,7 +30,7 @@ internal static class KestrelSetup
         MultiProtocolPort apiPort
     )
     {
-        var admission = kestrel.ApplicationServices.GetRequiredService<PortAdmission>();
+        var limiters = kestrel.ApplicationServices.GetRequiredService<PortLimiters>();
         var certificate = options.Certificate;
         kestrel.AddServerHeader = false;
         kestrel.AllowAlternateSchemes = true; // A proxy that terminates TLS sends ":scheme: https" over cleartext.
@@ -39,7 +39,7 @@ internal static class KestrelSetup
         {
             apiPort.Listen(
                 kestrel,
-                new AdmittingEndPoint(address, options.SelfMemberEntry.ApiPort, admission.Clients),
+                new LimitedEndPoint(address, options.SelfMemberEntry.ApiPort, limiters.Clients),
                 certificate?.CreateHandshakeOptions()
             );
         }
@@ -48,7 +48,7 @@ internal static class KestrelSetup
         {
             ListenToPeers(
                 kestrel,
-                new AdmittingEndPoint(address, options.SelfMemberEntry.PeerPort, admission.Peers)
+                new LimitedEndPoint(address, options.SelfMemberEntry.PeerPort, limiters.Peers)
                 {
                     SocketBufferBytes = PeerSocketBufferBytes,
                 },
@@ -61,7 +61,7 @@ internal static class KestrelSetup
         {
             ListenToZooKeeperClients(
                 kestrel,
-                new AdmittingEndPoint(address, options.SelfMemberEntry.ZooKeeperPort, admission.Clients),
+                new LimitedEndPoint(address, options.SelfMemberEntry.ZooKeeperPort, limiters.Clients),
                 certificate
             );
         }
@@ -70,7 +70,7 @@ internal static class KestrelSetup
     /// <summary>Opens the ZooKeeper port. If the member has a certificate, the port accepts only TLS.</summary>
     private static void ListenToZooKeeperClients(
         KestrelServerOptions kestrel,
-        AdmittingEndPoint port,
+        LimitedEndPoint port,
         ReloadingCertificateProvider? certificate
     )
     {
@@ -93,7 +93,7 @@ internal static class KestrelSetup
     /// </summary>
     private static void ListenToPeers(
         KestrelServerOptions kestrel,
-        AdmittingEndPoint port,
+        LimitedEndPoint port,
         MemberHost host,
         ReloadingCertificateProvider? certificate
     )

@@ -8,8 +8,8 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Ordo.Server.Access;
-using Ordo.Server.Admission;
 using Ordo.Server.Features;
+using Ordo.Server.FlowControl;
 using Ordo.Server.Grpc;
 using Ordo.Server.Http;
 using Ordo.Server.Metrics;
@@ -70,19 +70,18 @@ internal sealed class MemberWebHost(
             options.RequestDeadline,
             services.GetRequiredService<AuthenticationThrottle>()
         ));
-        builder.Services.AddSingleton(services => new AdmissionControl(
+        builder.Services.AddSingleton(services => new FlowController(
             services.GetRequiredService<Authenticator>(),
-            host.Scheduler,
             options.EffectiveMemoryBytes
         ));
         builder
             .WebHost.UseKestrelCore()
             .ConfigureKestrel(kestrel => KestrelSetup.Configure(kestrel, options, address, host, apiPort));
-        builder.Services.AddSingleton(services => new PortAdmission(
-            services.GetRequiredService<AdmissionControl>(),
+        builder.Services.AddSingleton(services => new PortLimiters(
+            services.GetRequiredService<FlowController>(),
             portLimits,
-            options,
-            loggerFactory.CreateLogger<ConnectionAdmission>()
+            loggerFactory.CreateLogger<ConnectionLimiter>(),
+            options.Clock
         ));
         MultiProtocolPort.AddServices(builder.Services);
         builder.Services.AddSingleton(services => new OperationHost(
@@ -97,7 +96,7 @@ internal sealed class MemberWebHost(
             host,
             options,
             services.GetRequiredService<Authenticator>(),
-            services.GetRequiredService<AdmissionControl>(),
+            services.GetRequiredService<FlowController>(),
             loggerFactory.CreateLogger<ZooKeeperServer>(),
             services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping
         ));
@@ -105,10 +104,10 @@ internal sealed class MemberWebHost(
         TelemetrySetup.AddServices(builder, host.Metrics.Meter, options, otlpEndpoint);
         configure(builder.WebHost);
         var app = builder.Build();
-        var ports = app.Services.GetRequiredService<PortAdmission>();
+        var ports = app.Services.GetRequiredService<PortLimiters>();
         RegisterMetrics(ports, apiPort, options.Certificate, host.Metrics.Meter);
         ConfigurePipeline(app, host, options);
-        app.Services.GetRequiredService<AdmissionControl>().RegisterMetrics(host.Metrics.Meter);
+        app.Services.GetRequiredService<FlowController>().RegisterMetrics(host.Metrics.Meter);
         var history = new MetricsHistory(host.Metrics.Meter, options.Clock);
         history.MapEndpoint(app);
         return new MemberWebHost(
@@ -162,7 +161,7 @@ internal sealed class MemberWebHost(
     }
 
     private static void RegisterMetrics(
-        PortAdmission ports,
+        PortLimiters ports,
         MultiProtocolPort apiPort,
         ReloadingCertificateProvider? certificate,
         Meter meter
@@ -181,7 +180,7 @@ internal sealed class MemberWebHost(
         meter.CreateObservableCounter(
             "ordo.connections.rejected",
             () => ports.Clients.EvictionCount + ports.Peers.EvictionCount,
-            description: "Connections that were closed because their port had no free slot or memory."
+            description: "Connections that were closed because their port had no free slot."
         );
         meter.CreateObservableCounter(
             "ordo.connections.timed_out",
@@ -192,7 +191,7 @@ internal sealed class MemberWebHost(
 
     private static void ConfigurePipeline(WebApplication app, MemberHost host, OrdoMemberOptions options)
     {
-        ConnectionMiddleware.UseHeaderMetering(app);
+        HttpMetering.UseHeaderMetering(app);
 
         // All services are singletons, so a request needs no service scope of its own.
         var services = new ServiceProvidersFeature { RequestServices = app.Services };
@@ -209,15 +208,14 @@ internal sealed class MemberWebHost(
         BrowserPolicyMiddleware.Use(app, options);
         ClusterIdMiddleware.Use(app, host);
         CallerMiddleware.Use(app, app.Services.GetRequiredService<Authenticator>());
-        ConnectionMiddleware.UseOwnership(app);
 
-        // Authorization can wait for a quorum, so it must be admitted too. It can also find that a seemingly anonymous
-        // caller is a user who was just created. The second admission then moves the call to that user's flow.
-        var admission = app.Services.GetRequiredService<AdmissionControl>();
-        CallAdmissionMiddleware.Use(app, admission);
+        // Authorization can wait for a quorum, so it needs flow control too. It can also find that a seemingly anonymous
+        // caller is a user who was just created. The second instance then moves the call to that user's flow.
+        var flows = app.Services.GetRequiredService<FlowController>();
+        CallFlowMiddleware.Use(app, flows);
         EndpointAuthorization.Use(app);
-        CallAdmissionMiddleware.Use(app, admission);
-        AdmittingBodyReader.Use(app, options.Clock);
+        CallFlowMiddleware.Use(app, flows);
+        GrpcBodyReader.Use(app, options.Clock);
         UnmatchedRouteMiddleware.Use(app);
         RouteCatalog.Map(app, options.MaxBodyBytes);
         HealthEndpoints.Map(app);

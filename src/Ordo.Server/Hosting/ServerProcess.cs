@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Ordo.Primitives;
+using Ordo.Server.FlowControl;
 using Ordo.Server.Metrics;
 using Ordo.Server.Options;
 using Ordo.Server.Runtime;
@@ -33,9 +34,9 @@ internal static class ServerProcess
         CancellationToken stop
     )
     {
-        // Keep threads for the event loop, network I/O and the spare worker, even while all other workers are busy.
+        // Keep threads for the event loop and network I/O, even while all workers are busy.
         ThreadPool.GetMinThreads(out var workerThreads, out var ioThreads);
-        ThreadPool.SetMinThreads(Math.Max(workerThreads, FairScheduler.DefaultMaxWorkers + 3), ioThreads);
+        ThreadPool.SetMinThreads(Math.Max(workerThreads, FairScheduler.DefaultMaxWorkers + 2), ioThreads);
 
         // ServeAsync flushes the loggers before it returns, so the failure is the last line that the process prints.
         var failure = await ServeAsync(options, onListening, stop);

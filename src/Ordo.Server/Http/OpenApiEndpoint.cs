@@ -11,7 +11,7 @@ internal static class OpenApiEndpoint
     public static void Map(IEndpointRouteBuilder routes) =>
         routes.MapGet("/openapi/v1.json", WriteAsync).AllowAnonymous();
 
-    /// <remarks>The response is not flushed here, so that admission control can count its memory.</remarks>
+    /// <remarks>The response is not flushed here, so that flow control can count its memory.</remarks>
     private static Task WriteAsync(HttpContext context)
     {
         using var document = typeof(OpenApiEndpoint).Assembly.GetManifestResourceStream("openapi.json")!;

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
-using Ordo.Server.Admission;
+using Ordo.Server.FlowControl;
 using Ordo.Server.Operations;
 
 namespace Ordo.Server.Http;
@@ -137,7 +137,7 @@ internal static class RequestBody
     {
         if (request.HttpContext.Features.Get<CallMemory>()?.TryHoldRequest(bytes) == false)
         {
-            throw new BindingException(AdmissionControl.BusyError);
+            throw new BindingException(FlowController.BusyError);
         }
     }
 

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using Microsoft.AspNetCore.Http;
+using Ordo.Server.FlowControl;
 using Ordo.Server.Json;
 using Ordo.Server.Operations;
 

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Text;
 using Microsoft.AspNetCore.Connections;
+using Ordo.Server.FlowControl;
 
 namespace Ordo.Server.Multiplexing;
 

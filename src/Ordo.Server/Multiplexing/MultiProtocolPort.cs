@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.DependencyInjection;
-using Ordo.Server.Admission;
+using Ordo.Server.FlowControl;
 
 namespace Ordo.Server.Multiplexing;
 
@@ -23,10 +23,10 @@ internal sealed class MultiProtocolPort(TimeProvider clock)
     public static void AddServices(IServiceCollection services) =>
         services
             .AddSingleton<IConnectionListenerFactory, ConnectionHandoffEndPoint.ListenerFactory>()
-            .AddSingleton<IConnectionListenerFactory, AdmittingEndPoint.ListenerFactory>();
+            .AddSingleton<IConnectionListenerFactory, LimitedEndPoint.ListenerFactory>();
 
     /// <summary>Listens for both protocols. The port uses cleartext if <paramref name="tls"/> is null.</summary>
-    public void Listen(KestrelServerOptions kestrel, AdmittingEndPoint port, TlsHandshakeCallbackOptions? tls = null)
+    public void Listen(KestrelServerOptions kestrel, LimitedEndPoint port, TlsHandshakeCallbackOptions? tls = null)
     {
         if (tls is null)
         {
@@ -40,17 +40,17 @@ internal sealed class MultiProtocolPort(TimeProvider clock)
             listen.Protocols = HttpProtocols.Http1AndHttp2;
             listen.Use(next => connection => CleartextRejection.ServeAsync(connection, next, clock));
             listen.UseHttps(tls);
-            ConnectionMiddleware.UseMetering(listen);
+            HttpMetering.UseMetering(listen);
         });
     }
 
-    private void ListenCleartext(KestrelServerOptions kestrel, AdmittingEndPoint port)
+    private void ListenCleartext(KestrelServerOptions kestrel, LimitedEndPoint port)
     {
         var handoff = new ConnectionHandoffEndPoint(port);
         kestrel.Listen(handoff, listen =>
         {
             listen.Protocols = HttpProtocols.Http2;
-            ConnectionMiddleware.UseMetering(listen);
+            HttpMetering.UseMetering(listen);
         });
         kestrel.Listen(port, listen =>
         {

@@ -28,7 +28,7 @@ internal sealed class ActionOperation<TRequest, TReply>(Permission permission) :
         TRequest request,
         OperationCall call
     ) =>
-        await AdmitAsync(request, call, permission, Target(request)) is { } rejection
+        await CheckRequestAsync(request, call, permission, Target(request)) is { } rejection
             ? rejection
             : await Run(request, call);
 }

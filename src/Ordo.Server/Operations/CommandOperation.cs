@@ -49,7 +49,7 @@ internal sealed class CommandOperation<TRequest, TReply> : UnaryOperation<TReque
     {
         var command = ToCommand(request).WithFence(GetField<Fence>(request, "fence"));
         var session = GetField<SessionRequest>(request, "session");
-        if (await AdmitAsync(request, call, command.RequiredPermission, command.TargetName) is { } rejection)
+        if (await CheckRequestAsync(request, call, command.RequiredPermission, command.TargetName) is { } rejection)
         {
             return rejection;
         }

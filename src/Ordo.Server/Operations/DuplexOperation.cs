@@ -19,7 +19,7 @@ internal sealed class DuplexOperation<TRequest, TReply>(Permission permission) :
 
     /// <exception cref="OperationCanceledException">The call was canceled.</exception>
     public async Task<OperationError?> ExecuteAsync(IDuplexStream<TRequest, TReply> stream, OperationCall call) =>
-        await call.Caller.AdmitAsync(permission, "", isLocalRead: false) ?? await Run(stream, call);
+        await call.Caller.AuthorizeAsync(permission, "", isLocalRead: false) ?? await Run(stream, call);
 }
 
 /// <summary>The transport of a <see cref="DuplexOperation{TRequest, TReply}"/>.</summary>

@@ -39,7 +39,7 @@ internal sealed class ListOperation<TRequest, TRow, TItem, TReply> : UnaryOperat
 
     protected override async ValueTask<OperationResult<TReply>> ExecuteCoreAsync(TRequest request, OperationCall call)
     {
-        if ((await AdmitAsync(request, call, Permission, target: "") ?? ValidateNames(request)) is { } rejection)
+        if ((await CheckRequestAsync(request, call, Permission, target: "") ?? ValidateNames(request)) is { } rejection)
         {
             return rejection;
         }

@@ -34,7 +34,7 @@ internal abstract class Operation(Type requestType)
     /// <summary>The gRPC path, such as <c>/ordo.v1.SequenceService/Next</c>.</summary>
     public string Path => $"/{Rpc.Service.FullName}/{Rpc.Name}";
 
-    /// <summary>The permission that a caller needs. <see cref="Permission.None"/> admits any user.</summary>
+    /// <summary>The permission that a caller needs. <see cref="Permission.None"/> allows any user.</summary>
     public abstract Permission Permission { get; }
 
     /// <summary>Whether the operation reads only this member's state, so that it works without a quorum.</summary>
@@ -46,7 +46,7 @@ internal abstract class Operation(Type requestType)
         || (RequestFieldsByName.ContainsKey("read_level") && Permission is Permission.None or Permission.Read);
 
     /// <summary>
-    /// Whether calls are admitted even if the caller's other calls have used up its share. That is for operations that
+    /// Whether calls are accepted even if the caller's other calls have used up its share. That is for operations that
     /// keep leases alive, end the waits of other calls, or manage the cluster.
     /// </summary>
     public bool HasPriority { get; init; }
@@ -108,7 +108,7 @@ internal abstract class Operation<TRequest>() : Operation(typeof(TRequest))
     /// This check only rejects requests early. This member's user list can be outdated, so the permission is checked
     /// again when the command is applied or the state is read.
     /// </remarks>
-    protected async ValueTask<OperationError?> AdmitAsync(
+    protected async ValueTask<OperationError?> CheckRequestAsync(
         TRequest request,
         OperationCall call,
         Permission permission,
@@ -117,7 +117,7 @@ internal abstract class Operation<TRequest>() : Operation(typeof(TRequest))
     {
         var level = GetLevel(request);
         var isLocalRead = level == ReadLevel.Local && SupportsLocalReads;
-        if (await call.Caller.AdmitAsync(permission, target, isLocalRead) is { } denial)
+        if (await call.Caller.AuthorizeAsync(permission, target, isLocalRead) is { } denial)
         {
             return denial;
         }

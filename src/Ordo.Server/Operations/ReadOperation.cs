@@ -22,7 +22,7 @@ internal sealed class ReadOperation<TRequest, TReply>(Permission permission) : U
     protected override async ValueTask<OperationResult<TReply>> ExecuteCoreAsync(TRequest request, OperationCall call)
     {
         var target = Target(request);
-        if (await AdmitAsync(request, call, permission, target) is { } rejection)
+        if (await CheckRequestAsync(request, call, permission, target) is { } rejection)
         {
             return rejection;
         }

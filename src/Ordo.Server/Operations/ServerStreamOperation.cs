@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using Ordo.Server.Admission;
+using Ordo.Server.FlowControl;
 using Ordo.StateMachine;
 
 namespace Ordo.Server.Operations;
@@ -43,7 +43,7 @@ internal sealed class ServerStreamOperation<TRequest, TReply>(Permission permiss
     )
     {
         var target = Target(request);
-        if (await AdmitAsync(request, call, permission, target) is { } rejection)
+        if (await CheckRequestAsync(request, call, permission, target) is { } rejection)
         {
             await AuditAsync(request, call, rejection);
             yield return rejection;
@@ -62,7 +62,7 @@ internal sealed class ServerStreamOperation<TRequest, TReply>(Permission permiss
             }
             else if (!result.IsError && !call.TryHoldReply(result.Value))
             {
-                result = AdmissionControl.BusyError;
+                result = FlowController.BusyError;
             }
 
             // Check the permission before every reply, because it can be revoked while the stream is open.

@@ -1,4 +1,4 @@
-using Ordo.Server.Admission;
+using Ordo.Server.FlowControl;
 
 namespace Ordo.Server.Operations;
 
@@ -13,7 +13,7 @@ internal abstract class UnaryOperation<TRequest, TReply> : Operation<TRequest>
         var result = await ExecuteCoreAsync(request, call);
         if (!result.IsError && !TryHoldReply(result.Value, call))
         {
-            result = AdmissionControl.BusyError;
+            result = FlowController.BusyError;
         }
 
         await AuditAsync(request, call, result.Error);

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Ordo.Server.Access;
-using Ordo.Server.Admission;
+using Ordo.Server.FlowControl;
 using Ordo.Server.Http;
 using Ordo.Server.Operations;
 

@@ -50,7 +50,7 @@ internal sealed class FourLetterCommands(ZooKeeperServices services)
     {
         using var timeout = new TimeoutSource(SendTimeout, services.Host.Clock, services.Stopping);
         await using var registration = timeout.Token.Register(() => client.Disconnect("The command has timed out."));
-        var flow = name == "ruok" ? services.Admission.HealthChecks : services.Admission.GetFlow(client.Caller);
+        var flow = name == "ruok" ? services.Flows.Anonymous.Priority : services.Flows.GetFlows(client.Caller).Ordinary;
         await flow.WaitForTurn();
 
         // The whole output is formatted at once, so that a client that does not read keeps no version of the tree.

@@ -1,3 +1,4 @@
+using Ordo.Server.FlowControl;
 using Ordo.Server.Runtime;
 
 namespace Ordo.Server.ZooKeeper;

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Ordo.Primitives;
 using Ordo.Protocol.V1;
+using Ordo.Server.FlowControl;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 using static System.FormattableString;

@@ -7,8 +7,8 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
 using Ordo.Client;
 using Ordo.Server.Access;
-using Ordo.Server.Admission;
 using Ordo.Server.Features;
+using Ordo.Server.FlowControl;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 
@@ -30,7 +30,7 @@ internal sealed class ZooKeeperClient : IDisposable
         _services = services;
         _stopRegistration = services.Stopping.Register(() => Disconnect("The member is stopping."));
         Statistics = new ConnectionStatistics(services.Traffic, services.Host.Clock);
-        Connection = connection.Features.Get<AdmittedConnection>();
+        Connection = connection.Features.Get<LimitedConnection>();
         EndPoint = (IPEndPoint)connection.RemoteEndPoint!;
         Address = EndPoint.Address.IsIPv4MappedToIPv6 ? EndPoint.Address.MapToIPv4() : EndPoint.Address;
         var certificate = connection.Features.Get<ITlsConnectionFeature>()?.ClientCertificate;
@@ -41,7 +41,7 @@ internal sealed class ZooKeeperClient : IDisposable
         }
     }
 
-    public AdmittedConnection? Connection { get; }
+    public LimitedConnection? Connection { get; }
 
     public IPEndPoint EndPoint { get; }
 
@@ -74,7 +74,7 @@ internal sealed class ZooKeeperClient : IDisposable
     }
 
     /// <summary>Opens a reservation whose eviction disconnects the client.</summary>
-    public FairPool.Reservation OpenReservation(FairPool pool, Flow owner)
+    public FairPool.Reservation OpenReservation(FairPool pool, object owner)
     {
         var reservation = pool.Open(owner);
         reservation.Evicted.Register(OnEvicted);
@@ -133,7 +133,7 @@ internal sealed class ZooKeeperClient : IDisposable
             {
                 Api = Caller.Api,
             };
-            var error = await caller.AdmitAsync(Permission.None, "", isLocalRead: false);
+            var error = await caller.AuthorizeAsync(Permission.None, "", isLocalRead: false);
             if (error is { Code: OrdoErrorCode.Unavailable })
             {
                 // Client libraries give up after a failed authentication, but try another member after a disconnect.

@@ -1,3 +1,4 @@
+using Ordo.Server.FlowControl;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 
@@ -22,6 +23,8 @@ internal sealed class ZooKeeperConnection : IAsyncDisposable
     private readonly ZooKeeperSession _session;
     private readonly ZooKeeperUser _user;
     private readonly ZooKeeperClient _client;
+
+    /// <summary>Watches have a share of their own, because they could use up that of requests for good.</summary>
     private readonly FairPool.Reservation _watchMemory;
     private readonly RequestMemory _memory;
     private readonly EventQueue _events;
@@ -42,7 +45,7 @@ internal sealed class ZooKeeperConnection : IAsyncDisposable
         _session = session;
         _user = user;
         _client = session.Client;
-        _watchMemory = _client.OpenReservation(services.Admission.WatchMemory, user.Flow);
+        _watchMemory = _client.OpenReservation(user.Flow.Memory, owner: user.Watches);
         _memory = new RequestMemory(session, user.Flow, services.Host.Clock);
         _events = new EventQueue(_client, _watchMemory);
         _sender = new ReplySender(transport, _events, user, _memory);
@@ -102,7 +105,7 @@ internal sealed class ZooKeeperConnection : IAsyncDisposable
         return await task;
     }
 
-    /// <summary>Admits, reads and executes one request. Returns false if its reply is the last one.</summary>
+    /// <summary>Reads and executes one request. Returns false if its reply is the last one.</summary>
     private async ValueTask<bool> ReceiveAsync(RequestHeader header)
     {
         _client.Statistics.OnRequest();

@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 using Ordo.Server.Access;
-using Ordo.Server.Admission;
+using Ordo.Server.FlowControl;
 using Ordo.Server.Options;
 using Ordo.Server.Runtime;
 
@@ -42,12 +42,12 @@ internal sealed partial class ZooKeeperServer : IDisposable
         MemberHost host,
         OrdoMemberOptions options,
         Authenticator authenticator,
-        AdmissionControl admission,
+        FlowController flows,
         ILogger<ZooKeeperServer> log,
         CancellationToken stopping
     )
     {
-        _services = new ZooKeeperServices(host, options, authenticator, admission, stopping);
+        _services = new ZooKeeperServices(host, options, authenticator, flows, stopping);
         _commands = new FourLetterCommands(_services);
         _log = log;
         RegisterMetrics(host.Metrics.Meter);
@@ -153,7 +153,7 @@ internal sealed partial class ZooKeeperServer : IDisposable
         await using var registration = abandoned.Token.Register(() =>
             client.Disconnect("The handshake was not completed.")
         );
-        await _services.Admission.Logins.WaitForTurn();
+        await _services.Flows.Anonymous.Priority.WaitForTurn();
         var request = ConnectRequest.Read(new JuteReader(await transport.ReadAsync(length)));
         if (await _services.Authenticator.WaitUntilUsersAreKnownAsync(isLocalRead: false) is { } unavailable)
         {
@@ -168,7 +168,7 @@ internal sealed partial class ZooKeeperServer : IDisposable
 
         if (client.Access is not null)
         {
-            await _services.Admission.GetPriorityFlow(client.Caller).WaitForTurn();
+            await _services.Flows.GetFlows(client.Caller).Priority.WaitForTurn();
             await OnAuthenticatedAsync(session);
             await transport.SendConnectReplyAsync(request.CreateReply(session).Written);
             return session;
@@ -177,9 +177,9 @@ internal sealed partial class ZooKeeperServer : IDisposable
         session.EnsureId();
         abandoned.Restart(session.LoginTimeout);
         await transport.SendConnectReplyAsync(request.CreateReply(session).Written);
-        var login = new Login(session, transport, _services.Admission.Logins, _services.Host.Clock);
+        var login = new Login(session, transport, _services.Flows.Anonymous.Priority, _services.Host.Clock);
         var xid = await login.WaitForTokenAsync();
-        await _services.Admission.GetPriorityFlow(client.Caller).WaitForTurn();
+        await _services.Flows.GetFlows(client.Caller).Priority.WaitForTurn();
         await OnAuthenticatedAsync(session);
         await login.ReplyAsync(xid, ZooKeeperError.Ok);
         return session;
@@ -188,7 +188,7 @@ internal sealed partial class ZooKeeperServer : IDisposable
     /// <summary>Runs once when the user of a connection is known, or when the cluster needs none.</summary>
     private async Task OnAuthenticatedAsync(ZooKeeperSession session)
     {
-        session.Client.Connection?.AssignTo(session.Client.Caller);
+        session.Client.Connection?.AssignTo(_services.Flows.GetFlows(session.Client.Caller));
         await session.AttachAsync();
         session.Client.Disconnected.Register(() => _services.Sessions.Remove(session));
 

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using Ordo.Server.Access;
-using Ordo.Server.Admission;
+using Ordo.Server.FlowControl;
 using Ordo.Server.Options;
 using Ordo.Server.Runtime;
 
@@ -12,26 +12,26 @@ internal sealed record ZooKeeperServices(
     MemberHost Host,
     OrdoMemberOptions Options,
     Authenticator Authenticator,
-    AdmissionControl Admission,
+    FlowController Flows,
     CancellationToken Stopping
 )
 {
-    private readonly ConditionalWeakTable<Flow, ZooKeeperUser> _usersByFlow = [];
+    private readonly ConditionalWeakTable<UserFlows, ZooKeeperUser> _usersByFlows = [];
 
     public AttachedSessions Sessions { get; } = new();
 
     public TrafficCounter Traffic { get; } = new();
 
     /// <summary>The watches of each user.</summary>
-    public IEnumerable<WatchedTree> Watches => _usersByFlow.Select(entry => entry.Value.Watches);
+    public IEnumerable<WatchedTree> Watches => _usersByFlows.Select(entry => entry.Value.Watches);
 
     public int WatchCount => Watches.Sum(watches => watches.WatchCount);
 
     public ZooKeeperUser GetUser(Caller caller) =>
-        _usersByFlow.GetValue(Admission.GetFlow(caller), flow => new ZooKeeperUser(
-            flow,
-            Admission.GetPriorityFlow(caller),
-            new WatchedTree(Host.TreeFeed, flow),
+        _usersByFlows.GetValue(Flows.GetFlows(caller), flows => new ZooKeeperUser(
+            flows.Ordinary,
+            flows.Priority,
+            new WatchedTree(Host.TreeFeed, flows.Ordinary),
             new SemaphoreSlim(Math.Max(Options.MaxPendingRequests / 4, 1))
         ));
 }

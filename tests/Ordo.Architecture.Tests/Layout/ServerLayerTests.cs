@@ -18,7 +18,10 @@ public sealed class ServerLayerTests
     {
         var used = ILReferenceScanner.Scan(ServerTypes.Where(IsRuntimeOrBackend)).ReferencedTypes;
         Assert.Contains(used, type => IsInNamespace(type, "Ordo.Raft"));
-        Assert.DoesNotContain(used, type => IsInNamespace(type, "Ordo.Server") && !IsRuntimeOrBackend(type));
+
+        // The event loop and the peer port are subject to flow control too.
+        var others = used.Where(type => !IsInNamespace(type, "Ordo.Server.FlowControl"));
+        Assert.DoesNotContain(others, type => IsInNamespace(type, "Ordo.Server") && !IsRuntimeOrBackend(type));
     }
 
     [Fact]

@@ -2,7 +2,7 @@ using System.IO.Pipelines;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
-using Ordo.Server.Admission;
+using Ordo.Server.FlowControl;
 using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Tests.Grpc;
@@ -21,7 +21,7 @@ public sealed class AbandonedCallTests
         var flow = new Flow(new FairScheduler(maxWorkers: 1, new TestClock()), new FairPool(1));
         context.Features.Set(new CallMemory(flow, flow.OpenReservation(), abort: default));
         context.SetEndpoint(new Endpoint(requestDelegate: null, metadata: null, displayName: null));
-        var reader = new AdmittingBodyReader(context, isStream: false, new TestClock()); // No bytes arrive.
+        var reader = new GrpcBodyReader(context, isStream: false, new TestClock()); // No bytes arrive.
         var pendingRead = isReadPending ? ReadAsync() : null;
 
         await body.Writer.CompleteAsync(new IOException("The client reset the request stream."));

@@ -1,3 +1,5 @@
+using Ordo.Server.FlowControl;
+
 namespace Ordo.Server.Tests.Hosting;
 
 public sealed class ConnectionLimitTests

@@ -9,6 +9,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
+using Ordo.Server.FlowControl;
 using Ordo.Server.Tests.Multiplexing;
 
 namespace Ordo.Server.Tests.Hosting;

@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.Logging;
-using Ordo.Server.Admission;
+using Ordo.Server.FlowControl;
 using Ordo.Server.Multiplexing;
 using Ordo.Server.Runtime;
 
@@ -18,6 +18,8 @@ namespace Ordo.Server.Tests.Multiplexing;
 /// </summary>
 internal sealed class MultiProtocolPortHarness : ILoggerProvider, ILogger, IAsyncDisposable
 {
+    public const long BytesPerSlot = 128 * 1024;
+
     private readonly ConcurrentQueue<string> _loggedErrors = new();
     private readonly WebApplication _app;
 
@@ -26,16 +28,14 @@ internal sealed class MultiProtocolPortHarness : ILoggerProvider, ILogger, IAsyn
         ListenEndPoint = new IPEndPoint(address, TestPortAllocator.AllocateTcp());
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Logging.AddProvider(this);
-        Admission = new ConnectionAdmission(new FairScheduler(maxWorkers: 2, Clock), heapBytes: 0, this, Clock)
-        {
-            GetLimit = () => maxConnections,
-        };
+        var anonymous = new UserFlows(new FairScheduler(maxWorkers: 2, Clock), new FairPool(1));
+        Limiter = new ConnectionLimiter(() => maxConnections, maxConnections * BytesPerSlot, anonymous, this, Clock);
         PortUnderTest = new MultiProtocolPort(Clock);
-        var port = new AdmittingEndPoint(address, ListenEndPoint.Port, Admission);
+        var port = new LimitedEndPoint(address, ListenEndPoint.Port, Limiter);
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => PortUnderTest.Listen(kestrel, port, tls));
         MultiProtocolPort.AddServices(builder.Services);
         _app = builder.Build();
-        ConnectionMiddleware.UseHeaderMetering(_app);
+        HttpMetering.UseHeaderMetering(_app);
         _app.Run(EchoProtocolAndBodyAsync);
     }
 
@@ -43,7 +43,7 @@ internal sealed class MultiProtocolPortHarness : ILoggerProvider, ILogger, IAsyn
 
     public TestClock Clock { get; } = new();
 
-    public ConnectionAdmission Admission { get; }
+    public ConnectionLimiter Limiter { get; }
 
     public MultiProtocolPort PortUnderTest { get; }
 

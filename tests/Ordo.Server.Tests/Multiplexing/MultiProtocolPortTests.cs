@@ -82,7 +82,7 @@ public sealed class MultiProtocolPortTests
         await connection.SendAsync(prefix);
         await server.Clock.AdvanceToTimerAsync(TimeSpan.FromSeconds(10));
         await connection.AssertClosedAsync();
-        Assert.Equal((1L, 0L), (server.PortUnderTest.ProtocolDetectionTimeoutCount, server.Admission.EvictionCount));
+        Assert.Equal((1L, 0L), (server.PortUnderTest.ProtocolDetectionTimeoutCount, server.Limiter.EvictionCount));
         await AssertServesBothProtocolsAsync(server);
         Assert.Empty(server.LoggedErrors);
     }
@@ -134,7 +134,7 @@ public sealed class MultiProtocolPortTests
             await server.WaitForPendingConnectionsAsync(1);
             connection.CloseWithTcpReset();
             await server.WaitForPendingConnectionsAsync(0);
-            await Eventually.TrueAsync("the slot is free", () => server.Admission.AnonymousSlots.Held == 0);
+            await Eventually.TrueAsync("the slot is free", () => server.Limiter.AnonymousSlots.Held == 0);
         }
 
         Assert.Equal(0, server.PortUnderTest.ProtocolDetectionTimeoutCount);
@@ -150,7 +150,7 @@ public sealed class MultiProtocolPortTests
         await http1Client.GetStringAsync("/", TestContext.Current.CancellationToken);
         await http2Client.GetStringAsync("/", TestContext.Current.CancellationToken);
         using var third = await server.OpenRawConnectionAsync();
-        await Eventually.TrueAsync("a connection is evicted", () => server.Admission.EvictionCount == 1);
+        await Eventually.TrueAsync("a connection is evicted", () => server.Limiter.EvictionCount == 1);
         Assert.Equal("HTTP/2", await http2Client.GetStringAsync("/", TestContext.Current.CancellationToken));
     }
 

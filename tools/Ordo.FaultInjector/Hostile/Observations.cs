@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Ordo.Client;
 
 namespace Ordo.FaultInjector.Hostile;
 
@@ -8,7 +9,8 @@ internal sealed class Observations
     private const string WaitChecker = "wait";
     private const string ElectionChecker = "no-election";
 
-    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(1);
+    /// <summary>A flood may slow the victim down, but not beyond the default timeout of a client.</summary>
+    public static readonly TimeSpan MaxWait = new OrdoClientOptions().Timeout;
 
     private readonly Lock _lock = new();
     private readonly ConcurrentDictionary<string, string> _findings = new();
@@ -24,7 +26,7 @@ internal sealed class Observations
     public bool HasDamage => _findings.Keys.Any(checker => checker is not (WaitChecker or ElectionChecker));
 
     /// <summary>Whether a wait was so long that the members may still be busy during the next attack.</summary>
-    public bool HasOutage { get; private set; }
+    public bool HasOutage => _findings.ContainsKey(WaitChecker);
 
     /// <summary>The largest heap of any member, including its garbage.</summary>
     public int PeakHeapMib { get; private set; }
@@ -43,7 +45,6 @@ internal sealed class Observations
 
             if (wait > MaxWait)
             {
-                HasOutage |= wait > 4 * MaxWait;
                 _lastError = error ?? _lastError;
                 var waits = _worstWaits.Where(worst => worst.Value > MaxWait).Select(Format);
                 _findings[WaitChecker] = $"The victim waited {string.Join(", ", waits)}. {_lastError}".TrimEnd();

@@ -18,7 +18,7 @@ internal sealed class Victim(HostileCluster cluster, Observations observations) 
     private const string Name = "victim.data";
     private const string Node = "/victim/data";
 
-    private static readonly TimeSpan GiveUpTime = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan GiveUpTime = Observations.MaxWait + TimeSpan.FromSeconds(1);
 
     private readonly List<(string Name, int PauseMs, Func<Task> Run)> _activities = [];
     private readonly List<IDisposable> _clients = [];

@@ -1,6 +1,7 @@
 using System.IO.Pipelines;
 using System.Net;
 using Microsoft.AspNetCore.Connections;
+using Ordo.Server.FlowControl;
 
 namespace Ordo.Fuzzer.Targets;
 

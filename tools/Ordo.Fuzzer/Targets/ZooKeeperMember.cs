@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.Extensions.Logging.Abstractions;
 using Ordo.Server.Access;
-using Ordo.Server.Admission;
+using Ordo.Server.FlowControl;
 using Ordo.Server.Options;
 using Ordo.Server.Runtime;
 using Ordo.Server.ZooKeeper;
@@ -43,7 +43,7 @@ internal sealed class ZooKeeperMember : IAsyncDisposable, IConnectionSocketFeatu
             _host,
             options,
             authenticator,
-            new AdmissionControl(authenticator, _host.Scheduler, options.EffectiveMemoryBytes),
+            new FlowController(authenticator, options.EffectiveMemoryBytes),
             NullLogger<ZooKeeperServer>.Instance,
             CancellationToken.None
         );

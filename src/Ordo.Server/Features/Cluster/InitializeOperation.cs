@@ -16,7 +16,7 @@ internal sealed class InitializeOperation : UnaryOperation<InitializeClusterRequ
         OperationCall call
     )
     {
-        if (await call.Caller.AdmitInitializationAsync() is { } denial)
+        if (await call.Caller.AuthorizeInitializationAsync() is { } denial)
         {
             return denial;
         }

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 using Ordo.Client;
 using Ordo.Protocol.V1;
 using Ordo.Replication;
-using Ordo.Server.Admission;
+using Ordo.Server.FlowControl;
 using Ordo.Server.Operations;
 using Ordo.StateMachine;
 
@@ -273,7 +273,7 @@ internal sealed class RequestStream(IDuplexStream<ExecuteRequest, ExecuteRespons
         var bytes = requests.Sum(static request => request.Bytes);
         if (bytes > 0 && call.Memory?.Reservation.TryAdd(bytes) == false)
         {
-            return AdmissionControl.BusyError;
+            return FlowController.BusyError;
         }
 
         var items = Array.ConvertAll(requests, request => new BatchItem(request.Command, GetSession(frame, request)));

@@ -1,5 +1,5 @@
 using Ordo.Protocol.V1;
-using Ordo.Server.Admission;
+using Ordo.Server.FlowControl;
 using Ordo.Server.Operations;
 using Ordo.StateMachine;
 

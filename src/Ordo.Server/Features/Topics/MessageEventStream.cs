@@ -3,6 +3,7 @@ using System.Text;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using Ordo.Protocol.V1;
+using Ordo.Server.FlowControl;
 using Ordo.Server.Http;
 using Ordo.Server.Json;
 using Ordo.Server.Operations;

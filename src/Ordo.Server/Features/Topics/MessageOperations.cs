@@ -1,6 +1,6 @@
 using Google.Protobuf;
 using Ordo.Protocol.V1;
-using Ordo.Server.Admission;
+using Ordo.Server.FlowControl;
 using Ordo.Server.Operations;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;

@@ -10,7 +10,7 @@ using Empty = Google.Protobuf.WellKnownTypes.Empty;
 namespace Ordo.Server.Features;
 
 /// <summary>Updates, reads and watches the tree.</summary>
-/// <remarks>The operations admit any user, because <see cref="TreeAccess"/> authorizes each path.</remarks>
+/// <remarks>The operations allow any user, because <see cref="TreeAccess"/> authorizes each path.</remarks>
 internal static class TreeOperations
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(1);

@@ -1,6 +1,6 @@
 using Google.Protobuf;
 using Ordo.Protocol.V1;
-using Ordo.Server.Admission;
+using Ordo.Server.FlowControl;
 using Ordo.Server.Operations;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
@@ -116,7 +116,7 @@ internal sealed class TreeRead(TreeVersion tree, ulong position, TreeAccess acce
             var childCount = Math.Min(reply.Nodes[i].Metadata.ChildCount, TreeRules.MaxOperations);
             if (childCount > 0 && !tryReserve((reply.Nodes.Count + childCount) * BytesPerNode))
             {
-                return AdmissionControl.BusyError;
+                return FlowController.BusyError;
             }
 
             var parent = reply.Nodes[i].Path;

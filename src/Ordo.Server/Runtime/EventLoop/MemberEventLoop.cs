@@ -63,7 +63,6 @@ internal sealed class MemberEventLoop(
             services.Metrics.Consumers.UpdateIfDue(member, time);
             ReportToSupervisor();
             var duration = services.Clock.GetInstant() - time.Now;
-            services.Scheduler.OnStepEnded(duration);
             if (nextStepAt > time.Now)
             {
                 ScheduleWakeUp(timer, nextStepAt);

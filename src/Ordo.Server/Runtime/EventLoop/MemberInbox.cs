@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using Ordo.Replication;
+using Ordo.Server.FlowControl;
 using Ordo.StateMachine;
 
 namespace Ordo.Server.Runtime;

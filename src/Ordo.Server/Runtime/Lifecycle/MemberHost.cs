@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
 using Ordo.Primitives;
 using Ordo.Replication;
+using Ordo.Server.FlowControl;
 using Ordo.StateMachine;
 using Ordo.Storage;
 
@@ -86,8 +87,6 @@ internal sealed class MemberHost : IAsyncDisposable
 
     /// <inheritdoc cref="MemberSettings.Clock"/>
     public TimeProvider Clock => _options.Clock;
-
-    public FairScheduler Scheduler => _services.Scheduler;
 
     public MemberMetrics Metrics { get; }
 

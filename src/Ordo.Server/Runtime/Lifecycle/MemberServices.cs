@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Ordo.Primitives;
 using Ordo.Replication;
+using Ordo.Server.FlowControl;
 
 namespace Ordo.Server.Runtime;
 
@@ -17,11 +18,6 @@ internal sealed record MemberServices(
 )
 {
     public TimeProvider Clock => Options.Clock;
-
-#pragma warning disable RS0030 // CPU time is real even if a test has stopped the member's clock.
-    public FairScheduler Scheduler { get; } =
-        new(FairScheduler.DefaultMaxWorkers, TimeProvider.System) { HasSpareWorker = true };
-#pragma warning restore RS0030
 
     /// <summary>The listeners from <see cref="MemberHost.AddStateListener"/>.</summary>
     public List<IStateListener> AddedListeners { get; } = [];

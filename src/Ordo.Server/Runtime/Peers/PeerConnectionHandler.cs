@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 using Ordo.Primitives;
 using Ordo.Replication.Wire;
+using Ordo.Server.FlowControl;
 
 namespace Ordo.Server.Runtime;
 
@@ -35,7 +36,7 @@ internal sealed partial class PeerConnectionHandler(
             return;
         }
 
-        connection.Features.Get<IPeerAdmissionFeature>()?.AssignToMember();
+        connection.Features.Get<LimitedConnection>()?.AssignToMember();
         ReplaceConnection(peer, connection)
             ?.Abort(
                 new ConnectionAbortedException(

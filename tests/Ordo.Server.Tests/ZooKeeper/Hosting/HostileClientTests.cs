@@ -2,7 +2,7 @@ using System.Net;
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.DependencyInjection;
 using Ordo.Server.Access;
-using Ordo.Server.Admission;
+using Ordo.Server.FlowControl;
 using Ordo.Server.Runtime;
 using Ordo.Server.Tests.ZooKeeper.Wire;
 using Ordo.Server.ZooKeeper;
@@ -23,8 +23,6 @@ public sealed class HostileClientTests : IAsyncLifetime
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     private FairPool Pool => GetFlow("app").Memory;
-
-    private FairPool WatchPool => _member.Server.Services.GetRequiredService<AdmissionControl>().WatchMemory;
 
     private TreeFeed Feed => _member.Server.MemberHost.TreeFeed;
 
@@ -205,7 +203,7 @@ public sealed class HostileClientTests : IAsyncLifetime
         await _app.FailsAsync(ZkError.NoNode, Exists(longPath, watch: true));
         await _app.SucceedsAsync(SetWatches(0, [], [longPath], []), Ping());
 
-        Assert.Equal(0, Pool.Held + WatchPool.Held);
+        Assert.Equal(0, Pool.Held);
     }
 
     [Fact]
@@ -213,15 +211,14 @@ public sealed class HostileClientTests : IAsyncLifetime
     {
         // The innocent connection holds more than any single one of the other user.
         await _app.SucceedsAsync(WatchLongPaths(0), WatchLongPaths(1), AddWatch("/app", recursive: true));
-        var reader = await _member.ConnectAsAsync("reader");
-        await reader.SucceedsAsync(WatchLongPaths(0), Ping());
-        Assert.Equal(0, Pool.Held);
-        while (WatchPool.EvictionCount == 0)
+        List<ZkConnection> readers = [];
+        while (Pool.EvictionCount == 0)
         {
-            WatchPool.Open(GetFlow("reader")).Add(100_000);
+            readers.Add(await _member.ConnectAsAsync("reader"));
+            await readers[^1].SucceedsAsync(WatchLongPaths(0));
         }
 
-        await reader.ClosesAsync();
+        await readers[0].ClosesAsync();
         await _app.SucceedsAsync(Multi(Enumerable.Repeat(SetData("/app", [1]), 5000)));
         Assert.Equal(5000, _app.DrainEvents().Count);
 
@@ -350,7 +347,7 @@ public sealed class HostileClientTests : IAsyncLifetime
         var services = _member.Server.Services;
         var digest = Authenticator.HashToken($"token-of-{user}");
         var caller = new Caller(services.GetRequiredService<Authenticator>(), digest, null, null) { Api = "test" };
-        return services.GetRequiredService<AdmissionControl>().GetFlow(caller);
+        return services.GetRequiredService<FlowController>().GetFlows(caller).Ordinary;
     }
 
     private async Task<ulong> GetPositionAsync()

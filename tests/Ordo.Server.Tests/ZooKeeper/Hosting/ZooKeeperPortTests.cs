@@ -57,7 +57,7 @@ public sealed class ZooKeeperPortTests
     [Fact]
     public async Task Connection_limit_is_shared_with_the_API_port()
     {
-        await using var member = await ZooKeeperMember.StartAsync(options => options with { MaxConnections = 1 });
+        await using var member = await ZooKeeperMember.StartAsync(options => options with { MaxConnections = 2 });
         await member.ConnectAsync();
 
         // The user's newest connection is closed. A health check needs none of the user's slots.
