@@ -32,7 +32,8 @@ from kazoo.handlers.threading import KazooTimeoutError
 from kazoo.hosts import collect_hosts
 
 NODES_PER_BATCH = 200
-# Half of the packet limit. This also keeps a multi below Ordo's limit of 12,000 operations.
+OPERATIONS_PER_MULTI = 2048
+# Half of the packet limit.
 BYTES_PER_MULTI = 500_000
 OPERATION_OVERHEAD_BYTES = 50
 
@@ -120,7 +121,7 @@ def advance_counter(target, parent, suffix):
     bytes_per_pair = 2 * (len((target.chroot + child).encode()) + OPERATION_OVERHEAD_BYTES)
     counter = next_suffix(target.exists(parent))
     while counter < suffix:
-        pairs = min(suffix - counter, BYTES_PER_MULTI // bytes_per_pair)
+        pairs = min(suffix - counter, OPERATIONS_PER_MULTI // 2, BYTES_PER_MULTI // bytes_per_pair)
         multi = target.transaction()
         for _ in range(pairs):
             multi.create(child)

@@ -95,7 +95,7 @@ public interface IOrdoClient : IAsyncDisposable
 
     /// <summary>Executes operations on nodes as one transaction. If one of them fails, none takes effect.</summary>
     /// <param name="operations">
-    /// From 1 to 12,000 operations, with less than 1 MiB in total. Each sees the effects of those before it.
+    /// From 1 to 2,048 operations, with less than 1 MiB in total. Each sees the effects of those before it.
     /// </param>
     /// <param name="fence">The lock that must be held, or null.</param>
     /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>

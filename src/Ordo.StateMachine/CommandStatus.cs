@@ -299,6 +299,6 @@ public enum CommandStatus
     /// <summary>The node cannot be deleted, because every tree has it.</summary>
     NodeIsBuiltIn = 122,
 
-    /// <summary>The lease has too many ephemeral nodes, or their paths are too long in total.</summary>
+    /// <summary>The ephemeral nodes of the lease would exceed a limit in <see cref="TreeRules"/>.</summary>
     TooManyEphemerals = 123,
 }

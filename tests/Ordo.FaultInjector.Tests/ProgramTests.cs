@@ -61,7 +61,7 @@ public sealed class ProgramTests
             .. CreateOptions("raft", seconds: 60),
             "--only",
             "flood:*:zk.*:*",
-            "flood:writer:zk.Multi.*:distinct-10000",
+            "flood:writer:zk.Multi.*:distinct-2048",
             "never-read:*:*:large",
         ]);
 

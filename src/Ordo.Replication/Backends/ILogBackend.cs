@@ -45,9 +45,6 @@ public interface ILogBackend
     /// </summary>
     bool ShouldPublishStatus { get; }
 
-    /// <summary>How old a healthy peer's status can be when it reaches this member.</summary>
-    TimeSpan StatusDelay => TimeSpan.FromMilliseconds(100);
-
     /// <summary>
     /// The entries that the member may apply in this step. The list is valid until <see cref="EndStep"/>.
     /// </summary>

@@ -146,7 +146,6 @@ public sealed class Member
         ProcessedInputCount = 0;
         _stepTime = time;
         LogBackend.BeginStep(time);
-        Pacer.BeginStep(Now, Configuration);
 
         // Propose the budget before handling the inputs, so that it applies even to the first client command.
         ProposeMemoryBudget();
@@ -197,7 +196,6 @@ public sealed class Member
         }
 
         _proposals.HandleTimeouts(Now, LogBackend.Health.Outage, State, _effects);
-        _proposals.ResumeHeldCommands(State);
         _reads.HandleTimeouts(Now, _effects);
         if (LogBackend.ShouldPublishStatus)
         {
@@ -295,8 +293,6 @@ public sealed class Member
 
     private Instant Now => _stepTime.Now;
 
-    private CommandPacer Pacer => _proposals.Pacer;
-
     /// <summary>
     /// The number of members that compare their state hashes. These are the voters, or all members if the log backend
     /// uses no voters.
@@ -336,7 +332,6 @@ public sealed class Member
             case PeerDisconnectedInput connection:
                 LogBackend.HandleInput(input);
                 _stateHashChecker.RemovePeer(connection.Peer);
-                Pacer.Lag.RemovePeer(connection.Peer);
                 _membershipManager.OnPeerDisconnected(connection.Peer);
                 break;
             case HandshakeReceivedInput received:
@@ -502,7 +497,6 @@ public sealed class Member
 
         _peerStatuses[from] = (status, Now);
         _appliedIndexAtPeerStatus[from] = AppliedIndex;
-        Pacer.Lag.OnPeerStatus(from, status.AppliedIndex, Now);
         _membershipManager.RecordMemberSeen(from, Now);
         if (entry.IsVoter || Configuration.Voters.Count == 0)
         {
@@ -519,30 +513,23 @@ public sealed class Member
         var workBefore = State.WorkDone;
         var workLimit = workBefore + _options.MaxWorkPerStep;
         var count = 0;
-        while (count < entries.Count && State.WorkDone < workLimit && TryApplyEntry(entries[count], workLimit))
+        while (count < entries.Count && State.WorkDone < workLimit)
         {
+            ApplyEntry(entries[count]);
             count++;
         }
 
-        var work = State.WorkDone - workBefore;
-        _snapshotSchedule.CountWork(work);
-        if (Pacer.Lag.CountWork(work, AppliedIndex, Now, LogBackend.StatusDelay))
-        {
-            // Under load, the peers must learn quickly whether this member keeps up.
-            _nextStatusBroadcastAt = Now;
-        }
-
+        _snapshotSchedule.CountWork(State.WorkDone - workBefore);
         return count;
     }
 
-    /// <summary>Returns false if the entry needs another step. It has then had no visible effect yet.</summary>
-    private bool TryApplyEntry(RaftEntry entry, long workLimit)
+    private void ApplyEntry(RaftEntry entry)
     {
         if (entry.Kind == EntryKind.NoOp)
         {
             RecordApplied(entry);
             LogBackend.OnNoOpApplied(entry.Term, State);
-            return true;
+            return;
         }
 
         if (entry.Kind == EntryKind.ConfigurationChange)
@@ -550,17 +537,11 @@ public sealed class Member
             State.ApplyClusterConfiguration(entry.Command.Span);
             UpdateClusterConfiguration();
             RecordApplied(entry);
-            return true;
+            return;
         }
 
         var users = State.AccessControl.Users;
-        var workBefore = State.WorkDone;
-        if (State.TryApply(entry.Command.Span, workLimit, _effects.Events) is not { } applied)
-        {
-            Pacer.OnApplyPaused(State.WorkDone - workBefore);
-            return false;
-        }
-
+        var applied = State.Apply(entry.Command.Span, _effects.Events);
         if (!ReferenceEquals(users, State.AccessControl.Users))
         {
             // The users have changed. Save the commit index, so that a restarted member can apply the change without a
@@ -570,9 +551,7 @@ public sealed class Member
 
         RecordApplied(entry);
         _proposals.LogSpace.OnApplied(entry.Command.Span, State);
-        Pacer.OnApplied(State.WorkDone - workBefore, applied.Origin.Member, entry.Command.Span, State);
         CompleteOwnCommand(applied);
-        return true;
     }
 
     private void RecordApplied(in RaftEntry entry)
@@ -625,7 +604,6 @@ public sealed class Member
             _peerStatuses.Remove(removed);
             _appliedIndexAtPeerStatus.Remove(removed);
             _stateHashChecker.RemovePeer(removed);
-            Pacer.Lag.RemovePeer(removed);
         }
     }
 
@@ -708,7 +686,6 @@ public sealed class Member
         _snapshotFeatureLevel = State.ClusterFeatureLevel;
         AppliedIndex = installed.Index;
         _appliedTerm = installed.Term;
-        Pacer.OnSnapshotInstalled();
         _snapshotSchedule.Reset();
         UpdateClusterConfiguration();
     }

@@ -91,12 +91,9 @@ public sealed record MemberOptions
     /// </summary>
     public long MaxWorkPerStep { get; init; } = DefaultMaxWorkPerStep;
 
-    /// <summary>How often a member sends its status to its peers. A busy member sends it more often.</summary>
+    /// <summary>How often a member sends its status to its peers.</summary>
     public TimeSpan StatusBroadcastInterval { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Whether the leader may hold commands for a few milliseconds, so that they share a flush.</summary>
     public bool UsesGroupCommit { get; init; } = true;
-
-    /// <summary>Whether costly commands may be held back. Like group commit, this needs a running clock.</summary>
-    public bool PacesCommands { get; init; } = true;
 }

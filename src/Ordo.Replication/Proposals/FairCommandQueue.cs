@@ -8,11 +8,17 @@ namespace Ordo.Replication;
 /// commands of one source keep their order.
 /// </summary>
 /// <remarks>
+/// <para>
 /// This is a form of fair queuing (Demers, Keshav and Shenker, SIGCOMM 1989). A command starts, in virtual time, when
 /// the previous command of its source finishes, and it finishes after its work. The command that finishes first is
 /// next. A source that was idle starts at the current virtual time, so it cannot save up credit.
+/// </para>
+/// <para>
+/// A user's renewals are a source of their own and need little work, so they overtake a backlog of other commands.
+/// They have no strict priority, because a flood of renewals could then starve all other commands.
+/// </para>
 /// </remarks>
-internal sealed class FairCommandQueue(MemberOptions options, CommandPacer pacer)
+internal sealed class FairCommandQueue(MemberOptions options)
 {
     /// <summary>How many queues of idle sources are kept for reuse, so that steady traffic allocates none.</summary>
     private const int MaxIdleQueues = 64;
@@ -20,24 +26,16 @@ internal sealed class FairCommandQueue(MemberOptions options, CommandPacer pacer
     private readonly Dictionary<CommandSource, SourceQueue> _queuesBySource = [];
     private readonly PriorityQueue<SourceQueue, long> _waitingQueues = new();
 
-    /// <summary>The queues whose first command the pacer holds back. They do not compete until it is ready.</summary>
-    private readonly List<SourceQueue> _heldQueues = [];
-
     /// <summary>The queue of the latest command. Commands arrive in bursts, so this saves most lookups.</summary>
     private SourceQueue? _latestQueue;
 
     /// <summary>The latest start of any command that has been dequeued.</summary>
     private long _virtualTime;
 
-    public CommandPacer Pacer => pacer;
-
     /// <summary>The number of waiting commands.</summary>
     public int Count { get; private set; }
 
-    /// <summary>The number of waiting commands whose source is not held back.</summary>
-    public int ReadyCount => _heldQueues.Count == 0 ? Count : Count - _heldQueues.Sum(queue => queue.Count);
-
-    /// <summary>The queue whose turn it is, or null if all queues are empty or held back.</summary>
+    /// <summary>The queue whose turn it is, or null if all queues are empty.</summary>
     public SourceQueue? Next => _waitingQueues.TryPeek(out var queue, out _) ? queue : null;
 
     /// <summary>Adds a command. Returns false if its source has too many pending commands or bytes.</summary>
@@ -63,47 +61,16 @@ internal sealed class FairCommandQueue(MemberOptions options, CommandPacer pacer
         return true;
     }
 
-    /// <summary>Removes the first command of <see cref="Next"/>, or holds that queue back and returns null.</summary>
-    public SubmitCommandInput? DequeueOrHold(IStateView state)
+    /// <summary>Removes the first command of <see cref="Next"/>.</summary>
+    public SubmitCommandInput Dequeue(IStateView state)
     {
         var queue = _waitingQueues.Dequeue();
-        if (pacer.MustHold(queue))
-        {
-            pacer.OnHeld(queue);
-            _heldQueues.Add(queue);
-            return null;
-        }
-
-        pacer.OnProposing(queue, _heldQueues.Count);
         var input = queue.Dequeue();
         Count--;
         _virtualTime = Math.Max(_virtualTime, queue.FirstStart);
-
-        // A source cannot save up credit while it is held back, either.
-        queue.FirstStart = Math.Max(queue.FirstStart + queue.FirstWork, _virtualTime);
+        queue.FirstStart += queue.FirstWork;
         Schedule(queue, state);
         return input;
-    }
-
-    /// <summary>Lets the held queues that are ready compete again. Returns when the next one will be ready.</summary>
-    public Instant ResumeHeldQueues(IStateView state)
-    {
-        var nextReadyAt = Instant.DistantFuture;
-        for (var i = _heldQueues.Count - 1; i >= 0; i--)
-        {
-            var queue = _heldQueues[i];
-            if (pacer.MustHold(queue))
-            {
-                nextReadyAt = Instant.Min(nextReadyAt, pacer.GetReadyAt(queue));
-            }
-            else
-            {
-                _heldQueues.RemoveAt(i);
-                Schedule(queue, state);
-            }
-        }
-
-        return nextReadyAt;
     }
 
     /// <summary>Limits the queues that are kept. Call it only while no command is pending.</summary>
@@ -183,9 +150,8 @@ internal sealed class FairCommandQueue(MemberOptions options, CommandPacer pacer
 
     private SourceQueue[] UnscheduleAll()
     {
-        SourceQueue[] queues = [.. _waitingQueues.UnorderedItems.Select(item => item.Element), .. _heldQueues];
+        SourceQueue[] queues = [.. _waitingQueues.UnorderedItems.Select(item => item.Element)];
         _waitingQueues.Clear();
-        _heldQueues.Clear();
         return queues;
     }
 

@@ -9,7 +9,7 @@ namespace Ordo.Replication;
 /// <para>
 /// Commands wait in a <see cref="FairCommandQueue"/>. They leave it only while the estimated work of this member's
 /// commands in the log that are not applied yet fits in a window. A flood therefore waits here, where other users can
-/// overtake it, and not in the log, where they cannot. The <see cref="CommandPacer"/> also spaces out costly commands.
+/// overtake it, and not in the log, where they cannot.
 /// </para>
 /// <para>
 /// The member numbers its commands consecutively. It assigns the number when it first sends the command to the log. If
@@ -23,7 +23,7 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
     /// <summary>The shortest time between two searches for expired commands, which visit every command.</summary>
     private static readonly TimeSpan MinDeadlineCheckInterval = TimeSpan.FromMilliseconds(10);
 
-    private readonly FairCommandQueue _unnumberedCommands = new(options, new CommandPacer(self, options.PacesCommands));
+    private readonly FairCommandQueue _unnumberedCommands = new(options);
     private readonly List<Proposal> _numberedProposals = [];
     private readonly ByteWriter _commandBuffer = new(4096);
     private readonly List<int> _commandEndOffsets = [];
@@ -38,7 +38,6 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
     private ulong _lastSentCommandNumber;
     private long _workInFlight;
     private Instant _nextDeadline = Instant.DistantFuture;
-    private Instant _nextResumeAt = Instant.DistantFuture;
     private Instant _lastDeadlineCheckAt = Instant.DistantPast;
     private Instant _lastProgressAt = Instant.DistantPast;
     private string? _leaderRejectionReason;
@@ -56,8 +55,8 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
 
     public int Count => _unnumberedCommands.Count + _numberedProposals.Count - _firstPendingProposalIndex;
 
-    /// <summary>How many commands have no command number yet, except those that the pacer holds back.</summary>
-    public int UnnumberedCount => _unnumberedCommands.ReadyCount;
+    /// <summary>How many commands have no command number yet.</summary>
+    public int UnnumberedCount => _unnumberedCommands.Count;
 
     /// <summary>How many requests were rejected because their source had used up its queue or its log space.</summary>
     public long BusyRejectionCount { get; private set; }
@@ -83,14 +82,10 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
 
     public Instant NextTimeoutAt =>
         _firstPendingProposalIndex < _numberedProposals.Count
-            ? Instant.Min(NextCheckAt, _lastProgressAt + options.ResendTimeout)
-            : NextCheckAt;
+            ? Instant.Min(NextDeadlineCheckAt, _lastProgressAt + options.ResendTimeout)
+            : NextDeadlineCheckAt;
 
     internal LogSpace LogSpace { get; } = new();
-
-    internal CommandPacer Pacer => _unnumberedCommands.Pacer;
-
-    private Instant NextCheckAt => Instant.Min(NextDeadlineCheckAt, Instant.Min(_nextResumeAt, Pacer.NextStepAt));
 
     private Instant NextDeadlineCheckAt => Instant.Max(_nextDeadline, _lastDeadlineCheckAt + MinDeadlineCheckInterval);
 
@@ -277,9 +272,6 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
         }
     }
 
-    /// <summary>Makes the commands that the pacer no longer holds back available for the next step.</summary>
-    public void ResumeHeldCommands(IStateView state) => _nextResumeAt = _unnumberedCommands.ResumeHeldQueues(state);
-
     /// <summary>Resends commands that have made no progress, and fails those whose deadline has passed.</summary>
     /// <remarks>
     /// <paramref name="outage"/> says why the log backend is unavailable, or is null. This method adds that text to the
@@ -345,14 +337,10 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
     private SourceQueue? FindNextThatFits(long window) =>
         _unnumberedCommands.Next is { } next && _workInFlight + GetWindowShare(next, window) <= window ? next : null;
 
-    /// <summary>Moves the next command into the window, unless it is held back or may not use the log.</summary>
+    /// <summary>Moves the next command into the window, unless it may not use the log.</summary>
     private void NumberNextCommand(SourceQueue queue, long work, long unixMs, IStateView state, MemberEffects effects)
     {
-        if (_unnumberedCommands.DequeueOrHold(state) is not { } input)
-        {
-            return;
-        }
-
+        var input = _unnumberedCommands.Dequeue(state);
         if (!LogSpace.Admits(queue.Source, input.Command))
         {
             BusyRejectionCount += input.Command.RequestCount;

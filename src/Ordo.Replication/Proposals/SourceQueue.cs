@@ -1,5 +1,3 @@
-using Ordo.Primitives;
-
 namespace Ordo.Replication;
 
 /// <summary>The waiting commands of one source in a <see cref="FairCommandQueue"/>.</summary>
@@ -26,9 +24,6 @@ internal sealed class SourceQueue(CommandSource source)
     public long FirstStart { get; set; }
 
     public long FirstWork { get; set; }
-
-    /// <summary>The time until which the next heavy command waits if a peer lags.</summary>
-    public Instant PausedUntil { get; set; } = Instant.DistantPast;
 
     public void Enqueue(SubmitCommandInput input)
     {

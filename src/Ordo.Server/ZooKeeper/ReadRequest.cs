@@ -57,9 +57,9 @@ internal abstract record ReadRequest
                 throw new DisconnectException($"A multiRead cannot contain the operation {type}.");
             }
 
-            if (reads.Count == TreeRules.MaxOperations)
+            if (reads.Count == TreeRules.MaxNodesPerRead)
             {
-                throw new DisconnectException($"A multiRead can have at most {TreeRules.MaxOperations} operations.");
+                throw new DisconnectException($"A multiRead can have at most {TreeRules.MaxNodesPerRead} operations.");
             }
 
             reads.Add(new NodeRead(type, reader.ReadString(), SetsWatch: reader.ReadBool()));

@@ -1,6 +1,5 @@
 using System;
 using System.Collections.Generic;
-using System.Diagnostics;
 using System.Globalization;
 using System.Linq;
 using Ordo.Primitives;
@@ -32,9 +31,6 @@ public sealed class OrdoState : IStateView
     private readonly SessionTable _sessions;
     private readonly AccessTable _access;
     private readonly StateModule[] _modules;
-
-    /// <summary>The command at which <see cref="TryApply"/> has paused. Keeping it saves decoding it again.</summary>
-    private Command? _pausedCommand;
 
     /// <summary>Creates an empty state with the default modules.</summary>
     public OrdoState()
@@ -94,7 +90,7 @@ public sealed class OrdoState : IStateView
     /// <summary>The work that this instance has done so far. One unit is roughly a nanosecond of CPU time.</summary>
     public long WorkDone => _ledger.Work.Total;
 
-    /// <summary>The value of <see cref="WorkDone"/> when a command was last begun or continued.</summary>
+    /// <summary>The value of <see cref="WorkDone"/> when the latest command began.</summary>
     public long WorkDoneBeforeLastCommand { get; private set; }
 
     internal ModuleRegistry Registry { get; } = new();
@@ -123,24 +119,10 @@ public sealed class OrdoState : IStateView
     /// <param name="entry">The encoded command.</param>
     /// <param name="events">The list to which the events of the command are appended, or null.</param>
     /// <exception cref="MalformedCommandException">The bytes are not a valid command. Nothing changed.</exception>
-    public ApplyResult Apply(ReadOnlySpan<byte> entry, List<StateEvent>? events = null) =>
-        TryApply(entry, workLimit: long.MaxValue, events)!.Value;
-
-    /// <summary>
-    /// Works like <see cref="Apply"/>, but pauses a long command when <see cref="WorkDone"/> reaches a limit.
-    /// </summary>
-    /// <returns>
-    /// Null if the command has paused. Reads, snapshots and the hash then still show the state before the command.
-    /// The caller must pass the same entry again before it applies any other.
-    /// </returns>
-    public ApplyResult? TryApply(ReadOnlySpan<byte> entry, long workLimit, List<StateEvent>? events = null)
+    public ApplyResult Apply(ReadOnlySpan<byte> entry, List<StateEvent>? events = null)
     {
         WorkDoneBeforeLastCommand = WorkDone;
-        if (_pausedCommand is null)
-        {
-            _ledger.Work.CountParsing(entry.Length);
-        }
-
+        _ledger.Work.CountParsing(entry.Length);
         var command = ReadCommand(entry, out var header);
         var origin = header.Origin;
         var outcome = _core.Origins.CheckForDuplicateOrOutOfOrder(origin);
@@ -149,13 +131,6 @@ public sealed class OrdoState : IStateView
             return new ApplyResult(outcome, origin, Result: default, Position);
         }
 
-        if (!TryPrepare(header, command, workLimit))
-        {
-            _pausedCommand = command.ToCommand();
-            return null;
-        }
-
-        _pausedCommand = null;
         _core.Origins.RecordApplied(origin);
         var result = ExecuteEntry(header, command, events);
         return new ApplyResult(ApplyOutcome.Applied, origin, result, Position);
@@ -166,11 +141,6 @@ public sealed class OrdoState : IStateView
     /// </summary>
     public void ApplyClusterConfiguration(ReadOnlySpan<byte> configuration)
     {
-        if (_pausedCommand is not null)
-        {
-            throw new UnreachableException("A configuration change cannot overtake a paused command.");
-        }
-
         _core.SetClusterConfiguration(configuration);
         AdvancePosition(count: 1, ClusterTimeMs, CommandResult.Ok());
     }
@@ -310,36 +280,18 @@ public sealed class OrdoState : IStateView
     }
 
     private EncodedCommand ReadCommand(ReadOnlySpan<byte> entry, out CommandHeader header) =>
-        EncodedCommand.TryRead(entry, Modules, out header, out var command, _pausedCommand)
+        EncodedCommand.TryRead(entry, Modules, out header, out var command)
             ? command
             : throw new MalformedCommandException(Position, entry.Length);
-
-    /// <summary>Continues to prepare a command. Returns true if the command is ready to be executed.</summary>
-    private bool TryPrepare(in CommandHeader header, in EncodedCommand command, long workLimit)
-    {
-        if (
-            Registry.FindPreparer(command.Definition) is not { } prepare
-            || !_access.TryResolveUser(header.Principal, out var user)
-            || user?.HasPermission(command.Definition.RequiredPermission, command.TargetName) == false
-        )
-        {
-            return true;
-        }
-
-        return prepare(command.ToCommand(), CreateContext(header, events: null) with { User = user }, workLimit);
-    }
-
-    private CommandContext CreateContext(in CommandHeader header, List<StateEvent>? events) =>
-        new(Position + 1, Math.Max(ClusterTimeMs, header.ClusterTimeMs))
-        {
-            WallClockMs = header.WallClockMs,
-            Events = events,
-        };
 
     /// <summary>Executes one command at the next position, or the commands of a batch at consecutive ones.</summary>
     private CommandResult ExecuteEntry(in CommandHeader header, in EncodedCommand command, List<StateEvent>? events)
     {
-        var context = CreateContext(header, events);
+        var context = new CommandContext(Position + 1, Math.Max(ClusterTimeMs, header.ClusterTimeMs))
+        {
+            WallClockMs = header.WallClockMs,
+            Events = events,
+        };
         if (command.IsBatch)
         {
             return ExecuteBatch(header.Principal, command, context);

@@ -13,7 +13,7 @@ internal sealed record FileFormatHeader(ulong Magic, uint Version)
 
     public static readonly FileFormatHeader WalSegmentFormat = new(
         BinaryPrimitives.ReadUInt64LittleEndian("ORDO-WAL"u8),
-        11
+        12
     );
     public static readonly FileFormatHeader SnapshotFormat = new(
         BinaryPrimitives.ReadUInt64LittleEndian("ORDOSNAP"u8),

@@ -1,3 +1,4 @@
+using Ordo.Primitives;
 using Ordo.StateMachine;
 
 namespace Ordo.Replication.Tests;
@@ -12,40 +13,38 @@ public sealed class MemberStepBudgetTests
     private Member Leader => _cluster[_cluster.LeaderId];
 
     [Fact]
-    public void Small_commands_on_large_nodes_are_spread_over_several_steps()
+    public void Step_applies_only_one_of_the_largest_transactions()
     {
-        var paths = Enumerable.Range(0, 15).Select(i => $"/{i}").ToList();
-        foreach (var path in paths)
+        var writes = Enumerable.Repeat(new SetNodeData("/", new byte[100]), TreeRules.MaxOperations);
+        var transaction = new UpdateTreeCommand([.. writes], AclIdentity.Anyone);
+        var callbacks = Enumerable
+            .Range(0, 9)
+            .Select(i => _cluster.SubmitCommand(new MemberId(1 + (i % 3)), transaction))
+            .ToList();
+        var position = Leader.State.Position;
+
+        _cluster.RunUntil(() =>
         {
-            var creation = Submit(new CreateNode(path, new byte[TreeRules.MaxDataBytes]));
-            _cluster.RunUntil(() => creation.Result is not null);
-        }
-
-        var changes = paths.ConvertAll(path => Submit(new DeleteNode(path)));
-
-        _cluster.RunUntil(() => changes[0].Result is not null);
-
-        Assert.Equal(Leader.LogBackend.Status.LastIndex, Leader.LogBackend.Status.CommitIndex);
-        Assert.Null(changes[^1].Result);
-        _cluster.RunUntil(() => changes[^1].Result is { Status: CommandStatus.Ok });
+            Assert.InRange(Leader.State.Position, position, position + 1);
+            position = Leader.State.Position;
+            return callbacks.TrueForAll(callback => callback.Result is { Status: CommandStatus.Ok });
+        });
     }
 
     [Fact]
-    public void Only_linearizable_reads_wait_for_a_paused_transaction()
+    public void Renewal_overtakes_floods_of_the_largest_transactions_on_all_members()
     {
-        var transaction = Submit([.. Enumerable.Repeat(new CheckNode("/"), TreeRules.MaxOperations)]);
-        _cluster.RunUntil(() => Leader.State.WorkDone >= MemberOptions.DefaultMaxWorkPerStep);
-        var position = Leader.State.Position;
+        var checks = Enumerable.Repeat(new CheckNode("/"), TreeRules.MaxOperations);
+        var transaction = new UpdateTreeCommand([.. checks], AclIdentity.Anyone);
+        var flood = Enumerable
+            .Range(0, 60)
+            .Select(i => _cluster.SubmitCommand(new MemberId(1 + (i % 3)), transaction))
+            .ToList();
+        _cluster.RunUntil(() => flood[0].Result is not null);
 
-        var local = _cluster.SubmitRead(_cluster.LeaderId, local: true);
-        var linearizable = _cluster.SubmitRead(_cluster.LeaderId, local: false);
-        _cluster.RunUntil(() => linearizable.StatePositionAtRead is not null);
+        var renewal = _cluster.SubmitCommand(_cluster.FirstFollowerId, new RenewLeasesCommand([1]));
+        _cluster.RunUntil(() => renewal.Result is not null);
 
-        Assert.Equal(CommandStatus.Ok, transaction.Result?.Status);
-        Assert.Equal(position, local.StatePositionAtRead);
-        Assert.Equal(position + 1, linearizable.StatePositionAtRead);
+        Assert.InRange(flood.Count(callback => callback.Result is not null), 1, 9);
     }
-
-    private ResultRecordingCallback Submit(params TreeOperation[] operations) =>
-        _cluster.SubmitCommand(_cluster.LeaderId, new UpdateTreeCommand(operations, AclIdentity.Anyone));
 }

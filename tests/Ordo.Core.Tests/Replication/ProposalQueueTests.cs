@@ -53,8 +53,7 @@ public sealed class ProposalQueueTests
     [InlineData("many messages", 25)]
     [InlineData("numbers", 25)]
     [InlineData("transaction", 1)]
-    [InlineData("acl", 25)]
-    [InlineData("large node", 26)]
+    [InlineData("acl", 2)]
     [InlineData("lease with nodes", 1)]
     [InlineData("lease with locks", 1)]
     [InlineData("no estimate", 1)]
@@ -80,6 +79,30 @@ public sealed class ProposalQueueTests
         Propose();
 
         Assert.Equal(3000, _log.Count);
+    }
+
+    [Fact]
+    public void Cheap_topic_commands_share_a_round_trip()
+    {
+        Flood(_light.TokenPrincipal, new TrimTopicCommand("t", 1), count: 20);
+        Flood(_light.TokenPrincipal, new SkipMessageCommand("t", 1), count: 20);
+        Flood(_light.TokenPrincipal, new SealCheckpointCommand("t", 1, 1, 1), count: 20);
+
+        Propose();
+
+        Assert.Equal(60, _log.Count);
+    }
+
+    [Fact]
+    public void Waiting_commands_of_a_user_are_limited_in_size()
+    {
+        var sender = _heavy[0].TokenPrincipal;
+        var publish = CreateCostlyCommand("large message");
+        var extra = new SubmitCommandInput(new ResultRecordingCallback(), publish, null, Instant.DistantFuture, sender);
+        Flood(sender, publish, count: (int)(CreateOptions().MaxWaitingBytes / publish.PayloadSizeBytes) + 1);
+
+        Assert.NotNull(_queue.EnqueueOrReject(extra, _state));
+        Assert.Null(_queue.EnqueueOrReject(extra with { Principal = _light.TokenPrincipal }, _state));
     }
 
     [Fact]
@@ -214,21 +237,14 @@ public sealed class ProposalQueueTests
             "large message" => new PublishCommand("t", [new MessageContent(new byte[1_000_000])]),
             "many messages" => new PublishCommand("t", [.. Enumerable.Repeat(new MessageContent(new byte[1]), 1000)]),
             "numbers" => new IssueNumbersCommand("invoices", new DateOnly(2026, 1, 1), Count: 1000),
-            "transaction" => UpdateTree(new CheckNode("/"), count: 5000),
+            "transaction" => UpdateTree(new CheckNode("/"), TreeRules.MaxOperations),
             "acl" => UpdateTree(new SetNodeAcl("/", [AclEntry.Open])),
-            "large node" => UpdateTree(new DeleteNode(CreateLargeNode(), ExpectedVersion: 7)),
             "lease with nodes" => CloseLeaseWith(
                 (lease, i) => UpdateTree(new CreateNode($"/{i}", null, NodeLifetime.Ephemeral), count: 1, lease)
             ),
             "lease with locks" => CloseLeaseWith((lease, i) => new AcquireLockCommand($"lock{i}", lease)),
             _ => new DeleteTopicCommand("t"),
         };
-
-    private string CreateLargeNode()
-    {
-        Run(Principal.System, UpdateTree(new CreateNode("/large", new byte[1_000_000])));
-        return "/large";
-    }
 
     private DeleteLeaseCommand CloseLeaseWith(Func<ulong, int, Command> addRecord)
     {

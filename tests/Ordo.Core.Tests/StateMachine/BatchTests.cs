@@ -202,7 +202,6 @@ public sealed class BatchTests
                 typeof(Command),
                 command.GetType().GetProperty(nameof(Command.ExtraPermissions))!.DeclaringType
             );
-            Assert.Null(_driver.State.Registry.FindPreparer(command.GetDefinition()));
             Assert.False(command.IsRenewal);
         });
     }

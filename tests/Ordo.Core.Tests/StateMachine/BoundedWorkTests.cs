@@ -1,14 +1,13 @@
-using Ordo.Primitives;
 using Ordo.Replication;
 
 namespace Ordo.StateMachine.Tests;
 
-/// <summary>Tests that large commands either need little work, or pause without showing a partial effect.</summary>
+/// <summary>Tests that even commands that affect much of the state need little work.</summary>
 public sealed class BoundedWorkTests
 {
     private const int BatchSize = 1000;
     private const int RecordCount = 200 * BatchSize;
-    private const int NodeCount = 20;
+    private const int LargeNodeCount = 15;
 
     private static readonly PublishCommand PublishBatch = new(
         "t",
@@ -20,29 +19,30 @@ public sealed class BoundedWorkTests
     private readonly StateMachineDriver _driver = new();
 
     [Theory]
-    [InlineData("/", CommandStatus.Ok)]
-    [InlineData("/missing", CommandStatus.NodeNotFound)]
-    public void A_transaction_pauses_invisibly(string checkedPath, CommandStatus expected)
+    [InlineData("delete")]
+    [InlineData("overwrite")]
+    [InlineData("close")]
+    public void Removing_the_data_of_large_nodes_fits_in_one_step(string action)
     {
-        var creations = Enumerable.Repeat(new CreateNode("/", null, IsSequential: true), NodeCount);
-        var command = new UpdateTreeCommand([.. creations, new CheckNode(checkedPath)], AclIdentity.Anyone);
+        var lease = _driver.GrantLease();
+        var paths = Enumerable.Range(0, LargeNodeCount).Select(i => $"/{i}").ToList();
+        foreach (var path in paths)
+        {
+            var create = new CreateNode(path, new byte[TreeRules.MaxDataBytes], NodeLifetime.Ephemeral);
+            AssertOk(new UpdateTreeCommand([create], AclIdentity.Anyone, lease));
+        }
 
-        Assert.Equal((expected, NodeCount), ApplyWithPauses(command));
-    }
+        Command command = action switch
+        {
+            "delete" => new UpdateTreeCommand([.. paths.Select(path => new DeleteNode(path))], AclIdentity.Anyone),
+            "overwrite" => new UpdateTreeCommand(
+                [.. paths.Select(path => new SetNodeData(path, null))],
+                AclIdentity.Anyone
+            ),
+            _ => new DeleteLeaseCommand(lease),
+        };
 
-    [Fact]
-    public void Closing_a_lease_pauses_invisibly() =>
-        Assert.Equal((CommandStatus.Ok, NodeCount), ApplyWithPauses(new DeleteLeaseCommand(CreateEphemerals())));
-
-    [Fact]
-    public void Only_an_expiry_that_takes_effect_pauses()
-    {
-        var lease = CreateEphemerals();
-        _driver.RenewLeases(lease);
-        var renewal = _driver.State.Position;
-
-        Assert.Equal((CommandStatus.Ok, 0), ApplyWithPauses(new ExpireLeaseCommand(lease, RenewalPosition: lease)));
-        Assert.Equal((CommandStatus.Ok, NodeCount), ApplyWithPauses(new ExpireLeaseCommand(lease, renewal)));
+        AssertFitsInOneStep(command, QuotaResource.Tree);
     }
 
     [Fact]
@@ -94,26 +94,6 @@ public sealed class BoundedWorkTests
     }
 
     [Fact]
-    public void A_sweep_pauses_invisibly()
-    {
-        var create = new CreateNode("/", null, NodeLifetime.Ttl, IsSequential: true, TtlMs: 1);
-        _driver.ChangeTree([.. Enumerable.Repeat(create, NodeCount)]);
-        _driver.ClusterTimeMs++;
-
-        Assert.Equal((CommandStatus.Ok, NodeCount), ApplyWithPauses(new SweepTreeCommand()));
-    }
-
-    [Fact]
-    public void The_draft_of_a_rejected_command_is_discarded()
-    {
-        var close = new DeleteLeaseCommand(CreateEphemerals(), new ConnectionWrite(ConnectionId: 99, Number: 1));
-
-        Assert.Equal(CommandStatus.StaleConnection, ApplyWithPauses(close).Status);
-        ApplyWithPauses(new SweepTreeCommand());
-        Assert.Equal(NodeCount, _driver.State.Tree.GetEphemerals(close.LeaseId).Count);
-    }
-
-    [Fact]
     public void The_verdict_of_an_ACL_is_not_reused_for_another_permission_or_sender()
     {
         var reader = new AclIdentity(["a:b"]);
@@ -125,11 +105,10 @@ public sealed class BoundedWorkTests
         Assert.Equal(CommandStatus.NodeAccessDenied, _driver.UpdateTree(new CheckNode("/a")).Status);
     }
 
-    [Theory]
-    [InlineData(10_011)]
-    [InlineData(TreeRules.MaxOperations)]
-    public void Deletions_that_fill_a_ZooKeeper_packet_are_valid(int count)
+    [Fact]
+    public void Deletions_that_fill_a_ZooKeeper_packet_are_valid()
     {
+        const int count = TreeRules.MaxOperations;
         const int packetBytes = 1024 * 1024;
         const int bytesBesidesPath = 17;
         var delete = new DeleteNode("/".PadRight((packetBytes / count) - bytesBesidesPath, 'x'));
@@ -357,14 +336,6 @@ public sealed class BoundedWorkTests
         AssertUsageMatchesRestart(QuotaResource.Registers);
     }
 
-    private ulong CreateEphemerals()
-    {
-        var lease = _driver.GrantLease();
-        var create = new CreateNode("/", null, NodeLifetime.Ephemeral, IsSequential: true);
-        _driver.Apply(new UpdateTreeCommand([.. Enumerable.Repeat(create, NodeCount)], AclIdentity.Anyone, lease));
-        return lease;
-    }
-
     private void FillAsTwoUsers(Command batch)
     {
         _driver.CreateOrUpdateUserWithPermission("a", Permission.Admin);
@@ -393,29 +364,5 @@ public sealed class BoundedWorkTests
         {
             Assert.Equal(restarted.Quotas.GetUsage(resource, user), state.Quotas.GetUsage(resource, user));
         }
-    }
-
-    /// <summary>Pauses a command as often as possible, and compares the effect with that of a single call.</summary>
-    private (CommandStatus Status, int PauseCount) ApplyWithPauses(Command command)
-    {
-        var state = _driver.State;
-        var snapshot = state.ToSnapshotBytes();
-        var reference = _driver.Restart();
-        var member = new MemberId(1);
-        var origin = new Origin(member, Incarnation: 1, state.GetLastAppliedCommandId(member).Number + 1);
-        var entry = _driver.EncodeCommand(origin, command);
-        var events = new List<StateEvent>();
-        var pauseCount = 0;
-        while (state.TryApply(entry, workLimit: 0, events) is null)
-        {
-            pauseCount++;
-            Assert.Equal(snapshot, state.ToSnapshotBytes());
-            Assert.Empty(events);
-        }
-
-        var result = reference.State.Apply(entry, reference.Events).Result;
-        Assert.Equal(reference.State.Hash, state.Hash); // The hash also covers the result.
-        Assert.Equal(reference.Events, events);
-        return (result.Status, pauseCount);
     }
 }

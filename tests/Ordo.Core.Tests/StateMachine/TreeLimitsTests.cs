@@ -22,9 +22,9 @@ public sealed class TreeLimitsTests
         ["path"] = size => [new DeleteNode(new string('€', size), int.MinValue)],
         ["unpaired surrogates"] = size => [new CheckNode(new string('\uD800', size), int.MinValue)],
         ["ACL entries"] = size => [new SetNodeAcl("/", CreateAcl(size), int.MinValue)],
-        ["updates"] = size => [.. Enumerable.Repeat(new SetNodeData("", new byte[128], int.MinValue), size)],
+        ["updates"] = size => [.. Enumerable.Repeat(new SetNodeData("", new byte[600], int.MinValue), size)],
         ["creations"] = size =>
-            [.. Enumerable.Repeat(new CreateNode("", new byte[128], TtlMs: long.MinValue, Acl: CreateAcl(1)), size)],
+            [.. Enumerable.Repeat(new CreateNode("", new byte[600], TtlMs: long.MinValue, Acl: CreateAcl(1)), size)],
     };
 
     private readonly StateMachineDriver _driver = new();
@@ -165,6 +165,51 @@ public sealed class TreeLimitsTests
     }
 
     [Fact]
+    public void The_ancestors_in_a_transaction_are_limited()
+    {
+        var checks = CreateDeepParents().Select(parent => new CheckNode($"{parent}/x")).ToArray();
+
+        Assert.Null(new UpdateTreeCommand([.. checks[1..], .. checks[1..]], AclIdentity.Anyone).Validate());
+        Assert.Contains(
+            "ancestors",
+            new UpdateTreeCommand(checks, AclIdentity.Anyone).Validate(),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public void The_ancestors_of_the_nodes_of_a_lease_are_limited()
+    {
+        var lease = _driver.GrantLease();
+        var parents = CreateDeepParents();
+        foreach (var parent in parents[1..])
+        {
+            Assert.Equal(CommandStatus.Ok, _driver.CreateEphemeral($"{parent}/x", lease));
+            Assert.Equal(CommandStatus.Ok, _driver.CreateEphemeral($"{parent}/y", lease));
+        }
+
+        var restarted = _driver.Restart();
+        restarted.ChangeTree(new DeleteNode($"{parents[1]}/x"));
+        Assert.Equal(CommandStatus.TooManyEphemerals, restarted.CreateEphemeral($"{parents[0]}/x", lease));
+        restarted.ChangeTree(new DeleteNode($"{parents[1]}/y"));
+        Assert.Equal(CommandStatus.Ok, restarted.CreateEphemeral($"{parents[0]}/x", lease));
+    }
+
+    [Fact]
+    public void A_sweep_stops_after_many_ancestors()
+    {
+        foreach (var parent in CreateDeepParents().Append(""))
+        {
+            _driver.ChangeTree(new CreateNode($"{parent}/x", null, NodeLifetime.Ttl, TtlMs: 1));
+        }
+
+        _driver.ClusterTimeMs++;
+        _driver.Apply(new SweepTreeCommand());
+
+        Assert.Equal("/x", Assert.Single(_driver.State.Tree.SweepQueue).Path);
+    }
+
+    [Fact]
     public void The_paths_of_a_lease_are_limited_in_total()
     {
         const int pathLength = 4000;
@@ -194,4 +239,21 @@ public sealed class TreeLimitsTests
 
     private static AclEntry[] CreateAcl(int count) =>
         [.. Enumerable.Repeat(new AclEntry((NodePermissions)int.MinValue, "€", "€"), count)];
+
+    /// <summary>Creates separate branches. Together with the root, they exceed the limit on ancestors by one.</summary>
+    private string[] CreateDeepParents()
+    {
+        const int depth = 50;
+        var parents = new string[TreeRules.MaxAncestors / depth];
+        for (var i = 0; i < parents.Length; i++)
+        {
+            for (var level = 0; level < depth; level++)
+            {
+                parents[i] += $"/{i}";
+                _driver.ChangeTree(new CreateNode(parents[i], null));
+            }
+        }
+
+        return parents;
+    }
 }

@@ -77,6 +77,9 @@ public sealed class CopyTreeScriptTests
         // The script needs several batches for this many nodes, and several multis for this many deleted ones.
         await client.ExecuteAsync(Multi(Enumerable.Repeat(CreateJob, 250)));
         ZkRequest[] pair = [Create("/app/jobs/done"), Delete("/app/jobs/done")];
-        await client.ExecuteAsync(Multi(Enumerable.Repeat(pair, 3000).SelectMany(requests => requests)));
+        for (var i = 0; i < 3; i++)
+        {
+            await client.ExecuteAsync(Multi(Enumerable.Repeat(pair, 1000).SelectMany(requests => requests)));
+        }
     }
 }

@@ -104,10 +104,13 @@ internal sealed class HostileCluster(HostileOptions options) : IAsyncDisposable
             );
         }
 
-        var operations = Enumerable
+        var creations = Enumerable
             .Range(0, 5_000)
             .Select(child => new { create = new { path = $"/own/large/{child}" } });
-        await admin.CallAsync("POST", "/v1/tree/commit", new { operations });
+        foreach (var operations in creations.Chunk(1_000))
+        {
+            await admin.CallAsync("POST", "/v1/tree/commit", new { operations });
+        }
     }
 
     private string GetLogName(int index) => $"cluster{_number}-member{index + 1}.log";

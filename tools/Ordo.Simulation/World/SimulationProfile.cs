@@ -88,7 +88,7 @@ internal sealed record SimulationProfile
 
     public required int MaxAppliedEntriesPerStep { get; init; }
 
-    /// <summary>With a small value, committed entries wait, and changes of the tree take several steps.</summary>
+    /// <summary>With a small value, committed entries wait for later steps.</summary>
     public required long MaxWorkPerStep { get; init; }
 
     /// <summary>Whether some clients use topics.</summary>

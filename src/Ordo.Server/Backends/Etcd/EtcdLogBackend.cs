@@ -57,9 +57,6 @@ internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
 
     public bool ShouldPublishStatus => false;
 
-    /// <remarks>Each member writes its status to etcd, and reads those of its peers, only once a second.</remarks>
-    public TimeSpan StatusDelay => TimeSpan.FromSeconds(2);
-
     public List<RaftEntry> CommittedEntries { get; } = [];
 
     public Instant NextStepAt => CommittedEntries.Count > 0 || CanDispatch ? _stepTime.Now : Instant.DistantFuture;

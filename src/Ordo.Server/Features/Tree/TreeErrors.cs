@@ -89,7 +89,8 @@ internal static class TreeErrors
             CommandStatus.TooManyEphemerals =>
                 $"The node {Quote(path)} cannot be created, because a lease can have at most "
                     + $"{TreeRules.MaxEphemeralsPerLease} ephemeral nodes, whose paths have at most "
-                    + $"{TreeRules.MaxEphemeralPathLengthPerLease} characters in total. Delete some of them, or use "
+                    + $"{TreeRules.MaxEphemeralPathLengthPerLease} characters and "
+                    + $"{TreeRules.MaxAncestors} distinct ancestors in total. Delete some of them, or use "
                     + "another lease.",
             _ => throw new UnreachableException($"{status} is not an error of the tree."),
         };

@@ -113,7 +113,7 @@ internal sealed class TreeRead(TreeVersion tree, ulong position, TreeAccess acce
         for (var i = 0; i < reply.Nodes.Count; i++)
         {
             // Reserve first, so that a caller without free memory is rejected before the children are built.
-            var childCount = Math.Min(reply.Nodes[i].Metadata.ChildCount, TreeRules.MaxOperations);
+            var childCount = Math.Min(reply.Nodes[i].Metadata.ChildCount, TreeRules.MaxNodesPerRead);
             if (childCount > 0 && !tryReserve((reply.Nodes.Count + childCount) * BytesPerNode))
             {
                 return FlowController.BusyError;
@@ -134,7 +134,7 @@ internal sealed class TreeRead(TreeVersion tree, ulong position, TreeAccess acce
                     bytes += child.Path.Length + child.Acl.SizeBytes;
                 }
 
-                if (bytes > MaxReplyBytes || reply.Nodes.Count > TreeRules.MaxOperations)
+                if (bytes > MaxReplyBytes || reply.Nodes.Count > TreeRules.MaxNodesPerRead)
                 {
                     return new OperationError(
                         OrdoErrorCode.Rejected,

@@ -80,7 +80,6 @@ internal sealed record MemberHostOptions : MemberSettings
         {
             LogBackend = LogBackend.Factory,
             UsesGroupCommit = UsesGroupCommit,
-            PacesCommands = UsesGroupCommit,
             SnapshotIntervalBytes = SnapshotIntervalBytes,
             MaxPendingCommands = MaxPendingRequests,
             MaxWaitingBytes = EffectiveMemoryBytes / 4,

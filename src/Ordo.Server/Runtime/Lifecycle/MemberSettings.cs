@@ -93,6 +93,6 @@ public record MemberSettings
     /// <summary>Why this member must not become part of a new cluster, or null. It is set at startup.</summary>
     internal string? InitializationRefusal { get; set; }
 
-    /// <summary>Tests with a stopped clock turn off group commit and pacing, which wait for the clock.</summary>
+    /// <summary>Tests with a stopped clock turn off group commit, which waits for the clock.</summary>
     internal bool UsesGroupCommit { get; set; } = true;
 }

@@ -11,7 +11,7 @@ namespace Ordo.StateMachine;
 /// </remarks>
 public sealed record BatchCommand(IReadOnlyList<BatchItem> Items) : Command
 {
-    /// <summary>The most commands in a batch. A member applies them without a pause, so this must be quick.</summary>
+    /// <summary>The most commands in a batch. A member applies them in one step, so this must be quick.</summary>
     public const int MaxItems = 64;
 
     /// <summary>The most messages or document numbers of a command that is still batched.</summary>

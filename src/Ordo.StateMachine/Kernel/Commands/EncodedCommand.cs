@@ -34,23 +34,22 @@ internal readonly ref struct EncodedCommand
     public bool IsBatch => Definition == BatchCommand.Definition;
 
     /// <summary>Reads and validates a whole log entry.</summary>
-    /// <param name="decoded">The command that an earlier call has decoded from the same bytes, or null.</param>
     /// <returns>False if the entry is malformed, out of range, too long, or unknown to these modules.</returns>
     public static bool TryRead(
         ReadOnlySpan<byte> bytes,
         ModuleSet modules,
         out CommandHeader header,
-        out EncodedCommand command,
-        Command? decoded = null
+        out EncodedCommand command
     )
     {
         var reader = new ByteReader(bytes);
         header = CommandHeader.Read(ref reader);
         var body = reader.ReadBytes(reader.RemainingBytes);
+        Command? decoded = null;
         var isValid =
             TrySplit(body, header.SessionRequestId, header.Fence, modules, out command)
             && bytes.Length <= CommandCodec.MaxCommandBytes
-            && (decoded is not null || command.HasValidFields(modules, out decoded));
+            && command.HasValidFields(modules, out decoded);
         command = command with { Decoded = decoded };
         return isValid;
     }

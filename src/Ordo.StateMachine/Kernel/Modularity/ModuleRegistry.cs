@@ -10,17 +10,6 @@ namespace Ordo.StateMachine;
 /// </summary>
 internal delegate CommandResult EncodedCommandHandler(in EncodedCommand command, CommandContext context);
 
-/// <summary>
-/// Computes a part of a long command's effect in advance, and changes nothing that a read or a snapshot can see.
-/// Returns true once the command's handler has only little work left.
-/// </summary>
-/// <remarks>
-/// Each call must make progress. The command can still be rejected afterward, in which case its handler does not run.
-/// The handler must have the same effect with and without preparation.
-/// </remarks>
-/// <param name="workLimit">The <see cref="WorkMeter.Total"/> at which to pause.</param>
-internal delegate bool CommandPreparer<in TCommand>(TCommand command, CommandContext context, long workLimit);
-
 /// <summary>A kind of command, together with the module that executes it.</summary>
 internal sealed record CommandRegistration(
     CommandDefinition Definition,
@@ -36,7 +25,6 @@ internal sealed class ModuleRegistry
 {
     private readonly List<StateModule> _modules = [];
     private readonly CommandRegistration?[] _commandsByKind = new CommandRegistration?[byte.MaxValue + 1];
-    private readonly CommandPreparer<Command>?[] _preparersByKind = new CommandPreparer<Command>?[byte.MaxValue + 1];
     private readonly Dictionary<Type, object> _viewsByType = [];
 
     /// <summary>The modules, in the order of their snapshot sections.</summary>
@@ -88,20 +76,6 @@ internal sealed class ModuleRegistry
 
         _commandsByKind[definition.Kind] = new CommandRegistration(definition, module, execute);
     }
-
-    /// <summary>Lets a command take several steps. The command may belong to another module.</summary>
-    public void AddPreparer<TCommand>(CommandDefinition<TCommand> definition, CommandPreparer<TCommand> prepare)
-        where TCommand : Command
-    {
-        if (FindPreparer(definition) is not null)
-        {
-            throw new InvalidOperationException($"The command kind {definition.Kind} already has a preparer.");
-        }
-
-        _preparersByKind[definition.Kind] = (command, context, limit) => prepare((TCommand)command, context, limit);
-    }
-
-    public CommandPreparer<Command>? FindPreparer(CommandDefinition definition) => _preparersByKind[definition.Kind];
 
     /// <summary>Registers the types of payload that the module's commands return.</summary>
     public void AddResults(params ResultDefinition[] definitions) => Array.ForEach(definitions, Results.Add);

@@ -11,10 +11,7 @@ namespace Ordo.StateMachine;
 /// </remarks>
 public sealed class StateSnapshotLoader
 {
-    /// <summary>
-    /// The maximum size of a snapshot record, in bytes. The largest record is the stored result of a tree transaction,
-    /// which is larger than any command.
-    /// </summary>
+    /// <summary>The maximum size of a snapshot record, in bytes. It is well above that of any command.</summary>
     private const int MaxRecordBytes = 3 * 1024 * 1024;
 
     private readonly OrdoState _state;

@@ -42,12 +42,23 @@ public sealed record UpdateTreeCommand(
     {
         if (Operations.Count > TreeRules.MaxOperations)
         {
-            return $"A transaction can have at most {TreeRules.MaxOperations} operations, not {Operations.Count}.";
+            return $"A transaction can have at most {TreeRules.MaxOperations} operations, not {Operations.Count}. "
+                + "Split it into several transactions.";
         }
 
         if (PayloadSizeBytes > TreeRules.MaxTransactionBytes)
         {
             return "The paths, data and ACLs of the request exceed 1 MiB. Send less data in one request.";
+        }
+
+        var mayHaveManyAncestors = Operations.Count * TreePath.MaxDepth > TreeRules.MaxAncestors;
+        if (
+            mayHaveManyAncestors
+            && Ancestors.CountDistinct(Operations.Select(operation => operation.Path)) > TreeRules.MaxAncestors
+        )
+        {
+            return $"The nodes of a transaction can have at most {TreeRules.MaxAncestors} distinct ancestors. "
+                + "Split it into several transactions.";
         }
 
         return Operations.Count > 1 && Operations.Any(operation => operation is SetNodeAcl)
@@ -64,22 +75,17 @@ public sealed record UpdateTreeCommand(
         var workPerOperation = CommandWork.IndexChange + (CommandWork.Simple * Identity.DigestIds.Count);
         var work = (workPerOperation * Math.Max(1, Operations.Count)) + CommandWork.ForPayload(PayloadSizeBytes);
 
-        // Stop once the command counts as expensive, so that the estimate itself stays cheap.
-        for (var i = 0; i < Operations.Count && work < CommandWork.Expensive; i++)
+        if (Operations is [SetNodeAcl])
         {
-            var path = Operations[i].Path;
-            work += Operations[i] switch
-            {
-                // This operation rewrites the whole node, which a command that is not applied yet may have enlarged.
-                SetNodeAcl => CommandWork.ForPayload(TreeRules.MaxDataBytes),
-                SetNodeData or DeleteNode => CommandWork.ForStoredData(state.Tree.Find(path)?.Data.Length ?? 0),
-                _ => 0,
-            };
-            if (state.Tree.RestrictedNodeCount > 0)
-            {
-                // A change records the ACLs on its path.
-                work += CommandWork.ForStoredData(TreeRules.MaxAclBytes * Math.Min(path.Count('/'), TreePath.MaxDepth));
-            }
+            // This operation rewrites the whole node, which a command that is not applied yet may have enlarged.
+            work += CommandWork.ForPayload(TreeRules.MaxDataBytes);
+        }
+
+        if (state.Tree.RestrictedNodeCount > 0)
+        {
+            // A change records the ACLs on its path.
+            var levelCount = Operations.Sum(operation => Math.Min(operation.Path.Count('/'), TreePath.MaxDepth));
+            work += CommandWork.ForStoredData((long)TreeRules.MaxAclBytes * levelCount);
         }
 
         return work;

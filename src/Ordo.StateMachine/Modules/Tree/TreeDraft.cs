@@ -1,5 +1,6 @@
 using System;
 using System.Collections.Generic;
+using System.Runtime.CompilerServices;
 using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
@@ -32,6 +33,11 @@ internal sealed class TreeDraft(Ledger ledger)
 
     /// <summary>The memory of a <see cref="SharedAcl"/> and its place in the table, without the entries.</summary>
     private const int SharedAclBytes = 128;
+
+    private const int LargeRecordBytes = 8 * 1024;
+
+    /// <summary>Without these hashes, a command that removes many large nodes would have to read gigabytes.</summary>
+    private readonly ConditionalWeakTable<byte[], StrongBox<ulong>> _hashesOfLargeRecords = [];
 
     private readonly SharedAclTable _sharedAcls = new();
     private readonly Dictionary<string, ReadRestriction?> _restrictionsByPath = [];
@@ -198,10 +204,12 @@ internal sealed class TreeDraft(Ledger ledger)
 
     private void Store(TreeNode? previous, TreeNode node, byte[] record, SortedRecords nodeRecords, byte[]? replaced)
     {
+        // Setting an ACL copies the data. Hash the old record again, so that the copy cannot hide corrupt memory.
+        var replacedHash = node.Version == previous?.Version ? ledger.Hash(replaced) : Hash(replaced);
         Tree = Tree with
         {
             NodeRecords = nodeRecords,
-            ContentHash = Tree.ContentHash + Hash(record) - Hash(replaced),
+            ContentHash = Tree.ContentHash + Hash(record) - replacedHash,
             NodeCount = Tree.NodeCount + (previous is null ? 1 : 0),
         };
         if (node.Acl != previous?.Acl)
@@ -260,7 +268,13 @@ internal sealed class TreeDraft(Ledger ledger)
         }
     }
 
-    private ulong Hash(byte[]? record) => record is null ? 0 : ledger.Hash(record);
+    private ulong Hash(byte[]? record) =>
+        record switch
+        {
+            null => 0,
+            { Length: < LargeRecordBytes } => ledger.Hash(record),
+            _ => _hashesOfLargeRecords.GetValue(record, large => new StrongBox<ulong>(ledger.Hash(large))).Value,
+        };
 
     private void CountNode(TreeNode node, byte[] record, int sign)
     {

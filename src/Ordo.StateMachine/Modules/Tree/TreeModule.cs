@@ -12,7 +12,6 @@ namespace Ordo.StateMachine;
 /// <remarks>
 /// The module's whole state is one immutable <see cref="TreeVersion"/>. A command builds the next version in a
 /// <see cref="TreeDraft"/>. Snapshots and reads keep a reference to a version, so they never block the event loop.
-/// A large draft is built over several steps, during which the previous version stays visible.
 /// </remarks>
 internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
 {
@@ -26,12 +25,6 @@ internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
 
     /// <summary>The node records of a snapshot that is being loaded, until its first child statistics arrive.</summary>
     private List<byte[]> _loadedRecords = [];
-
-    /// <summary>The log position of the command that the draft belongs to, or 0 if there is none.</summary>
-    private ulong _draftPosition;
-
-    /// <summary>How far the draft has come, if it belongs to a transaction.</summary>
-    private (TreeOperationResult[] Results, int ExecutedCount, CommandStatus Status) _transaction;
 
     /// <summary>
     /// The version that is hashed and written to snapshots. It is empty until the first change, so a cluster that does
@@ -51,16 +44,10 @@ internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
 
     public TreeVersion Current => _committed.NodeCount == 0 ? InitialTree : _committed;
 
-    private WorkMeter Work => _services.Work;
-
     public override void Register(ModuleRegistry registry)
     {
         registry.AddCommand(UpdateTreeCommand.Definition, Update);
         registry.AddCommand(SweepTreeCommand.Definition, (_, context) => Sweep(context));
-        registry.AddPreparer(UpdateTreeCommand.Definition, DraftUpdate);
-        registry.AddPreparer(SweepTreeCommand.Definition, (_, context, workLimit) => DraftSweep(context, workLimit));
-        registry.AddPreparer(DeleteLeaseCommand.Definition, PrepareClose);
-        registry.AddPreparer(ExpireLeaseCommand.Definition, PrepareExpiry);
         registry.AddResults(UpdatedTree.Definition, FailedTreeOperation.Definition);
         registry.AddView<ITreeView>(this);
     }
@@ -72,7 +59,12 @@ internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
 
     public void OnLeaseRemoved(ulong leaseId, CommandContext context)
     {
-        DraftLeaseRemoval(leaseId, context, workLimit: long.MaxValue);
+        _draft.Begin(Current);
+        foreach (var path in Current.GetEphemerals(leaseId))
+        {
+            DeleteFromDraft(path, context);
+        }
+
         PublishDraft(context);
     }
 
@@ -198,16 +190,21 @@ internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
             && _leases.AdmitWrite(command.LeaseId, command.ConnectionWrite, context) is { } rejection
         )
         {
-            DiscardDraft();
             return rejection;
         }
 
-        DraftUpdate(command, context, workLimit: long.MaxValue);
-        var (results, executedCount, status) = _transaction;
-        if (status != CommandStatus.Ok)
+        _draft.Begin(Current);
+        var transaction = new TreeTransaction(_draft, command, context);
+        var results = new TreeOperationResult[command.Operations.Count];
+        for (var i = 0; i < results.Length; i++)
         {
-            DiscardDraft();
-            return CommandResult.FromStatus(status, new FailedTreeOperation(executedCount - 1));
+            _draft.CountOperation(command.Operations[i].Path);
+            var status = transaction.Execute(command.Operations[i], out results[i]);
+            if (status != CommandStatus.Ok)
+            {
+                DiscardDraft();
+                return CommandResult.FromStatus(status, new FailedTreeOperation(i));
+            }
         }
 
         if (CheckQuota(context) is { } exceeded)
@@ -238,85 +235,29 @@ internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
 
     private CommandResult Sweep(CommandContext context)
     {
-        DraftSweep(context, workLimit: long.MaxValue);
+        _draft.Begin(Current);
+        var ancestorCount = 0;
+        var previous = "";
+        while (
+            _draft.Tree.NextSweepAtMs <= context.ClusterTimeMs
+            && _draft.Changes.Count < MaxNodesPerSweep
+            && ancestorCount < TreeRules.MaxAncestors
+        )
+        {
+            var path = _draft.Tree.SweepQueue.Min.Path;
+            DeleteFromDraft(path, context);
+            ancestorCount += Ancestors.CountUnshared(path, previous);
+            previous = path;
+        }
+
         PublishDraft(context);
         return CommandResult.Ok();
     }
 
-    private bool PrepareClose(DeleteLeaseCommand command, CommandContext context, long workLimit) =>
-        !_leases.TryFindUsable(command.LeaseId, context, out _)
-        || DraftLeaseRemoval(command.LeaseId, context, workLimit);
-
-    private bool PrepareExpiry(ExpireLeaseCommand command, CommandContext context, long workLimit) =>
-        _leases.Find(command.LeaseId)?.RenewalPosition != command.RenewalPosition
-        || DraftLeaseRemoval(command.LeaseId, context, workLimit);
-
-    /// <summary>Executes the remaining operations on the draft. Returns false if it pauses at the limit.</summary>
-    private bool DraftUpdate(UpdateTreeCommand command, CommandContext context, long workLimit)
+    private void DeleteFromDraft(string path, CommandContext context)
     {
-        if (BeginDraftIfNeeded(context))
-        {
-            _transaction = (new TreeOperationResult[command.Operations.Count], ExecutedCount: 0, CommandStatus.Ok);
-        }
-
-        var transaction = new TreeTransaction(_draft, command, context);
-        var first = _transaction.ExecutedCount;
-        for (var i = first; i < command.Operations.Count && _transaction.Status == CommandStatus.Ok; i++)
-        {
-            if (i > first && Work.Total >= workLimit)
-            {
-                return false;
-            }
-
-            _draft.CountOperation(command.Operations[i].Path);
-            _transaction.Status = transaction.Execute(command.Operations[i], out _transaction.Results[i]);
-            _transaction.ExecutedCount++;
-        }
-
-        return true;
-    }
-
-    private bool DraftLeaseRemoval(ulong leaseId, CommandContext context, long workLimit) =>
-        DraftDeletions(() => _draft.Tree.GetEphemerals(leaseId).Min, context, workLimit);
-
-    private bool DraftSweep(CommandContext context, long workLimit)
-    {
-        return DraftDeletions(FindNextPath, context, workLimit);
-
-        string? FindNextPath() =>
-            _draft.Tree.NextSweepAtMs <= context.ClusterTimeMs && _draft.Changes.Count < MaxNodesPerSweep
-                ? _draft.Tree.SweepQueue.Min.Path
-                : null;
-    }
-
-    /// <summary>Deletes nodes from the draft until no path is left. Returns false if it pauses at the limit.</summary>
-    private bool DraftDeletions(Func<string?> findNextPath, CommandContext context, long workLimit)
-    {
-        BeginDraftIfNeeded(context);
-        while (findNextPath() is { } path)
-        {
-            _draft.CountOperation(path);
-            _draft.Delete(_draft.Tree.Find(path)!, context);
-            if (Work.Total >= workLimit)
-            {
-                return false;
-            }
-        }
-
-        return true;
-    }
-
-    /// <summary>Starts a draft for a command. Returns false if the command already has one.</summary>
-    private bool BeginDraftIfNeeded(CommandContext context)
-    {
-        if (_draftPosition == context.LogPosition)
-        {
-            return false;
-        }
-
-        _draftPosition = context.LogPosition;
-        _draft.Begin(Current);
-        return true;
+        _draft.CountOperation(path);
+        _draft.Delete(_draft.Tree.Find(path)!, context);
     }
 
     private void PublishDraft(CommandContext context)
@@ -330,13 +271,8 @@ internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
         DiscardDraft();
     }
 
-    /// <summary>Frees the records and results that only the draft refers to.</summary>
-    private void DiscardDraft()
-    {
-        _draftPosition = 0;
-        _transaction = default;
-        _draft.Begin(Current);
-    }
+    /// <summary>Frees the records that only the draft refers to.</summary>
+    private void DiscardDraft() => _draft.Begin(Current);
 
     private void Commit() => _committed = _draft.Commit(replaced: _committed);
 

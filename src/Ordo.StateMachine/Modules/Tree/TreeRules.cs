@@ -11,16 +11,23 @@ public static class TreeRules
     /// <summary>The most entries in an ACL. Each operation of a transaction may have to check all of them.</summary>
     public const int MaxAclEntries = 80;
 
+    /// <summary>The most operations in a transaction. A member applies all of them in one step.</summary>
+    public const int MaxOperations = 2048;
+
     /// <summary>
-    /// The most operations in a transaction. All later commands wait while a transaction is applied.
+    /// The most distinct ancestors of the nodes in a transaction, and of one lease's ephemeral nodes. A command reads
+    /// the ACL of each, to decide which watches may see a change.
     /// </summary>
-    public const int MaxOperations = 12_000;
+    public const int MaxAncestors = 2500;
+
+    /// <summary>The most nodes that one request can read together with their data.</summary>
+    public const int MaxNodesPerRead = 12_000;
 
     /// <summary>The size limit of a transaction's operations. It leaves space for the rest of the command.</summary>
     public const int MaxTransactionBytes = MaxDataBytes + (32 * 1024);
 
     /// <summary>The most ephemeral nodes of one lease. The command that ends the lease deletes all of them.</summary>
-    public const int MaxEphemeralsPerLease = 25_000;
+    public const int MaxEphemeralsPerLease = 2048;
 
     /// <summary>The most characters in the paths of one lease's ephemeral nodes together.</summary>
     public const int MaxEphemeralPathLengthPerLease = 2_000_000;

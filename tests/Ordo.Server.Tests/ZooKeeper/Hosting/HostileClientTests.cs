@@ -47,7 +47,7 @@ public sealed class HostileClientTests : IAsyncLifetime
         var position = await GetPositionAsync();
 
         await reader.FailsAsync(ZkError.NoAuth, Create("/app/a"), SetData("/app", new byte[1_000_000]));
-        await reader.FailsAsync(ZkError.NoAuth, Multi(Enumerable.Repeat(Check("/app"), 5000)));
+        await reader.FailsAsync(ZkError.NoAuth, Multi(Enumerable.Repeat(Check("/app"), 2000)));
         await reader.FailsAsync(ZkError.BadArguments, Create("relative"));
         await _app.FailsAsync(ZkError.NoAuth, Create("/other"), SetData("/app/locked", [1]), Create("/app/locked/a"));
         var multi = await _app.SendAsync(Multi(Create("/app/a"), Create("/other")));
@@ -219,8 +219,8 @@ public sealed class HostileClientTests : IAsyncLifetime
         }
 
         await readers[0].ClosesAsync();
-        await _app.SucceedsAsync(Multi(Enumerable.Repeat(SetData("/app", [1]), 5000)));
-        Assert.Equal(5000, _app.DrainEvents().Count);
+        await _app.SucceedsAsync(Multi(Enumerable.Repeat(SetData("/app", [1]), 2000)));
+        Assert.Equal(2000, _app.DrainEvents().Count);
 
         static ZkRequest WatchLongPaths(int group) =>
             SetWatches(0, [], [.. Enumerable.Range(0, 100).Select(i => $"/app/{group}-{i}".PadRight(4000, 'x'))], []);

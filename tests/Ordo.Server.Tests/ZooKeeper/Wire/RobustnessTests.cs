@@ -8,7 +8,7 @@ public sealed class RobustnessTests(WireServers servers) : WireTest(servers.GetO
 {
     private const int MaxPathDepth = 64;
     private const int MaxPathBytes = 4_096;
-    private const int MaxMultiOperations = 12_000;
+    private const int MaxMultiOperations = 2_048;
 
     [Fact]
     public async Task Watch_on_the_node_itself_fires_without_the_read_permission()

@@ -38,12 +38,13 @@ internal sealed record Mutation(string Name)
         new("names-60k") { NameLength = 60_000 },
         Repeat("repeat", 100),
         Repeat("repeat", 1_000),
+        Repeat("repeat", 2_048),
         Repeat("repeat", 10_000),
         Repeat("distinct", 1_000) with
         {
             HasDistinctNames = true,
         },
-        Repeat("distinct", 10_000) with
+        Repeat("distinct", 2_048) with
         {
             HasDistinctNames = true,
         },
