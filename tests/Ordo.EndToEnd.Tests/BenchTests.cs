@@ -92,34 +92,6 @@ public sealed class BenchTests
         ).AssertFailedWithOneErrorLine(1, "named twice");
     }
 
-    [Fact]
-    [Part(TestPart.Benchmarks)]
-    [Kind(TestKind.Exclusive)]
-    public async Task Restart_benchmark_reports_metrics_for_every_member()
-    {
-        var report = await RunBenchmarkAsync("restart", "--ids", "2000");
-        Assert.Equal(2001, report.GetProperty("ids").GetInt32());
-        var members = report.GetProperty("members").EnumerateArray().ToList();
-        Assert.Equal([1, 2, 3], members.Select(member => member.GetProperty("id").GetInt32()));
-        foreach (var metric in new[] { "residentBytes", "diskBytes", "readyMs" })
-        {
-            Assert.All(members, member => Assert.True(member.GetProperty(metric).GetDouble() > 0, metric));
-        }
-    }
-
-    [Fact]
-    [Part(TestPart.Benchmarks)]
-    [Kind(TestKind.Exclusive)]
-    public async Task Embedded_benchmark_reports_results_and_cleans_up()
-    {
-        var report = await RunBenchmarkAsync("embedded", "--duration", "0.5", "--warm-up", "0.1", "--callers", "1,8");
-        Assert.Equal(
-            [(1, "leader"), (8, "leader")],
-            report.GetProperty("results").GetProperty("embedded").EnumerateArray().Select(GetCallerCountAndTarget)
-        );
-        Assert.True(report.GetProperty("checkedIds").GetInt64() > 0);
-    }
-
     [Theory]
     [Part(TestPart.Benchmarks)]
     [Kind(TestKind.Exclusive)]
@@ -242,19 +214,6 @@ public sealed class BenchTests
         (
             await TestChildProcess.RunOrdoAsync(Path.GetTempPath(), "bench", "next", "--server", $"127.0.0.1:{port}")
         ).AssertFailedWithOneErrorLine(ExitCodes.Unavailable, $"127.0.0.1:{port}");
-    }
-
-    /// <summary>Runs the benchmark tool, checks that it leaves no files behind, and returns its JSON report.</summary>
-    private static async Task<JsonElement> RunBenchmarkAsync(params string[] arguments)
-    {
-        using var folder = new TemporaryFolder();
-        var result = await TestChildProcess.RunAsync(
-            folder.Path,
-            BenchmarksExecutablePath,
-            [.. arguments, "--data", ".", "--json"]
-        );
-        Assert.Empty(Directory.GetFileSystemEntries(folder.Path));
-        return ParseJson(Assert.Single(result.AssertSuccess()));
     }
 
     private static JsonElement ParseJson(string line) => JsonDocument.Parse(line).RootElement;

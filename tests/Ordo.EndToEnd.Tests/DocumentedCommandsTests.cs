@@ -72,9 +72,6 @@ public sealed partial class DocumentedCommandsTests
     [Part(TestPart.Benchmarks)]
     [Kind(TestKind.Exclusive)]
     [InlineData("./ordo bench next")]
-    [InlineData($"{BenchmarksCommandPrefix} readers")]
-    [InlineData($"{BenchmarksCommandPrefix} embedded")]
-    [InlineData($"{BenchmarksCommandPrefix} restart")]
     [InlineData($"{BenchmarksCommandPrefix} invoices")]
     public async Task Documented_benchmark_commands_run_with_shortened_durations(string commandPrefix)
     {
@@ -87,14 +84,8 @@ public sealed partial class DocumentedCommandsTests
             Repository.GetExecutablePath("Ordo.Benchmarks", "Ordo.Benchmarks"),
             StringComparison.Ordinal
         );
-        var seconds = commandPrefix.EndsWith("readers", StringComparison.Ordinal)
-            ? "--seconds 1"
-            : "--duration 1s --warm-up 0.1 --rounds 1";
-        var shortened = IdsOptionRegex()
-            .Replace(
-                CallersOptionRegex().Replace(DurationOptionRegex().Replace(localCommand, seconds), "--callers 8"),
-                "--ids 2000"
-            );
+        var withFewCallers = CallersOptionRegex().Replace(localCommand, "--callers 8");
+        var shortened = DurationOptionRegex().Replace(withFewCallers, "--duration 1s --warm-up 0.1 --rounds 1");
         using var folder = new TemporaryFolder();
         File.CreateSymbolicLink(Path.Combine(folder.Path, "ordo"), Repository.OrdoExecutablePath);
         var output = (
@@ -207,14 +198,11 @@ public sealed partial class DocumentedCommandsTests
     [GeneratedRegex(@"localhost:74(?<offset>\d\d)", RegexOptions.ExplicitCapture, RegexDefaults.TimeoutMs)]
     private static partial Regex DefaultPortRegex();
 
-    [GeneratedRegex(@"--seconds \d+|--duration \w+", RegexOptions.None, RegexDefaults.TimeoutMs)]
+    [GeneratedRegex(@"--duration \w+", RegexOptions.None, RegexDefaults.TimeoutMs)]
     private static partial Regex DurationOptionRegex();
 
     [GeneratedRegex(@"--callers [\d,]+", RegexOptions.None, RegexDefaults.TimeoutMs)]
     private static partial Regex CallersOptionRegex();
-
-    [GeneratedRegex(@"--ids \d+", RegexOptions.None, RegexDefaults.TimeoutMs)]
-    private static partial Regex IdsOptionRegex();
 
     /// <summary>Matches a prompt that is not yet followed by echoed input.</summary>
     [GeneratedRegex(

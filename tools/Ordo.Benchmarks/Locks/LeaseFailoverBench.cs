@@ -5,33 +5,29 @@ using Ordo.CommandLine;
 namespace Ordo.Benchmarks.Locks;
 
 /// <summary>Counts the locks that live clients lose while the leader is killed again and again.</summary>
-internal sealed class LeaseFailoverBench(LockCluster cluster, TimeSpan ttl, int kills, TimeSpan pause)
+internal sealed class LeaseFailoverBench(LockCluster cluster, TimeSpan ttl, int kills)
 {
     public static CliCommand CreateCommand()
     {
         var kills = CliOptions.IntegerOption("--kills", "How often the leader is killed. Default 100.", 1, 10_000);
         var clients = CliOptions.IntegerOption("--clients", "The clients, each with one lock. Default 16.", 1, 1000);
         var ttl = CliOptions.SecondsOption("--ttl", "The TTL of the leases. Default 5.", 1, 60);
-        var pause = CliOptions.SecondsOption("--pause", "The time from a restart to the next kill. Default 0.", 0, 60);
         var command = new CliCommand(
             "lease-failover",
-            "Kills and restarts the leader repeatedly, and counts the locks that live clients lose. With the etcd "
-                + "backend, it kills Ordo's members in turn.",
+            "Kills and restarts the leader repeatedly, and counts the locks that live clients lose.",
             $"{BenchmarkCommands.CommandLinePrefix} lease-failover --kills 100"
         )
         {
             kills,
             clients,
             ttl,
-            pause,
         };
         return LockCluster.AddOptionsAndAction(command, (parsed, cluster, stop) =>
         {
             var bench = new LeaseFailoverBench(
                 cluster,
                 parsed.GetValue(ttl) ?? TimeSpan.FromSeconds(5),
-                (int)(parsed.GetValue(kills) ?? 100),
-                parsed.GetValue(pause) ?? TimeSpan.Zero
+                (int)(parsed.GetValue(kills) ?? 100)
             );
             return bench.RunAsync((int)(parsed.GetValue(clients) ?? 16), stop);
         });
@@ -83,12 +79,11 @@ internal sealed class LeaseFailoverBench(LockCluster cluster, TimeSpan ttl, int 
         for (var kill = 1; kill <= kills; kill++)
         {
             progress.Show($"kill {kill} of {kills}");
-            var index = await cluster.FindLeaderIndexAsync(stop) ?? (kill % LockCluster.MemberCount);
+            var index = await cluster.FindLeaderIndexAsync(stop);
             var member = cluster.Processes.Members[index];
             await cluster.Processes.KillMemberAsync(member);
             cluster.Processes.StartMember(member);
             await cluster.Processes.WaitUntilMemberReadyAsync(member, stop);
-            await Task.Delay(pause, stop);
         }
 
         return Stopwatch.GetElapsedTime(startedAt);

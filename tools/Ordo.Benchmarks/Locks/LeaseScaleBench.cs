@@ -126,7 +126,7 @@ internal sealed class LeaseScaleBench(LockCluster cluster, int leaseCount, TimeS
         return results;
     }
 
-    private void WriteMemoryTable(List<MemoryUse> before, List<MemoryUse> after, int? leader)
+    private void WriteMemoryTable(List<MemoryUse> before, List<MemoryUse> after, int leader)
     {
         var table = new TextTable("member", "live heap B/lease", "resident B/lease", "resident MiB");
         for (var i = 0; i < after.Count; i++)

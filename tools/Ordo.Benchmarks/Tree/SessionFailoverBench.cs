@@ -8,7 +8,7 @@ using Ordo.TestKit.ZooKeeper;
 namespace Ordo.Benchmarks.Tree;
 
 /// <summary>Counts the ZooKeeper sessions that live clients lose while Ordo's leader is killed repeatedly.</summary>
-internal sealed class SessionFailoverBench(OrdoEnsemble ordo, TimeSpan timeout, int kills, TimeSpan pause)
+internal sealed class SessionFailoverBench(OrdoEnsemble ordo, TimeSpan timeout, int kills)
 {
     /// <summary>ZooKeeper's Java client waits for a random time up to this limit before it reconnects.</summary>
     private static readonly TimeSpan MaxReconnectDelay = TimeSpan.FromSeconds(1);
@@ -20,7 +20,6 @@ internal sealed class SessionFailoverBench(OrdoEnsemble ordo, TimeSpan timeout, 
         var kills = CliOptions.IntegerOption("--kills", "How often the leader is killed. Default 100.", 1, 10_000);
         var sessions = CliOptions.IntegerOption("--sessions", "The number of sessions. Default 15.", 1, 1000);
         var timeout = CliOptions.SecondsOption("--session-timeout", "The timeout of the sessions. Default 5.", 4, 40);
-        var pause = CliOptions.SecondsOption("--pause", "The time from a restart to the next kill. Default 0.", 0, 60);
         var data = BenchCommand.CreateDataDirectoryOption();
         var command = new CliCommand(
             "zookeeper-failover",
@@ -31,7 +30,6 @@ internal sealed class SessionFailoverBench(OrdoEnsemble ordo, TimeSpan timeout, 
             kills,
             sessions,
             timeout,
-            pause,
             data,
         };
         command.SetAction(parsed =>
@@ -42,8 +40,7 @@ internal sealed class SessionFailoverBench(OrdoEnsemble ordo, TimeSpan timeout, 
                 var bench = new SessionFailoverBench(
                     ordo,
                     parsed.GetValue(timeout) ?? TimeSpan.FromSeconds(5),
-                    (int)(parsed.GetValue(kills) ?? 100),
-                    parsed.GetValue(pause) ?? TimeSpan.Zero
+                    (int)(parsed.GetValue(kills) ?? 100)
                 );
                 await bench.RunAsync((int)(parsed.GetValue(sessions) ?? 15), stop);
             })
@@ -139,7 +136,6 @@ internal sealed class SessionFailoverBench(OrdoEnsemble ordo, TimeSpan timeout, 
             await ordo.Cluster.KillMemberAsync(leader);
             ordo.Cluster.StartMember(leader);
             await ordo.Cluster.WaitUntilMemberReadyAsync(leader, stop);
-            await Task.Delay(pause, stop);
         }
 
         return Stopwatch.GetElapsedTime(startedAt);

@@ -1,10 +1,10 @@
 using Ordo.CommandLine;
+using Ordo.TestKit;
 
 namespace Ordo.Benchmarks.Systems.PrimarySequencer;
 
 /// <summary>Three server processes of <c>ordo systems primary</c>, and the IDs that they have issued.</summary>
-/// <param name="command">The executable, and the arguments that precede <c>server N</c>.</param>
-internal sealed class PrimaryBackupCluster(string[] command, string directory, string protocol) : IAsyncDisposable
+internal sealed class PrimaryBackupCluster(string directory, string protocol) : IAsyncDisposable
 {
     public const int ServerCount = 3;
 
@@ -26,7 +26,6 @@ internal sealed class PrimaryBackupCluster(string[] command, string directory, s
     public async Task StartAsync(CancellationToken stop)
     {
         _firstPort = FindFreeBasePort();
-        Directory.CreateDirectory(directory);
         await File.WriteAllTextAsync(ConfigPath, $$"""{"PORT_START_RANGE": {{_firstPort}}}""", stop);
         await Task.WhenAll(Enumerable.Range(1, ServerCount).Select(server => StartServerAsync(server, stop)));
     }
@@ -36,10 +35,10 @@ internal sealed class PrimaryBackupCluster(string[] command, string directory, s
         var ready = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         string[] options = ["--config", ConfigPath, "--data", directory, "--protocol", protocol];
         _processesByServerId[server] = ChildProcess.Start(
-            [.. command[1..], "server", $"{server}", .. options],
+            ["systems", "primary", "server", $"{server}", .. options],
             OnLine,
             configureEnvironment: environment => ChildRuntimeSettings.ApplyToEnvironment(environment, ServerCount),
-            executable: command[0]
+            executable: Repository.SystemsExecutablePath
         );
         if (
             await Task.WhenAny(ready.Task, _processesByServerId[server].ExitTask, Task.Delay(ServerReadyTimeout, stop))

@@ -3,7 +3,6 @@ using System.Diagnostics;
 using Ordo.Cli.Bench;
 using Ordo.Cli.Local;
 using Ordo.CommandLine;
-using Ordo.TestKit;
 using static Ordo.Benchmarks.BenchmarkComparison;
 
 namespace Ordo.Benchmarks.Systems.PrimarySequencer;
@@ -31,11 +30,6 @@ internal static class PrimarySequencerBench
             Description = "How the servers order requests.",
             DefaultValueFactory = _ => "primary",
         }.AcceptOnlyFromAmong("primary", "multicast");
-        var baseline = new Option<string?>("--baseline")
-        {
-            Description = "Also measure another build. Give the words that precede 'server N' in its command line.",
-            HelpName = "COMMAND",
-        };
         var data = BenchCommand.CreateDataDirectoryOption();
         var command = new CliCommand(
             CommandName,
@@ -47,7 +41,6 @@ internal static class PrimarySequencerBench
             rounds,
             seconds,
             protocol,
-            baseline,
             data,
         };
         command.SetAction(parsed =>
@@ -58,8 +51,7 @@ internal static class PrimarySequencerBench
                     (int)(parsed.GetValue(callers) ?? 64),
                     (int)(parsed.GetValue(rounds) ?? 5),
                     parsed.GetValue(seconds) ?? TimeSpan.FromSeconds(3),
-                    parsed.GetRequiredValue(protocol),
-                    parsed.GetValue(baseline)?.Split(' ', StringSplitOptions.RemoveEmptyEntries)
+                    parsed.GetRequiredValue(protocol)
                 );
                 await RunAsync(directory.Path, settings, stop);
             })
@@ -69,67 +61,36 @@ internal static class PrimarySequencerBench
 
     private static async Task RunAsync(string directory, RunSettings settings, CancellationToken stop)
     {
-        await using var current = CreateBuild("current", [Repository.SystemsExecutablePath, "systems", CommandName]);
-        await using var baseline = settings.BaselineCommand is [_, ..] command
-            ? CreateBuild("baseline", command)
-            : null;
-        Build[] builds = baseline is null ? [current] : [current, baseline];
-        foreach (var build in builds)
+        await using var cluster = new PrimaryBackupCluster(directory, settings.Protocol);
+        await cluster.StartAsync(stop);
+        await MeasureThroughputAsync(cluster, settings.CallerCount, WarmUpRounds * settings.Duration, stop);
+
+        List<double> rates = [];
+        List<double> latencies = [];
+        for (var round = 0; round < settings.RoundCount; round++)
         {
-            await build.Cluster.StartAsync(stop);
-            await MeasureThroughputAsync(build.Cluster, settings.CallerCount, WarmUpRounds * settings.Duration, stop);
+            rates.Add(await MeasureThroughputAsync(cluster, settings.CallerCount, settings.Duration, stop));
+            latencies.Add(await MeasureLatencyMsAsync(cluster, settings.Duration / 5, stop));
         }
 
-        // The builds alternate, so that background load on the machine affects both equally.
-        var turns = Enumerable.Range(0, settings.RoundCount).SelectMany(_ => builds).ToList();
-        foreach (var build in turns)
-        {
-            build.Rates.Add(await MeasureThroughputAsync(build.Cluster, settings.CallerCount, settings.Duration, stop));
-            build.Latencies.Add(await MeasureLatencyMsAsync(build.Cluster, settings.Duration / 5, stop));
-        }
-
+        List<double> failovers = [];
         if (settings.Protocol == "primary")
         {
-            foreach (var build in turns)
+            for (var round = 0; round < settings.RoundCount; round++)
             {
-                build.Failovers.Add(await MeasureFailoverSecondsAsync(build.Cluster, stop));
+                failovers.Add(await MeasureFailoverSecondsAsync(cluster, stop));
             }
         }
 
-        PrintResults(builds, settings);
-
-        Build CreateBuild(string name, string[] words) =>
-            new(name, new PrimaryBackupCluster(words, Path.Combine(directory, name), settings.Protocol));
-    }
-
-    private static void PrintResults(Build[] builds, RunSettings settings)
-    {
-        var table = new TextTable(
-            "build",
-            $"IDs/s ({settings.CallerCount} clients)",
-            "range",
-            "ms (1 client)",
-            "failover s"
+        var table = new TextTable($"IDs/s ({settings.CallerCount} clients)", "range", "ms (1 client)", "failover s");
+        table.AddRow(
+            $"{Median(rates):N0}",
+            $"{rates.Min():N0} to {rates.Max():N0}",
+            $"{Median(latencies):F2}",
+            failovers.Count > 0 ? $"{Median(failovers):F2}" : "-"
         );
-        foreach (var build in builds)
-        {
-            table.AddRow(
-                build.Name,
-                $"{Median(build.Rates):N0}",
-                $"{build.Rates.Min():N0} to {build.Rates.Max():N0}",
-                $"{Median(build.Latencies):F2}",
-                build.Failovers.Count > 0 ? $"{Median(build.Failovers):F2}" : "-"
-            );
-        }
-
         table.WriteToConsole();
         Console.WriteLine($"The results are medians of {settings.RoundCount} rounds. No ID was issued twice.");
-        if (builds is [var current, var baseline])
-        {
-            Console.WriteLine(
-                $"The throughput is {Median(current.Rates) / Median(baseline.Rates):F2} times the baseline's."
-            );
-        }
     }
 
     /// <summary>Returns the median latency of one client at server 2, which has to forward the requests.</summary>
@@ -187,23 +148,5 @@ internal static class PrimarySequencerBench
         return seconds;
     }
 
-    private sealed record RunSettings(
-        int CallerCount,
-        int RoundCount,
-        TimeSpan Duration,
-        string Protocol,
-        string[]? BaselineCommand
-    );
-
-    /// <summary>The servers of one build, and their result in each round.</summary>
-    private sealed record Build(string Name, PrimaryBackupCluster Cluster) : IAsyncDisposable
-    {
-        public List<double> Rates { get; } = [];
-
-        public List<double> Latencies { get; } = [];
-
-        public List<double> Failovers { get; } = [];
-
-        public ValueTask DisposeAsync() => Cluster.DisposeAsync();
-    }
+    private sealed record RunSettings(int CallerCount, int RoundCount, TimeSpan Duration, string Protocol);
 }

@@ -4,6 +4,7 @@ using Ordo.Cli.Local;
 using Ordo.CommandLine;
 using Ordo.Systems.Sequencer;
 using Ordo.Systems.Sequencer.Core;
+using Ordo.TestKit;
 
 namespace Ordo.Benchmarks.Systems.Sequencer;
 
@@ -20,8 +21,7 @@ internal sealed class SequencerProcess : IAsyncDisposable
     private readonly ChildProcess _process;
     private int _skippedServerCount;
 
-    /// <param name="command">The program and the first arguments that start the whole system.</param>
-    public SequencerProcess(IReadOnlyList<string> command, int servers, bool useSeparateProcesses)
+    public SequencerProcess(int servers, bool useSeparateProcesses)
     {
         var port = LocalPorts.FindFreePortRangeStart(servers + 1);
         Address = new IPEndPoint(IPAddress.Loopback, port);
@@ -29,7 +29,8 @@ internal sealed class SequencerProcess : IAsyncDisposable
         File.WriteAllText(config, new SequencerConfig(IPAddress.Loopback, port, port + 1, servers).Format());
         string[] arguments =
         [
-            .. command.Skip(1),
+            "sequencer",
+            "up",
             "--config",
             config,
             "--data",
@@ -49,7 +50,7 @@ internal sealed class SequencerProcess : IAsyncDisposable
                     Interlocked.Increment(ref _skippedServerCount);
                 }
             },
-            executable: command[0]
+            executable: Repository.SystemsExecutablePath
         );
     }
 
