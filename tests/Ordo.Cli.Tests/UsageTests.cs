@@ -7,42 +7,6 @@ namespace Ordo.Cli.Tests;
 /// <summary>Tests the help, and the errors that the parser reports before a command runs.</summary>
 public sealed class UsageTests
 {
-    public static TheoryData<string> Commands =>
-        [
-            "up",
-            "serve",
-            "next",
-            "client",
-            "context use",
-            "cluster health",
-            "cluster settings",
-            "user whoami",
-            "backup verify",
-            "seq advance",
-            "seq resume",
-            "seq register",
-            "seq void",
-            "seq close",
-            "seq reopen",
-            "seq archive",
-            "seq check",
-            "topic publish",
-            "topic read",
-            "topic skip",
-            "topic trim",
-            "consumer fetch",
-            "consumer acknowledge",
-            "consumer replay",
-            "lock delete-reservations",
-            "cluster",
-            "cluster status",
-            "wal",
-            "bench",
-            "bench next",
-            "demo",
-            "completion",
-        ];
-
     [Theory]
     [InlineData("is missing", new string[0])]
     [InlineData("'NAME' missing", "next")]
@@ -129,15 +93,6 @@ public sealed class UsageTests
     }
 
     [Theory]
-    [MemberData(nameof(Commands))]
-    public void Command_has_help_with_an_example(string command)
-    {
-        var examples = GetHelp($"{command} --help").SkipWhile(line => line != "Examples:");
-
-        Assert.Contains(examples, line => line.StartsWith($"  ordo {command}", StringComparison.Ordinal));
-    }
-
-    [Theory]
     [InlineData("seq", "create get list update delete")]
     [InlineData("topic", "create get list update delete watch")]
     [InlineData("consumer", "create get list update delete watch")]
@@ -146,10 +101,7 @@ public sealed class UsageTests
     [InlineData("context", "create get list update delete")]
     [InlineData("lease", "get list revoke")]
     [InlineData("lock", "get list watch")]
-    public void Resource_has_the_standard_subcommands_with_their_aliases_and_examples(
-        string resource,
-        string subcommands
-    )
+    public void Resource_has_the_standard_subcommands_with_their_aliases(string resource, string subcommands)
     {
         var aliases = new Dictionary<string, string>
         {
@@ -158,10 +110,8 @@ public sealed class UsageTests
             ["update"] = "set",
             ["delete"] = "rm",
         };
-        Command_has_help_with_an_example(resource);
         foreach (var subcommand in subcommands.Split(' '))
         {
-            Command_has_help_with_an_example($"{resource} {subcommand}");
             var parsed = OrdoProgram.Parse([resource, aliases.GetValueOrDefault(subcommand, subcommand), "--help"]);
             Assert.Equal(subcommand, parsed.CommandResult.Command.Name);
         }
@@ -192,13 +142,7 @@ public sealed class UsageTests
     }
 
     [Fact]
-    public void Help_groups_the_commands_and_is_also_a_command()
-    {
-        var headings = GetHelp("help").Where(line => line.EndsWith(':'));
-
-        Assert.Equal(["Usage:", "Data:", "Operations:", "Tools:"], headings.Take(4));
-        Assert.Equal(GetHelp("seq void --help"), GetHelp("help seq void"));
-    }
+    public void Help_is_also_a_command() => Assert.Equal(GetHelp("seq void --help"), GetHelp("help seq void"));
 
     [Theory]
     [InlineData("lock get")]

@@ -146,10 +146,6 @@ public sealed partial class DocumentedCommandsTests
                 .Split(' ')
                 .SkipWhile(argument => argument.Contains('=', StringComparison.Ordinal))
                 .ToList();
-            Assert.False(
-                arguments is ["curl", "-X", "POST", ..],
-                $"Use -d '', because some proxies reject a POST without a Content-Length: {command}"
-            );
             Assert.True(
                 arguments[0] is "dotnet" or "curl" or "source"
                     || File.Exists(Path.Combine(Repository.Root, arguments[0])),

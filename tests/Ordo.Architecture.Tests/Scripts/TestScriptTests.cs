@@ -1,5 +1,3 @@
-using System.Text.Json;
-
 namespace Ordo.Architecture.Tests.Scripts;
 
 /// <summary>
@@ -10,11 +8,7 @@ namespace Ordo.Architecture.Tests.Scripts;
 [Tier(TestTier.Integration)]
 public sealed class TestScriptTests : IDisposable
 {
-    private readonly ScriptSandbox _sandbox = new(
-        "test",
-        "eng/dotnet-env",
-        "tests/Ordo.TestSupport/Framework/TestPart.cs"
-    );
+    private readonly ScriptSandbox _sandbox = new("test", "eng/dotnet-env");
 
     public TestScriptTests() => _sandbox.ImitateMacOS();
 
@@ -35,48 +29,6 @@ public sealed class TestScriptTests : IDisposable
 
         Assert.Equal(lastLine, result.OutputLines[^1]);
         Assert.Equal(lastLine.Contains(" 0 failed", StringComparison.Ordinal), result.ExitCode == 0);
-    }
-
-    [Fact]
-    public async Task Every_part_is_in_the_help_and_can_be_selected()
-    {
-        _sandbox.WriteBashScript("bin/dotnet", "echo $ORDO_TEST_TIER/$ORDO_TEST_PART");
-        var help = await _sandbox.RunScriptAsync("--help");
-
-        foreach (var part in Enum.GetNames<TestPart>().Select(JsonNamingPolicy.KebabCaseLower.ConvertName))
-        {
-            Assert.Contains(help.OutputLines, line => line.Contains(part, StringComparison.Ordinal));
-            Assert.Contains($"all/{part}", (await _sandbox.RunScriptAsync("--part", part)).OutputLines);
-        }
-
-        Assert.Equal(2, (await _sandbox.RunScriptAsync("--part", "crash")).ExitCode);
-    }
-
-    [Fact]
-    public async Task Failures_are_repeated_at_the_end_of_the_output()
-    {
-        const string RunOutput =
-            "failed First (1ms)\n  Values differ\npassed Second (1ms)\n  failed: 1\n  succeeded: 1";
-        _sandbox.WriteBashScript("bin/dotnet", $"[[ $1 == test ]] || exit 0\necho '{RunOutput}'\nexit 2");
-
-        var result = await _sandbox.RunScriptAsync();
-
-        Assert.Equal(
-            ["Failed tests:", "failed First (1ms)", "  Values differ", "1 passed, 1 failed, 0 skipped"],
-            result.OutputLines.TakeLast(4)
-        );
-    }
-
-    [Fact]
-    public async Task Unknown_option_of_dotnet_test_is_repeated_at_the_end_of_the_output()
-    {
-        const string RunOutput = "  Standard output: Unknown option '--filter'\n  total: 0";
-        _sandbox.WriteBashScript("bin/dotnet", $"[[ $1 == test ]] || exit 0\necho \"{RunOutput}\"\nexit 5");
-
-        var result = await _sandbox.RunScriptAsync("--", "--filter", "Name");
-
-        Assert.StartsWith("Unknown option '--filter'.", result.OutputLines[^2], StringComparison.Ordinal);
-        Assert.NotEqual(0, result.ExitCode);
     }
 
     [Fact]

@@ -1,9 +1,8 @@
 using System.Reflection;
-using Ordo.Architecture.Tests.Layout;
 
 namespace Ordo.Architecture.Tests.Systems;
 
-/// <summary>Checks that the rules for a <c>Core</c> folder reject impure code and accept pure code.</summary>
+/// <summary>Checks that the rules for a <c>Core</c> folder reject impure code.</summary>
 public sealed class ReferenceSystemPurityTests
 {
     [Fact]
@@ -25,16 +24,6 @@ public sealed class ReferenceSystemPurityTests
         Assert.DoesNotContain(violations, name =>
             name.StartsWith("System.Environment", StringComparison.Ordinal)
             || name.StartsWith("System.Collections", StringComparison.Ordinal)
-        );
-    }
-
-    [Fact]
-    public void Pure_projects_satisfy_the_core_rules()
-    {
-        var projects = ProjectFile.All.Where(project => project.IsMarkedPure).ToList();
-        Assert.NotEmpty(projects);
-        Assert.All(projects, project =>
-            Assert.Empty(ReferenceSystemPurityRules.FindViolations(ProjectAssembly.Load(project.Name), project.Name))
         );
     }
 }

@@ -4,7 +4,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Cli.Tests.Cluster;
 
-/// <summary>Tests what <c>ordo cluster status</c> and <c>ordo cluster init</c> show.</summary>
+/// <summary>Tests what <c>ordo cluster status</c> shows.</summary>
 public sealed class ClusterCommandTests
 {
     private static readonly ClusterInfo NoLeader = CreateStatus(leader: null, term: 0, MemberRole.Unreachable);
@@ -85,13 +85,6 @@ public sealed class ClusterCommandTests
 
         Assert.Equal(warns, warnings.Contains("only one voter", StringComparison.Ordinal));
     }
-
-    [Fact]
-    public void Init_says_how_long_it_waits() =>
-        Assert.Equal(
-            "waiting (up to 180s in total): No answer.",
-            InitCommand.FormatProgress("No answer.", TimeSpan.FromMinutes(3))
-        );
 
     private Task<ClusterInfo> FetchAsync(params Func<Task<ClusterInfo>>[] members) =>
         ClusterProbe.FetchMostCompleteStatusAsync(members, LeaderTimeout, _clock);

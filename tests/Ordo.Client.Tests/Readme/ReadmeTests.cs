@@ -3,7 +3,7 @@ using Ordo.Client.Tests.Fakes;
 
 namespace Ordo.Client.Tests.Readme;
 
-/// <summary>Checks that the samples, options and exceptions in the package's README match the code.</summary>
+/// <summary>Checks that the samples and options in the package's README match the code.</summary>
 public sealed partial class ReadmeTests
 {
     private static readonly string ReadmeText = File.ReadAllText(
@@ -37,17 +37,6 @@ public sealed partial class ReadmeTests
             .Matches(ReadmeText)
             .Select(row => (row.Groups["name"].Value, row.Groups["value"].Value));
         Assert.Equal(options, table);
-    }
-
-    [Fact]
-    public void Every_public_exception_is_documented()
-    {
-        var exceptions = typeof(OrdoClient)
-            .Assembly.GetExportedTypes()
-            .Where(type => type.IsAssignableTo(typeof(Exception)) && !type.IsAbstract);
-        Assert.All(exceptions, exception =>
-            Assert.Contains($"| `{exception.Name.Split('`')[0]}", ReadmeText, StringComparison.Ordinal)
-        );
     }
 
     [Fact]

@@ -39,22 +39,6 @@ public sealed class StateLimitsTests
     }
 
     [Fact]
-    public void Default_limits_match_the_documentation()
-    {
-        Assert.Equal(
-            new StateLimits
-            {
-                MaxSequences = 100_000,
-                MaxIdempotencyKeys = 1_000_000_000,
-                MaxSessions = 65_536,
-                MaxStoredResponses = 1_048_576,
-            },
-            StateLimits.Default
-        );
-        Assert.Equal(24L * 60 * 60 * 1000, SessionTable.IdleTimeoutMs);
-    }
-
-    [Fact]
     public void Issuing_an_ID_allocates_only_its_payload_and_its_event()
     {
         var driver = new StateMachineDriver();

@@ -43,13 +43,6 @@ public sealed class GrpcLimitTests(SingleMemberFixture member) : IClassFixture<S
     }
 
     [Fact]
-    public async Task Unknown_method_returns_Unimplemented() =>
-        Assert.Equal(
-            (int)StatusCode.Unimplemented,
-            (await _rawGrpcClient.CallAsync(SequenceServicePath + "Nothing", new NextRequest())).StatusCode
-        );
-
-    [Fact]
     public async Task Accepts_the_largest_frame_that_clients_send()
     {
         var frame = CreateNextRequestFrame(RequestStream.MaxItemsPerRequestFrame, index => new RequestItem

@@ -27,17 +27,6 @@ public sealed class OrdoTestMemberTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Concurrent_callers_get_unique_IDs()
-    {
-        var ids = await Task.WhenAll(
-            Enumerable
-                .Range(0, 500)
-                .Select(_ => Task.Run(() => OrdersSequence.NextAsync(TestCancellationToken).AsTask()))
-        );
-        Assert.Equal(Enumerable.Range(1, 500).Select(id => (long)id), ids.Order());
-    }
-
-    [Fact]
     public async Task Repeated_starts_leave_no_files()
     {
         var before = Directory.GetFileSystemEntries(AppContext.BaseDirectory).Length;

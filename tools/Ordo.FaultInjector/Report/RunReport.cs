@@ -43,7 +43,7 @@ internal static class RunReport
     }
 
     /// <summary>Returns a page that needs no other files.</summary>
-    public static string FormatHtml(
+    private static string FormatHtml(
         string title,
         RunOptions options,
         History history,

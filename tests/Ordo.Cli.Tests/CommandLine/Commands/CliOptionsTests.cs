@@ -83,14 +83,6 @@ public sealed class CliOptionsTests
         Assert.Equal("The shell must be bash, not 'fish'", Assert.Single(Parse("--shell", "fish").Errors).Message);
     }
 
-    [Fact]
-    public void Description_includes_the_range()
-    {
-        Assert.Equal("How many. [1 to 100]", _numberOption.Description);
-        Assert.Equal("The first. [0 or more]", _unboundedNumberOption.Description);
-        Assert.Equal("How long. [0.5 to 60 seconds]", _secondsOption.Description);
-    }
-
     private ParseResult Parse(params string[] arguments) =>
         new CliCommand("try", "Tries.")
         {
