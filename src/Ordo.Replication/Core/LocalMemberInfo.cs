@@ -1,6 +1,5 @@
 using Ordo.Primitives;
 using Ordo.Raft;
-using Ordo.StateMachine;
 
 namespace Ordo.Replication;
 
@@ -26,16 +25,7 @@ public sealed record LocalMemberInfo
     public required MemberId LeaderId { get; init; }
     public LogBackendHealth BackendHealth { get; init; }
 
-    public required LogIndex LastLogIndex { get; init; }
-    public required LogIndex FlushedIndex { get; init; }
-    public required LogIndex CommitIndex { get; init; }
     public required LogIndex AppliedIndex { get; init; }
-
-    public required ulong StateMachinePosition { get; init; }
-    public required StateHash StateHash { get; init; }
-
-    public required int PendingCommandCount { get; init; }
-    public required bool HasFreeDiskSpace { get; init; }
 
     /// <summary>The moving average of the duration of log flushes, or zero if there has been no flush.</summary>
     public TimeSpan FlushTime { get; init; }

@@ -11,10 +11,7 @@ namespace Ordo.Server.Runtime;
 internal readonly record struct CommandOutcome(CommandResult Result, Failure? Failure, ulong Position = 0);
 
 /// <summary>The value of a read, or why it has none.</summary>
-/// <param name="Position">
-/// The number of commands and configuration changes that had been applied at the time of the read, or 0 for a failure.
-/// </param>
-internal readonly record struct ReadOutcome<T>(T? Value, Failure? Failure, ulong Position = 0);
+internal readonly record struct ReadOutcome<T>(T? Value, Failure? Failure);
 
 /// <summary>Turns a command's callbacks into a task that an operation can await.</summary>
 internal sealed class CommandCompletionSource()
@@ -35,7 +32,7 @@ internal sealed class ReadCompletionSource<T>(Func<IStateView, T> read)
     {
         try
         {
-            TrySetResult(new ReadOutcome<T>(read(state), null, state.Position));
+            TrySetResult(new ReadOutcome<T>(read(state), null));
         }
 #pragma warning disable CA1031 // Pass any exception to the caller, so that the event loop keeps running.
         catch (Exception failure)

@@ -138,7 +138,7 @@ internal sealed class WaitingReadCompletionSource<T> : TaskCompletionSource<Read
         {
             if (read(state) is { } value)
             {
-                TrySetResult(new ReadOutcome<T>(value, null, state.Position));
+                TrySetResult(new ReadOutcome<T>(value, null));
             }
             else
             {

@@ -38,7 +38,6 @@ public sealed class StateSnapshot
     internal StateSnapshot(OrdoState state)
     {
         Position = state.Position;
-        ClusterTimeMs = state.ClusterTimeMs;
         Hash = state.Hash;
         foreach (var module in state.Registry.Modules)
         {
@@ -49,8 +48,6 @@ public sealed class StateSnapshot
     }
 
     public ulong Position { get; }
-
-    public long ClusterTimeMs { get; }
 
     public StateHash Hash { get; }
 
