@@ -1,7 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Logging.Abstractions;
 using Ordo.Primitives;
 using Ordo.Replication;
@@ -265,24 +263,11 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
     /// <summary>Writes a CA and one certificate that all members use.</summary>
     private TlsFilePaths WriteCaAndMemberCertificate()
     {
-        var now = DateTimeOffset.UtcNow;
-        using var caKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var caRequest = new CertificateRequest("CN=ca", caKey, HashAlgorithmName.SHA256);
-        caRequest.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority());
-        using var ca = caRequest.CreateSelfSigned(now.AddDays(-2), now.AddDays(2));
-
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest("CN=member", key, HashAlgorithmName.SHA256);
-        var names = new SubjectAlternativeNameBuilder();
-        names.AddIpAddress(IPAddress.Loopback);
-        request.CertificateExtensions.Add(names.Build());
-        OidCollection serverAndClient = [new Oid("1.3.6.1.5.5.7.3.1"), new Oid("1.3.6.1.5.5.7.3.2")];
-        request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension(serverAndClient, critical: false));
-        using var certificate = request.Create(ca, now.AddDays(-1), now.AddDays(1), serialNumber: [1]);
-
+        using var ca = TestCertificates.CreateCa();
+        using var certificate = TestCertificates.IssueForMember(ca, "member");
         var files = new TlsFilePaths(_folder["member.pem"], _folder["member.key"], _folder["ca.pem"]);
         File.WriteAllText(files.CertificatePath, certificate.ExportCertificatePem());
-        File.WriteAllText(files.PrivateKeyPath, key.ExportPkcs8PrivateKeyPem());
+        File.WriteAllText(files.PrivateKeyPath, TestCertificates.ExportPrivateKeyPem(certificate));
         File.WriteAllText(files.CaPath, ca.ExportCertificatePem());
         return files;
     }

@@ -28,11 +28,11 @@ public sealed class ServerTlsTests : IDisposable
     [Fact]
     public async Task REST_and_gRPC_share_one_TLS_port_that_rejects_cleartext()
     {
-        using var root = CreateCa();
-        using var certificate = IssueServerCertificate(root);
+        using var root = TestCertificates.CreateCa();
+        using var certificate = TestCertificates.IssueForMember(root, "localhost");
         var files = WriteTlsFiles(
             certificate.ExportCertificatePem() + "\n" + root.ExportCertificatePem(),
-            _serverPrivateKey.ExportPkcs8PrivateKeyPem()
+            TestCertificates.ExportPrivateKeyPem(certificate)
         );
         await using var cluster = new TestCluster(1)
         {
@@ -95,11 +95,14 @@ public sealed class ServerTlsTests : IDisposable
     [Kind(TestKind.RealTime)]
     public async Task Client_uses_certificate_objects_without_disposing_of_them()
     {
-        using var root = CreateCa();
-        using var otherRoot = CreateCa();
-        using var certificate = IssueServerCertificate(root);
-        using var appCertificate = IssueClientCertificate(root, "app");
-        var files = WriteTlsFiles(certificate.ExportCertificatePem(), _serverPrivateKey.ExportPkcs8PrivateKeyPem());
+        using var root = TestCertificates.CreateCa();
+        using var otherRoot = TestCertificates.CreateCa();
+        using var certificate = TestCertificates.IssueForMember(root, "localhost");
+        using var appCertificate = TestCertificates.Issue(root, "app", host: null, [TestCertificates.ClientUsage]);
+        var files = WriteTlsFiles(
+            certificate.ExportCertificatePem(),
+            TestCertificates.ExportPrivateKeyPem(certificate)
+        );
         files = files with { CaPath = _temporaryFolder["ca.pem"] };
         await File.WriteAllTextAsync(files.CaPath, root.ExportCertificatePem(), TestCancellationToken);
         await using var cluster = new TestCluster(1, isInitialized: false);
@@ -223,7 +226,7 @@ public sealed class ServerTlsTests : IDisposable
     [Fact]
     public void Ed25519_certificate_is_rejected_with_the_supported_key_types()
     {
-        using var root = CreateCa();
+        using var root = TestCertificates.CreateCa();
         using var rootKey = root.GetECDsaPrivateKey()!;
         var ed25519 = new PublicKey(new Oid("1.3.101.112"), parameters: null, new AsnEncodedData(new byte[32]));
         var request = new CertificateRequest(new X500DistinguishedName("CN=member"), ed25519, HashAlgorithmName.SHA256);
@@ -297,53 +300,6 @@ public sealed class ServerTlsTests : IDisposable
             notBefore,
             notAfter
         );
-
-    private X509Certificate2 IssueServerCertificate(X509Certificate2 issuer)
-    {
-        var request = new CertificateRequest("CN=localhost", _serverPrivateKey, HashAlgorithmName.SHA256);
-        var names = new SubjectAlternativeNameBuilder();
-        names.AddIpAddress(IPAddress.Loopback);
-        request.CertificateExtensions.Add(names.Build());
-        OidCollection serverAndClient = [new Oid("1.3.6.1.5.5.7.3.1"), new Oid("1.3.6.1.5.5.7.3.2")];
-        request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension(serverAndClient, critical: false));
-        return request.Create(
-            issuer,
-            DateTimeOffset.UtcNow.AddHours(-1),
-            DateTimeOffset.UtcNow.AddHours(1),
-            [1, 2, 3, 4]
-        );
-    }
-
-    private static X509Certificate2 IssueClientCertificate(X509Certificate2 issuer, string user)
-    {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest($"CN={user}", key, HashAlgorithmName.SHA256);
-        request.CertificateExtensions.Add(
-            new X509EnhancedKeyUsageExtension([new Oid("1.3.6.1.5.5.7.3.2")], critical: false)
-        );
-        using var certificate = request.Create(
-            issuer,
-            new DateTimeOffset(issuer.NotBefore),
-            new DateTimeOffset(issuer.NotAfter),
-            serialNumber: [5]
-        );
-        return certificate.CopyWithPrivateKey(key);
-    }
-
-    private static X509Certificate2 CreateCa()
-    {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest("CN=Test authority", key, HashAlgorithmName.SHA256);
-        request.CertificateExtensions.Add(
-            new X509BasicConstraintsExtension(
-                certificateAuthority: true,
-                hasPathLengthConstraint: false,
-                pathLengthConstraint: 0,
-                critical: true
-            )
-        );
-        return request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
-    }
 
     private static SslClientAuthenticationOptions CreateClientSslOptions(X509Certificate2 root) =>
         new()

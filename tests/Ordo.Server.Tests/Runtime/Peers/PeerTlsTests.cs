@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
-using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Ordo.Server.Runtime;
 
@@ -14,7 +13,7 @@ public sealed class PeerTlsTests
     private const string ServerHostName = "ordo2";
 
     private static readonly DateTimeOffset Now = DateTimeOffset.UtcNow;
-    private static readonly X509Certificate2 ClusterCaCertificate = CreateCa("CN=ours");
+    private static readonly X509Certificate2 ClusterCaCertificate = TestCertificates.CreateCa("ours");
 
     private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
@@ -54,7 +53,7 @@ public sealed class PeerTlsTests
             "its certificate was not issued by this cluster's CA (tls:ca).",
             (
                 await PerformMutualTlsHandshakeAsync(
-                    IssueMemberCertificates(CreateCa("CN=theirs"), ServerHostName, Now.AddDays(1)),
+                    IssueMemberCertificates(TestCertificates.CreateCa("theirs"), ServerHostName, Now.AddDays(1)),
                     dialer
                 )
             ).Error
@@ -68,7 +67,7 @@ public sealed class PeerTlsTests
             (
                 await PerformMutualTlsHandshakeAsync(
                     IssueMemberCertificates(ClusterCaCertificate, ServerHostName, Now.AddDays(1)),
-                    IssueMemberCertificates(CreateCa("CN=theirs"), "ordo1", Now.AddDays(1)),
+                    IssueMemberCertificates(TestCertificates.CreateCa("theirs"), "ordo1", Now.AddDays(1)),
                     trustedCa: ClusterCaCertificate
                 )
             ).IsAccepted
@@ -142,21 +141,6 @@ public sealed class PeerTlsTests
         }
     }
 
-    private static X509Certificate2 CreateCa(string name)
-    {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest(name, key, HashAlgorithmName.SHA256);
-        request.CertificateExtensions.Add(
-            new X509BasicConstraintsExtension(
-                certificateAuthority: true,
-                hasPathLengthConstraint: false,
-                pathLengthConstraint: 0,
-                critical: true
-            )
-        );
-        return request.CreateSelfSigned(Now.AddDays(-10), Now.AddDays(10));
-    }
-
     private static MemberCertificates IssueMemberCertificates(
         X509Certificate2 ca,
         string host,
@@ -164,20 +148,10 @@ public sealed class PeerTlsTests
         bool isUser = false
     )
     {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest($"CN={host}", key, HashAlgorithmName.SHA256);
-        var names = new SubjectAlternativeNameBuilder();
-        names.AddDnsName(host);
-        request.CertificateExtensions.Add(names.Build());
-        request.CertificateExtensions.Add(
-            new X509EnhancedKeyUsageExtension(
-                [new Oid("1.3.6.1.5.5.7.3.2"), .. isUser ? [] : new[] { new Oid("1.3.6.1.5.5.7.3.1") }],
-                critical: false
-            )
-        );
-        var certificate = request
-            .Create(ca, Now.AddDays(-5), notAfter, RandomNumberGenerator.GetBytes(8))
-            .CopyWithPrivateKey(key);
+        string[] usages = isUser
+            ? [TestCertificates.ClientUsage]
+            : [TestCertificates.ClientUsage, TestCertificates.ServerUsage];
+        var certificate = TestCertificates.Issue(ca, name: host, host, usages, notAfter);
         return new MemberCertificates(SslStreamCertificateContext.Create(certificate, [], offline: true), [ca]);
     }
 }

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Security;
 using System.Security.Authentication;
-using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Ordo.Server.Options;
 using Ordo.Server.Tests.Embedded;
@@ -15,7 +14,7 @@ namespace Ordo.Server.Tests.ZooKeeper.Hosting;
 [Kind(TestKind.RealTime)]
 public sealed class ZooKeeperPortTests
 {
-    private static readonly X509Certificate2 Ca = CreateCa();
+    private static readonly X509Certificate2 Ca = TestCertificates.CreateCa();
 
     [Fact]
     public async Task Embedded_member_can_open_only_the_ZooKeeper_port()
@@ -62,7 +61,7 @@ public sealed class ZooKeeperPortTests
 
         // The user's newest connection is closed. A health check needs none of the user's slots.
         await Assert.ThrowsAsync<HttpRequestException>(() => member.Api.GetAsync("/metrics"));
-        Assert.Equal(System.Net.HttpStatusCode.OK, (await member.Api.GetAsync("/health/live")).Status);
+        Assert.Equal(HttpStatusCode.OK, (await member.Api.GetAsync("/health/live")).Status);
     }
 
     [Fact]
@@ -102,7 +101,7 @@ public sealed class ZooKeeperPortTests
         }
 
         // The TLS version decides whether the client learns of the rejection during the handshake or after it.
-        var forged = CreateTlsOptions(Issue(CreateCa(), "root"));
+        var forged = CreateTlsOptions(Issue(TestCertificates.CreateCa(), "root"));
         var failure = await Record.ExceptionAsync(() => ConnectOnceAsync(member, forged));
         Assert.True(failure is IOException or AuthenticationException, $"The failure was '{failure}'.");
     }
@@ -137,27 +136,6 @@ public sealed class ZooKeeperPortTests
             },
         };
 
-    private static X509Certificate2 CreateCa()
-    {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest("CN=Test CA", key, HashAlgorithmName.SHA256);
-        request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority());
-        return request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
-    }
-
-    private static X509Certificate2 Issue(X509Certificate2 ca, string name)
-    {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
-        var names = new SubjectAlternativeNameBuilder();
-        names.AddIpAddress(IPAddress.Loopback);
-        request.CertificateExtensions.Add(names.Build());
-        using var certificate = request.Create(
-            ca,
-            new DateTimeOffset(ca.NotBefore),
-            new DateTimeOffset(ca.NotAfter),
-            RandomNumberGenerator.GetBytes(8)
-        );
-        return certificate.CopyWithPrivateKey(key);
-    }
+    private static X509Certificate2 Issue(X509Certificate2 ca, string name) =>
+        TestCertificates.Issue(ca, name, "127.0.0.1", usages: []);
 }
