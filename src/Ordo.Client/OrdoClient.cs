@@ -57,7 +57,7 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
         ConnectionManager = new MemberConnectionManager(settings, transport, Logger, _closing);
         SessionStream = new SessionStream(ConnectionManager, settings, _closing);
         UnaryInvoker = new UnaryCallInvoker(ConnectionManager, settings, _closing);
-        SessionlessInvoker = new SessionlessWriteInvoker(UnaryInvoker, settings);
+        SessionlessInvoker = new SessionlessWriteInvoker(UnaryInvoker);
         WriteInvoker = new SessionWriteInvoker(
             UnaryInvoker,
             new IdleAcknowledger(ConnectionManager, settings, _closing),
@@ -66,8 +66,7 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
         );
         StreamInvoker = new ServerStreamInvoker(UnaryInvoker, ConnectionManager, settings);
         LongPollInvoker = new LongPollInvoker(UnaryInvoker, settings);
-        var leaseConnector = new LeaseConnector(transport, ConnectionManager, settings, Logger);
-        Leases = new LeasePool(UnaryInvoker, ConnectionManager, leaseConnector, settings, _closing);
+        Leases = new LeasePool(UnaryInvoker, ConnectionManager, transport, settings, Logger, _closing);
         Initializer = new InitializationInvoker(UnaryInvoker, transport, settings, _closing);
         Admin = new OrdoAdmin(this);
     }
@@ -296,8 +295,14 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
     }
 
     /// <summary>Makes one brief attempt to close the client's sessions, without disposing of the client.</summary>
-    internal Task CloseSessionsAsync() =>
-        UnaryInvoker.CloseSessionsAsync([SessionStream.SessionId, WriteInvoker.SessionId]);
+    internal Task CloseSessionsAsync()
+    {
+        ulong[] sessionIds = [SessionStream.SessionId, WriteInvoker.SessionId];
+        return UnaryInvoker.SendClosingRequestsAsync(
+            static (member, request, options) => member.Sessions.DeleteSessionAsync(request, options),
+            sessionIds.Where(id => id != 0).Select(id => new DeleteSessionRequest { Id = id })
+        );
+    }
 
     /// <summary>Queues a request for the session stream. Any failure is reported through the returned task.</summary>
     /// <param name="declaration">The declaration that the cluster must confirm first, or null.</param>

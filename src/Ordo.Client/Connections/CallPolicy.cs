@@ -7,8 +7,7 @@ namespace Ordo.Client.Connections;
 /// </param>
 internal readonly record struct CallPolicy(TimeSpan Deadline, TimeSpan AttemptTimeout)
 {
-    /// <summary>Called for each failed or abandoned attempt. It throws if the request must not be resent.</summary>
-    public Action<MemberCallException>? OnFailure { get; init; }
+    public CallKind Kind { get; init; }
 
     /// <summary>Whether to give up as soon as all known members have failed.</summary>
     public bool FailsFast { get; init; }
@@ -18,4 +17,20 @@ internal readonly record struct CallPolicy(TimeSpan Deadline, TimeSpan AttemptTi
 
     /// <summary>Whether the call waits for a change, which a member without a quorum would not see.</summary>
     public bool IsWatch { get; init; }
+}
+
+/// <summary>What a second copy of a request would do, which decides whether the client may resend it.</summary>
+internal enum CallKind
+{
+    /// <summary>A read, or a request whose effect does not matter to a caller who gets an error.</summary>
+    Read,
+
+    /// <summary>The cluster recognizes a copy by its number in the client session.</summary>
+    SessionWrite,
+
+    /// <summary>A copy is harmless.</summary>
+    IdempotentWrite,
+
+    /// <summary>A copy would take effect again, so the write is resent only if it certainly had no effect.</summary>
+    UnrepeatableWrite,
 }

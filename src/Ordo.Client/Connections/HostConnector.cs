@@ -6,9 +6,9 @@ namespace Ordo.Client.Connections;
 
 /// <summary>Connects to whichever address of a host name responds first. It is thread-safe.</summary>
 /// <remarks>
-/// A socket tries the addresses one after another, so a silent address uses up the whole timeout. This class overlaps
-/// the attempts, as in RFC 8305 (Happy Eyeballs). It tries the address of the previous connection last, because a
-/// caller usually reconnects after that address has failed.
+/// A socket tries the addresses one after another, so a silent address uses up the whole timeout. This class races
+/// them. It tries the address of the previous connection last, because a caller usually reconnects after that address
+/// has failed.
 /// </remarks>
 internal sealed class HostConnector(TimeProvider clock)
 {
@@ -55,56 +55,30 @@ internal sealed class HostConnector(TimeProvider clock)
     )
         where TConnection : IDisposable
     {
-        var untried = OrderAddresses(host, addresses);
-        Dictionary<Task<TConnection>, IPAddress> pending = [];
-        List<Task<TConnection>> failed = [];
-        using var race = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        while (untried.Count > 0 || pending.Count > 0)
+        var race = new ConnectionRace<IPAddress, TConnection>(
+            OrderAddresses(host, addresses),
+            (address, token) => connect(new IPEndPoint(address, host.Port), token),
+            AttemptDelay,
+            clock,
+            cancellationToken
+        );
+        await using var raceScope = race.ConfigureAwait(false);
+        List<(Task<TConnection> Attempt, int Rating)> failures = [];
+        while (race.HasUntriedTargets || race.HasPendingAttempts)
         {
-            if (untried.TryDequeue(out var address))
-            {
-                pending.Add(connect(new IPEndPoint(address, host.Port), race.Token), address);
-            }
-
-            var delay = untried.Count > 0 ? AttemptDelay : Timeout.InfiniteTimeSpan;
-            Task anyResult = Task.WhenAny(pending.Keys).WaitAsync(delay, clock, CancellationToken.None);
-            await anyResult.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (pending.Keys.FirstOrDefault(attempt => attempt.IsCompleted) is not { } completed)
-            {
-                continue;
-            }
-
-            pending.Remove(completed, out address);
-            if (completed.IsCompletedSuccessfully)
-            {
-                _previousAddresses[host] = address!;
-                await AbandonAsync(pending.Keys.Concat(failed), race).ConfigureAwait(false);
-                return await completed.ConfigureAwait(false);
-            }
-
-            failed.Add(completed);
-        }
-
-        var mostInformative = failed.MaxBy(RateFailure) ?? throw new SocketException((int)SocketError.HostNotFound);
-        return await mostInformative.ConfigureAwait(false);
-    }
-
-    /// <summary>Cancels the attempts that have lost a race, and closes those that succeed anyway.</summary>
-    public static async Task AbandonAsync<TConnection>(
-        IEnumerable<Task<TConnection>> attempts,
-        CancellationTokenSource race
-    )
-        where TConnection : IDisposable
-    {
-        await race.CancelAsync().ConfigureAwait(false);
-        foreach (var attempt in attempts)
-        {
-            await ((Task)attempt).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var (address, attempt) = await race.WaitForNextAsync().ConfigureAwait(false);
             if (attempt.IsCompletedSuccessfully)
             {
-                (await attempt.ConfigureAwait(false)).Dispose();
+                _previousAddresses[host] = address;
+                return await attempt.ConfigureAwait(false);
             }
+
+            failures.Add((attempt, RateFailure(attempt)));
         }
+
+        return failures.Count > 0
+            ? await failures.MaxBy(failure => failure.Rating).Attempt.ConfigureAwait(false)
+            : throw new SocketException((int)SocketError.HostNotFound);
     }
 
     /// <summary>Rates how far an attempt got. An unused address must not hide a TLS error at another one.</summary>
@@ -116,13 +90,13 @@ internal sealed class HostConnector(TimeProvider clock)
             _ => 2,
         };
 
-    private Queue<IPAddress> OrderAddresses(DnsEndPoint host, IPAddress[] addresses)
+    private IEnumerable<IPAddress> OrderAddresses(DnsEndPoint host, IPAddress[] addresses)
     {
         var usable = addresses
             .Where(address => Socket.OSSupportsIPv6 || address.AddressFamily == AddressFamily.InterNetwork)
             .Distinct()
             .ToList();
         var first = _previousAddresses.TryGetValue(host, out var previous) ? usable.IndexOf(previous) + 1 : 0;
-        return new Queue<IPAddress>(usable.Skip(first).Concat(usable.Take(first)));
+        return usable.Skip(first).Concat(usable.Take(first));
     }
 }

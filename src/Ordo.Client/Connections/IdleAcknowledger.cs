@@ -29,7 +29,7 @@ internal sealed class IdleAcknowledger
         _closingToken = closingToken;
         _timer = DetachedExecutionContext.Run(() =>
             settings.Clock.CreateTimer(
-                static self => _ = ((IdleAcknowledger)self!).SendAsync(),
+                static self => ((IdleAcknowledger)self!).Send(),
                 this,
                 Timeout.InfiniteTimeSpan,
                 Timeout.InfiniteTimeSpan
@@ -50,20 +50,16 @@ internal sealed class IdleAcknowledger
         }
     }
 
-    private async Task SendAsync()
+    private void Send()
     {
-        var request = Interlocked.Exchange(ref _request, null);
-        if (request is null || _connections.CurrentConnection is not { } connection)
+        if (Interlocked.Exchange(ref _request, null) is { } request)
         {
-            return;
+            _ = _connections.TryCallAsync(
+                static (member, request, options) => member.Sessions.AcknowledgeResponsesAsync(request, options),
+                request,
+                _settings.CallTimeout,
+                _closingToken
+            );
         }
-
-        Task call = connection.Channel.CallUnaryAsync(
-            static (member, request, options) => member.Sessions.AcknowledgeResponsesAsync(request, options),
-            request,
-            _settings.CallTimeout,
-            _closingToken
-        );
-        await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

@@ -38,7 +38,7 @@ internal sealed class InitializationInvoker(
     {
         var deadline = invoker.DeadlineForNewCall;
         var attemptId = Guid.NewGuid();
-        var mayHaveTakenEffect = false;
+        var outcome = default(WriteOutcome);
         var reportedReasons = new HashSet<string>();
         for (var retryCount = 0; ; retryCount++)
         {
@@ -54,11 +54,17 @@ internal sealed class InitializationInvoker(
                 {
                     if (failure.ToRejectionOrNull() is { } rejection)
                     {
-                        throw rejection;
+                        // A member recognizes the attempt ID, so "already initialized" is true of all attempts.
+                        var isFinal = failure.ErrorCode == OrdoErrorCode.AlreadyInitialized;
+                        throw isFinal ? rejection : outcome.ToException(rejection);
                     }
 
                     failures[endpoint] = failure;
-                    mayHaveTakenEffect |= failure is { MayHaveTakenEffect: true, IsTlsFailure: false };
+                    if (!failure.IsTlsFailure)
+                    {
+                        outcome = outcome.AfterSending().AfterFailedCall(failure, hasSession: false);
+                    }
+
                     if (failure.Problem is not null)
                     {
                         // One member's answer is enough, because that member has asked all others.
@@ -73,7 +79,7 @@ internal sealed class InitializationInvoker(
                 transport.ShutdownReason is not null || failures.Values.All(failure => failure.IsTlsFailure);
             if (isPermanent || invoker.GetRemainingTime(deadline) == TimeSpan.Zero)
             {
-                throw mayHaveTakenEffect
+                throw outcome.MayHaveTakenEffect
                     ? new OrdoOutcomeUnknownException($"{reason} It is safe to repeat the initialization.")
                     : new OrdoUnavailableException(
                         $"The cluster was not initialized. {reason} Try again when all members are available."

@@ -10,8 +10,7 @@ internal sealed class MemberCallException(StatusCode statusCode, string detail, 
 {
     /// <summary>What to check after a TLS handshake has failed.</summary>
     public const string TlsAdvice =
-        "Check that the member uses TLS, and that its certificate matches the address and is trusted. To trust a "
-        + "private CA, use --ca with the CLI, or set CaCertificate in the client's options.";
+        "Check that the member has a certificate for this address from a trusted CA (CaCertificate, or --ca).";
 
     /// <summary>The HTTP/2 error with which a member's TLS port answers a cleartext connection.</summary>
     private const int InadequateSecurity = 0xC;
@@ -54,10 +53,6 @@ internal sealed class MemberCallException(StatusCode statusCode, string detail, 
     public bool IsTlsFailure =>
         GetInnerExceptions()
             .Any(cause => cause is AuthenticationException or HttpProtocolException { ErrorCode: InadequateSecurity });
-
-    /// <summary>Whether the member may have executed the request, although the attempt has failed.</summary>
-    public bool MayHaveTakenEffect =>
-        WasRequestSent && ErrorCode != OrdoErrorCode.Unavailable && ToRejectionOrNull() is null;
 
     /// <summary>Whether the member reset the stream without processing it (RFC 9113, section 8.7).</summary>
     public bool IsHttp2RefusedStream =>

@@ -67,6 +67,24 @@ internal sealed class MemberChannel : IDisposable
         CancellationToken cancellationToken
     ) => RunAsync((_, token) => SendAsync(method, request, token), timeout, isWatch: false, cancellationToken);
 
+    /// <summary>Makes one attempt of a unary call. Returns null if it fails or is canceled.</summary>
+    public async Task<TReply?> TryCallAsync<TRequest, TReply>(
+        UnaryRpc<TRequest, TReply> method,
+        TRequest request,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    )
+    {
+        try
+        {
+            return await CallUnaryAsync(method, request, timeout, cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is MemberCallException or OperationCanceledException)
+        {
+            return default;
+        }
+    }
+
     /// <summary>Sends a unary request. Use it as the body of a <see cref="CallAttempt{TReply}"/>.</summary>
     public async Task<TReply> SendAsync<TRequest, TReply>(
         UnaryRpc<TRequest, TReply> method,

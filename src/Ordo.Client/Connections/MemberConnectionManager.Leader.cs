@@ -64,14 +64,12 @@ internal sealed partial class MemberConnectionManager
 
     private async Task<bool> TryMoveIfLeaderAsync(MemberConnection current, Uri address)
     {
-        if (FindPreviousConnection(address) is { } previous)
+        if (
+            FindPreviousConnection(address) is { } previous
+            && await TryGetClusterAsync(previous, _settings.StallTimeout).ConfigureAwait(false) is { } status
+        )
         {
-            if (await TryGetClusterAsync(previous, _settings.StallTimeout).ConfigureAwait(false) is { } status)
-            {
-                return IsFromLeader(status) && TryMove(current, previous);
-            }
-
-            ClosePreviousConnection(address);
+            return IsFromLeader(status) && TryMove(current, previous);
         }
 
         var candidate = await TryOpenAsync(address, _settings.StallTimeout).ConfigureAwait(false);
@@ -132,17 +130,8 @@ internal sealed partial class MemberConnectionManager
         previous?.Channel.Dispose();
     }
 
-    private static bool IsFromLeader(Cluster status) => status.Leader == status.Responder;
+    private bool IsFromLeader(Cluster status) => status.Leader == status.Responder && status.Id == _clusterId;
 
-    private async Task<Cluster?> TryGetClusterAsync(MemberConnection connection, TimeSpan timeout)
-    {
-        try
-        {
-            return await GetClusterAsync(connection.Channel, timeout, _clientClosingToken).ConfigureAwait(false);
-        }
-        catch (Exception failure) when (failure is MemberCallException or OperationCanceledException)
-        {
-            return null;
-        }
-    }
+    private Task<Cluster?> TryGetClusterAsync(MemberConnection connection, TimeSpan timeout) =>
+        connection.Channel.TryCallAsync(UnaryCallInvoker.GetClusterRpc, new(), timeout, _clientClosingToken);
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using Grpc.Core;
@@ -22,8 +23,8 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     private readonly HashSet<Uri> _configuredEndpoints;
     private readonly Lock _lock = new();
     private readonly CancellationToken _clientClosingToken;
-    private readonly Dictionary<Uri, MemberCallException> _connectFailures = [];
-    private MemberConnection? _currentConnection;
+    private readonly ConcurrentDictionary<Uri, MemberCallException> _connectFailures = [];
+    private volatile MemberConnection? _currentConnection;
     private Task<MemberConnection?>? _connectTask;
     private volatile string? _clusterId;
 
@@ -57,27 +58,9 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     public string LastFailureMessage { get; private set; } = "The first attempt to connect has not completed.";
 
     /// <summary>The members whose latest connection attempt failed, and why.</summary>
-    public IReadOnlyDictionary<Uri, MemberCallException> ConnectFailures
-    {
-        get
-        {
-            lock (_lock)
-            {
-                return new Dictionary<Uri, MemberCallException>(_connectFailures);
-            }
-        }
-    }
+    public IReadOnlyDictionary<Uri, MemberCallException> ConnectFailures => _connectFailures.ToArray().ToDictionary();
 
-    public MemberConnection? CurrentConnection
-    {
-        get
-        {
-            lock (_lock)
-            {
-                return _currentConnection;
-            }
-        }
-    }
+    public MemberConnection? CurrentConnection => _currentConnection;
 
     /// <summary>
     /// The cluster status from the latest connection attempt, or null if that member belongs to a cluster. The client
@@ -152,6 +135,16 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         }
     }
 
+    /// <summary>Makes one attempt of a call if the client is connected. Returns null unless it succeeds.</summary>
+    public Task<TReply?> TryCallAsync<TRequest, TReply>(
+        UnaryRpc<TRequest, TReply> method,
+        TRequest request,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    ) =>
+        CurrentConnection?.Channel.TryCallAsync(method, request, timeout, cancellationToken)
+        ?? Task.FromResult<TReply?>(default);
+
     /// <summary>Closes a failed connection. Further reports about the same connection are ignored.</summary>
     public void Disconnect(MemberConnection connection, string reason)
     {
@@ -205,41 +198,26 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         }
     }
 
-    /// <summary>Closes all connections. A connection that is still being established closes itself.</summary>
-    private void Close() => DetachConnections().ForEach(connection => connection.Channel.Dispose());
-
+    /// <summary>Closes all connections. The closing token must be canceled, so that no attempt can start.</summary>
     public async ValueTask DisposeAsync()
     {
-        Task<MemberConnection?>? connectTask;
+        Task connectTask;
         lock (_lock)
         {
-            connectTask = _connectTask;
+            connectTask = _connectTask ?? Task.CompletedTask;
         }
 
-        if (connectTask is not null)
-        {
-            await connectTask.ConfigureAwait(false); // The task returns null once the client is closing.
-        }
-
-        Close();
-        await _leaderCheck.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
-
-    private List<MemberConnection> DetachConnections()
-    {
-        // The lock prevents a concurrent connection attempt from leaking its connection. If the attempt took the lock
-        // first, this method returns its connection. Otherwise, the attempt sees that the client is closing and closes
-        // the connection itself.
+        await connectTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        List<MemberConnection?> connections;
         lock (_lock)
         {
-            var connections = _previousConnections
-                .Values.Append(_currentConnection)
-                .OfType<MemberConnection>()
-                .ToList();
+            connections = [_currentConnection, .. _previousConnections.Values];
             _previousConnections.Clear();
             _currentConnection = null;
-            return connections;
         }
+
+        connections.ForEach(connection => connection?.Channel.Dispose());
+        await _leaderCheck.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private async Task<MemberConnection?> ConnectToNextMemberAsync()
@@ -257,14 +235,16 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
 
         try
         {
-            if (next.Delay > TimeSpan.Zero)
-            {
-                await Task.Delay(next.Delay, _settings.Clock, _clientClosingToken).ConfigureAwait(false);
-            }
-
-            return _transport.SupportsFailover
+            await Task.Delay(next.Delay, _settings.Clock, _clientClosingToken).ConfigureAwait(false);
+            var connection = _transport.SupportsFailover
                 ? await ConnectToFirstResponsiveMemberAsync(next.Address).ConfigureAwait(false)
                 : ConnectToOnlyMember(next.Address);
+            lock (_lock)
+            {
+                _currentConnection = connection;
+            }
+
+            return connection;
         }
         catch (OperationCanceledException) when (_clientClosingToken.IsCancellationRequested)
         {
@@ -279,90 +259,40 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     {
         try
         {
-            var connection = new MemberConnection(
-                address,
-                new MemberChannel(_transport.Connect(address), _settings.Clock)
-            );
-            if (TrySetCurrentConnection(connection))
-            {
-                return connection;
-            }
-
-            connection.Channel.Dispose();
+            return new MemberConnection(address, new MemberChannel(_transport.Connect(address), _settings.Clock));
         }
         catch (MemberCallException failure)
         {
             RecordConnectFailure(address, failure.Message);
-        }
-
-        return null;
-    }
-
-    private bool TrySetCurrentConnection(MemberConnection connection)
-    {
-        lock (_lock)
-        {
-            _currentConnection = _clientClosingToken.IsCancellationRequested ? null : connection;
-            return _currentConnection is not null;
-        }
-    }
-
-    /// <summary>
-    /// Connects to a member. While that member is silent, this method also tries the others, one after another, and
-    /// uses the first that answers. A frozen member therefore does not cost a whole connect timeout.
-    /// </summary>
-    private async Task<MemberConnection?> ConnectToFirstResponsiveMemberAsync(Uri first)
-    {
-        HashSet<Uri> tried = [first];
-        using var race = CancellationTokenSource.CreateLinkedTokenSource(_clientClosingToken);
-        List<ConnectionAttempt> pending = [StartAttempt(first, race.Token)];
-        try
-        {
-            while (pending.Count > 0 && ClusterMismatchError is null)
-            {
-                Task anyResponse = Task.WhenAny(pending.Select(attempt => attempt.Opening));
-                var next = FindUntriedMember(tried);
-                var delay = next is null ? Timeout.InfiniteTimeSpan : _settings.ConnectionAttemptDelay;
-                await anyResponse
-                    .WaitAsync(delay, _settings.Clock, CancellationToken.None)
-                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                if (pending.Find(attempt => attempt.Opening.IsCompleted) is not { } completed)
-                {
-                    tried.Add(next!);
-                    pending.Add(StartAttempt(next!, race.Token));
-                    continue;
-                }
-
-                pending.Remove(completed);
-                if (await CompleteAttemptAsync(completed).ConfigureAwait(false) is { } connection)
-                {
-                    return connection;
-                }
-            }
-
             return null;
         }
-        finally
-        {
-            await HostConnector.AbandonAsync(pending.Select(attempt => attempt.Opening), race).ConfigureAwait(false);
-        }
     }
 
-    /// <summary>
-    /// Returns a member that is not in <paramref name="tried"/> and whose backoff has ended, or null.
-    /// </summary>
-    private Uri? FindUntriedMember(HashSet<Uri> tried)
+    /// <summary>Connects to a member. Only while an attempt is pending does it try the others as well.</summary>
+    private async Task<MemberConnection?> ConnectToFirstResponsiveMemberAsync(Uri first)
     {
+        List<Uri> members;
         lock (_lock)
         {
-            return _memberSelector.GetAvailable(_settings.ElapsedSinceCreation).Except(tried).FirstOrDefault();
+            members = [first, .. _memberSelector.GetAvailable(_settings.ElapsedSinceCreation).Except([first])];
         }
-    }
 
-    private ConnectionAttempt StartAttempt(Uri address, CancellationToken cancellationToken)
-    {
-        ClosePreviousConnection(address);
-        return new ConnectionAttempt(address, OpenAsync(address, _settings.ConnectTimeout, cancellationToken));
+        var race = new ConnectionRace<Uri, OpenedConnection>(
+            members,
+            (address, token) => OpenAsync(address, _settings.ConnectTimeout, token),
+            _settings.ConnectionAttemptDelay,
+            _settings.Clock,
+            _clientClosingToken
+        );
+        await using var raceScope = race.ConfigureAwait(false);
+        MemberConnection? connection;
+        do
+        {
+            var (address, attempt) = await race.WaitForNextAsync().ConfigureAwait(false);
+            connection = await CompleteAttemptAsync(address, attempt).ConfigureAwait(false);
+        } while (connection is null && race.HasPendingAttempts && ClusterMismatchError is null);
+
+        return connection;
     }
 
     /// <summary>
@@ -373,6 +303,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     /// <exception cref="MemberCallException">No address returned the status.</exception>
     private async Task<OpenedConnection> OpenAsync(Uri address, TimeSpan timeout, CancellationToken cancellationToken)
     {
+        ClosePreviousConnection(address);
         try
         {
             var host = new DnsEndPoint(address.IdnHost, address.Port);
@@ -395,7 +326,9 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
             var channel = new MemberChannel(_transport.Connect(address, endPoint), _settings.Clock, AddClusterId);
             try
             {
-                var status = await GetClusterAsync(channel, timeout, attemptToken).ConfigureAwait(false);
+                var status = await channel
+                    .CallUnaryAsync(UnaryCallInvoker.GetClusterRpc, new(), timeout, attemptToken)
+                    .ConfigureAwait(false);
                 var connection = new MemberConnection(address, channel) { EndPoint = endPoint };
                 channel.StallDetector = new StallDetector(
                     _settings,
@@ -425,28 +358,14 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         }
     }
 
-    /// <summary>Makes an attempt the current connection if its member is usable, and otherwise closes it.</summary>
-    private async Task<MemberConnection?> CompleteAttemptAsync(ConnectionAttempt attempt)
+    /// <summary>Returns the connection of an attempt if its member is usable, and otherwise closes it.</summary>
+    private async Task<MemberConnection?> CompleteAttemptAsync(Uri address, Task<OpenedConnection> attempt)
     {
-        var (address, opening) = attempt;
-        OpenedConnection? opened = null;
-        MemberConnection? connection = null;
         UninitializedCluster = null;
+        OpenedConnection opened;
         try
         {
-            opened = await opening.ConfigureAwait(false);
-            lock (_lock)
-            {
-                _connectFailures.Remove(address);
-            }
-
-            if (await AcceptClusterAsync(address, opened.Status).ConfigureAwait(false) is { } reason)
-            {
-                RecordConnectFailure(address, reason);
-                return null;
-            }
-
-            return connection = AdoptConnection(opened.Connection, opened.Status);
+            opened = await attempt.ConfigureAwait(false);
         }
         catch (MemberCallException failure) when (failure.IsClusterMismatch)
         {
@@ -455,26 +374,23 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         }
         catch (MemberCallException failure)
         {
-            lock (_lock)
-            {
-                _connectFailures[address] = failure;
-            }
-
-            RecordConnectFailure(
-                address,
-                failure.Message,
-                failure.IsTlsFailure || failure.IsAuthenticationFailure,
-                failure.IsAuthenticationFailure
-            );
+            _connectFailures[address] = failure;
+            RecordConnectFailure(address, failure.Message, failure);
             return null;
         }
-        finally
+
+        _connectFailures.TryRemove(address, out _);
+        if (await AcceptClusterAsync(address, opened.Status).ConfigureAwait(false) is { } reason)
         {
-            if (connection is null)
-            {
-                opened?.Dispose();
-            }
+            opened.Dispose();
+            RecordConnectFailure(address, reason);
+            return null;
         }
+
+        LearnMembers(address, opened.Status);
+        OrdoClientTelemetry.RecordConnectionOpened(FormatAddress(address));
+        LogConnected((int)opened.Status.Responder, FormatAddress(address));
+        return opened.Connection;
     }
 
     /// <summary>Adopts the ID of the first cluster that answers. Returns why the member is unusable, or null.</summary>
@@ -503,8 +419,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
             ClusterMismatchError = new OrdoRejectedException(
                 OrdoErrorCode.ClusterMismatch,
                 $"The endpoints belong to different clusters: {FormatAddress(address)} is in cluster {clusterId}, but "
-                    + $"{FormatAddress(other)} is not. List the members of only one cluster. After a restore, stop "
-                    + "the members of the old cluster."
+                    + $"{FormatAddress(other)} is not. List the members of only one cluster."
             );
         }
 
@@ -554,12 +469,12 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         return headers;
     }
 
-    /// <summary>Returns the configured and the discovered addresses, starting with the one that is in use.</summary>
+    /// <summary>Returns the configured and the discovered addresses.</summary>
     public List<Uri> GetKnownAddresses()
     {
         lock (_lock)
         {
-            return [.. _memberSelector.Addresses.OrderByDescending(address => address == _currentConnection?.Address)];
+            return [.. _memberSelector.Addresses];
         }
     }
 
@@ -580,41 +495,22 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         }
     }
 
-    private MemberConnection? AdoptConnection(MemberConnection connection, Cluster description)
+    private void RecordConnectFailure(Uri address, string reason, MemberCallException? failure = null)
     {
-        LearnMembers(connection.Address, description);
-        if (!TrySetCurrentConnection(connection))
-        {
-            return null;
-        }
-
-        OrdoClientTelemetry.RecordConnectionOpened(FormatAddress(connection.Address));
-        LogConnected((int)description.Responder, FormatAddress(connection.Address));
-        return connection;
-    }
-
-    private void RecordConnectFailure(
-        Uri address,
-        string reason,
-        bool isUntrusted = false,
-        bool isUnauthenticated = false
-    )
-    {
+        var isUntrusted = failure is { IsTlsFailure: true } or { IsAuthenticationFailure: true };
         lock (_lock)
         {
             _memberSelector.RecordFailure(address, _settings.ElapsedSinceCreation, isUntrusted);
             LastFailureMessage = $"{FormatAddress(address)}: {reason}";
-            CertificateTrustError = _memberSelector.AreAllMembersUntrusted
-                ? CreateTrustError(address, isUnauthenticated)
-                : null;
+            CertificateTrustError = _memberSelector.AreAllMembersUntrusted ? CreateTrustError(address, failure) : null;
         }
 
         LogUnreachable(FormatAddress(address), reason);
     }
 
-    private OrdoException CreateTrustError(Uri address, bool isUnauthenticated)
+    private OrdoException CreateTrustError(Uri address, MemberCallException? failure)
     {
-        if (isUnauthenticated)
+        if (failure is { IsAuthenticationFailure: true })
         {
             return new OrdoRejectedException(OrdoErrorCode.Unauthenticated, LastFailureMessage);
         }
@@ -625,12 +521,6 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
                 : LastFailureMessage
         );
     }
-
-    private static Task<Cluster> GetClusterAsync(
-        MemberChannel channel,
-        TimeSpan timeout,
-        CancellationToken cancellationToken
-    ) => channel.CallUnaryAsync(UnaryCallInvoker.GetClusterRpc, new GetClusterRequest(), timeout, cancellationToken);
 
     private static string FormatAddress(Uri address) => address.GetLeftPart(UriPartial.Authority);
 
@@ -648,8 +538,6 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
 
     [LoggerMessage(EventId = 5, Level = LogLevel.Information, Message = "Moved to the leader at {Address}.")]
     private partial void LogMovedToLeader(string address);
-
-    private sealed record ConnectionAttempt(Uri Address, Task<OpenedConnection> Opening);
 
     private sealed record OpenedConnection(MemberConnection Connection, Cluster Status) : IDisposable
     {

@@ -18,6 +18,9 @@ internal sealed class SessionWriteInvoker(
 )
 #pragma warning restore CA1001
 {
+    public const string SessionLostMessage =
+        "Its client session has ended or is shared with a copy of this process, so the result cannot be retrieved.";
+
     private readonly SemaphoreSlim _writeLock = new(1);
     private ulong _lastRequestNumber;
 
@@ -48,39 +51,30 @@ internal sealed class SessionWriteInvoker(
             {
                 await EnsureSessionAsync(lostSessionCount, deadline, cancellationToken).ConfigureAwait(false);
                 setSession(request, NumberNextRequest());
-                var attempts = new WriteOutcomeTracker();
                 try
                 {
                     return await invoker
-                        .InvokeAsync(method, request, deadline, attempts.RecordFailureOrThrow, cancellationToken)
+                        .InvokeAsync(method, request, deadline, CallKind.SessionWrite, cancellationToken)
                         .ConfigureAwait(false);
                 }
-                catch (SessionEndedException) when (!attempts.IsOutcomeUnknown)
+                catch (OrdoRejectedException rejection) when (rejection.ErrorCode.RequiresNewSession())
                 {
-                    // The session has ended and no attempt took effect, so a retry in a new session is safe.
+                    // A rejection means that no attempt took effect, so a retry in a new session is safe.
                     SessionId = 0;
                     lostSessionCount++;
                 }
-                catch (SessionEndedException)
+                catch (OrdoOutcomeUnknownException failure)
+                    when (failure.InnerException is OrdoRejectedException cause && cause.ErrorCode.RequiresNewSession())
                 {
                     SessionId = 0;
-                    throw new OrdoOutcomeUnknownException(
-                        "The client session, which the cluster uses to recognize retries, ended before a result "
-                            + "arrived. The request may have taken effect."
-                    );
-                }
-                catch (OrdoException failure)
-                    when (failure is OrdoUnavailableException or OrdoRejectedException && attempts.IsOutcomeUnknown)
-                {
-                    throw new OrdoOutcomeUnknownException(
-                        $"No result arrived, so the request may have taken effect. {failure.Message}",
-                        failure
-                    );
+                    throw;
                 }
                 catch (OrdoRejectedException rejection)
                     when (rejection.ErrorCode == OrdoErrorCode.ResponseQuotaExceeded)
                 {
-                    await WaitForQuotaAsync(rejection, retryCount, deadline, cancellationToken).ConfigureAwait(false);
+                    await invoker
+                        .DelayBeforeRetryAsync(rejection, retryCount, deadline, cancellationToken)
+                        .ConfigureAwait(false);
                 }
             }
         }
@@ -103,74 +97,27 @@ internal sealed class SessionWriteInvoker(
         };
     }
 
-    private Task WaitForQuotaAsync(
-        Exception rejection,
-        int retryCount,
-        TimeSpan deadline,
-        CancellationToken cancellationToken
-    )
-    {
-        var remaining = invoker.GetRemainingTime(deadline);
-        return settings.RetryPolicy.AllowsRetry(retryCount, remaining)
-            ? Task.Delay(settings.RetryPolicy.GetDelay(retryCount, remaining), settings.Clock, cancellationToken)
-            : throw new OrdoUnavailableException(rejection.Message, rejection);
-    }
-
     private async Task EnsureSessionAsync(int lostSessionCount, TimeSpan deadline, CancellationToken cancellationToken)
     {
-        if (SessionId == 0)
+        if (SessionId != 0)
         {
-            var delay = settings.RetryPolicy.GetDelayBeforeNewSession(lostSessionCount);
-            if (delay > TimeSpan.Zero && settings.ElapsedSinceCreation + delay >= deadline)
-            {
-                throw new OrdoUnavailableException(
-                    $"The cluster evicted {lostSessionCount} sessions in a row before the request was executed. "
-                        + "Use fewer clients at the same time, or raise the user's quota."
-                );
-            }
-
-            await Task.Delay(delay, settings.Clock, cancellationToken).ConfigureAwait(false);
-            SessionId = (
-                await invoker
-                    .InvokeAsync(
-                        UnaryCallInvoker.CreateSessionRpc,
-                        new CreateSessionRequest(),
-                        deadline,
-                        static _ => { },
-                        cancellationToken
-                    )
-                    .ConfigureAwait(false)
-            ).Id;
-            _lastRequestNumber = 0;
+            return;
         }
-    }
 
-    private sealed class WriteOutcomeTracker
-    {
-        /// <summary>Whether a failed attempt may have taken effect.</summary>
-        public bool IsOutcomeUnknown { get; private set; }
-
-        public void RecordFailureOrThrow(MemberCallException failure)
+        var delay = settings.RetryPolicy.GetDelayBeforeNewSession(lostSessionCount);
+        if (delay > TimeSpan.Zero && settings.ElapsedSinceCreation + delay >= deadline)
         {
-            if (failure.ErrorCode is { } code && code.RequiresNewSession())
-            {
-                IsOutcomeUnknown &= !ErrorTable.Get(code).IsStoredInSession;
-                throw new SessionEndedException();
-            }
-
-            if (failure.ToRejectionOrNull() is OrdoRejectedException rejection)
-            {
-                // The cluster stores some rejections in the session and returns them for every attempt of the request.
-                // Such a rejection proves that no earlier attempt succeeded. Any other rejection applies only to this
-                // attempt, so an earlier unknown outcome stays unknown.
-                IsOutcomeUnknown &= !ErrorTable.Get(rejection.ErrorCode).IsStoredInSession;
-            }
-            else
-            {
-                IsOutcomeUnknown |= failure.MayHaveTakenEffect;
-            }
+            throw new OrdoUnavailableException(
+                $"The request was not executed, because {lostSessionCount} client sessions in a row became unusable. "
+                    + "Check that the user's quota is large enough for all of its clients."
+            );
         }
-    }
 
-    private sealed class SessionEndedException : Exception;
+        await Task.Delay(delay, settings.Clock, cancellationToken).ConfigureAwait(false);
+        var session = await invoker
+            .InvokeAsync(UnaryCallInvoker.CreateSessionRpc, new(), deadline, CallKind.Read, cancellationToken)
+            .ConfigureAwait(false);
+        SessionId = session.Id;
+        _lastRequestNumber = 0;
+    }
 }

@@ -13,7 +13,7 @@ namespace Ordo.Client.Connections;
 /// The cluster normally uses the session to detect a repeated write. This class therefore resends a write only if the
 /// earlier attempts certainly had no effect, or if a second copy is harmless.
 /// </remarks>
-internal sealed class SessionlessWriteInvoker(UnaryCallInvoker invoker, ClientSettings settings)
+internal sealed class SessionlessWriteInvoker(UnaryCallInvoker invoker)
 {
     /// <summary>
     /// Requests IDs or publishes messages in one unary call. Passes the result or the error to the waiting caller.
@@ -51,9 +51,6 @@ internal sealed class SessionlessWriteInvoker(UnaryCallInvoker invoker, ClientSe
                 or AcquireLockRequest
                 or AcknowledgeRequest
                 or DeadLetterRequest;
-
-    private static OrdoOutcomeUnknownException CreateOutcomeUnknownException(Exception cause) =>
-        new($"{cause.Message} The request may have taken effect.", cause);
 
     private async Task<TResult> SendAsync<TResult>(IMessage payload, ResultReader<TResult> readResult)
     {
@@ -99,39 +96,9 @@ internal sealed class SessionlessWriteInvoker(UnaryCallInvoker invoker, ClientSe
     )
     {
         invoker.ThrowIfClosed();
-        var isIdempotent = IsIdempotent(request);
-        var isOutcomeUnknown = false;
-
-        // If a member does not respond within StallTimeout, the client resends an idempotent request to another member.
-        // Other requests are unsafe to resend, so they wait for the full CallTimeout while the member is alive.
-        var attemptTimeout = isIdempotent ? settings.StallTimeout : settings.CallTimeout;
-        try
-        {
-            return await invoker
-                .InvokeAsync(
-                    method,
-                    request,
-                    invoker.DeadlineForNewCall,
-                    OnFailure,
-                    cancellationToken,
-                    attemptTimeout: attemptTimeout
-                )
-                .ConfigureAwait(false);
-        }
-        catch (OrdoException failure) when (isOutcomeUnknown && failure is not OrdoOutcomeUnknownException)
-        {
-            // The error describes only the last attempt. An earlier attempt may have succeeded, and that success may
-            // even be the reason why the last attempt was rejected.
-            throw CreateOutcomeUnknownException(failure);
-        }
-
-        void OnFailure(MemberCallException failure)
-        {
-            isOutcomeUnknown |= failure.MayHaveTakenEffect;
-            if (isOutcomeUnknown && !isIdempotent && !cancellationToken.IsCancellationRequested)
-            {
-                throw CreateOutcomeUnknownException(failure);
-            }
-        }
+        var kind = IsIdempotent(request) ? CallKind.IdempotentWrite : CallKind.UnrepeatableWrite;
+        return await invoker
+            .InvokeAsync(method, request, invoker.DeadlineForNewCall, kind, cancellationToken)
+            .ConfigureAwait(false);
     }
 }

@@ -35,7 +35,7 @@ internal sealed class UnaryCallInvoker(
     )
     {
         ThrowIfClosed();
-        return await InvokeAsync(method, request, DeadlineForNewCall, static _ => { }, cancellationToken)
+        return await InvokeAsync(method, request, DeadlineForNewCall, CallKind.Read, cancellationToken)
             .ConfigureAwait(false);
     }
 
@@ -108,16 +108,13 @@ internal sealed class UnaryCallInvoker(
         UnaryRpc<TRequest, TReply> method,
         TRequest request,
         TimeSpan deadline,
-        Action<MemberCallException> onFailure,
-        CancellationToken cancellationToken,
-        TimeSpan? attemptTimeout = null
+        CallKind kind,
+        CancellationToken cancellationToken
     )
     {
-        var policy = new CallPolicy(deadline, attemptTimeout ?? settings.StallTimeout)
-        {
-            OnFailure = onFailure,
-            IsLocalRead = IsLocalRead(request),
-        };
+        // A write that cannot be resent to another member waits for as long as its member is alive.
+        var attemptTimeout = kind == CallKind.UnrepeatableWrite ? settings.CallTimeout : settings.StallTimeout;
+        var policy = new CallPolicy(deadline, attemptTimeout) { Kind = kind, IsLocalRead = IsLocalRead(request) };
         return RetryAsync((member, token) => member.SendAsync(method, request, token), policy, cancellationToken);
     }
 
@@ -142,10 +139,9 @@ internal sealed class UnaryCallInvoker(
     }
 
     /// <summary>Repeats an attempt until it succeeds or is rejected, or until the policy ends the call.</summary>
-    /// <exception cref="OrdoUnavailableException">
-    /// No attempt succeeded. For a write, the caller must decide whether the outcome is unknown.
-    /// </exception>
-    /// <exception cref="OrdoRejectedException">The request was rejected.</exception>
+    /// <exception cref="OrdoUnavailableException">The request had no effect, and a retry may succeed.</exception>
+    /// <exception cref="OrdoRejectedException">The request was rejected and had no effect.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">The write may have taken effect.</exception>
     public async Task<TReply> RetryAsync<TReply>(
         CallAttempt<TReply> attempt,
         CallPolicy policy,
@@ -153,19 +149,25 @@ internal sealed class UnaryCallInvoker(
     )
     {
         using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, closingToken);
+        var history = new CallHistory(policy.Kind);
         try
         {
-            return await RunWithCurrentTokenAsync(attempt, policy, linkedSource.Token).ConfigureAwait(false);
+            return await RunAttemptsAsync(attempt, policy, history, linkedSource.Token).ConfigureAwait(false);
+        }
+        catch (OrdoException failure) when (history.Outcome.MayHaveTakenEffect)
+        {
+            throw history.Outcome.ToException(failure);
         }
         catch (OperationCanceledException canceled)
         {
+            cancellationToken.ThrowIfCancellationRequested();
             if (canceled.InnerException is MemberCallException abandonedAttempt)
             {
-                policy.OnFailure?.Invoke(abandonedAttempt);
+                history.Add(abandonedAttempt);
             }
 
-            cancellationToken.ThrowIfCancellationRequested();
-            throw new OrdoUnavailableException("The client was closed before the call completed.", canceled);
+            var closed = new OrdoUnavailableException("The client was closed before the call completed.", canceled);
+            throw history.Outcome.ToException(closed);
         }
     }
 
@@ -200,42 +202,19 @@ internal sealed class UnaryCallInvoker(
             throw new OrdoUnavailableException(
                 closingToken.IsCancellationRequested
                     ? "The client was closed before the call began."
-                    : "The call was not sent. It had to wait for earlier writes from this client, and those writes "
-                        + $"did not complete {WithinTimeoutPhrase}.",
+                    : $"The call was not sent, because earlier writes did not complete {WithinTimeoutPhrase}.",
                 canceled
             );
         }
     }
 
-    /// <summary>Makes one brief attempt to close sessions, if the client is connected.</summary>
-    public async Task CloseSessionsAsync(IEnumerable<ulong> sessions)
-    {
-        var openSessions = sessions.Where(session => session != 0).ToList();
-        if (openSessions.Count == 0 || connections.CurrentConnection is not { } connection)
-        {
-            return;
-        }
-
-        try
-        {
-            var requests = openSessions.Select(session => new DeleteSessionRequest { Id = session });
-            await Task.WhenAll(
-                    requests.Select(request =>
-                        connection.Channel.CallUnaryAsync(
-                            static (member, request, options) => member.Sessions.DeleteSessionAsync(request, options),
-                            request,
-                            settings.CloseSessionTimeout,
-                            CancellationToken.None
-                        )
-                    )
-                )
-                .ConfigureAwait(false);
-        }
-        catch (MemberCallException)
-        {
-            // A failure to close a session is harmless, because the cluster expires idle sessions after a day.
-        }
-    }
+    /// <summary>Makes one brief attempt to close sessions or leases. Those that stay open expire later.</summary>
+    public Task SendClosingRequestsAsync<TRequest>(UnaryRpc<TRequest, Empty> method, IEnumerable<TRequest> requests) =>
+        Task.WhenAll(
+            requests.Select(request =>
+                connections.TryCallAsync(method, request, settings.CloseSessionTimeout, CancellationToken.None)
+            )
+        );
 
     private string WithinTimeoutPhrase => $"within {settings.CallTimeout.TotalSeconds:0.###} s";
 
@@ -245,32 +224,13 @@ internal sealed class UnaryCallInvoker(
         return remaining > TimeSpan.Zero ? remaining : TimeSpan.Zero;
     }
 
-    /// <summary>Repeats a call once if its token may have been replaced since the call began.</summary>
-    private async Task<TReply> RunWithCurrentTokenAsync<TReply>(
-        CallAttempt<TReply> attempt,
-        CallPolicy policy,
-        CancellationToken cancellationToken
-    )
-    {
-        try
-        {
-            return await RunAttemptsAsync(attempt, policy, cancellationToken).ConfigureAwait(false);
-        }
-        catch (OrdoRejectedException rejection) when (settings.MayNeedNewToken(rejection.ErrorCode))
-        {
-            return await RunAttemptsAsync(attempt, policy, cancellationToken).ConfigureAwait(false);
-        }
-    }
-
     private async Task<TReply> RunAttemptsAsync<TReply>(
         CallAttempt<TReply> attempt,
         CallPolicy policy,
+        CallHistory history,
         CancellationToken cancellationToken
     )
     {
-        var wasSent = false;
-        var retryCount = 0;
-        string? lastMemberError = null;
         while (true)
         {
             MemberConnection? connection;
@@ -280,14 +240,14 @@ internal sealed class UnaryCallInvoker(
                     .ConfigureAwait(false);
             }
             catch (OrdoUnavailableException failure)
-                when (lastMemberError is not null && connections.PermanentError is null)
+                when (history.LastMemberError is { } memberError && connections.PermanentError is null)
             {
-                // Report the last error from a member, such as a lost quorum. It is more useful than the connection
-                // error that followed.
-                throw new OrdoUnavailableException(
-                    $"No member completed the call {WithinTimeoutPhrase}. Last error: {lastMemberError}",
-                    failure
-                );
+                // A member's error, such as a lost quorum, is more useful than the connection error that followed.
+                throw CreateTimeoutException(memberError, failure);
+            }
+            catch (OrdoRejectedException rejection) when (TryUseNewToken(rejection.ErrorCode, history))
+            {
+                continue;
             }
 
             if (connection is null)
@@ -303,7 +263,7 @@ internal sealed class UnaryCallInvoker(
             // An infinite timeout is negative, so the deadline does not shorten it.
             var remaining = GetRemainingTime(policy.Deadline);
             var attemptTimeout = remaining < policy.AttemptTimeout ? remaining : policy.AttemptTimeout;
-            OrdoClientTelemetry.RecordRetries(wasSent ? 1 : 0);
+            OrdoClientTelemetry.RecordRetries(history.WasSent ? 1 : 0);
             try
             {
                 var reply = await connection
@@ -314,64 +274,62 @@ internal sealed class UnaryCallInvoker(
             }
             catch (MemberCallException failure)
             {
-                wasSent |= failure.WasRequestSent;
-                lastMemberError = failure.Problem is not null ? failure.Message : lastMemberError;
-                if (failure is { StatusCode: StatusCode.DeadlineExceeded, WasRequestSent: true })
-                {
-                    lastMemberError ??=
-                        $"{connection.Address.Authority} was reachable, but the call timed out. Check that the cluster "
-                        + "has a quorum.";
-                }
-
-                try
-                {
-                    policy.OnFailure?.Invoke(failure);
-                }
-                catch (OrdoOutcomeUnknownException)
-                {
-                    // This write cannot be retried. Still report the failure, so that later calls use another member.
-                    // Blame the member for a timeout only if it had at least StallTimeout to respond.
-                    ReportCallFailure(connection, failure, isCallerDeadline: attemptTimeout < settings.StallTimeout);
-                    throw;
-                }
-
-                if (failure.ToRejectionOrNull() is { } rejection)
+                history.Add(failure);
+                if (FindRejection(failure, policy.Kind) is { } rejection)
                 {
                     ReportSuccessUnlessLocalRead(connection, policy);
+                    if (TryUseNewToken(failure.ErrorCode, history))
+                    {
+                        continue;
+                    }
+
                     throw rejection;
                 }
 
-                ReportCallFailure(connection, failure, isCallerDeadline: attemptTimeout == remaining);
+                // The attempt of an unrepeatable write always lasts until the deadline, which does not excuse a stall.
+                var isUnrepeatable = policy.Kind == CallKind.UnrepeatableWrite;
+                var isCallerDeadline = isUnrepeatable ? remaining < settings.StallTimeout : attemptTimeout == remaining;
+                ReportCallFailure(connection, failure, isCallerDeadline);
+                if (isUnrepeatable && history.Outcome.MayHaveTakenEffect)
+                {
+                    throw new OrdoOutcomeUnknownException(failure.Message, failure);
+                }
 
-                // Delay only after an error reply. After a connection failure, the connection manager applies its own
-                // backoff.
+                // After a failure of the transport, the connection manager applies its own backoff.
                 if (failure.Problem is not null)
                 {
-                    await DelayBeforeRetryAsync(failure, retryCount++, policy.Deadline, cancellationToken)
+                    await DelayBeforeRetryAsync(failure, history.RetryCount++, policy.Deadline, cancellationToken)
                         .ConfigureAwait(false);
                 }
             }
         }
     }
 
+    /// <summary>Returns the error if resending the same request is pointless, and otherwise null.</summary>
+    private static OrdoException? FindRejection(MemberCallException failure, CallKind kind) =>
+        kind == CallKind.SessionWrite && failure.ErrorCode is { } code && code.RequiresNewSession()
+            ? new OrdoRejectedException(code, SessionWriteInvoker.SessionLostMessage, failure)
+            : failure.ToRejectionOrNull();
+
+    /// <summary>Allows one more attempt if the token may have been replaced since the call began.</summary>
+    private bool TryUseNewToken(OrdoErrorCode? code, CallHistory history) =>
+        settings.MayNeedNewToken(code) && ++history.RejectedTokenCount == 1;
+
+    private OrdoUnavailableException CreateTimeoutException(string lastError, Exception? cause) =>
+        new($"No member completed the call {WithinTimeoutPhrase}. Last error: {lastError}", cause);
+
     /// <exception cref="OrdoUnavailableException">The retry policy allows no further attempt.</exception>
-    private Task DelayBeforeRetryAsync(
-        MemberCallException failure,
+    public Task DelayBeforeRetryAsync(
+        Exception failure,
         int retryCount,
         TimeSpan deadline,
         CancellationToken cancellationToken
     )
     {
         var remaining = GetRemainingTime(deadline);
-        if (!settings.RetryPolicy.AllowsRetry(retryCount, remaining))
-        {
-            throw new OrdoUnavailableException(
-                $"No member completed the call {WithinTimeoutPhrase}. Last error: {failure.Message}",
-                failure
-            );
-        }
-
-        return Task.Delay(settings.RetryPolicy.GetDelay(retryCount, remaining), settings.Clock, cancellationToken);
+        return settings.RetryPolicy.AllowsRetry(retryCount, remaining)
+            ? Task.Delay(settings.RetryPolicy.GetDelay(retryCount, remaining), settings.Clock, cancellationToken)
+            : throw CreateTimeoutException(failure.Message, failure);
     }
 
     /// <summary>
@@ -392,8 +350,8 @@ internal sealed class UnaryCallInvoker(
         var remaining = GetRemainingTime(deadline);
         if (remaining == TimeSpan.Zero)
         {
-            throw new OrdoUnavailableException(
-                $"No member completed the request {WithinTimeoutPhrase}. Last error: {connections.LastFailureMessage}",
+            throw CreateTimeoutException(
+                connections.LastFailureMessage,
                 connections.ConnectFailures.Values.FirstOrDefault()
             );
         }
@@ -467,4 +425,32 @@ internal sealed class UnaryCallInvoker(
     /// </summary>
     public Task DelayBeforeRetryAsync(int retryCount, CancellationToken cancellationToken) =>
         Task.Delay(settings.RetryPolicy.GetDelay(retryCount), settings.Clock, cancellationToken);
+
+    /// <summary>What the failed attempts of one call have shown.</summary>
+    private sealed class CallHistory(CallKind kind)
+    {
+        public WriteOutcome Outcome { get; private set; }
+        public bool WasSent { get; private set; }
+        public string? LastMemberError { get; private set; }
+        public int RetryCount { get; set; }
+        public int RejectedTokenCount { get; set; }
+
+        public void Add(MemberCallException failure)
+        {
+            WasSent |= failure.WasRequestSent;
+            if (kind != CallKind.Read)
+            {
+                Outcome = Outcome.AfterSending().AfterFailedCall(failure, hasSession: kind == CallKind.SessionWrite);
+            }
+
+            if (failure.Problem is not null)
+            {
+                LastMemberError = failure.Message;
+            }
+            else if (failure is { StatusCode: StatusCode.DeadlineExceeded, WasRequestSent: true })
+            {
+                LastMemberError ??= "The call timed out at a reachable member. Check that the cluster has a quorum.";
+            }
+        }
+    }
 }

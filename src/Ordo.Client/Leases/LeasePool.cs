@@ -1,4 +1,5 @@
 using Google.Protobuf.WellKnownTypes;
+using Microsoft.Extensions.Logging;
 using Ordo.Client.Connections;
 using Ordo.Protocol.V1;
 
@@ -13,8 +14,9 @@ namespace Ordo.Client;
 internal sealed class LeasePool(
     UnaryCallInvoker invoker,
     MemberConnectionManager connections,
-    LeaseConnector connector,
+    IClientTransport transport,
     ClientSettings settings,
+    ILogger logger,
     CancellationToken closingToken
 )
 {
@@ -103,24 +105,12 @@ internal sealed class LeasePool(
     /// Makes one brief attempt to close the leases while the client is being disposed. A lease whose lock the
     /// application has not released is left to expire, because the protected work may still be running.
     /// </summary>
-    public async Task CloseUnusedAsync()
+    public Task CloseUnusedAsync()
     {
-        if (connections.CurrentConnection is not { } connection)
-        {
-            return;
-        }
-
-        IEnumerable<Task> calls = CopyLeases()
+        var requests = CopyLeases()
             .Where(lease => !lease.IsProtectingWork)
-            .Select(lease =>
-                connection.Channel.CallUnaryAsync(
-                    CloseRpc,
-                    new DeleteLeaseRequest { Id = lease.Id },
-                    settings.CloseSessionTimeout,
-                    CancellationToken.None
-                )
-            );
-        await Task.WhenAll(calls).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            .Select(lease => new DeleteLeaseRequest { Id = lease.Id });
+        return invoker.SendClosingRequestsAsync(CloseRpc, requests);
     }
 
     private List<ClientLease> CopyLeases()
@@ -217,7 +207,7 @@ internal sealed class LeasePool(
         {
             var interval = ttl / KeepAlivesPerTtl;
             var timer = settings.RealClock.CreateTimer(_ => StartRound(ttl), state: null, interval, interval);
-            _renewer ??= new LeaseRenewer(connector, settings, GetShortestInterval);
+            _renewer ??= new LeaseRenewer(transport, connections, settings, logger, GetShortestInterval);
             group = new LeaseGroup(timer, _renewer);
             _groupsByTtl.Add(ttl, group);
         }
@@ -273,7 +263,7 @@ internal sealed class LeasePool(
             var request = new DeleteLeaseRequest { Id = lease.Id };
             var deadline = invoker.DeadlineForNewCall + lease.Ttl;
             await invoker
-                .InvokeAsync(CloseRpc, request, deadline, static _ => { }, CancellationToken.None)
+                .InvokeAsync(CloseRpc, request, deadline, CallKind.Read, CancellationToken.None)
                 .ConfigureAwait(false);
             lock (_lock)
             {

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Google.Protobuf;
+using Ordo.Client.Connections;
 using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Requests;
@@ -20,22 +21,14 @@ internal abstract class PendingRequest
     /// <summary>The encoded size of the payload.</summary>
     public int PayloadBytes { get; private set; }
 
-    public bool HasIdempotencyKey =>
-        Payload is NextRequest { HasIdempotencyKey: true } or PublishRequest { HasIdempotencyKey: true };
+    /// <summary>What to do after an unknown outcome. The client itself handles that of a lock request.</summary>
+    public string RetryAdvice =>
+        Payload is NextRequest { HasIdempotencyKey: true } or PublishRequest { HasIdempotencyKey: true }
+            ? "Retry with the same idempotency key."
+            : "Use an idempotency key to make a retry safe.";
 
-    /// <summary>
-    /// Text for an "outcome unknown" error message, such as "IDs may have been issued".
-    /// </summary>
-    public string OutcomeUnknownPhrase =>
-        Payload switch
-        {
-            NextRequest => "IDs may have been issued",
-            AcquireLockRequest or ReleaseLockRequest => "the lock may have changed",
-            _ => "the messages may have been published",
-        };
-
-    /// <summary>The message of the last "unavailable" reply, or null.</summary>
-    public string? LastUnavailableMessage { get; set; }
+    /// <summary>The message of the last error reply, or null.</summary>
+    public string? LastErrorMessage { get; set; }
 
     /// <summary>
     /// The serial number that identifies this request within its client session. Retries use the same number.
@@ -53,18 +46,9 @@ internal abstract class PendingRequest
 
     public long Deadline { get; set; }
 
-    /// <summary>
-    /// Counts the attempts to send this request that the cluster may have executed. An attempt no longer counts once
-    /// the client learns that it had no effect.
-    /// </summary>
-    public int UnresolvedAttemptCount { get; set; }
+    public WriteOutcome Outcome { get; set; }
 
     public bool WasSent { get; set; }
-
-    /// <summary>
-    /// Whether the request was sent on the current gRPC stream and has not received a reply there yet.
-    /// </summary>
-    public bool IsAwaitingReply { get; set; }
 
     /// <summary>How many attempts have failed with an error reply.</summary>
     public int RetryCount { get; set; }
@@ -82,13 +66,12 @@ internal abstract class PendingRequest
 
     /// <summary>Whether another request can join the <see cref="RequestGroup"/> that this one starts.</summary>
     public bool CanMergeWith(PendingRequest other) =>
-        IsMergeable && other.IsMergeable && other.UnresolvedAttemptCount == 0 && Payload.Equals(other.Payload);
+        IsMergeable && other.IsMergeable && !other.Outcome.MayHaveTakenEffect && Payload.Equals(other.Payload);
 
     protected void Initialize(IMessage payload, long deadline, CancellationToken cancellationToken)
     {
         Payload = payload;
         PayloadBytes = payload.CalculateSize();
-        IsAwaitingReply = false;
         IsHeldBack = false;
         Group = default;
         Deadline = deadline;
@@ -98,11 +81,11 @@ internal abstract class PendingRequest
             : null;
         IsMergeable =
             payload is NextRequest { HasCount: false, HasIdempotencyKey: false, HasDate: false } && TraceParent is null;
-        UnresolvedAttemptCount = 0;
+        Outcome = default;
         RetryCount = 0;
         RetryAt = 0;
         WasSent = false;
-        LastUnavailableMessage = null;
+        LastErrorMessage = null;
     }
 
     /// <summary>Registers a callback that ends the caller's wait when the token is canceled.</summary>

@@ -49,6 +49,18 @@ internal sealed class RequestWindow
     public PendingRequest? Find(ulong number) =>
         number >= LowestPendingRequestNumber && number < NextRequestNumber ? _requests[number % Capacity] : null;
 
+    /// <summary>Lists the pending requests, oldest first. The caller may remove requests meanwhile.</summary>
+    public IEnumerable<PendingRequest> ListRequests()
+    {
+        for (var number = LowestPendingRequestNumber; number < NextRequestNumber; number++)
+        {
+            if (Find(number) is { } request)
+            {
+                yield return request;
+            }
+        }
+    }
+
     /// <summary>Returns the group that awaits the reply with this number, or null if it has no request left.</summary>
     public RequestGroup? FindGroup(ulong itemNumber)
     {
@@ -57,7 +69,7 @@ internal sealed class RequestWindow
         {
             if (Find(number) is { } request)
             {
-                return request.IsAwaitingReply && request.Group.LastNumber == itemNumber ? request.Group : null;
+                return request.Outcome.IsAwaitingReply && request.Group.LastNumber == itemNumber ? request.Group : null;
             }
         }
 

@@ -63,8 +63,6 @@ internal sealed partial class SessionStream
     /// <summary>Handles an attempt that was not executed because the cluster had no space for its response.</summary>
     private void Throttle(PendingRequest request, ResponseItem item)
     {
-        request.UnresolvedAttemptCount--;
-        request.LastUnavailableMessage = item.Problem.Detail;
         request.IsHeldBack = true;
 
         // The cluster waits for the rejected item's number, so that request must not disappear in a larger group.
@@ -88,7 +86,7 @@ internal sealed partial class SessionStream
         {
             _resumeSendingAt = null;
             _sendLimit = 1;
-            _nextRequestNumberToSend = _requestWindow.LowestPendingRequestNumber;
+            RewindToOldestRequest();
         }
     }
 }

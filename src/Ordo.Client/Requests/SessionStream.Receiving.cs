@@ -66,39 +66,16 @@ internal sealed partial class SessionStream
 
     private void FailAllAfterFault(Exception? fault)
     {
-        List<(PendingRequest Request, Exception Failure)>? pending;
-        (PendingRequest Request, Exception? Failure)[] completed;
+        // These outcomes arrived before the loop failed, so their callers still get them.
+        DeliverQueuedOutcomes();
+        List<(PendingRequest Request, Exception Failure)> failed;
         lock (_lock)
         {
-            // The next request restarts the loop, so empty the queue of outcomes before releasing the lock.
             _isReceiveLoopRunning = false;
-
-            // These outcomes arrived before the loop failed, so their callers still get them.
-            completed = [.. _undeliveredOutcomes];
-            _undeliveredOutcomes.Clear();
-            pending = RemoveFailedRequestsLocked(
-                (_, request, _) =>
-                    request.UnresolvedAttemptCount == 0
-                        ? new OrdoUnavailableException(
-                            "The client failed before the request was executed. Retry, and report the inner "
-                                + "exception as a bug.",
-                            fault
-                        )
-                        : new OrdoOutcomeUnknownException(
-                            $"The client failed while the request was in flight: {request.OutcomeUnknownPhrase}. "
-                                + "Report the inner exception as a bug.",
-                            fault
-                        ),
-                now: 0
-            );
+            failed = RemoveFailedRequests(_ => new OrdoUnavailableException("The client has a bug. Report it.", fault));
         }
 
-        foreach (var (request, failure) in completed)
-        {
-            CompleteRequest(request, failure);
-        }
-
-        FailRequests(pending);
+        DeliverFailures(failed);
     }
 
     /// <summary>
@@ -161,16 +138,15 @@ internal sealed partial class SessionStream
         await Task.Delay(delay, _settings.Clock, _clientClosingToken).ConfigureAwait(false);
         try
         {
-            _sessionId = (
-                await connection
-                    .Channel.CallUnaryAsync(
-                        UnaryCallInvoker.CreateSessionRpc,
-                        new CreateSessionRequest(),
-                        _settings.StallTimeout,
-                        _clientClosingToken
-                    )
-                    .ConfigureAwait(false)
-            ).Id;
+            var session = await connection
+                .Channel.CallUnaryAsync(
+                    UnaryCallInvoker.CreateSessionRpc,
+                    new(),
+                    _settings.StallTimeout,
+                    _clientClosingToken
+                )
+                .ConfigureAwait(false);
+            _sessionId = session.Id;
             _openSessionRetryCount = 0;
             _connectionManager.ReportCallSuccess(connection);
             return true;
@@ -178,18 +154,14 @@ internal sealed partial class SessionStream
         catch (MemberCallException failure) when (failure.ToRejectionOrNull() is { } rejection)
         {
             _connectionManager.ReportCallSuccess(connection);
-            FailUnsentRequests(rejection);
+            FailRequests(_ => rejection);
         }
         catch (MemberCallException failure) when (failure.Problem is not null)
         {
             _connectionManager.ReportUnavailableResponse(connection);
             FailRequestsThatCannotWaitForSession(failure.Message);
-            await Task.Delay(
-                    _settings.RetryPolicy.GetDelay(_openSessionRetryCount++),
-                    _settings.Clock,
-                    _clientClosingToken
-                )
-                .ConfigureAwait(false);
+            var backoff = _settings.RetryPolicy.GetDelay(_openSessionRetryCount++);
+            await Task.Delay(backoff, _settings.Clock, _clientClosingToken).ConfigureAwait(false);
         }
 
         return false;
@@ -199,25 +171,13 @@ internal sealed partial class SessionStream
     /// Handles a failure to open the session. Each pending request uses up one retry, and fails if it has no retries or
     /// time left.
     /// </summary>
-    private void FailRequestsThatCannotWaitForSession(string reason)
-    {
-        List<(PendingRequest Request, Exception Failure)>? failed;
-        lock (_lock)
+    private void FailRequestsThatCannotWaitForSession(string reason) =>
+        FailRequests(request =>
         {
-            failed = RemoveFailedRequestsLocked(
-                (_, request, now) =>
-                {
-                    request.LastUnavailableMessage = reason;
-                    var remaining = _settings.Clock.GetElapsedTime(now, UpdateDeadline(request));
-                    var mayRetry = _settings.RetryPolicy.AllowsRetry(request.RetryCount++, remaining);
-                    return mayRetry ? null : CreateTimeoutException(request);
-                },
-                _settings.Clock.GetTimestamp()
-            );
-        }
-
-        FailRequests(failed);
-    }
+            request.LastErrorMessage = reason;
+            var remaining = _settings.Clock.GetElapsedTime(_settings.Clock.GetTimestamp(), UpdateDeadline(request));
+            return _settings.RetryPolicy.AllowsRetry(request.RetryCount++, remaining) ? null : DescribeTimeout(request);
+        });
 
     private void OnStreamOpened(MemberConnection connection, IClientStreamWriter<ExecuteRequest> stream)
     {
@@ -227,23 +187,8 @@ internal sealed partial class SessionStream
             _connection = connection;
             _requestStream = stream;
             _lastReplyAt = _settings.Clock.GetTimestamp();
-            _nextRequestNumberToSend = _requestWindow.LowestPendingRequestNumber; // Resend all pending requests.
-            for (
-                var number = _requestWindow.LowestPendingRequestNumber;
-                number < _requestWindow.NextRequestNumber;
-                number++
-            )
-            {
-                if (_requestWindow.Find(number) is { RetryAt: > 0 } request)
-                {
-                    request.RetryAt = 0;
-                }
-            }
-
-            _scheduledRetryCount = 0;
-            _dueRetries.Clear();
-            startSendLoop = !_isSendLoopRunning;
-            _isSendLoopRunning = true;
+            RewindToOldestRequest();
+            startSendLoop = TryClaimSendLoop();
         }
 
         if (startSendLoop)
@@ -253,7 +198,7 @@ internal sealed partial class SessionStream
     }
 
     /// <summary>
-    /// Clears the state of a gRPC stream that has ended. If the client session has ended too, a new session cannot
+    /// Clears the state of a gRPC stream that has ended. If the client session is unusable, a new session cannot
     /// deduplicate retries of its requests. This method then fails every request that may have been executed.
     /// </summary>
     /// <param name="wasDrained">
@@ -262,23 +207,15 @@ internal sealed partial class SessionStream
     /// </param>
     private void OnStreamClosed(bool wasDrained)
     {
-        List<(PendingRequest Request, Exception Failure)>? failed = null;
+        List<(PendingRequest Request, Exception Failure)> failed = [];
         lock (_lock)
         {
             _requestStream = null;
             _connection = null;
             _mustReplaceStream = false;
-            for (
-                var number = _requestWindow.LowestPendingRequestNumber;
-                number < _requestWindow.NextRequestNumber;
-                number++
-            )
+            foreach (var request in _requestWindow.ListRequests())
             {
-                if (_requestWindow.Find(number) is { IsAwaitingReply: true } unanswered)
-                {
-                    unanswered.IsAwaitingReply = false;
-                    unanswered.UnresolvedAttemptCount -= wasDrained ? 1 : 0;
-                }
+                request.Outcome = request.Outcome.AfterNoReply(mayHaveBeenAccepted: !wasDrained);
             }
 
             if (_isSessionLost)
@@ -286,15 +223,11 @@ internal sealed partial class SessionStream
                 _isSessionLost = false;
                 _sessionId = 0;
                 _lostSessionCountSinceProgress++;
-                failed = RemoveFailedRequestsLocked(
-                    static (_, request, _) =>
-                        request.UnresolvedAttemptCount > 0 ? CreateSessionEndedException(request) : null,
-                    now: 0
-                );
+                failed = RemoveFailedRequests(DescribeSessionLossIfInDoubt);
             }
         }
 
-        FailRequests(failed);
+        DeliverFailures(failed);
     }
 
     /// <summary>
@@ -362,99 +295,73 @@ internal sealed partial class SessionStream
         // Dequeue first, because the pool can hand a completed request to another caller at once.
         while (_undeliveredOutcomes.TryDequeue(out var completion))
         {
-            CompleteRequest(completion.Request, completion.Failure);
-        }
-    }
-
-    private static void CompleteRequest(PendingRequest request, Exception? failure)
-    {
-        if (failure is null)
-        {
-            request.DeliverResult();
-        }
-        else
-        {
-            request.SetException(failure);
+            if (completion.Failure is null)
+            {
+                completion.Request.DeliverResult();
+            }
+            else
+            {
+                completion.Request.SetException(completion.Failure);
+            }
         }
     }
 
     private void HandleReply(PendingRequest request, ResponseItem item)
     {
-        request.IsAwaitingReply = false;
-        if (item.Problem is not { } problem)
+        if (item.Problem is null)
         {
             request.StoreResult(item);
             RemoveRequest(request);
             _undeliveredOutcomes.Enqueue((request, null));
-            return;
         }
-
-        // A stream keeps the token with which it was opened, so only a new stream can use a new token.
-        var code = problem.GetErrorCode();
-        var mayNeedNewToken = _settings.MayNeedNewToken(code);
-        _mustReplaceStream |= mayNeedNewToken;
-        switch (code)
+        else if (HandleErrorReply(request, item) is { } cause)
         {
-            case OrdoErrorCode.Unauthenticated when mayNeedNewToken && request.RetryCount == 0:
-            case OrdoErrorCode.Unavailable:
-                request.UnresolvedAttemptCount--;
-                request.LastUnavailableMessage = problem.Detail;
-                ScheduleRetry(request);
-                break;
-            case OrdoErrorCode.ResponseQuotaExceeded:
-                Throttle(request, item);
-                break;
-            case var _ when code.RequiresNewSession():
-                _isSessionLost = true;
-                request.LastUnavailableMessage = problem.Detail;
-                request.UnresolvedAttemptCount = ErrorTable.Get(code).IsStoredInSession
-                    ? 0
-                    : request.UnresolvedAttemptCount - 1;
-                if (request.UnresolvedAttemptCount > 0)
-                {
-                    QueueFailure(request, CreateSessionEndedException(request));
-                }
-
-                break;
-            default:
-                FailOrRetryAfterErrorReply(request, item);
-                break;
+            RemoveRequest(request);
+            _undeliveredOutcomes.Enqueue((request, request.Outcome.ToException(cause)));
         }
     }
 
-    // A rejection is final if the cluster saves it in the session, because then all attempts get the same result. Any
-    // other rejection means only that this attempt was not executed. If an earlier attempt may still have been
-    // executed, the client retries with the same request number to learn the outcome.
-    private void FailOrRetryAfterErrorReply(PendingRequest request, ResponseItem item)
+    /// <summary>Returns why the request fails, or null if it stays pending.</summary>
+    private OrdoException? HandleErrorReply(PendingRequest request, ResponseItem item)
     {
-        if (item.Problem.ToRejectionOrNull() is not OrdoRejectedException rejection)
+        var code = item.Problem.GetErrorCode();
+        request.Outcome = request.Outcome.AfterError(code, hasSession: true);
+        request.LastErrorMessage = item.Problem.Detail;
+        if (code.RequiresNewSession())
         {
-            ScheduleRetry(request);
+            _isSessionLost = true;
+            return DescribeSessionLossIfInDoubt(request);
         }
-        else if (rejection.ErrorCode == OrdoErrorCode.Exhausted && request.RequestNumber != item.RequestNumber)
+
+        if (code == OrdoErrorCode.ResponseQuotaExceeded)
+        {
+            Throttle(request, item);
+            return null;
+        }
+
+        // A write that is in doubt is retried even after a rejection, because its session may have the result.
+        var mustRetry = request.Outcome.MayHaveTakenEffect;
+        if (_settings.MayNeedNewToken(code))
+        {
+            // A stream keeps the token with which it was opened, so only a new stream can use a new token.
+            _mustReplaceStream = true;
+            mustRetry |= request.RetryCount == 0;
+        }
+        else if (code == OrdoErrorCode.Exhausted && request.RequestNumber != item.RequestNumber)
         {
             // Too few IDs are left for the whole group, so its last request is rejected. The others may still get an
-            // ID, and are sent again separately. The rejection is saved in the session, so no attempt had an effect.
-            request.UnresolvedAttemptCount = 0;
+            // ID, and are sent again separately.
             request.IsMergeable = false;
-            ScheduleRetry(request);
+            mustRetry = true;
         }
-        else if (ErrorTable.Get(rejection.ErrorCode).IsStoredInSession || --request.UnresolvedAttemptCount <= 0)
-        {
-            QueueFailure(request, rejection);
-        }
-        else
-        {
-            ScheduleRetry(request);
-        }
-    }
 
-    private void QueueFailure(PendingRequest request, Exception failure)
-    {
-        if (RemoveRequest(request))
+        if (!mustRetry && item.Problem.ToRejectionOrNull() is { } rejection)
         {
-            _undeliveredOutcomes.Enqueue((request, failure));
+            return rejection;
         }
+
+        ScheduleRetry(request);
+        return null;
     }
 
     /// <summary>Returns whether a request has been sent and still awaits its reply.</summary>
@@ -462,29 +369,12 @@ internal sealed partial class SessionStream
     {
         lock (_lock)
         {
-            for (
-                var number = _requestWindow.LowestPendingRequestNumber;
-                number < _requestWindow.NextRequestNumber;
-                number++
-            )
-            {
-                if (_requestWindow.Find(number) is { IsAwaitingReply: true })
-                {
-                    return true;
-                }
-            }
-
-            return false;
+            return _requestWindow.ListRequests().Any(request => request.Outcome.IsAwaitingReply);
         }
     }
 
     private void ScheduleRetry(PendingRequest request)
     {
-        if (request.RetryAt == 0)
-        {
-            _scheduledRetryCount++;
-        }
-
         var remaining = _settings.Clock.GetElapsedTime(_settings.Clock.GetTimestamp(), request.Deadline);
         if (!_settings.RetryPolicy.AllowsRetry(request.RetryCount, remaining))
         {
@@ -508,53 +398,19 @@ internal sealed partial class SessionStream
     /// </remarks>
     private void FailRequestsIfNoUsableMember()
     {
-        if (_connectionManager.PermanentError is not { } error)
+        if (_connectionManager.PermanentError is { } error)
         {
-            if (_connectionManager.CertificateTrustError is { } trustError)
-            {
-                FailUnsentRequests(trustError);
-            }
-
-            return;
+            FailRequests(_ => error);
         }
-
-        List<(PendingRequest Request, Exception Failure)>? failed;
-        lock (_lock)
+        else if (_connectionManager.CertificateTrustError is { } trustError)
         {
-            failed = RemoveFailedRequestsLocked(
-                (_, request, _) =>
-                    request.UnresolvedAttemptCount == 0 ? error : CreateNoUsableMemberException(request, error),
-                now: 0
-            );
+            FailRequests(request => request.Outcome.MayHaveTakenEffect ? null : trustError);
         }
-
-        FailRequests(failed);
     }
 
-    private void FailUnsentRequests(OrdoException error)
-    {
-        List<(PendingRequest Request, Exception Failure)>? failed;
-        lock (_lock)
-        {
-            failed = RemoveFailedRequestsLocked(
-                (_, request, _) => request.UnresolvedAttemptCount == 0 ? error : null,
-                now: 0
-            );
-        }
-
-        FailRequests(failed);
-    }
-
-    private static OrdoOutcomeUnknownException CreateNoUsableMemberException(PendingRequest request, Exception cause) =>
-        new(
-            "The request was sent, but the client can no longer ask any member for the result, so "
-                + $"{request.OutcomeUnknownPhrase}. {cause.Message}",
-            cause
-        );
-
-    private static OrdoOutcomeUnknownException CreateSessionEndedException(PendingRequest request) =>
-        new(
-            "The client session, which the cluster uses to recognize retries, ended before a result arrived: "
-                + $"{request.OutcomeUnknownPhrase}. Use an idempotency key to make a retry safe."
-        );
+    /// <summary>Returns null if the request had no effect, and can therefore move to a new session.</summary>
+    private static OrdoOutcomeUnknownException? DescribeSessionLossIfInDoubt(PendingRequest request) =>
+        request.Outcome.MayHaveTakenEffect
+            ? new OrdoOutcomeUnknownException($"{SessionWriteInvoker.SessionLostMessage} {request.RetryAdvice}")
+            : null;
 }

@@ -18,7 +18,7 @@ internal sealed partial class SessionStream
     /// <summary>Returns true if the caller must start the send loop after it has released the lock.</summary>
     private bool TryClaimSendLoop()
     {
-        var hasWork = _nextRequestNumberToSend < EndOfSendableRequests || _dueRetries.Count > 0;
+        var hasWork = _nextRequestNumberToSend < EndOfSendableRequests;
         var mustStart = hasWork && CanSend && !_isSendLoopRunning;
         _isSendLoopRunning |= mustStart;
         return mustStart;
@@ -42,7 +42,6 @@ internal sealed partial class SessionStream
     /// </summary>
     private async Task SendLoopAsync()
     {
-        var faulted = true;
         try
         {
             while (BuildNextFrame() is var (frame, stream))
@@ -52,14 +51,7 @@ internal sealed partial class SessionStream
                     await stream.WriteAsync(frame).ConfigureAwait(false);
                     OrdoClientTelemetry.RecordRetries(_resentRequestCountInFrame);
                 }
-                catch (Exception failure)
-                    when (failure
-                            is RpcException
-                                or OperationCanceledException
-                                or InvalidOperationException
-                                or IOException
-                                or HttpRequestException
-                    )
+                catch (Exception failure) when (IsStreamFailure(failure))
                 {
                     if (!ContinueSendingIfStreamReplaced(stream))
                     {
@@ -67,17 +59,21 @@ internal sealed partial class SessionStream
                     }
                 }
             }
-
-            faulted = false;
         }
-        finally
+        catch
         {
-            if (faulted)
-            {
-                OnSendLoopFaulted();
-            }
+            OnSendLoopFaulted();
+            throw;
         }
     }
+
+    private static bool IsStreamFailure(Exception failure) =>
+        failure
+            is RpcException
+                or OperationCanceledException
+                or InvalidOperationException
+                or IOException
+                or HttpRequestException;
 
     /// <summary>
     /// Decides whether the send loop continues after a failed write. Returns true if a new stream has replaced the
@@ -107,10 +103,7 @@ internal sealed partial class SessionStream
 
         if (connection is not null)
         {
-            _connectionManager.Disconnect(
-                connection,
-                "The client failed to send a request for IDs because of a bug in Ordo.Client."
-            );
+            _connectionManager.Disconnect(connection, "Sending failed because of a bug in Ordo.Client.");
         }
     }
 
@@ -127,23 +120,11 @@ internal sealed partial class SessionStream
 
             _resentRequestCountInFrame = 0;
             _frameBuilder.Reset(_sessionId, _requestWindow.LowestPendingRequestNumber);
-            foreach (var request in _dueRetries)
-            {
-                if (
-                    ReferenceEquals(_requestWindow.Find(request.RequestNumber), request)
-                    && request.RetryAt != 0
-                    && _frameBuilder.HasCapacityFor(request)
-                )
-                {
-                    AddToFrame(request);
-                }
-            }
-
-            _dueRetries.Clear();
             for (var end = EndOfSendableRequests; _nextRequestNumberToSend < end; _nextRequestNumberToSend++)
             {
-                // A request that awaits a reply was sent in the group of an earlier one.
-                if (_requestWindow.Find(_nextRequestNumberToSend) is { IsAwaitingReply: false } request)
+                // Skip the requests that are in flight, and those whose retry is not due yet.
+                var request = _requestWindow.Find(_nextRequestNumberToSend);
+                if (request is { Outcome.IsAwaitingReply: false, RetryAt: 0 })
                 {
                     if (!_frameBuilder.HasCapacityFor(request))
                     {
@@ -167,7 +148,7 @@ internal sealed partial class SessionStream
     /// <summary>Adds one item for a request and for the other requests of its group.</summary>
     private void AddToFrame(PendingRequest request)
     {
-        var group = request.UnresolvedAttemptCount > 0 ? request.Group : FormGroup(request);
+        var group = request.Outcome.MayHaveTakenEffect ? request.Group : FormGroup(request);
         for (var number = group.FirstNumber; number <= group.LastNumber; number++)
         {
             if (_requestWindow.Find(number) is { } grouped)
@@ -194,34 +175,30 @@ internal sealed partial class SessionStream
     {
         UpdateDeadline(request);
         _resentRequestCountInFrame += request.WasSent ? 1 : 0;
-        _scheduledRetryCount -= request.RetryAt != 0 ? 1 : 0;
         request.RetryAt = 0;
         request.Group = group;
         request.WasSent = true;
         request.IsHeldBack = false;
-        request.IsAwaitingReply = true;
-        request.UnresolvedAttemptCount++;
+        request.Outcome = request.Outcome.AfterSending();
     }
 
-    /// <summary>Collects the requests whose retry delay has passed.</summary>
-    private void CollectDueRetries(long now)
+    /// <summary>Makes the send loop return to the requests whose retry delay has passed.</summary>
+    private void RewindToDueRetries(long now)
     {
-        if (_scheduledRetryCount == 0)
+        foreach (var request in _requestWindow.ListRequests())
         {
-            return;
-        }
-
-        _dueRetries.Clear();
-        for (
-            var number = _requestWindow.LowestPendingRequestNumber;
-            number < _requestWindow.NextRequestNumber;
-            number++
-        )
-        {
-            if (_requestWindow.Find(number) is { RetryAt: > 0 } request && request.RetryAt <= now)
+            if (request.RetryAt != 0 && request.RetryAt <= now)
             {
-                _dueRetries.Add(request);
+                request.RetryAt = 0;
+                _nextRequestNumberToSend = Math.Min(_nextRequestNumberToSend, request.RequestNumber);
             }
         }
+    }
+
+    /// <summary>Makes the send loop resend all pending requests in order, without their retry delays.</summary>
+    private void RewindToOldestRequest()
+    {
+        RewindToDueRetries(now: long.MaxValue);
+        _nextRequestNumberToSend = _requestWindow.LowestPendingRequestNumber;
     }
 }

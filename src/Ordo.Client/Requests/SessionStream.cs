@@ -26,12 +26,10 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
     private readonly Lock _lock = new();
     private readonly RequestWindow _requestWindow = new();
     private readonly RequestFrameBuilder _frameBuilder = new();
-    private readonly List<PendingRequest> _dueRetries = [];
     private readonly CancellationToken _clientClosingToken;
     private IClientStreamWriter<ExecuteRequest>? _requestStream;
     private ulong _sessionId;
     private ulong _nextRequestNumberToSend = 1;
-    private int _scheduledRetryCount;
     private int _outcomeCountInLastReplyFrame;
     private int _resentRequestCountInFrame;
     private long _lastReplyAt;
@@ -159,7 +157,7 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
                 return; // The request has already completed.
             }
 
-            if (request.UnresolvedAttemptCount == 0)
+            if (!request.Outcome.MayHaveTakenEffect)
             {
                 RemoveRequest(request);
                 RefillWindow();
@@ -183,7 +181,7 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
     private void OnTimerTick()
     {
         var now = _settings.Clock.GetTimestamp();
-        List<(PendingRequest Request, Exception Failure)>? failed = null;
+        List<(PendingRequest Request, Exception Failure)> failed;
         MemberConnection? stalledConnection = null;
         var startSendLoop = false;
         lock (_lock)
@@ -198,22 +196,18 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
 
             // The stall check below misses a dead member if every request expires before the stall timeout.
             _connection?.Channel.StallDetector?.ExpectResponse();
-            failed = RemoveFailedRequestsLocked(
-                static (stream, request, now) =>
-                    stream.UpdateDeadline(request) <= now ? stream.CreateTimeoutException(request) : null,
-                now
-            );
+            failed = RemoveFailedRequests(request => UpdateDeadline(request) <= now ? DescribeTimeout(request) : null);
             if (_requestStream is not null && _requestWindow.Count > 0)
             {
                 ResumeSendingIfDue(now);
                 stalledConnection =
                     _settings.Clock.GetElapsedTime(_lastReplyAt, now) > _settings.StallTimeout ? _connection : null;
-                CollectDueRetries(now);
+                RewindToDueRetries(now);
                 startSendLoop = TryClaimSendLoop();
             }
         }
 
-        FailRequests(failed);
+        DeliverFailures(failed);
         if (stalledConnection is not null)
         {
             _connectionManager.Disconnect(stalledConnection, "The member has stopped responding.");
@@ -228,102 +222,75 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
     /// <summary>Fails the pending requests, and accepts no new ones.</summary>
     public void Close()
     {
-        List<(PendingRequest Request, Exception Failure)>? failed;
         lock (_lock)
         {
             _isClosed = true;
             _tickTimer.Dispose();
-            failed = RemoveFailedRequestsLocked(static (_, request, _) => CreateClosedException(request), now: 0);
         }
 
-        FailRequests(failed);
+        FailRequests(_ => new OrdoUnavailableException("The client was closed before the call completed."));
     }
 
-    /// <summary>Removes each request for which <paramref name="getFailure"/> returns an exception.</summary>
+    /// <summary>Fails each request that gets a cause. The caller must not hold the lock.</summary>
+    private void FailRequests(Func<PendingRequest, OrdoException?> getCause) =>
+        DeliverFailures(RemoveFailedRequests(getCause));
+
+    /// <summary>Removes each request that gets a cause. Its <see cref="WriteOutcome"/> chooses the error.</summary>
     /// <remarks>The backlog can be long, so its search ends at the first request that does not fail.</remarks>
-    private List<(PendingRequest Request, Exception Failure)>? RemoveFailedRequestsLocked(
-        Func<SessionStream, PendingRequest, long, Exception?> getFailure,
-        long now
+    private List<(PendingRequest Request, Exception Failure)> RemoveFailedRequests(
+        Func<PendingRequest, OrdoException?> getCause
     )
     {
-        List<(PendingRequest, Exception)>? failed = null;
-        for (
-            var number = _requestWindow.LowestPendingRequestNumber;
-            number < _requestWindow.NextRequestNumber;
-            number++
-        )
+        List<(PendingRequest, Exception)> failed = [];
+        lock (_lock)
         {
-            if (
-                _requestWindow.Find(number) is { } request
-                && getFailure(this, request, now) is { } failure
-                && RemoveRequest(request)
-            )
+            foreach (var request in _requestWindow.ListRequests())
             {
-                (failed ??= []).Add((request, failure));
+                if (getCause(request) is { } cause)
+                {
+                    RemoveRequest(request);
+                    failed.Add((request, request.Outcome.ToException(cause)));
+                }
             }
+
+            while (_backlog.First?.Value is { } unsent && getCause(unsent) is { } cause)
+            {
+                RemoveRequest(unsent);
+                failed.Add((unsent, cause));
+            }
+
+            RefillWindow();
         }
 
-        while (_backlog.First?.Value is { } waiting && getFailure(this, waiting, now) is { } failure)
-        {
-            RemoveRequest(waiting);
-            (failed ??= []).Add((waiting, failure));
-        }
-
-        RefillWindow();
         return failed;
     }
 
-    private static OrdoException CreateClosedException(PendingRequest request) =>
-        request.UnresolvedAttemptCount == 0
-            ? new OrdoUnavailableException("The client was closed before the request was executed.")
-            : new OrdoOutcomeUnknownException(
-                $"The client was closed while the request was in flight: {request.OutcomeUnknownPhrase}."
-            );
+    private static void DeliverFailures(List<(PendingRequest Request, Exception Failure)> failed) =>
+        failed.ForEach(entry => entry.Request.SetException(entry.Failure));
 
-    private static void FailRequests(List<(PendingRequest Request, Exception Failure)>? failed)
+    private OrdoException DescribeTimeout(PendingRequest request)
     {
-        foreach (var (request, failure) in failed ?? [])
-        {
-            request.SetException(failure);
-        }
-    }
-
-    private OrdoException CreateTimeoutException(PendingRequest request)
-    {
-        if (_connectionManager.PermanentError is { } permanentError && request.UnresolvedAttemptCount == 0)
-        {
-            return permanentError;
-        }
-
         var timeoutPhrase = $"within {_settings.CallTimeout.TotalSeconds:0.###} s";
-        return request.UnresolvedAttemptCount == 0
-            ? new OrdoUnavailableException(
-                $"No member accepted the request {timeoutPhrase}. Nothing was changed in the cluster. Last error: "
-                    + $"{request.LastUnavailableMessage ?? _connectionManager.LastFailureMessage}"
-            )
-            : new OrdoOutcomeUnknownException(
-                !request.HasIdempotencyKey
-                    ? $"No result arrived {timeoutPhrase}: {request.OutcomeUnknownPhrase}. "
-                        + "Use an idempotency key to make a retry safe."
-                    : $"No result arrived {timeoutPhrase}: {request.OutcomeUnknownPhrase}. "
-                        + "Retry with the same idempotency key to get the result."
-            );
+        if (request.Outcome.MayHaveTakenEffect)
+        {
+            return new OrdoOutcomeUnknownException($"No result arrived {timeoutPhrase}. {request.RetryAdvice}");
+        }
+
+        var lastError = request.LastErrorMessage ?? _connectionManager.LastFailureMessage;
+        return _connectionManager.PermanentError
+            ?? new OrdoUnavailableException($"No member accepted the request {timeoutPhrase}. Last error: {lastError}");
     }
 
-    private bool RemoveRequest(PendingRequest request)
+    private void RemoveRequest(PendingRequest request)
     {
         if (request.BacklogNode is { } node)
         {
             _backlog.Remove(node);
             request.BacklogNode = null;
-            return true;
         }
-
-        if (request.RetryAt != 0)
+        else
         {
-            _scheduledRetryCount--;
+            _requestWindow.Remove(request);
         }
-
-        return _requestWindow.Remove(request);
     }
 }

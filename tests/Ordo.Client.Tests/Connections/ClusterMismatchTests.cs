@@ -66,6 +66,19 @@ public sealed class ClusterMismatchTests
     }
 
     [Fact]
+    public async Task Does_not_use_another_cluster_behind_a_proxy_that_drops_the_cluster_ID()
+    {
+        await using var harness = await ClientHarness.StartAsync();
+        harness.Cluster.ClusterId = Guid.NewGuid();
+        harness.FakeMembers[0].IgnoresClusterId = true;
+
+        Assert.Null(await harness.Client.ConnectionManager.TryGetOrCreateConnectionAsync());
+
+        harness.Cluster.ClusterId = harness.Client.Settings.ClusterId!.Value;
+        Assert.Equal(1, await harness.Client.SkipBackoffsAsync(harness.Client.GetSequence("orders").NextAsync()));
+    }
+
+    [Fact]
     public async Task Accepts_two_endpoints_for_the_same_member()
     {
         await using var member = await FakeMember.StartAsync(new FakeCluster());

@@ -60,13 +60,16 @@ public sealed class LeaderFollowingTests
         await WriteUntilServedByAsync(harness, harness.FakeMembers[1]);
     }
 
-    [Fact]
-    public async Task Client_does_not_move_to_the_leader_of_another_cluster()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Client_does_not_move_to_the_leader_of_another_cluster(bool proxyDropsClusterId)
     {
         await using var harness = await ClientHarness.StartAsync(members: 2);
         await MoveLeaderAsync(harness, leaderId: 2);
         await harness.FakeMembers[0].StopAsync();
         await using var foreign = await FakeMember.StartAsync(new FakeCluster(), port: harness.FakeMembers[0].Port);
+        foreign.IgnoresClusterId = proxyDropsClusterId;
         harness.Cluster.LeaderId = 1;
 
         // A second connection shows that the client has rejected the first.

@@ -91,6 +91,9 @@ internal sealed class FakeMember : IAsyncDisposable
     /// <summary>The address of this member in replies to GetCluster, or null for its real address.</summary>
     public string? AdvertisedAddress { get; set; }
 
+    /// <summary>Whether the member acts as if a proxy removed the cluster ID from each request.</summary>
+    public bool IgnoresClusterId { get; set; }
+
     public int TotalAcceptedConnectionCount => Volatile.Read(ref _totalAcceptedConnectionCount);
 
     public int OpenConnectionCount => _openConnections.Count;
@@ -190,7 +193,8 @@ internal sealed class FakeMember : IAsyncDisposable
 
     private void CheckClusterId(ServerCallContext call)
     {
-        if (call.RequestHeaders.GetValue("ordo-cluster-id") is { } id && Guid.Parse(id) != _cluster.ClusterId)
+        var id = IgnoresClusterId ? null : call.RequestHeaders.GetValue("ordo-cluster-id");
+        if (id is not null && Guid.Parse(id) != _cluster.ClusterId)
         {
             throw FakeCluster.CreateRpcException(OrdoErrorCode.ClusterMismatch);
         }

@@ -208,6 +208,52 @@ public sealed class LockLeaseTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Two_frozen_members_leave_time_to_renew_at_a_third()
+    {
+        await using var second = await FakeMember.StartAsync(_cluster, id: 2);
+        await using var third = await FakeMember.StartAsync(_cluster, id: 3);
+        second.AdvertisedAddress = $"localhost:{second.Port}";
+        await using var client = CreateClient();
+        var lease = await client.Leases.RentAsync(Options.Ttl, CancellationToken.None);
+        var frozenCount = 0;
+        var thawed = new TaskCompletionSource();
+        _member.BeforeUnaryCallHook = _ => thawed.Task;
+        second.BeforeUnaryCallHook = FreezeFirstCallAsync;
+        third.BeforeUnaryCallHook = FreezeFirstCallAsync;
+
+        AdvanceTo(seconds: 25);
+        await Wait.UntilTrueAsync(() => _member.ActiveUnaryCallCount == 1);
+        AdvanceTo(seconds: 37.5);
+        await SkipBackoffsUntilAsync(() => frozenCount == 1);
+        _clock.Advance(Options.Ttl / 8);
+        await SkipBackoffsUntilAsync(() => lease.ExpiresAt > Options.Ttl);
+
+        Assert.True(lease.IsValid);
+        thawed.SetResult();
+
+        Task FreezeFirstCallAsync(string method) =>
+            method == "GetCluster" && Interlocked.Increment(ref frozenCount) == 1 ? thawed.Task : Task.CompletedTask;
+
+        Task SkipBackoffsUntilAsync(Func<bool> isDone) =>
+            _clock.AdvanceUntilAsync(Wait.UntilTrueAsync(isDone), TimeSpan.FromMilliseconds(1));
+    }
+
+    [Fact]
+    public async Task Renewal_tries_all_addresses_in_turn_starting_with_the_current_member()
+    {
+        await using var harness = await ClientHarness.StartAsync(members: 3);
+        var connections = harness.Client.ConnectionManager;
+        var current = await connections.TryGetOrCreateConnectionAsync();
+        var rotation = new AddressRotation(connections, harness.Clock);
+
+        var tried = Enumerable.Range(0, 6).Select(_ => rotation.GetNext(TimeSpan.Zero).Address).ToArray();
+
+        Assert.Equal(current!.Address, tried[0]);
+        Assert.Distinct(tried[..3]);
+        Assert.Equal(tried[..3], tried[3..]);
+    }
+
+    [Fact]
     public async Task Renewal_needs_no_DNS_while_the_client_is_connected()
     {
         var options = ClientHarness.CreateClientOptions(_member);
@@ -240,13 +286,16 @@ public sealed class LockLeaseTests : IAsyncLifetime
         await Wait.UntilTrueAsync(() => lease.ExpiresAt == TimeSpan.FromSeconds(25 + 90));
     }
 
-    [Fact]
-    public async Task Lease_is_not_renewed_at_a_member_of_another_cluster()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Lease_is_not_renewed_at_a_member_of_another_cluster(bool proxyDropsClusterId)
     {
         await using var client = CreateClient();
         await AcquireAsync(client);
         await _member.StopAsync();
         await using var foreign = await FakeMember.StartAsync(new FakeCluster(), port: _member.Port);
+        foreign.IgnoresClusterId = proxyDropsClusterId;
         var wasRenewed = false;
         foreign.OnUnaryCallReceived = method => wasRenewed |= method == "BatchKeepAlive";
         AdvanceTo(seconds: 25);

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Ordo.Client.Connections;
 using Ordo.Protocol.V1;
 
@@ -10,9 +11,11 @@ namespace Ordo.Client;
 /// </remarks>
 /// <param name="getShortestInterval">Returns the shortest keep-alive interval of the client's leases.</param>
 #pragma warning disable CA1001 // The token source has no timer, and the thread still uses it after Stop.
-internal sealed class LeaseRenewer(
-    LeaseConnector connector,
+internal sealed partial class LeaseRenewer(
+    IClientTransport transport,
+    MemberConnectionManager connections,
     ClientSettings settings,
+    ILogger logger,
     Func<TimeSpan> getShortestInterval
 )
 #pragma warning restore CA1001
@@ -29,8 +32,10 @@ internal sealed class LeaseRenewer(
     private Task? _thread;
 
     // Only the dedicated thread uses these fields.
+    private readonly AddressRotation _addresses = new(connections, settings.RealClock);
     private ILeaseConnection? _connection;
     private int _failureCount;
+    private int _timeoutCount;
     private Task _fallback = Task.CompletedTask;
 
     /// <summary>Renews the leases as soon as possible, and keeps trying for as long as they are valid.</summary>
@@ -124,9 +129,9 @@ internal sealed class LeaseRenewer(
         }
 
         Renew(leases);
-        if (_fallback.IsCompleted && connector.SharedChannel is { } channel)
+        if (_fallback.IsCompleted && transport.SupportsFailover)
         {
-            _fallback = DetachedExecutionContext.RunAsync(() => SendFallbackAsync(channel, request, leases));
+            _fallback = DetachedExecutionContext.RunAsync(() => SendFallbackAsync(request, leases));
         }
     }
 
@@ -135,25 +140,23 @@ internal sealed class LeaseRenewer(
     /// That connection may still work when no new one can be opened, for example at a member's connection limit or
     /// while DNS is down. The dedicated thread does not wait for the result.
     /// </remarks>
-    private async Task SendFallbackAsync(MemberChannel channel, BatchKeepAliveRequest request, ClientLease[] leases)
+    private async Task SendFallbackAsync(BatchKeepAliveRequest request, ClientLease[] leases)
     {
         var sentAt = settings.RealTime;
-        try
-        {
-            var reply = await channel
-                .CallUnaryAsync(
-                    static (member, request, options) => member.Leases.BatchKeepAliveAsync(request, options),
-                    request,
-                    settings.StallTimeout,
-                    _stopping.Token
-                )
-                .ConfigureAwait(false);
-            ApplyReply(leases, reply, sentAt);
-        }
-        catch (Exception failure) when (failure is MemberCallException or OperationCanceledException)
+        var reply = await connections
+            .TryCallAsync(
+                static (member, request, options) => member.Leases.BatchKeepAliveAsync(request, options),
+                request,
+                settings.StallTimeout,
+                _stopping.Token
+            )
+            .ConfigureAwait(false);
+        if (reply is null)
         {
             return;
         }
+
+        ApplyReply(leases, reply, sentAt);
 
         // After a late reply, the leases are already due again.
         if (settings.RealTime - sentAt < getShortestInterval())
@@ -192,38 +195,62 @@ internal sealed class LeaseRenewer(
         grant.Attempted.SetResult();
     }
 
-    /// <summary>Makes one attempt of a call. After a failure, the next attempt prefers another member.</summary>
+    /// <summary>Makes one attempt of a call. After a failure, the next attempt goes to the next address.</summary>
+    /// <remarks>
+    /// When a keep-alive is due, its lease has 2.6 intervals left. A silent member costs one interval if it was in use,
+    /// and otherwise half of one. If calls keep timing out, they get more time, so that longer leases survive.
+    /// </remarks>
     private (TReply Reply, TimeSpan SentAt)? TryCall<TReply>(Func<ILeaseConnection, CancellationToken, TReply> call)
     {
-        // A member that does not answer must be abandoned early enough to try others before any lease's deadline.
-        // If all members are that slow, later attempts get more time, so that leases with longer TTLs survive.
-        var allowedTime = getShortestInterval() * Math.Max(_failureCount, 1);
-        var attemptDelay = Min(getShortestInterval() / 2, settings.ConnectionAttemptDelay);
-        _connection ??= connector.TryConnect(attemptDelay, Min(allowedTime, settings.ConnectTimeout), _stopping.Token);
-        if (_connection is null)
-        {
-            _failureCount++;
-            return null;
-        }
-
-        using var timeout = new CancellationTokenSource(Min(allowedTime, settings.StallTimeout), settings.RealClock);
+        var interval = getShortestInterval();
+        using var timeout = new CancellationTokenSource(Timeout.InfiniteTimeSpan, settings.RealClock);
         using var abort = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, _stopping.Token);
         try
         {
+            var connection = _connection ?? Connect(Min(interval / 2, settings.ConnectTimeout));
+            timeout.CancelAfter(Min(interval * Math.Max(_timeoutCount, 1), settings.StallTimeout));
             var sentAt = settings.RealTime;
-            var reply = call(_connection, abort.Token);
+            var reply = call(connection, abort.Token);
+            _addresses.RecordSuccess();
             _failureCount = 0;
+            _timeoutCount = 0;
             return (reply, sentAt);
         }
 #pragma warning disable CA1031 // No failure may end the thread, because all leases depend on it.
         catch (Exception failure)
 #pragma warning restore CA1031
         {
-            connector.Abandon(_connection, failure);
+            LogFailure(logger, failure.Message);
+            _connection?.Dispose();
             _connection = null;
             _failureCount++;
+            _timeoutCount += timeout.IsCancellationRequested ? 1 : 0;
             return null;
         }
+    }
+
+    /// <summary>Sets <see cref="_connection"/>, which the caller must close if this method throws.</summary>
+    private ILeaseConnection Connect(TimeSpan timeLimit)
+    {
+        if (!transport.SupportsFailover)
+        {
+            _connection = new InProcessLeaseConnection(transport.Connect(settings.Endpoints[0]));
+            return _connection;
+        }
+
+        var (address, endPoint) = _addresses.GetNext(timeLimit);
+        var network = new NetworkLeaseConnection(address, endPoint, connections.ClusterId!, settings);
+        _connection = network;
+        using var timeout = new CancellationTokenSource(timeLimit, settings.RealClock);
+        using var abort = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, _stopping.Token);
+        var status = network.GetCluster(abort.Token);
+        if (status.Id != connections.ClusterId)
+        {
+            throw new IOException($"{endPoint} is not a member of the client's cluster.");
+        }
+
+        connections.LearnMembers(address, status);
+        return network;
     }
 
     private void BackOffAfterFailures()
@@ -236,7 +263,7 @@ internal sealed class LeaseRenewer(
 
         if (_failureCount == FailuresBeforeWarning)
         {
-            connector.ReportRepeatedFailures();
+            LogRepeatedFailures(logger);
         }
 
         var limit = Min(getShortestInterval() / MinAttemptsPerInterval, settings.MaxBackoff);
@@ -245,6 +272,16 @@ internal sealed class LeaseRenewer(
         Task.WaitAny([Task.Delay(delay, settings.RealClock, _stopping.Token)], CancellationToken.None);
 #pragma warning restore VSTHRD002
     }
+
+    [LoggerMessage(EventId = 50, Level = LogLevel.Debug, Message = "An attempt to renew leases failed. {Reason}")]
+    private static partial void LogFailure(ILogger logger, string reason);
+
+    [LoggerMessage(
+        EventId = 51,
+        Level = LogLevel.Warning,
+        Message = "Renewing leases keeps failing, so locks may be lost. Check the cluster and the credentials."
+    )]
+    private static partial void LogRepeatedFailures(ILogger logger);
 
     private sealed record PendingGrant(TimeSpan Ttl, Action<ClientLease> OnGranted, TaskCompletionSource Attempted);
 }

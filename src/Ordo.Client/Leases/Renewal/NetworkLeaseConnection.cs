@@ -2,10 +2,7 @@ using System.Buffers.Binary;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
-using System.Security.Authentication;
-using System.Security.Cryptography;
 using Google.Protobuf;
-using Grpc.Core;
 using Ordo.Client.Connections;
 using Ordo.Protocol.V1;
 
@@ -32,10 +29,6 @@ internal sealed class NetworkLeaseConnection(
     };
     private Stream? _stream;
     private BlockingHttp2Client? _http;
-
-    public Uri Address => address;
-
-    public IPEndPoint EndPoint => endPoint;
 
     public Cluster GetCluster(CancellationToken cancellationToken) =>
         Call("/ordo.v1.ClusterService/GetCluster", new GetClusterRequest(), Cluster.Parser, cancellationToken);
@@ -66,15 +59,6 @@ internal sealed class NetworkLeaseConnection(
         return isOneMessage ? body[MessagePrefixBytes..] : throw new IOException("The member replied with an error.");
     }
 
-    /// <summary>A closed socket causes an <see cref="InvalidOperationException"/> or a subclass of it.</summary>
-    private static bool IsConnectionFailure(Exception failure) =>
-        failure
-            is IOException
-                or SocketException
-                or AuthenticationException
-                or CryptographicException
-                or InvalidOperationException;
-
     private TReply Call<TReply>(
         string path,
         IMessage request,
@@ -91,10 +75,10 @@ internal sealed class NetworkLeaseConnection(
             var body = _http.Send(GetHeaders(path), AddPrefix(request.ToByteArray()));
             return parser.ParseFrom(RemovePrefix(body));
         }
-        catch (Exception failure) when (IsConnectionFailure(failure))
+        catch (Exception failure)
         {
             var reason = cancellationToken.IsCancellationRequested ? "No reply arrived in time." : failure.Message;
-            throw new RpcException(new Status(StatusCode.Unavailable, $"{endPoint}: {reason}"));
+            throw new IOException($"{endPoint}: {reason}", failure);
         }
     }
 
