@@ -34,6 +34,7 @@ internal sealed class LeasePool(
     /// <summary>
     /// Returns an idle or new lease. Pass it to <see cref="ReturnAsync"/> or <see cref="CloseAsync"/>.
     /// </summary>
+    /// <remarks>A new lease is already lost if its grant took nearly the whole TTL.</remarks>
     public async ValueTask<ClientLease> RentAsync(TimeSpan ttl, CancellationToken cancellationToken)
     {
         invoker.ThrowIfClosed();
@@ -49,11 +50,6 @@ internal sealed class LeasePool(
         }
 
         var lease = await GrantAsync(ttl, cancellationToken).ConfigureAwait(false);
-        if (lease.ExpiresAt - settings.RealTime < ttl / KeepAlivesPerTtl)
-        {
-            return await ReplaceLateLeaseAsync(lease, cancellationToken).ConfigureAwait(false);
-        }
-
         StartRenewing(lease);
         return lease;
     }
@@ -136,49 +132,6 @@ internal sealed class LeasePool(
         return new ClientLease(reply.Id, ttl, sentAt, settings);
     }
 
-    /// <summary>Replaces a lease whose grant took most of its TTL. If that fails, the returned lease is lost.</summary>
-    /// <remarks>
-    /// A saturated thread pool could delay every further grant just as long. The renewer's thread therefore requests
-    /// the replacement, which is then renewed while the caller still waits for the pool.
-    /// </remarks>
-    private async Task<ClientLease> ReplaceLateLeaseAsync(ClientLease late, CancellationToken cancellationToken)
-    {
-        late.MarkLost();
-        var lease = late;
-        var isWaiting = true;
-        LeaseGroup group;
-        Task attempt;
-        lock (_lock)
-        {
-            invoker.ThrowIfClosed();
-            group = GetOrAddGroup(late.Ttl);
-            group.PendingGrantCount++;
-            attempt = group.Renewer.TryGrantAsync(late.Ttl, Accept);
-        }
-
-        await attempt
-            .WaitAsync(settings.CallTimeout, settings.Clock, cancellationToken)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        lock (_lock)
-        {
-            group.PendingGrantCount--;
-            isWaiting = false;
-            return lease;
-        }
-
-        void Accept(ClientLease replacement)
-        {
-            lock (_lock)
-            {
-                if (isWaiting)
-                {
-                    lease = replacement;
-                    StartRenewing(replacement);
-                }
-            }
-        }
-    }
-
     private void StartRenewing(ClientLease lease)
     {
         lock (_lock)
@@ -240,7 +193,7 @@ internal sealed class LeasePool(
             }
 
             group.Leases.RemoveWhere(lease => !lease.IsValid);
-            if (group.Leases.Count > 0 || group.PendingGrantCount > 0)
+            if (group.Leases.Count > 0)
             {
                 group.Renewer.Renew(group.Leases);
                 return;
@@ -283,9 +236,6 @@ internal sealed class LeasePool(
         public ITimer Timer => timer;
 
         public LeaseRenewer Renewer => renewer;
-
-        /// <summary>How many callers wait for the renewer to replace a late lease.</summary>
-        public int PendingGrantCount { get; set; }
 
         /// <summary>All leases, including the idle ones.</summary>
         public HashSet<ClientLease> Leases { get; } = [];

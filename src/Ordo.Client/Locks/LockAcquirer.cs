@@ -74,7 +74,7 @@ internal sealed class LockAcquirer(OrdoClient client, string name, LockOptions o
         try
         {
             // Check before the request too, because an unused grant would reserve the lock.
-            if (IsTooLateForJob)
+            if (IsTooLateForJob || !lease.IsValid)
             {
                 return (IsFinal: false, null);
             }

@@ -87,15 +87,21 @@ internal sealed class NodeHandle(OrdoClient client, string path, LockFence? fenc
             .ConfigureAwait(false);
         try
         {
-            creation.LeaseId = lease.Id;
-            var created = await CreateNodeAsync(creation, options.CreateParents, cancellationToken)
-                .ConfigureAwait(false);
-            return lease.TryBeginWork()
-                ? new EphemeralNode(client.Leases, lease, created.Path)
-                : throw new OrdoUnavailableException(
-                    $"The lease of the ephemeral node '{created.Path}' was lost while the node was being created. "
-                        + "Check the cluster's health, or use a longer TTL."
-                );
+            if (lease.IsValid)
+            {
+                creation.LeaseId = lease.Id;
+                var created = await CreateNodeAsync(creation, options.CreateParents, cancellationToken)
+                    .ConfigureAwait(false);
+                if (lease.TryBeginWork())
+                {
+                    return new EphemeralNode(client.Leases, lease, created.Path);
+                }
+            }
+
+            throw new OrdoUnavailableException(
+                $"The lease of the ephemeral node '{path}' was lost while the node was being created. "
+                    + "Check the cluster's health, or use a longer TTL."
+            );
         }
         catch
         {

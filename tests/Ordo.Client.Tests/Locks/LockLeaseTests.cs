@@ -155,18 +155,18 @@ public sealed class LockLeaseTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Lease_whose_grant_took_most_of_its_TTL_is_replaced_by_the_renewer()
+    public async Task Lease_whose_grant_outlasted_its_deadline_is_replaced_without_being_used()
     {
         await using var client = CreateClient();
         PauseCalls("CreateLease");
         var acquisition = AcquireAsync(client);
         var grant = await WaitForPausedCallAsync();
-        AdvanceTo(seconds: 80);
+        AdvanceTo(seconds: 90);
         PauseCalls();
         grant.SetResult();
 
-        Assert.Equal(2, (await acquisition).LeaseId);
-        Assert.Equal(2, _member.TotalAcceptedConnectionCount);
+        var held = await acquisition;
+        Assert.Equal((2, 1), (held.LeaseId, held.Token));
     }
 
     [Fact]

@@ -6,7 +6,5 @@ namespace Ordo.Client;
 /// <remarks>A failed or canceled call throws, and leaves the connection unusable.</remarks>
 internal interface ILeaseConnection : IDisposable
 {
-    Lease Grant(CreateLeaseRequest request, CancellationToken cancellationToken);
-
     BatchKeepAliveResponse KeepAlive(BatchKeepAliveRequest request, CancellationToken cancellationToken);
 }

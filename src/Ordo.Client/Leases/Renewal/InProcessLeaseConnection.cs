@@ -8,9 +8,6 @@ internal sealed class InProcessLeaseConnection(ITransportConnection connection) 
 {
     private readonly LeaseService.LeaseServiceClient _client = new(connection.Invoker);
 
-    public Lease Grant(CreateLeaseRequest request, CancellationToken cancellationToken) =>
-        _client.CreateLease(request, cancellationToken: cancellationToken);
-
     public BatchKeepAliveResponse KeepAlive(BatchKeepAliveRequest request, CancellationToken cancellationToken) =>
         _client.BatchKeepAlive(request, cancellationToken: cancellationToken);
 

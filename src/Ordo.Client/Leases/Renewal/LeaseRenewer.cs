@@ -27,7 +27,6 @@ internal sealed partial class LeaseRenewer(
 
     private readonly object _monitor = new();
     private readonly HashSet<ClientLease> _dueLeases = [];
-    private readonly Queue<PendingGrant> _grants = [];
     private readonly CancellationTokenSource _stopping = new();
     private Task? _thread;
 
@@ -44,23 +43,9 @@ internal sealed partial class LeaseRenewer(
         lock (_monitor)
         {
             _dueLeases.UnionWith(leases);
-            WakeThread();
+            _thread ??= DedicatedThread.RunAsync("Ordo renewal", Run);
+            Monitor.Pulse(_monitor);
         }
-    }
-
-    /// <summary>Makes one attempt to get a new lease, when no keep-alive is due.</summary>
-    /// <param name="onGranted">Runs on the dedicated thread, and only if the attempt succeeds.</param>
-    /// <returns>A task that completes after the attempt. It is canceled if the renewer stops first.</returns>
-    public Task TryGrantAsync(TimeSpan ttl, Action<ClientLease> onGranted)
-    {
-        var grant = new PendingGrant(ttl, onGranted, new(TaskCreationOptions.RunContinuationsAsynchronously));
-        lock (_monitor)
-        {
-            _grants.Enqueue(grant);
-            WakeThread();
-        }
-
-        return grant.Attempted.Task.WaitAsync(_stopping.Token);
     }
 
     /// <summary>Makes the thread close its connection and exit.</summary>
@@ -75,17 +60,11 @@ internal sealed partial class LeaseRenewer(
 
     private static TimeSpan Min(TimeSpan first, TimeSpan second) => first < second ? first : second;
 
-    private void WakeThread()
-    {
-        _thread ??= DedicatedThread.RunAsync("Ordo renewal", Run);
-        Monitor.Pulse(_monitor);
-    }
-
     private void Run()
     {
-        while (WaitForWork() is { } work)
+        while (WaitForDueLeases() is { } leases)
         {
-            work();
+            SendKeepAlive(leases);
             BackOffAfterFailures();
         }
 
@@ -93,7 +72,7 @@ internal sealed partial class LeaseRenewer(
     }
 
     /// <summary>Returns null after <see cref="Stop"/>.</summary>
-    private Action? WaitForWork()
+    private ClientLease[]? WaitForDueLeases()
     {
         lock (_monitor)
         {
@@ -104,12 +83,7 @@ internal sealed partial class LeaseRenewer(
                 {
                     var batch = _dueLeases.OrderBy(lease => lease.ExpiresAt).Take(MaxLeasesPerKeepAlive).ToArray();
                     _dueLeases.ExceptWith(batch);
-                    return () => SendKeepAlive(batch);
-                }
-
-                if (_grants.TryDequeue(out var grant))
-                {
-                    return () => SendGrant(grant);
+                    return batch;
                 }
 
                 Monitor.Wait(_monitor);
@@ -122,7 +96,7 @@ internal sealed partial class LeaseRenewer(
     private void SendKeepAlive(ClientLease[] leases)
     {
         var request = new BatchKeepAliveRequest { Ids = { leases.Select(lease => lease.Id) } };
-        if (TryCall((connection, timeout) => connection.KeepAlive(request, timeout)) is var (reply, sentAt))
+        if (TrySend(request) is var (reply, sentAt))
         {
             ApplyReply(leases, reply, sentAt);
             return;
@@ -184,23 +158,12 @@ internal sealed partial class LeaseRenewer(
         }
     }
 
-    private void SendGrant(PendingGrant grant)
-    {
-        var request = new CreateLeaseRequest { Ttl = grant.Ttl.ToProto() };
-        if (TryCall((connection, timeout) => connection.Grant(request, timeout)) is var (reply, sentAt))
-        {
-            grant.OnGranted(new ClientLease(reply.Id, grant.Ttl, sentAt, settings));
-        }
-
-        grant.Attempted.SetResult();
-    }
-
-    /// <summary>Makes one attempt of a call. After a failure, the next attempt goes to the next address.</summary>
+    /// <summary>Makes one attempt. After a failure, the next attempt goes to the next address.</summary>
     /// <remarks>
     /// When a keep-alive is due, its lease has 2.6 intervals left. A silent member costs one interval if it was in use,
     /// and otherwise half of one. If calls keep timing out, they get more time, so that longer leases survive.
     /// </remarks>
-    private (TReply Reply, TimeSpan SentAt)? TryCall<TReply>(Func<ILeaseConnection, CancellationToken, TReply> call)
+    private (BatchKeepAliveResponse Reply, TimeSpan SentAt)? TrySend(BatchKeepAliveRequest request)
     {
         var interval = getShortestInterval();
         using var timeout = new CancellationTokenSource(Timeout.InfiniteTimeSpan, settings.RealClock);
@@ -210,7 +173,7 @@ internal sealed partial class LeaseRenewer(
             var connection = _connection ?? Connect(Min(interval / 2, settings.ConnectTimeout));
             timeout.CancelAfter(Min(interval * Math.Max(_timeoutCount, 1), settings.StallTimeout));
             var sentAt = settings.RealTime;
-            var reply = call(connection, abort.Token);
+            var reply = connection.KeepAlive(request, abort.Token);
             _addresses.RecordSuccess();
             _failureCount = 0;
             _timeoutCount = 0;
@@ -282,6 +245,4 @@ internal sealed partial class LeaseRenewer(
         Message = "Renewing leases keeps failing, so locks may be lost. Check the cluster and the credentials."
     )]
     private static partial void LogRepeatedFailures(ILogger logger);
-
-    private sealed record PendingGrant(TimeSpan Ttl, Action<ClientLease> OnGranted, TaskCompletionSource Attempted);
 }

@@ -33,9 +33,6 @@ internal sealed class NetworkLeaseConnection(
     public Cluster GetCluster(CancellationToken cancellationToken) =>
         Call("/ordo.v1.ClusterService/GetCluster", new GetClusterRequest(), Cluster.Parser, cancellationToken);
 
-    public Lease Grant(CreateLeaseRequest request, CancellationToken cancellationToken) =>
-        Call("/ordo.v1.LeaseService/CreateLease", request, Lease.Parser, cancellationToken);
-
     public BatchKeepAliveResponse KeepAlive(BatchKeepAliveRequest request, CancellationToken cancellationToken) =>
         Call("/ordo.v1.LeaseService/BatchKeepAlive", request, BatchKeepAliveResponse.Parser, cancellationToken);
 
