@@ -107,6 +107,7 @@ internal static class LockRunCommand
     )
     {
         StandardError.BypassConsole();
+        ProgramLauncher.EnsureUtf8(commandLine);
         if (ProcessTree.CanAdoptUnrelatedProcesses)
         {
             return SignalForwarder.Run(ProcessTree.RerunInChildAsync);

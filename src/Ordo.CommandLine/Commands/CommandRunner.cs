@@ -13,7 +13,7 @@ public static class CommandRunner
     public static int ReportFailures(Func<int> runProgram, Action<CommandException>? report = null)
     {
         report ??= failure => StandardError.WriteLine(failure.Message);
-        InheritedState.Initialize();
+        ChildProcess.EnableExitSignal();
         StandardOutput.InstallAsConsoleOut();
         try
         {

@@ -158,6 +158,26 @@ public sealed class ChildProcess : IDisposable
 
     public void Dispose() => _process.Dispose();
 
+    /// <summary>
+    /// Enables SIGCHLD if the caller has ignored or blocked it. Otherwise, the exit of a child would go unnoticed. The
+    /// main thread must call this method before it uses the console, signals or processes.
+    /// </summary>
+    internal static void EnableExitSignal()
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            return;
+        }
+
+        _ = Libc.ExchangeSignalAction(Libc.SigChld, action: 0, out var current);
+        if (current.Handler == Libc.IgnoreSignalHandler)
+        {
+            Libc.SetSignalHandler(Libc.SigChld, Libc.DefaultSignalHandler);
+        }
+
+        _ = Libc.ChangeSignalMask(Libc.UnblockSignals, Libc.SignalSet.Of(Libc.SigChld), out _);
+    }
+
     private static string Quote(string argument)
     {
         var safeSymbols = $"-_./:=+,{Path.DirectorySeparatorChar}";

@@ -20,15 +20,11 @@ internal static partial class Libc
 
     public const int NotFoundError = 2; // ENOENT
     public const int InterruptedError = 4; // EINTR
-    public const int ExecutableFormatError = 8; // ENOEXEC
-    public const int AccessDeniedError = 13; // EACCES
-    public const int NotDirectoryError = 20; // ENOTDIR
 
     public const nint DefaultSignalHandler = 0; // SIG_DFL
     public const nint IgnoreSignalHandler = 1; // SIG_IGN
     public const int LinuxSentByKernel = 0x80; // SI_KERNEL
     public const int SetChildSubreaper = 36; // PR_SET_CHILD_SUBREAPER
-    public const int LinuxOpenFileLimit = 7; // RLIMIT_NOFILE
     public const int SpawnWithDefaultSignals = 4; // POSIX_SPAWN_SETSIGDEF
     public const int SpawnWithSignalMask = 8; // POSIX_SPAWN_SETSIGMASK
 
@@ -71,20 +67,14 @@ internal static partial class Libc
     [LibraryImport("libc", EntryPoint = "prctl")]
     public static partial int Prctl(int operation, nuint value);
 
-    [LibraryImport("libc", EntryPoint = "getrlimit")]
-    public static partial int GetLimit(int resource, out ResourceLimit limit);
-
-    [LibraryImport("libc", EntryPoint = "setrlimit")]
-    public static partial int SetLimit(int resource, in ResourceLimit limit);
-
-    [LibraryImport("libc", EntryPoint = "posix_spawn")]
+    [LibraryImport("libc", EntryPoint = "posix_spawnp", StringMarshalling = StringMarshalling.Utf8)]
     public static partial int Spawn(
         out int processId,
-        ReadOnlySpan<byte> path,
+        string program,
         in Opaque fileActions,
         in Opaque attributes,
-        ReadOnlySpan<nint> arguments,
-        ReadOnlySpan<nint> environment
+        string?[] arguments,
+        string?[] environment
     );
 
     [LibraryImport("libc", EntryPoint = "posix_spawnattr_init")]
@@ -125,8 +115,6 @@ internal static partial class Libc
         public static SignalSet Of(int signal) => new(1UL << (signal - 1));
 
         public SignalSet With(int signal) => new(Bits | Of(signal).Bits);
-
-        public SignalSet Except(SignalSet other) => new(Bits & ~other.Bits);
     }
 
     /// <summary>A <c>struct sigaction</c>, of which only the first field is needed.</summary>
@@ -136,7 +124,4 @@ internal static partial class Libc
     /// <summary>A <c>siginfo_t</c>, of which only the first fields are needed.</summary>
     [StructLayout(LayoutKind.Sequential, Size = 128)]
     public readonly record struct LinuxSignalInfo(int Signal, int Error, int Code);
-
-    [StructLayout(LayoutKind.Sequential)]
-    public readonly record struct ResourceLimit(ulong Soft, ulong Hard);
 }

@@ -34,16 +34,14 @@ public sealed class ProcessTree : IDisposable
     /// <summary>Runs this program again in a new process, which has no children. Returns its exit code.</summary>
     public static async Task<int> RerunInChildAsync(SignalForwarder signals)
     {
-        using var child = ProgramLauncher.StartSelf();
+        string[] commandLine = [.. ChildProcess.SelfLaunchCommand, .. Environment.GetCommandLineArgs().Skip(1)];
+        using var child = ProgramLauncher.Start(commandLine, variables: []);
         signals.ForwardTo(child);
         return (await child.ExitTask).Code;
     }
 
     /// <summary>Starts a program that shares the standard input, output and error of this process.</summary>
-    /// <param name="commandLine">
-    /// The program, followed by its arguments. These must be the last arguments of this process, because their original
-    /// bytes are passed on.
-    /// </param>
+    /// <param name="commandLine">The program, followed by its arguments.</param>
     /// <param name="variables">Additional environment variables.</param>
     /// <exception cref="CommandException">The program cannot be started.</exception>
     public static ProcessTree Start(IReadOnlyList<string> commandLine, IReadOnlyDictionary<string, string> variables)

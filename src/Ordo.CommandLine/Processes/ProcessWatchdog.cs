@@ -30,9 +30,8 @@ internal sealed class ProcessWatchdog : IDisposable
 
     private ProcessWatchdog()
     {
-        string[] shell = [ShellPath, "-c", Script, "ordo-watchdog"];
-        byte[][] commandLine = [.. shell.Select(Encoding.UTF8.GetBytes), MarkerVariable];
-        var path = Encoding.UTF8.GetBytes($"PATH=/usr/bin:/bin:{Environment.GetEnvironmentVariable("PATH")}");
+        string[] commandLine = [ShellPath, "-c", Script, "ordo-watchdog", MarkerVariable];
+        var path = $"PATH=/usr/bin:/bin:{Environment.GetEnvironmentVariable("PATH")}";
 
         // In its own session, the watchdog survives a signal that is sent to this whole process group.
         ProcessId = PosixSpawn.StartDetached(commandLine, [path], _input.ClientSafePipeHandle);
@@ -45,7 +44,7 @@ internal sealed class ProcessWatchdog : IDisposable
     /// A unique variable for the child's environment. With it, the watchdog also finds descendants whose parent has
     /// exited, and finds the child if this process dies before it can call <see cref="Watch"/>.
     /// </summary>
-    public byte[] MarkerVariable { get; } = Encoding.UTF8.GetBytes($"_ORDO_WATCHDOG_{Guid.NewGuid():N}=1");
+    public string MarkerVariable { get; } = $"_ORDO_WATCHDOG_{Guid.NewGuid():N}=1";
 
     /// <summary>Starts a watchdog, or returns null if this system has no Unix shell.</summary>
     public static ProcessWatchdog? TryStart() => File.Exists(ShellPath) ? new ProcessWatchdog() : null;

@@ -1,24 +1,52 @@
 using System.ComponentModel;
 using System.Runtime.InteropServices;
-using System.Text;
 
 namespace Ordo.CommandLine;
 
-/// <summary>Starts a user's program the way <c>execvp</c> does.</summary>
-internal static class ProgramLauncher
+/// <summary>Starts a user's program with the environment of this process.</summary>
+public static class ProgramLauncher
 {
     // POSIX shells use the same exit codes.
     private const int NotExecutableExitCode = 126;
     private const int NotFoundExitCode = 127;
 
-    /// <inheritdoc cref="ProcessTree.Start"/>
-    public static RunningProgram Start(IReadOnlyList<string> commandLine, IReadOnlyDictionary<string, string> variables)
+    /// <summary>.NET puts this character in place of bytes that are not UTF-8.</summary>
+    private const char ReplacementCharacter = '\uFFFD';
+
+    /// <summary>Rejects arguments and environment variables that a program would not receive unchanged.</summary>
+    /// <exception cref="CommandException">An argument or a variable is not UTF-8.</exception>
+    public static void EnsureUtf8(IEnumerable<string> commandLine)
     {
+        if (commandLine.FirstOrDefault(HasLostBytes) is { } argument)
+        {
+            throw CommandException.Usage($"The argument '{argument}' is not UTF-8. Put the command in a script.");
+        }
+
+        foreach (var (name, value) in ReadEnvironment())
+        {
+            if (HasLostBytes(name) || HasLostBytes(value))
+            {
+                throw CommandException.Usage($"The environment variable '{name}' is not UTF-8. Unset it.");
+            }
+        }
+
+        static bool HasLostBytes(string text) => text.Contains(ReplacementCharacter, StringComparison.Ordinal);
+    }
+
+    /// <inheritdoc cref="ProcessTree.Start"/>
+    internal static RunningProgram Start(IReadOnlyList<string> commandLine, IEnumerable<KeyValuePair<string, string>> variables)
+    {
+        var environment = ReadEnvironment();
+        foreach (var (name, value) in variables)
+        {
+            environment[name] = value;
+        }
+
         try
         {
             return OperatingSystem.IsWindows()
-                ? StartOnWindows(commandLine, variables)
-                : StartOnUnix(InheritedState.ReadCommandLine()[^commandLine.Count..], variables);
+                ? RunningProgram.StartOnWindows(commandLine, environment)
+                : RunningProgram.StartOnUnix(commandLine, environment);
         }
         catch (Win32Exception failure)
         {
@@ -26,105 +54,10 @@ internal static class ProgramLauncher
         }
     }
 
-    /// <summary>Starts this program again with the same arguments and environment. Requires Linux.</summary>
-    /// <exception cref="CommandException">The program cannot be started.</exception>
-    public static RunningProgram StartSelf()
+    private static Dictionary<string, string> ReadEnvironment()
     {
-        var path = Environment.ProcessPath!;
-        try
-        {
-            var commandLine = InheritedState.ReadCommandLine();
-            var environment = InheritedState.ReadEnvironment();
-            return RunningProgram.StartOnUnix(watchdogVariables =>
-                PosixSpawn.Start(Encoding.UTF8.GetBytes(path), commandLine, [.. environment, .. watchdogVariables])
-            );
-        }
-        catch (Win32Exception failure)
-        {
-            throw DescribeFailure(path, failure.NativeErrorCode);
-        }
-    }
-
-    private static RunningProgram StartOnWindows(
-        IReadOnlyList<string> commandLine,
-        IReadOnlyDictionary<string, string> variables
-    )
-    {
-        var startInfo = WindowsCommand.CreateStartInfo(commandLine);
-        foreach (var (name, value) in variables)
-        {
-            startInfo.Environment[name] = value;
-        }
-
-        return RunningProgram.StartOnWindows(startInfo);
-    }
-
-    private static RunningProgram StartOnUnix(byte[][] commandLine, IReadOnlyDictionary<string, string> variables)
-    {
-        var environment = InheritedState.ReadEnvironment().ToList();
-        RemoveByPrefix(InheritedState.SavedVariablePrefix);
-        foreach (var (name, value) in variables)
-        {
-            RemoveByPrefix($"{name}=");
-            environment.Add(Encoding.UTF8.GetBytes($"{name}={value}"));
-        }
-
-        return RunningProgram.StartOnUnix(watchdogVariables =>
-            SpawnFromPath(commandLine, [.. environment, .. watchdogVariables])
-        );
-
-        void RemoveByPrefix(string prefix) =>
-            environment.RemoveAll(entry => entry.AsSpan().StartsWith(Encoding.UTF8.GetBytes(prefix)));
-    }
-
-    /// <summary>Starts the first file on the PATH that this user can execute, and returns the process ID.</summary>
-    private static int SpawnFromPath(byte[][] commandLine, byte[][] environment)
-    {
-        var error = Libc.NotFoundError;
-        foreach (var path in ListCandidatePaths(commandLine[0], environment))
-        {
-            try
-            {
-                return PosixSpawn.Start(path, commandLine, environment);
-            }
-            catch (Win32Exception failure) when (failure.NativeErrorCode == Libc.ExecutableFormatError)
-            {
-                // POSIX treats an executable file without a #! line as a shell script.
-                var shell = "/bin/sh"u8.ToArray();
-                return PosixSpawn.Start(shell, [shell, path, .. commandLine[1..]], environment);
-            }
-            catch (Win32Exception failure) when (failure.NativeErrorCode == Libc.AccessDeniedError)
-            {
-                error = Libc.AccessDeniedError;
-            }
-            catch (Win32Exception failure)
-                when (failure.NativeErrorCode is Libc.NotFoundError or Libc.NotDirectoryError)
-            {
-                // A later directory may contain the program.
-            }
-        }
-
-        throw new Win32Exception(error);
-    }
-
-    private static List<byte[]> ListCandidatePaths(byte[] name, byte[][] environment)
-    {
-        if (name.Contains((byte)'/'))
-        {
-            return [name];
-        }
-
-        var variable = Array.Find(environment, entry => entry.AsSpan().StartsWith("PATH="u8));
-        var directories = variable is null ? "/bin:/usr/bin"u8 : variable.AsSpan("PATH=".Length);
-        var paths = new List<byte[]>();
-        foreach (var range in directories.Split((byte)':'))
-        {
-            // An empty entry stands for the working directory.
-            var directory = directories[range];
-            paths.Add(directory.IsEmpty ? name : [.. directory, (byte)'/', .. name]);
-        }
-
-        return paths;
+        var variables = Environment.GetEnvironmentVariables();
+        return variables.Keys.Cast<string>().ToDictionary(name => name, name => $"{variables[name]}");
     }
 
     private static CommandException DescribeFailure(string program, int error)

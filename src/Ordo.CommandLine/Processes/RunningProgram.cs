@@ -31,15 +31,20 @@ public sealed class RunningProgram : IDisposable
     /// <summary>Ends the watchdog. Processes that are still running are left alone.</summary>
     public void Dispose() => _watchdog?.Dispose();
 
-    internal static RunningProgram StartOnWindows(ProcessStartInfo startInfo)
+    internal static RunningProgram StartOnWindows(IReadOnlyList<string> commandLine, Dictionary<string, string> environment)
     {
+        var startInfo = WindowsCommand.CreateStartInfo(commandLine);
+        foreach (var (name, value) in environment)
+        {
+            startInfo.Environment[name] = value;
+        }
+
         var process = Process.Start(startInfo)!;
         return new RunningProgram(process.Id, WaitForExitAsync(process), watchdog: null);
     }
 
     /// <summary>Starts a program under a watchdog.</summary>
-    /// <param name="spawn">Starts the program with the given additional variables, and returns its ID.</param>
-    internal static RunningProgram StartOnUnix(Func<byte[][], int> spawn)
+    internal static RunningProgram StartOnUnix(IReadOnlyList<string> commandLine, Dictionary<string, string> environment)
     {
         // Remove the handler of .NET, so that the runtime cannot collect the program's exit status first.
         Libc.SetSignalHandler(Libc.SigChld, Libc.DefaultSignalHandler);
@@ -53,7 +58,8 @@ public sealed class RunningProgram : IDisposable
         var watchdog = ProcessWatchdog.TryStart();
         try
         {
-            var id = spawn(watchdog is null ? [] : [watchdog.MarkerVariable]);
+            string[] variables = [.. environment.Select(variable => $"{variable.Key}={variable.Value}")];
+            var id = PosixSpawn.Start(commandLine, watchdog is null ? variables : [.. variables, watchdog.MarkerVariable]);
             watchdog?.Watch(id);
             var exit = new TaskCompletionSource<ProgramExit>(TaskCreationOptions.RunContinuationsAsynchronously);
             new Thread(() => ReapChildren(id, exit)) { IsBackground = true, Name = "ordo-reaper" }.Start();

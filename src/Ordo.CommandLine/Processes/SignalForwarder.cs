@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace Ordo.CommandLine;
 
 /// <summary>Intercepts the usual signals that would terminate this process, and passes them on to a child.</summary>
-/// <remarks>A signal that the caller has ignored, as <c>nohup</c> does, stays ignored in both processes.</remarks>
+/// <remarks>Under <c>nohup</c>, SIGHUP stays ignored in both processes.</remarks>
 public sealed class SignalForwarder
 {
     private const int InterruptedExitCode = ChildExit.SignalExitCodeBase + Libc.SigInt;
@@ -74,11 +74,6 @@ public sealed class SignalForwarder
 
     private List<PosixSignalRegistration> RegisterHandlers()
     {
-        if (OperatingSystem.IsLinux() && InheritedState.IgnoresSigTerm)
-        {
-            Libc.SetSignalHandler(Libc.SigTerm, Libc.IgnoreSignalHandler);
-        }
-
         List<PosixSignalRegistration> registrations =
         [
             Register(PosixSignal.SIGHUP, Libc.SigHup),
@@ -110,10 +105,10 @@ public sealed class SignalForwarder
     {
         // SIGURG ends the wait. It is blocked, so that it stays pending if it arrives before the wait begins.
         var thread = Libc.GetCurrentThread();
-        _ = Libc.ChangeSignalMask(Libc.BlockSignals, Libc.SignalSet.Of(Libc.LinuxSigUrg), out var blocked);
+        _ = Libc.ChangeSignalMask(Libc.BlockSignals, Libc.SignalSet.Of(Libc.LinuxSigUrg), out _);
         _ = completion.ContinueWith(_ => Libc.SignalLinuxThread(thread, Libc.LinuxSigUrg), TaskScheduler.Default);
 
-        var awaited = Libc.SignalSet.Of(Libc.SigInt).With(Libc.SigQuit).Except(blocked).With(Libc.LinuxSigUrg);
+        var awaited = Libc.SignalSet.Of(Libc.SigInt).With(Libc.SigQuit).With(Libc.LinuxSigUrg);
         while (!completion.IsCompleted)
         {
             if (Libc.WaitForSignal(awaited, out var info) is Libc.SigInt or Libc.SigQuit)
