@@ -18,14 +18,6 @@ internal static class GlobalOptions
             Recursive = true,
         };
 
-    public static Option<string> Int64Format { get; } =
-        new Option<string>("--int64")
-        {
-            Description = "With --json: how to print the API's 64-bit integers. JavaScript and jq round large numbers.",
-            HelpName = "number|string",
-            Recursive = true,
-        }.AcceptOnlyFromAmong("number", "string");
-
     public static Option<string> Context { get; } =
         Create(
             "--context",
@@ -74,13 +66,11 @@ internal static class GlobalOptions
 
     /// <summary>The options of the commands that connect to a cluster.</summary>
     public static IReadOnlyList<Option> ForClients { get; } =
-    [Context, Server, TokenFile, AllowInsecureToken, Ca, Timeout, Json, Int64Format];
+    [Context, Server, TokenFile, AllowInsecureToken, Ca, Timeout, Json];
 
     extension(ParseResult parsed)
     {
         public bool WantsJson => parsed.GetValue(Json);
-
-        public bool WantsInt64AsString => parsed.GetValue(Int64Format) == "string";
 
         /// <summary>Returns the connection settings that are given on the command line.</summary>
         public CliContext GetConnectionOptions() =>

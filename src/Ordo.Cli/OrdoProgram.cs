@@ -52,7 +52,7 @@ internal static class OrdoProgram
         {
             // Invalid arguments have no parse result.
             var wantsJson = parsed?.WantsJson ?? args.TakeWhile(arg => arg != "--").Contains(GlobalOptions.Json.Name);
-            JsonOutput.PrintFailure(failure, wantsJson, parsed?.WantsInt64AsString ?? false);
+            JsonOutput.PrintFailure(failure, wantsJson);
         }
     }
 
@@ -105,14 +105,8 @@ internal static class OrdoProgram
 
     private static void WarnAboutUnknownEnvironmentVariables(string[] args)
     {
-        // Print no warnings for `ordo help` or during shell completion. Also print none in a child process, because its
-        // parent has already printed them.
-        if (
-            FindCommandName(args) is not { } commandName
-            || commandName == "help"
-            || commandName.StartsWith('[')
-            || args.Contains(ParentWatcher.ExitOnStdinCloseArgument)
-        )
+        // Only members have settings. The parent of a child process has already printed the warnings.
+        if (FindCommandName(args) is not ("serve" or "up") || args.Contains(ParentWatcher.ExitOnStdinCloseArgument))
         {
             return;
         }
@@ -120,8 +114,7 @@ internal static class OrdoProgram
         var variables = Environment.GetEnvironmentVariables().Keys.Cast<string>();
         foreach (
             var warning in EnvironmentVariableChecker.GetWarnings(
-                variables,
-                runsMembers: commandName is "serve" or "up"
+                variables
             )
         )
         {

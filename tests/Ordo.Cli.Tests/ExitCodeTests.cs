@@ -19,10 +19,6 @@ public sealed class ExitCodeTests
         Assert.Equal(5, RunFailingCommand(new OrdoOutcomeUnknownException(message)));
     }
 
-    [Fact]
-    public void Container_with_a_TTL_is_a_usage_error() =>
-        Assert.Equal(2, OrdoProgram.Run(["node", "create", "/app", "data", "--mode", "container", "--ttl", "1h"]));
-
     private static int RunFailingCommand(Exception failure)
     {
         var command = new CliCommand("fail", "Fails.");

@@ -9,7 +9,7 @@ public sealed class DemoCommandTests
     private static readonly string[] ShortRunArguments = ["demo", "--kills", "1", "--interval", "200ms"];
 
     [Fact]
-    public async Task Prints_plain_lines_without_a_terminal()
+    public async Task Prints_one_line_for_each_event()
     {
         var lines = (await TestChildProcess.RunOrdoAsync(Path.GetTempPath(), ShortRunArguments)).AssertSuccess();
         Assert.Equal(5, lines.Count);
@@ -70,27 +70,5 @@ public sealed class DemoCommandTests
             StringComparison.Ordinal
         );
         Assert.All(members, member => Assert.True(UnixProcess.HasExited(member)));
-    }
-
-    [Fact]
-    [Part(TestPart.Variants)]
-    public async Task Renders_a_table_in_an_80_column_terminal()
-    {
-        Prerequisite.RequirePrograms("script");
-        var commandLine =
-            $"stty cols 80 rows 24; exec {Repository.OrdoExecutablePath} {string.Join(' ', ShortRunArguments)}";
-        var screen = string.Join(
-            '\n',
-            (
-                await TestChildProcess.RunAsync(
-                    Path.GetTempPath(),
-                    "/usr/bin/script",
-                    ["-qec", commandLine, "/dev/null"]
-                )
-            ).AssertSuccess()
-        );
-        Assert.Contains("│ member │", screen, StringComparison.Ordinal);
-        Assert.Contains("killed", screen, StringComparison.Ordinal);
-        Assert.Contains("none lost, none duplicated", screen, StringComparison.Ordinal);
     }
 }

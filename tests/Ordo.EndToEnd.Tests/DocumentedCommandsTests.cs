@@ -6,9 +6,7 @@ namespace Ordo.EndToEnd.Tests;
 public sealed partial class DocumentedCommandsTests
 {
     private const string OrdoUpCommandLine = "./ordo up";
-    private const string IntervalOption = " --interval ";
     private const string BenchmarksCommandPrefix = "dotnet run -c Release --project tools/Ordo.Benchmarks --";
-    private const string InteractiveClientPrompt = "Type 'get' to trigger get_id() or 'quit' to exit: ";
 
     /// <summary>
     /// The pages to test. Each test case runs their commands in order against a new cluster. A case can list several
@@ -41,7 +39,7 @@ public sealed partial class DocumentedCommandsTests
         )
         {
             // These pages assume that a cluster is running.
-            await terminal.RunCommandAsync(OrdoUpCommandLine, expectedOutput: "");
+            await terminal.RunCommandAsync(OrdoUpCommandLine);
         }
 
         var commandCount = 0;
@@ -50,7 +48,7 @@ public sealed partial class DocumentedCommandsTests
             var output = new List<string>();
             foreach (var command in commands.Where(ShouldRunCommand))
             {
-                output.AddRange(await terminal.RunCommandAsync(command, expectedOutput));
+                output.AddRange(await terminal.RunCommandAsync(command));
                 commandCount++;
             }
 
@@ -200,13 +198,6 @@ public sealed partial class DocumentedCommandsTests
     [GeneratedRegex(@"--callers [\d,]+", RegexOptions.None, RegexDefaults.TimeoutMs)]
     private static partial Regex CallersOptionRegex();
 
-    /// <summary>Matches a prompt that is not yet followed by echoed input.</summary>
-    [GeneratedRegex(
-        @"Type 'get' to trigger get_id\(\) or 'quit' to exit: (?=Type|Received|$)",
-        RegexOptions.None,
-        RegexDefaults.TimeoutMs
-    )]
-    private static partial Regex UnansweredPromptRegex();
 
     /// <summary>Simulates a reader who runs the cluster in one terminal and all other commands in another.</summary>
     private sealed class TerminalSession(string folder, int basePort) : IAsyncDisposable
@@ -223,7 +214,7 @@ public sealed partial class DocumentedCommandsTests
         /// <summary>
         /// Runs a command and returns its output. <c>up</c> keeps running in the background and returns no output.
         /// </summary>
-        public async Task<IReadOnlyList<string>> RunCommandAsync(string command, string expectedOutput)
+        public async Task<IReadOnlyList<string>> RunCommandAsync(string command)
         {
             if (command.StartsWith(OrdoUpCommandLine, StringComparison.Ordinal))
             {
@@ -237,52 +228,15 @@ public sealed partial class DocumentedCommandsTests
                 return [];
             }
 
-            if (command.Contains(IntervalOption, StringComparison.Ordinal))
-            {
-                return await RunUntilFirstOutputLineAsync(command);
-            }
-
             var localCommand = DefaultPortRegex()
                 .Replace(command, match => $"localhost:{basePort + int.Parse(match.Groups["offset"].Value)}");
-            var inputLines = expectedOutput
-                .Split('\n')
-                .Where(line => line.StartsWith(InteractiveClientPrompt, StringComparison.Ordinal))
-                .Select(line => line[InteractiveClientPrompt.Length..]);
-            var input = string.Concat(inputLines.Select(inputLine => inputLine + '\n'));
             var result = await TestChildProcess.RunAsync(
                 folder,
                 "/bin/sh",
                 ["-c", localCommand],
-                EnvironmentVariables,
-                input
-            );
-            return [.. InsertEchoedInput(string.Join('\n', result.AssertSuccess()), inputLines).Split('\n')];
-        }
-
-        /// <summary>Starts a long-running command and terminates it after its first line of output.</summary>
-        private async Task<IReadOnlyList<string>> RunUntilFirstOutputLineAsync(string command)
-        {
-            await using var process = TestChildProcess.Start(
-                folder,
-                "/bin/sh",
-                ["-c", $"exec {command}"],
                 EnvironmentVariables
             );
-            await process.WaitForOutputLineAsync(_ => true);
-            UnixProcess.Terminate(process.ProcessId);
-            return (await process.WaitForResultAsync()).AssertSuccess();
-        }
-
-        /// <summary>Inserts each input line after its prompt, as a terminal would echo it.</summary>
-        private static string InsertEchoedInput(string output, IEnumerable<string> inputLines)
-        {
-            foreach (var inputLine in inputLines)
-            {
-                var prompt = UnansweredPromptRegex().Match(output);
-                output = output.Insert(prompt.Index + prompt.Length, inputLine + '\n');
-            }
-
-            return output.TrimEnd('\n');
+            return string.Join('\n', result.AssertSuccess()).TrimEnd('\n').Split('\n');
         }
 
         public async ValueTask DisposeAsync()

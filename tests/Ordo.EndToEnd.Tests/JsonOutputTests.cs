@@ -25,7 +25,7 @@ public sealed partial class JsonOutputTests : IAsyncLifetime
 
         await AssertSameAsync("sequences", "seq list");
         await AssertSameAsync("sequences/a", "seq get a");
-        await AssertSameAsync("sequences/plain?int64=string", "seq get plain --int64 string");
+        await AssertSameAsync("sequences/plain", "seq get plain");
         await AssertSameAsync("sequences/a/register", "seq register a");
         await AssertSameAsync("sequences/a/register?limit=1", "seq register a --limit 1");
         await AssertSameAsync("sequences/a/preview?date=2027-01-01", "next a --preview --date 2027-01-01");
@@ -45,7 +45,6 @@ public sealed partial class JsonOutputTests : IAsyncLifetime
         await AssertSameAsync("topics/news/consumers/mailer", "consumer get news mailer");
         await AssertSameAsync("tree/children/app", "node list /app");
         await AssertSameAsync("nodes/app/color", "node get /app/color");
-        await AssertSameAsync("nodes/app/color?view=metadata", "node get /app/color --view metadata");
     }
 
     [Fact]

@@ -5,24 +5,21 @@ namespace Ordo.EndToEnd.Tests;
 public sealed class OutputFileTests(SharedMember shared)
 {
     [Fact]
-    public Task Backup_writes_only_its_data_to_pipes_and_descriptors() =>
+    public Task Backup_writes_only_its_data_to_standard_output_and_rejects_other_streams() =>
         RunAsync(
             """
             ln -s /dev/fd/1 stdout
-            ordo backup stdout | cat > piped
+            ordo backup - | cat > piped
             echo header > appended
-            ordo backup stdout >> appended
+            ordo backup - >> appended
             tail -n +2 appended > after-header
-            ordo backup /dev/fd/3 3> third
+            for file in piped after-header; do ordo backup verify $file; done
             mkfifo fifo
-            cat fifo > received &
-            ordo backup fifo
+            for path in fifo stdout /dev/fd/3; do fails_with 'not a regular file' ordo backup $path 3> third; done
             test -p fifo -a -L stdout
-            wait
-            for file in piped after-header third received; do ordo backup verify $file; done
-            fails_with 'is not open' ordo backup /dev/fd/4
-            fails_with 'cannot be combined' ordo backup stdout --json
-            fails_with 'No space left' ordo backup /dev/fd/3 3> /dev/full
+            fails_with 'cannot be combined' ordo backup - --json
+            fill() { ordo backup - > /dev/full; }
+            fails_with 'No space left' fill
             """
         );
 

@@ -27,22 +27,6 @@ public sealed class QuickStartTests
     }
 
     [Fact]
-    public async Task Interactive_client_handles_get_and_quit_and_ignores_other_input()
-    {
-        const string prompt = "Type 'get' to trigger get_id() or 'quit' to exit: ";
-        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
-
-        var quitResult = await cluster.RunOrdoWithInputAsync("get\nwhat?\n\nget\nquit\nget\n", "client");
-        Assert.Equal(
-            $"{prompt}Received id: 1\n{prompt}{prompt}{prompt}Received id: 2\n{prompt}",
-            string.Join('\n', quitResult.AssertSuccess())
-        );
-
-        var endOfInputResult = await cluster.RunOrdoWithInputAsync("get", "client", "--sequence", "tickets");
-        Assert.Equal($"{prompt}Received id: 1\n{prompt}", string.Join('\n', endOfInputResult.AssertSuccess()));
-    }
-
-    [Fact]
     public async Task Retry_with_the_same_key_returns_the_same_IDs()
     {
         await using var cluster = await OrdoUpCluster.StartAsync();

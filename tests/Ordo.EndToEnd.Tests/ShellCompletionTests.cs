@@ -32,7 +32,7 @@ public sealed class ShellCompletionTests
     [InlineData("ordo consumer re", "replay")]
     [InlineData("ordo lease rev", "revoke")]
     [InlineData("ordo node ", "create delete get list ls rm set show update watch")]
-    [InlineData("ordo completion ", "bash pwsh zsh")]
+    [InlineData("ordo completion ", "bash zsh")]
     [InlineData("ordo serve --exit", "")]
     [InlineData("ordo nothing", "")]
     public async Task Bash_completes_commands_and_options(string line, string expected)
@@ -47,7 +47,6 @@ public sealed class ShellCompletionTests
         Assert.Superset(
             new HashSet<string>([
                 "bench",
-                "client",
                 "cluster",
                 "completion",
                 "demo",
@@ -106,16 +105,6 @@ public sealed class ShellCompletionTests
         var output = string.Join('\n', (await terminal.WaitForResultAsync()).OutputLines);
         // The completed command prints its help.
         Assert.Contains("ordo cluster status [options]", output, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task Generates_a_PowerShell_script()
-    {
-        var script = (await TestChildProcess.RunOrdoAsync(Path.GetTempPath(), "completion", "pwsh")).AssertSuccess();
-        Assert.Contains("    $position -= $command.Extent.StartOffset", script);
-        Assert.Contains(script, line =>
-            line.StartsWith("Register-ArgumentCompleter -Native -CommandName ordo", StringComparison.Ordinal)
-        );
     }
 
     /// <summary>Returns the completions that Bash offers when <c>ordo</c> is a shell function.</summary>

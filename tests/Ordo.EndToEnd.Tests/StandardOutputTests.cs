@@ -43,7 +43,6 @@ public sealed class StandardOutputTests(SharedMember shared)
         for (var i = 0; i < 5; i++)
         {
             await cluster.RunOrdoAndGetOutputAsync("next", "default");
-            (await cluster.RunOrdoWithInputAsync("get\n", "client")).AssertSuccess();
         }
 
         UnixProcess.Terminate(cluster.OrdoUpProcess.ProcessId);

@@ -35,20 +35,4 @@ public sealed class TextInputTests(SharedMember shared)
             await cluster.RunOrdoWithInputAsync(string.Join('\n', export), "seq", "check", sequence, "--issued", "-")
         ).AssertSuccess();
     }
-
-    [Fact]
-    public async Task Interactive_client_input_may_start_with_a_byte_order_mark()
-    {
-        var cluster = await shared.GetClusterAsync();
-        var sequence = SharedMember.CreateUniqueName();
-
-        var client = $"./ordo client --sequence {sequence} --server {cluster.GetMemberClient(1).ApiAddress}";
-        await using var shell = TestChildProcess.StartShellCommand(
-            cluster.WorkingDirectory,
-            $@"printf '\357\273\277get\r\n' | {client}"
-        );
-
-        var output = (await shell.WaitForResultAsync()).AssertSuccess();
-        Assert.Contains(output, line => line.EndsWith("Received id: 1", StringComparison.Ordinal));
-    }
 }

@@ -27,7 +27,7 @@ internal static class BackupCommand
         var path = new Argument<string>("path")
         {
             Description =
-                "A file, a directory, a pipe, a device, or - for standard output. An existing file is replaced once "
+                "A file, a directory, or - for standard output. An existing file is replaced once "
                 + "the backup is complete. In a directory, each backup gets a file name with a timestamp.",
             HelpName = "FILE|DIR",
             Arity = ArgumentArity.ZeroOrOne, // The subcommand has its own argument.
@@ -90,10 +90,10 @@ internal static class BackupCommand
                     );
                 }
 
-                // A stream needs no cleanup and can block forever, so signals keep their default effect.
-                if (!isDirectory && OutputTarget.Resolve(destination) is { IsStream: true } stream)
+                // Standard output needs no cleanup and can block forever, so signals keep their default effect.
+                if (destination == OutputTarget.StandardOutputArgument)
                 {
-                    await BackUpToStreamAsync(parsed, stream, parsed.GetValue(verify));
+                    await BackUpToStandardOutputAsync(parsed, parsed.GetValue(verify));
                     return 0;
                 }
 
@@ -137,35 +137,23 @@ internal static class BackupCommand
     private static string GetDestination(ParseResult parsed, Argument<string> path) =>
         parsed.GetValue(path) ?? throw CommandException.Usage("FILE|DIR is missing; see 'ordo backup --help'.");
 
-    private static async Task BackUpToStreamAsync(ParseResult parsed, OutputTarget stream, bool shouldLoad)
+    private static async Task BackUpToStandardOutputAsync(ParseResult parsed, bool shouldLoad)
     {
-        if (shouldLoad)
+        if (shouldLoad || parsed.WantsJson)
         {
-            throw CommandException.Usage("--verify requires a regular file or a directory.");
-        }
-
-        var path = stream.FullPath;
-        if (stream.IsStandardOutput && parsed.WantsJson)
-        {
-            throw CommandException.Usage(
-                $"--json cannot be combined with {path}, because the backup goes to standard output."
-            );
+            throw CommandException.Usage("--verify and --json cannot be combined with -. Write the backup to a file.");
         }
 
         var connection = parsed.GetConnection();
-        long bytes;
         try
         {
-            bytes = await stream.WriteStreamAsync(output => DownloadAsync(connection, output, CancellationToken.None));
+            await using var output = OutputTarget.OpenStandardOutput();
+            await DownloadAsync(connection, output, CancellationToken.None);
+            OutputTarget.FlushStandardOutput();
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        catch (IOException failure)
         {
-            throw new CommandException($"No backup was written to '{path}': {failure.Message}");
-        }
-
-        if (!stream.IsStandardOutput)
-        {
-            parsed.PrintResult($"wrote {path}, {bytes} bytes", new JsonObject { ["file"] = path, ["bytes"] = bytes });
+            throw new CommandException($"No backup was written to '-': {failure.Message}");
         }
     }
 
@@ -185,7 +173,7 @@ internal static class BackupCommand
             }
             catch (CommandException failure)
             {
-                JsonOutput.PrintFailure(failure, parsed.WantsJson, parsed.WantsInt64AsString);
+                JsonOutput.PrintFailure(failure, parsed.WantsJson);
                 wait = interval < RetryDelay ? interval : RetryDelay;
             }
 

@@ -86,7 +86,7 @@ internal static class ClientFactory
         );
 
     /// <summary>
-    /// Creates a client with the library's default options. Demos and benchmarks use it to behave like a real
+    /// Creates a client with the library's default options. Benchmarks use it to behave like a real
     /// application. Dispose of the client asynchronously, so that it closes its sessions in the cluster.
     /// </summary>
     public static OrdoClient CreateWithSessions(ConnectionSettings connection) =>

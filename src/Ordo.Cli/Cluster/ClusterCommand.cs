@@ -52,7 +52,7 @@ internal static class ClusterCommand
             var cluster = await ClusterProbe.FetchStatusAsync(parsed.GetConnection());
             if (parsed.WantsJson)
             {
-                parsed.PrintJson(cluster.ToProto());
+                JsonOutput.Print(cluster.ToProto());
             }
             else
             {

@@ -38,7 +38,7 @@ internal static class QuotasCommand
             var quotas = await client.Admin.GetQuotasAsync();
             if (parsed.WantsJson)
             {
-                parsed.PrintJson(new Proto.GetQuotasResponse { Quotas = { quotas.Select(ProtoMapper.ToProto) } });
+                JsonOutput.Print(new Proto.GetQuotasResponse { Quotas = { quotas.Select(ProtoMapper.ToProto) } });
                 return;
             }
 

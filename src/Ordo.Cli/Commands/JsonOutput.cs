@@ -29,6 +29,9 @@ internal static class JsonOutput
     public static void Print<T>(T value, JsonTypeInfo<T> type) =>
         Console.Out.WriteLine(Write(writer => JsonSerializer.Serialize(writer, value, type)));
 
+    public static void Print(IMessage message) =>
+        Console.Out.WriteLine(Format(message));
+
     public static void Print(JsonObject value) => Console.Out.WriteLine(Write(writer => value.WriteTo(writer)));
 
     /// <summary>
@@ -47,13 +50,13 @@ internal static class JsonOutput
     }
 
     public static void PrintResult(this ParseResult parsed, string text, IMessage message) =>
-        Console.Out.WriteLine(parsed.WantsJson ? parsed.FormatJson(message) : text);
+        Console.Out.WriteLine(parsed.WantsJson ? Format(message) : text);
 
     public static void PrintResult(this ParseResult parsed, TextTable table, IMessage message)
     {
         if (parsed.WantsJson)
         {
-            parsed.PrintJson(message);
+            Print(message);
         }
         else
         {
@@ -61,14 +64,11 @@ internal static class JsonOutput
         }
     }
 
-    public static void PrintJson(this ParseResult parsed, IMessage message) =>
-        Console.Out.WriteLine(parsed.FormatJson(message));
-
-    public static string FormatJson(this ParseResult parsed, IMessage message) =>
-        ApiJsonWriter.Format(message, parsed.WantsInt64AsString);
+    public static string Format(IMessage message) =>
+        ApiJsonWriter.Format(message, int64AsString: false);
 
     /// <summary>Prints one line on standard error. As JSON, it is a problem like those of the HTTP API.</summary>
-    public static void PrintFailure(CommandException failure, bool json, bool int64AsString)
+    public static void PrintFailure(CommandException failure, bool json)
     {
         if (!json)
         {
@@ -89,7 +89,7 @@ internal static class JsonOutput
                 Detail = failure.Message,
             },
         };
-        StandardError.WriteRawLine(ApiJsonWriter.Format(problem, int64AsString));
+        StandardError.WriteRawLine(Format(problem));
     }
 
     public static string? FormatDuration(TimeSpan? duration) =>

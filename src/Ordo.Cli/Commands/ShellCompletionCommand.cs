@@ -10,7 +10,7 @@ namespace Ordo.Cli.Commands;
 /// </remarks>
 internal static class ShellCompletionCommand
 {
-    private static readonly string[] Shells = ["bash", "zsh", "pwsh"];
+    private static readonly string[] Shells = ["bash", "zsh"];
 
     /// <summary>
     /// The completion script for bash. It suggests subcommands and values if there are any, and otherwise options. It
@@ -43,22 +43,6 @@ internal static class ShellCompletionCommand
         compdef _ordo ordo
         """;
 
-    /// <summary>
-    /// The completion script for PowerShell. It subtracts the command's offset from the cursor position, because other
-    /// commands may precede it on the line. No test covers this script.
-    /// </summary>
-    private const string PowerShellScript = """
-        # Completes ordo in PowerShell:  ordo completion pwsh | Out-String | Invoke-Expression
-        Register-ArgumentCompleter -Native -CommandName ordo -ScriptBlock {
-            param($word, $command, $position)
-            $position -= $command.Extent.StartOffset
-            $line = $command.ToString().PadRight($position).Substring(0, $position)
-            & $command.CommandElements[0].Value "[suggest:$position]" $line 2> $null |
-                Where-Object { $_ -like "$word*" -and $_ -notmatch '^(/|-[?h]$)' } |
-                ForEach-Object { [System.Management.Automation.CompletionResult]::new($_, $_, 'ParameterValue', $_) }
-        }
-        """;
-
     public static CliCommand Create()
     {
         var shell = new Argument<string>("shell")
@@ -74,23 +58,12 @@ internal static class ShellCompletionCommand
             "completion",
             "Prints a shell script that completes the commands and options of ordo.",
             "source <(ordo completion bash)",
-            "source <(ordo completion zsh)",
-            "ordo completion pwsh | Out-String | Invoke-Expression"
+            "source <(ordo completion zsh)"
         )
         {
             shell,
         };
-        command.SetAction(parsed =>
-        {
-            Console.Out.WriteLine(
-                parsed.GetRequiredValue(shell) switch
-                {
-                    "bash" => BashScript,
-                    "zsh" => ZshScript,
-                    _ => PowerShellScript,
-                }
-            );
-        });
+        command.SetAction(parsed => Console.Out.WriteLine(parsed.GetRequiredValue(shell) == "bash" ? BashScript : ZshScript));
         return command;
     }
 }

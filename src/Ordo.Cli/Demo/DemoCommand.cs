@@ -47,8 +47,8 @@ internal static class DemoCommand
         DemoResult result;
         try
         {
-            await using var view = CreateView(json);
-            result = await DemoRun.RunAsync(plan, Path.Combine(directory.Path, "demo"), view, stop.ShutdownToken);
+            var events = json ? TextWriter.Null : Console.Out;
+            result = await DemoRun.RunAsync(plan, Path.Combine(directory.Path, "demo"), events, stop.ShutdownToken);
         }
         catch (OperationCanceledException) when (stop.ShutdownToken.IsCancellationRequested)
         {
@@ -59,16 +59,6 @@ internal static class DemoCommand
         return result.IdViolation is null
             ? 0
             : throw new CommandException($"An ID was lost or duplicated: {result.IdViolation}.");
-    }
-
-    private static IDemoView CreateView(bool json)
-    {
-        if (json)
-        {
-            return new PlainDemoView(output: null);
-        }
-
-        return Console.IsOutputRedirected ? new PlainDemoView(Console.Out) : new LiveDemoView();
     }
 
     private static string FormatText(DemoResult result)

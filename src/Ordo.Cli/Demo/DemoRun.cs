@@ -3,7 +3,6 @@ using Ordo.Cli.Bench;
 using Ordo.Cli.Local;
 using Ordo.Client;
 using Ordo.CommandLine;
-using Ordo.Server.Json;
 using Ordo.Server.Options;
 
 namespace Ordo.Cli.Demo;
@@ -16,7 +15,7 @@ internal sealed record DemoResult(int IdCount, IReadOnlyList<FailoverResult> Fai
 /// <summary>Repeatedly kills the leader of a cluster while callers request IDs through the client library.</summary>
 internal sealed class DemoRun(
     DemoPlan plan,
-    IDemoView view,
+    TextWriter events,
     TemporaryCluster cluster,
     CancellationTokenSource stopSource
 )
@@ -27,7 +26,6 @@ internal sealed class DemoRun(
     private const string SequenceName = "demo";
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(2);
-    private static readonly TimeSpan RenderInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan KilledMemberRestartDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>
@@ -38,8 +36,6 @@ internal sealed class DemoRun(
 
     private readonly DemoStatistics _statistics = new(new IdAndLatencyRecorder(MaxIds, CallerCount), CallerCount);
     private readonly List<FailoverResult> _failovers = [];
-    private volatile ClusterInfo? _clusterInfo;
-    private volatile ClusterFileMember? _killedMember;
 
     /// <summary>
     /// Runs the demo with its data in a directory. If the caller cancels the demo, this method returns the results so
@@ -48,13 +44,13 @@ internal sealed class DemoRun(
     public static async Task<DemoResult> RunAsync(
         DemoPlan plan,
         string directory,
-        IDemoView view,
+        TextWriter events,
         CancellationToken stop
     )
     {
         await using var cluster = await TemporaryCluster.StartAsync(directory, MemberCount, stop);
         using var stopSource = new CancellationTokenSource();
-        return await new DemoRun(plan, view, cluster, stopSource).RunAsync(stop);
+        return await new DemoRun(plan, events, cluster, stopSource).RunAsync(stop);
     }
 
     private async Task<DemoResult> RunAsync(CancellationToken stop)
@@ -73,29 +69,28 @@ internal sealed class DemoRun(
             .Select(_ => new OrdoClient(new OrdoClientOptions { Endpoints = endpoints, Timeout = FailoverTimeout }))
             .ToList();
         using var scenario = CancellationTokenSource.CreateLinkedTokenSource(stop, stopSource.Token);
-        var monitorTask = MonitorClusterAsync(observer);
         var callersTask = new DemoCallers(_statistics, stopSource).RunAsync(
             Enumerable.Range(0, CallerCount).Select(caller => CreateNextIdRequester(clients[caller % MemberCount]))
         );
         try
         {
-            await RunScenarioAsync(scenario.Token);
+            await RunScenarioAsync(observer, scenario.Token);
         }
         catch (OperationCanceledException) when (scenario.IsCancellationRequested)
         {
-            // Keep the partial results. If a caller or the monitor failed, that exception is thrown below.
+            // Keep the partial results. If a caller failed, that exception is thrown below.
         }
         finally
         {
             await stopSource.CancelAsync();
-            await Task.WhenAll(monitorTask, callersTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await callersTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        await Task.WhenAll(monitorTask, callersTask);
+        await callersTask;
         await Task.WhenAll(clients.Select(client => client.DisposeAsync().AsTask()));
         if (_statistics.IsRecorderFull)
         {
-            WriteEventToView($"the demo stopped, because it can record at most {MaxIds} IDs");
+            WriteEvent($"the demo stopped, because it can record at most {MaxIds} IDs");
         }
 
         return new DemoResult(_statistics.IdCount, _failovers, _statistics.FindMissingOrDuplicateId());
@@ -107,44 +102,42 @@ internal sealed class DemoRun(
         return () => sequence.NextAsync().AsTask();
     }
 
-    private async Task RunScenarioAsync(CancellationToken stop)
+    private async Task RunScenarioAsync(OrdoClient observer, CancellationToken stop)
     {
-        WriteEventToView($"{MemberCount} members are running, and {CallerCount} callers request IDs");
+        WriteEvent($"{MemberCount} members are running, and {CallerCount} callers request IDs");
         for (var kill = 0; kill < plan.KillCount; kill++)
         {
             await Task.Delay(plan.KillInterval, stop);
-            await MeasureFailoverAsync(stop);
+            await MeasureFailoverAsync(observer, stop);
         }
 
         await Task.Delay(plan.KillInterval, stop);
     }
 
-    private async Task MeasureFailoverAsync(CancellationToken stop)
+    private async Task MeasureFailoverAsync(OrdoClient observer, CancellationToken stop)
     {
         // Wait until every caller has received an ID before killing the leader. On a slow machine, the time that
         // callers need to connect would otherwise count as failover time.
         await WaitUntilAllCallersAreServedAsync(since: Stopwatch.GetTimestamp(), stop);
-        var victim = await WaitForLeaderAsync(excludedId: null, stop);
+        var victim = await WaitForLeaderAsync(observer, excludedId: null, stop);
         _statistics.ResetWaitTimes();
-        _killedMember = victim;
         await cluster.KillMemberAsync(victim);
         var killedAt = Stopwatch.GetTimestamp();
-        WriteEventToView($"member {victim.Id}, the leader, was killed (SIGKILL)");
-        var leader = await WaitForLeaderAsync(excludedId: victim.Id, stop);
+        WriteEvent($"member {victim.Id}, the leader, was killed (SIGKILL)");
+        var leader = await WaitForLeaderAsync(observer, excludedId: victim.Id, stop);
         await WaitUntilAllCallersAreServedAsync(since: killedAt, stop);
 
         var (failoverTime, longestWait) = (_statistics.GetLongestDowntime(), _statistics.GetLongestCallerWait());
-        WriteEventToView(
+        WriteEvent(
             $"failover took {failoverTime.TotalMilliseconds:F0} ms; max latency {longestWait.TotalMilliseconds:F0} "
                 + $"ms; member {leader.Id} is the leader"
         );
         await Task.Delay(KilledMemberRestartDelay, stop);
         cluster.StartMember(victim);
-        _killedMember = null;
         var startedAt = Stopwatch.GetTimestamp();
         await cluster.WaitUntilMemberReadyAsync(victim, stop);
         var recoveryTime = Stopwatch.GetElapsedTime(startedAt);
-        WriteEventToView(
+        WriteEvent(
             $"member {victim.Id} was started again and is ready after {recoveryTime.TotalMilliseconds:F0} ms"
         );
         _failovers.Add(new FailoverResult(victim.Id, failoverTime, longestWait, leader.Id, recoveryTime));
@@ -160,12 +153,12 @@ internal sealed class DemoRun(
     }
 
     /// <summary>Waits for a leader other than the excluded member.</summary>
-    private async Task<ClusterFileMember> WaitForLeaderAsync(int? excludedId, CancellationToken stop)
+    private async Task<ClusterFileMember> WaitForLeaderAsync(OrdoClient observer, int? excludedId, CancellationToken stop)
     {
         var startedAt = Stopwatch.GetTimestamp();
         while (Stopwatch.GetElapsedTime(startedAt) < FailoverTimeout)
         {
-            if (_clusterInfo?.Leader is { } id && id != excludedId)
+            if (await FindLeaderAsync(observer, stop) is { } id && id != excludedId)
             {
                 return cluster.Members.Single(member => member.Id == id);
             }
@@ -176,51 +169,18 @@ internal sealed class DemoRun(
         throw new CommandException($"No leader was elected within {FailoverTimeout.TotalSeconds:0} s.");
     }
 
-    /// <summary>Polls and renders the cluster status until the demo ends. A failure here stops the demo.</summary>
-    private async Task MonitorClusterAsync(OrdoClient observer)
-    {
-        var (ids, sampledAt, rate) = (0, Stopwatch.GetTimestamp(), 0.0);
-        try
-        {
-            while (!stopSource.IsCancellationRequested)
-            {
-                await RefreshClusterInfoAsync(observer);
-                if (Stopwatch.GetElapsedTime(sampledAt).TotalSeconds is var seconds and >= 0.5)
-                {
-                    (rate, ids, sampledAt) = (
-                        (_statistics.IdCount - ids) / seconds,
-                        _statistics.IdCount,
-                        Stopwatch.GetTimestamp()
-                    );
-                }
-
-                view.Render(_statistics, rate, [.. cluster.Members.Select(ToDemoMember)]);
-                await Task.Delay(_killedMember is null ? RenderInterval : PollInterval, CancellationToken.None);
-            }
-        }
-        finally
-        {
-            await stopSource.CancelAsync();
-        }
-    }
-
-    private async Task RefreshClusterInfoAsync(OrdoClient observer)
+    /// <summary>Returns null if there is no leader, or if no member responds.</summary>
+    private static async Task<int?> FindLeaderAsync(OrdoClient observer, CancellationToken stop)
     {
         try
         {
-            _clusterInfo = await observer.GetClusterAsync(stopSource.Token);
+            return (await observer.GetClusterAsync(stop)).Leader;
         }
-        catch (Exception failure) when (failure is OrdoException or OperationCanceledException)
+        catch (OrdoException)
         {
-            // No member responded. Keep the previous status until the next poll.
+            return null;
         }
     }
 
-    private DemoMember ToDemoMember(ClusterFileMember member)
-    {
-        var role = _clusterInfo?.Members.FirstOrDefault(info => info.Id == member.Id)?.Role;
-        return new DemoMember(member.Id, role is null ? "-" : ApiJson.GetName(role), cluster.GetProcessId(member));
-    }
-
-    private void WriteEventToView(string message) => view.WriteEvent(_statistics.Elapsed, message);
+    private void WriteEvent(string message) => events.WriteLine($"{_statistics.Elapsed.TotalSeconds, 6:F1} s  {message}");
 }

@@ -12,7 +12,6 @@ internal sealed record FailoverResult(
     TimeSpan RestartToReadyDuration
 );
 
-internal sealed record DemoMember(int Id, string Role, int ProcessId);
 
 /// <summary>Tracks the IDs that callers received and how long they waited. This class is thread-safe.</summary>
 internal sealed class DemoStatistics(IdAndLatencyRecorder recorder, int callers)
@@ -23,12 +22,9 @@ internal sealed class DemoStatistics(IdAndLatencyRecorder recorder, int callers)
     private long _lastIdReceivedAt = Stopwatch.GetTimestamp();
     private TimeSpan _longestDowntime;
     private TimeSpan _longestCallerWait;
-    private long _highestId;
 
     public TimeSpan Elapsed => Stopwatch.GetElapsedTime(_startedAt);
-    public TimeSpan TimeSinceLastId => Stopwatch.GetElapsedTime(Volatile.Read(ref _lastIdReceivedAt));
     public int IdCount => recorder.Count;
-    public long HighestId => Volatile.Read(ref _highestId);
     public bool IsRecorderFull => recorder.IsFull;
 
     /// <summary>Describes the first missing or duplicate ID. Call it only after all callers have stopped.</summary>
@@ -48,7 +44,6 @@ internal sealed class DemoStatistics(IdAndLatencyRecorder recorder, int callers)
             _longestCallerWait = wait > _longestCallerWait ? wait : _longestCallerWait;
             _lastIdReceivedAt = now;
             _lastRequestedAtByCaller[caller] = requestedAt;
-            _highestId = Math.Max(_highestId, id);
             return recorder.Add(id, wait);
         }
     }

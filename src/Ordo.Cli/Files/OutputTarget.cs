@@ -1,4 +1,3 @@
-using System.Globalization;
 using Microsoft.Win32.SafeHandles;
 using Ordo.CommandLine;
 using Ordo.Storage;
@@ -9,12 +8,10 @@ namespace Ordo.Cli.Files;
 /// <param name="FullPath">The path. For a regular file, symbolic links have been followed.</param>
 /// <param name="IsStream">Whether the target is not a file that may be replaced, such as a pipe or a device.</param>
 /// <param name="Status">The existing Unix file, or null.</param>
-/// <param name="Descriptor">The descriptor of this process that a path such as /dev/fd/3 names, or null.</param>
 internal sealed record OutputTarget(
     string FullPath,
     bool IsStream,
-    UnixFileStatus? Status = null,
-    int? Descriptor = null
+    UnixFileStatus? Status = null
 )
 {
     public const string StandardOutputArgument = "-";
@@ -23,9 +20,6 @@ internal sealed record OutputTarget(
     private const string StandardOutputPath = "/dev/fd/1";
     private const string WindowsDevicePrefix = @"\\.\";
     private const int MaxLinks = 40; // Linux has the same limit.
-
-    /// <summary>Whether anything that the command prints would become part of the data.</summary>
-    public bool IsStandardOutput => Descriptor == StandardOutput.Descriptor;
 
     /// <summary>Examines a path. The path <c>-</c> means standard output.</summary>
     /// <exception cref="IOException">The path cannot be used.</exception>
@@ -41,7 +35,7 @@ internal sealed record OutputTarget(
         // .NET reads "link/.." as ".", unlike the kernel. A command must write where its other calls list and read.
         var status = path == StandardOutputArgument ? standardOutput : UnixFiles.GetStatus(Path.GetFullPath(path));
         return path == StandardOutputArgument || status?.IsSameFile(standardOutput) == true
-            ? new OutputTarget(path, IsStream: true, status, StandardOutput.Descriptor)
+            ? new OutputTarget(path, IsStream: true, status)
             : FollowLinks(path, status);
     }
 
@@ -52,39 +46,27 @@ internal sealed record OutputTarget(
             ? target
             : throw new IOException($"'{path}' is not a regular file, and was not changed. Choose another path.");
 
-    /// <summary>Writes to a stream, and flushes the data if the stream leads to a disk.</summary>
-    /// <remarks>This blocks until a named pipe has a reader. Use <see cref="PendingFile"/> for a file.</remarks>
-    /// <returns>The result of <paramref name="write"/>.</returns>
-    public async Task<T> WriteStreamAsync<T>(Func<Stream, Task<T>> write)
+    /// <exception cref="IOException">The caller has closed standard output.</exception>
+    public static Stream OpenStandardOutput() =>
+        OperatingSystem.IsWindows() || UnixFiles.IsInherited(StandardOutput.Descriptor)
+            ? StandardOutput.OpenStream()
+            : throw new IOException("Standard output is not open.");
+
+    /// <summary>On Unix, flushes standard output to disk if it is redirected to a file or a block device.</summary>
+    public static void FlushStandardOutput()
     {
-        await using var stream = OpenStream();
-        var result = await write(stream);
-        if (Status is { IsRegularFile: true } or { IsBlockDevice: true })
+        if (Resolve(StandardOutputArgument).Status is { IsRegularFile: true } or { IsBlockDevice: true })
         {
-            using var handle = Descriptor is { } descriptor
-                ? new SafeFileHandle(descriptor, ownsHandle: false)
-                : ((FileStream)stream).SafeFileHandle;
-            FileFlush.FlushFile(handle, FullPath);
+            using var handle = new SafeFileHandle(StandardOutput.Descriptor, ownsHandle: false);
+            FileFlush.FlushFile(handle, StandardOutputPath);
         }
-
-        return result;
     }
-
-    // A descriptor is not opened again by its path, because that would lose its offset and its append mode.
-    private Stream OpenStream() =>
-        Descriptor switch
-        {
-            null => new FileStream(FullPath, FileMode.Open, FileAccess.Write, FileShare.ReadWrite, bufferSize: 0),
-            _ when OperatingSystem.IsWindows() => StandardOutput.OpenStream(),
-            { } descriptor when UnixFiles.IsInherited(descriptor) => new DescriptorStream(descriptor),
-            _ => throw new IOException($"File descriptor {Descriptor} is not open."),
-        };
 
     private static OutputTarget ResolveOnWindows(string path)
     {
         if (path == StandardOutputArgument)
         {
-            return new OutputTarget(path, IsStream: true, Descriptor: StandardOutput.Descriptor);
+            return new OutputTarget(path, IsStream: true);
         }
 
         var file = new FileInfo(path);
@@ -111,9 +93,9 @@ internal sealed record OutputTarget(
 
             directory = UnixFiles.GetRealPath(directory);
             var name = Path.GetFileName(current);
-            if (directory == descriptors && int.TryParse(name, CultureInfo.InvariantCulture, out var descriptor))
+            if (directory == descriptors)
             {
-                return new OutputTarget(path, IsStream: true, status, descriptor);
+                return new OutputTarget(path, IsStream: true, status);
             }
 
             current = Path.Combine(directory, name);

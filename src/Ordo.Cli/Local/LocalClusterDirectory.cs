@@ -1,5 +1,4 @@
 using Ordo.CommandLine;
-using Ordo.Primitives;
 using Ordo.Replication;
 using Ordo.Server.Options;
 using Ordo.Server.Runtime;
@@ -41,18 +40,13 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
     }
 
     /// <summary>
-    /// Opens the directory of a cluster, and creates a cluster if the directory contains none. An existing cluster
-    /// is replaced only if it never started and has a different size or different ports.
+    /// Opens the directory of a cluster, and creates a cluster if the directory contains none.
     /// </summary>
     /// <param name="members">
     /// The number of members. If null, an existing cluster keeps its size and a new one gets 3 members.
     /// </param>
     /// <param name="basePort">
     /// The base port. If null, an existing cluster keeps its ports and a new one uses 7400.
-    /// </param>
-    /// <param name="voters">
-    /// The number of voters in a new cluster, or null if all members vote. The members with the lowest IDs become the
-    /// voters.
     /// </param>
     /// <param name="etcd">The etcd endpoints of a new cluster, or null for the Raft backend.</param>
     /// <param name="etcdPrefix">The etcd key prefix of a new cluster, or null for the default.</param>
@@ -61,7 +55,6 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
         string directory,
         int? members,
         int? basePort,
-        int? voters = null,
         string? etcd = null,
         string? etcdPrefix = null
     )
@@ -76,7 +69,7 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
             }
 
             var disk = PosixDisk.CreateDirectory(directory);
-            return OpenOrCreateUnderLock(path, members, basePort, voters, etcd, etcdPrefix, StorageLock.Acquire(disk));
+            return OpenOrCreateUnderLock(path, members, basePort, etcd, etcdPrefix, StorageLock.Acquire(disk));
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
@@ -98,7 +91,6 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
         string path,
         int? members,
         int? basePort,
-        int? voters,
         string? etcd,
         string? etcdPrefix,
         StorageLock storageLock
@@ -117,14 +109,7 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
             }
 
             var cluster = File.Exists(path) ? ClusterFile.Load(path) : null;
-            if (cluster is not null && DiffersFromOptions(cluster, members, basePort) && WasNeverStarted(path, cluster))
-            {
-                ClusterPorts.EnsureFree(BuildClusterFileFromOptions(members, basePort).Members);
-                DeleteClusterFiles(path, cluster);
-                cluster = null;
-            }
-
-            EnsureMatchesOptions(path, cluster, members, basePort, voters);
+            EnsureMatchesOptions(path, cluster, members, basePort);
             if (
                 cluster is not null
                 && etcd is not null
@@ -157,7 +142,7 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
             return new LocalClusterDirectory(
                 path,
                 cluster
-                    ?? CreateCluster(path, BuildClusterFileFromOptions(members, basePort), voters, etcd, etcdPrefix),
+                    ?? CreateCluster(path, BuildClusterFileFromOptions(members, basePort), etcd, etcdPrefix),
                 storageLock
             );
         }
@@ -187,9 +172,6 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
     private static ClusterFile BuildClusterFileFromOptions(int? members, int? basePort) =>
         ClusterFile.Create(members ?? 3, basePort ?? ClusterFile.DefaultBasePort);
 
-    private static bool DiffersFromOptions(ClusterFile cluster, int? members, int? basePort) =>
-        (members ?? cluster.Members.Count) != cluster.Members.Count || HasDifferentPorts(cluster, basePort);
-
     private static bool HasDifferentPorts(ClusterFile cluster, int? basePort)
     {
         return basePort is { } port
@@ -200,58 +182,13 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
             file.Members.Select(member => member with { ZooKeeperPort = 0 });
     }
 
-    /// <summary>
-    /// Returns true if no member has ever started, for example because the first <c>ordo up</c> failed.
-    /// </summary>
-    private static bool WasNeverStarted(string path, ClusterFile cluster) =>
-        cluster.Members.All(member =>
-        {
-            var directory = ClusterFile.GetDataDirectory(path, member);
-            if (!Directory.Exists(directory) || !Directory.EnumerateFileSystemEntries(directory).Any())
-            {
-                return false;
-            }
-
-            using var opened = DataDirectories.Open(directory, new MemberId(member.Id));
-            return !opened.Identity.HasEverStarted;
-        });
-
-    private static void DeleteClusterFiles(string path, ClusterFile cluster)
-    {
-        File.Delete(path);
-        foreach (var member in cluster.Members)
-        {
-            Directory.Delete(ClusterFile.GetDataDirectory(path, member), recursive: true);
-        }
-    }
-
     private static void EnsureMatchesOptions(
         string path,
         ClusterFile? cluster,
         int? members,
-        int? basePort,
-        int? voters
+        int? basePort
     )
     {
-        if (cluster is not null && voters is not null)
-        {
-            throw new CommandException(
-                $"'{path}' describes an existing cluster, but --voters applies only to a new one. Omit "
-                    + "--voters, or pass another directory to --data. To change the voters of a running cluster, "
-                    + "use 'ordo cluster promote', 'add' and 'remove'.",
-                CommandException.UsageExitCode
-            );
-        }
-
-        if (cluster is null && voters > BuildClusterFileFromOptions(members, basePort).Members.Count)
-        {
-            throw new CommandException(
-                $"--voters {voters} is too high. It cannot exceed the number of members of the new cluster, "
-                    + $"which is {BuildClusterFileFromOptions(members, basePort).Members.Count}.",
-                CommandException.UsageExitCode
-            );
-        }
-
         if (cluster is not null && members is { } count && count != cluster.Members.Count)
         {
             throw new CommandException(
@@ -279,7 +216,6 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
     private static ClusterFile CreateCluster(
         string path,
         ClusterFile cluster,
-        int? voters,
         string? etcd,
         string? etcdPrefix
     )
@@ -301,7 +237,6 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
         {
             DataDirectories.InitializeCluster(
                 cluster.Members.ToDictionary(member => member.Id, member => ClusterFile.GetDataDirectory(path, member)),
-                voters,
                 ServerConfiguration.ReadAdminTokenHashFromEnvironment()
             );
         }

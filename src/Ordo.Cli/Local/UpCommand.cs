@@ -20,13 +20,6 @@ internal static class UpCommand
             1,
             MaxMembers
         );
-        var voters = CliOptions.IntegerOption(
-            "--voters",
-            "The number of voting members in a new cluster. The other members are learners, which replicate the log "
-                + "but do not delay commits.",
-            1,
-            MaxMembers
-        );
         var data = new Option<string>("--data")
         {
             Description =
@@ -68,12 +61,10 @@ internal static class UpCommand
             "ordo up",
             "ordo up --members 5 --data /tmp/five --base-port 8400",
             "ordo up --processes --restart",
-            "ordo up --members 5 --voters 3",
             "ordo up --backend etcd --etcd 127.0.0.1:2379"
         )
         {
             members,
-            voters,
             data,
             basePort,
             backend,
@@ -120,7 +111,6 @@ internal static class UpCommand
                 parsed.GetRequiredValue(data),
                 (int?)parsed.GetValue(members),
                 (int?)parsed.GetValue(basePort),
-                (int?)parsed.GetValue(voters),
                 parsed.GetValue(etcd),
                 parsed.GetValue(etcdPrefix)
             );

@@ -20,8 +20,6 @@ internal static class SeqRegisterCommand
             "PERIOD",
             "Show or archive only the numbers of this period, such as 2026."
         );
-        var fromId = CliOptions.IntegerOption("--from-id", "The first ID to show.", 0, long.MaxValue);
-        var toId = CliOptions.IntegerOption("--to-id", "The last ID to show.", 0, long.MaxValue);
         var fromDate = CommonOptions.Date("--from-date", "The first document date to show.");
         var toDate = CommonOptions.Date("--to-date", "The last document date to show.");
         var number = new Option<string>("--number")
@@ -71,7 +69,7 @@ internal static class SeqRegisterCommand
             semicolons,
             archive,
         };
-        Option[] filters = [fromId, toId, fromDate, toDate, number, series, key, voided, descending, limit, after];
+        Option[] filters = [fromDate, toDate, number, series, key, voided, descending, limit, after];
         Array.ForEach(filters, command.Add);
         command.RejectCombination(archive, [csv, .. filters]);
         command.RejectCombination(csv, GlobalOptions.Json);
@@ -81,8 +79,6 @@ internal static class SeqRegisterCommand
             var filter = new RegisterFilter
             {
                 Period = parsed.GetValue(period),
-                FromId = parsed.GetValue(fromId),
-                ToId = parsed.GetValue(toId),
                 FromDate = parsed.GetValue(fromDate),
                 ToDate = parsed.GetValue(toDate),
                 Number = parsed.GetValue(number),
@@ -124,7 +120,7 @@ internal static class SeqRegisterCommand
             await using var output = StandardOutput.OpenBuffered();
             if (parsed.WantsJson)
             {
-                await PrintJsonAsync(parsed, pages, output);
+                await PrintJsonAsync( pages, output);
             }
             else
             {
@@ -184,7 +180,6 @@ internal static class SeqRegisterCommand
 
     /// <summary>Prints one response. Entries are written as they arrive, because there can be a million.</summary>
     private static async Task PrintJsonAsync(
-        ParseResult parsed,
         IAsyncEnumerable<RegisterEntryPage> pages,
         TextWriter output
     )
@@ -197,14 +192,14 @@ internal static class SeqRegisterCommand
             foreach (var entry in page.Entries)
             {
                 await output.WriteAsync(isEmpty ? opening : ",");
-                await output.WriteAsync(parsed.FormatJson(entry.ToProto()));
+                await output.WriteAsync(JsonOutput.Format(entry.ToProto()));
                 isEmpty = false;
             }
 
             otherFields.MergeFrom((page with { Entries = [] }).ToProto());
         }
 
-        var ending = parsed.FormatJson(otherFields);
+        var ending = JsonOutput.Format(otherFields);
         await output.WriteLineAsync(isEmpty ? ending : ending[opening.Length..]);
     }
 }

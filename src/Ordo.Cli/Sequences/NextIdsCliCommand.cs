@@ -34,12 +34,6 @@ internal static class NextIdsCliCommand
                 + "the date."
         );
         var mustExist = CommonOptions.MustExist("sequence");
-        var interval = new DurationOption(
-            "--interval",
-            "Keep requesting IDs until Ctrl-C, with this delay after each response. Statistics go to standard error.",
-            "0s",
-            "1h"
-        );
         var series = new SeriesOption(
             "The series whose counter to use, such as a branch. A format with {series} requires it."
         );
@@ -56,8 +50,7 @@ internal static class NextIdsCliCommand
             "ordo next invoices --count 5",
             "ordo next invoices --key order-4711",
             "ordo next invoices --key order-4711 --date 2026-12-31",
-            "ordo next receipts --series BER --date 2026-12-31 --preview",
-            "ordo next invoices --interval 100ms"
+            "ordo next receipts --series BER --date 2026-12-31 --preview"
         )
         {
             name,
@@ -67,19 +60,13 @@ internal static class NextIdsCliCommand
             series,
             preview,
             mustExist,
-            interval,
             fence,
         };
-        command.RejectCombination(preview, count, key, interval, fence);
-        command.RejectCombination(interval, series, date, key);
+        command.RejectCombination(preview, count, key, fence);
         command.SetAction(async parsed =>
         {
             var idCount = (int)(parsed.GetValue(count) ?? 1);
-            if (parsed.GetValue(interval) is { } delay)
-            {
-                await RepeatAsync(parsed, GetSequence, idCount, delay);
-            }
-            else if (parsed.GetValue(preview))
+            if (parsed.GetValue(preview))
             {
                 var day = parsed.GetValue(date) ?? GetDefaultDate(preview.Name);
                 using var client = await parsed.ConnectAsync();
@@ -156,8 +143,13 @@ internal static class NextIdsCliCommand
             else
             {
                 var ids = await sequence.NextRangeAsync(count, key);
-                ReportIfCreated(sequence.Name, wasMissing: info is null, ids);
-                PrintIds(parsed, sequence.Name, ids, hasKey);
+                if (info is null && ids.First == 1)
+                {
+                    // This notice reveals a misspelled name.
+                    StandardError.WriteLine($"created the sequence '{sequence.Name}', which did not exist");
+                }
+
+                parsed.PrintResult(string.Join('\n', ids), ids.ToProto(sequence.Name, hasKey));
             }
         }
         catch (OrdoOutcomeUnknownException failure) when (!hasKey)
@@ -167,20 +159,17 @@ internal static class NextIdsCliCommand
     }
 
     /// <summary>Ignores a denied read, so that the request for IDs reports the permission that it needs.</summary>
-    private static async Task<SequenceInfo?> GetIfPermittedAsync(ISequence sequence, CancellationToken stop = default)
+    private static async Task<SequenceInfo?> GetIfPermittedAsync(ISequence sequence)
     {
         try
         {
-            return await sequence.GetAsync(cancellationToken: stop);
+            return await sequence.GetAsync();
         }
         catch (OrdoRejectedException denial) when (denial.ErrorCode == OrdoErrorCode.Forbidden)
         {
             return null;
         }
     }
-
-    private static void PrintIds(ParseResult parsed, string name, IdRange ids, bool hasKey) =>
-        parsed.PrintResult(string.Join('\n', ids), ids.ToProto(name, hasKey));
 
     private static void PrintNumbers(
         ParseResult parsed,
@@ -204,53 +193,5 @@ internal static class NextIdsCliCommand
         }
     }
 
-    /// <summary>Says that a request has created its sequence, so that the user notices a misspelled name.</summary>
-    private static void ReportIfCreated(string name, bool wasMissing, IdRange ids)
-    {
-        if (wasMissing && ids.First == 1)
-        {
-            StandardError.WriteLine($"created the sequence '{name}', which did not exist");
-        }
-    }
-
     private static bool IsInteractive() => !Console.IsInputRedirected && !Console.IsOutputRedirected;
-
-    private static async Task RepeatAsync(
-        ParseResult parsed,
-        Func<IOrdoClient, ISequence> getSequence,
-        int count,
-        TimeSpan interval
-    )
-    {
-        var connection = parsed.GetConnection();
-        using var stop = new ShutdownSignals();
-        using var connections = new ConnectionMonitor();
-        var statistics = new IdRequestStatistics(TimeProvider.System);
-        await using var client = ClientFactory.CreateWithSessions(connection);
-        var sequence = getSequence(client);
-        var loop = new IdRequestLoop(
-            interval,
-            RequestIdsAsync,
-            ids => PrintIds(parsed, sequence.Name, ids, hasKey: false),
-            connections,
-            statistics,
-            TimeProvider.System
-        );
-        await loop.RunAsync(stop.ShutdownToken);
-        StandardError.WriteLine(IdRequestStatisticsFormatter.FormatSummary(statistics, connections.ReconnectCount));
-
-        async Task<IdRange> RequestIdsAsync(CancellationToken cancellation)
-        {
-            var wasMissing = false;
-            if (statistics.IdCount == 0)
-            {
-                await ClientFactory.ConnectAsync(client, connection, cancellation);
-                wasMissing = await GetIfPermittedAsync(sequence, cancellation) is null;
-            }
-
-            var ids = await sequence.NextRangeAsync(count, cancellationToken: cancellation);
-            ReportIfCreated(sequence.Name, wasMissing, ids);
-            return ids;
-        }
-    }
 }

@@ -24,7 +24,7 @@ internal static class MessagePrinter
         foreach (var message in messages)
         {
             output.WriteLine(
-                parsed.WantsJson ? parsed.FormatJson(message.ToProto()) : $"{message.Offset}\t{FormatData(message)}"
+                parsed.WantsJson ? JsonOutput.Format(message.ToProto()) : $"{message.Offset}\t{FormatData(message)}"
             );
         }
 

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
 using System.Text;
 using Ordo.Cli.Clients;
 using Ordo.Cli.Commands;
@@ -7,7 +6,6 @@ using Ordo.Client;
 using Ordo.CommandLine;
 using Ordo.Primitives;
 using Ordo.Server.Json;
-using Proto = Ordo.Protocol.V1;
 
 namespace Ordo.Cli.Tree;
 
@@ -53,40 +51,20 @@ internal static class NodeReadCommands
     public static CliCommand CreateGetCommand()
     {
         var path = NodeCommand.CreatePathArgument("The node.");
-        var view = CommonOptions.Choice(
-            "--view",
-            "How much of the node to print. The metadata includes its version. Default: full.",
-            Proto.NodeView.Full,
-            Proto.NodeView.Metadata
-        );
         var command = new CliCommand(
             "get",
             "Prints the data of a node. A file or a pipe receives the exact bytes. With --json, the output has the "
                 + "metadata, and the data in the field 'data' (text) or 'dataBase64' (binary data).",
             "ordo node get /app/color",
-            "ordo node get /app/color --view metadata"
+            "ordo node get /app/color --json"
         )
         {
             path,
-            view,
         };
         command.SetAction(async parsed =>
         {
             var target = parsed.GetRequiredValue(path);
             using var client = await parsed.ConnectAsync();
-            if (parsed.GetValue(view) == Proto.NodeView.Metadata)
-            {
-                // INode returns only the metadata itself, without the other fields of the response.
-                var request = new Proto.GetNodeRequest { Path = target, View = Proto.NodeView.Metadata };
-                var response = await client.UnaryInvoker.InvokeReadAsync(
-                    static (member, request, call) => member.Tree.GetNodeAsync(request, call),
-                    request,
-                    CancellationToken.None
-                );
-                parsed.PrintResult(Describe(response.ToModel().Metadata), response);
-                return;
-            }
-
             var node = await client.GetNode(target).GetAsync() ?? throw ClientErrors.NodeNotFound(target);
             PrintNode(parsed, node);
         });
@@ -174,7 +152,7 @@ internal static class NodeReadCommands
     {
         if (parsed.WantsJson)
         {
-            parsed.PrintJson(
+            JsonOutput.Print(
                 new NodeChildren { Children = await entries.ToListAsync(), Position = position }.ToProto()
             );
             return;
@@ -190,7 +168,7 @@ internal static class NodeReadCommands
     {
         if (parsed.WantsJson)
         {
-            parsed.PrintJson(node.ToProto());
+            JsonOutput.Print(node.ToProto());
         }
         else if (Console.IsOutputRedirected)
         {
@@ -208,23 +186,11 @@ internal static class NodeReadCommands
         }
     }
 
-    private static string Describe(NodeMetadata metadata) =>
-        $"""
-            version: {metadata.Version}
-            bytes: {metadata.DataLength}
-            created: {JsonOutput.FormatTime(metadata.CreatedAt)} (position {metadata.CreatedPosition})
-            modified: {JsonOutput.FormatTime(metadata.ModifiedAt)} (position {metadata.ModifiedPosition})
-            children: {metadata.ChildCount}
-            children version: {metadata.ChildrenVersion} (position {metadata.ChildrenChangedPosition})
-            ACL version: {metadata.AclVersion}
-            lease: {metadata.LeaseId?.ToString(CultureInfo.InvariantCulture) ?? "none"}
-            """;
-
     private static void PrintChanges(ParseResult parsed, NodeChangeSet changeSet, string watchedPath)
     {
         if (parsed.WantsJson)
         {
-            parsed.PrintJson(changeSet.ToProto());
+            JsonOutput.Print(changeSet.ToProto());
             return;
         }
 

@@ -18,13 +18,6 @@ internal static class NodeWriteCommands
         var path = NodeCommand.CreatePathArgument("The new node.", sequential);
         var data = new NodeDataOptions(defaultsToStandardInput: false);
         var parents = new Option<bool>("--parents", "-p") { Description = "Create missing ancestors as empty nodes." };
-        var mode = CommonOptions.Choice(
-            "--mode",
-            "The cluster deletes a container after its last child was deleted. Default: persistent, or ttl with --ttl.",
-            NodeMode.Persistent,
-            NodeMode.Container,
-            NodeMode.Ttl
-        );
         var ttl = new DurationOption(
             "--ttl",
             "Let the cluster delete the node once it has no children and its data has not been written for this long.",
@@ -44,7 +37,6 @@ internal static class NodeWriteCommands
             data.FileOption,
             parents,
             sequential,
-            mode,
             ttl,
             fence,
         };
@@ -56,14 +48,9 @@ internal static class NodeWriteCommands
             {
                 CreateParents = parsed.GetValue(parents),
                 Sequential = parsed.GetValue(sequential),
-                Mode = parsed.GetValue(mode) ?? (hasTtl ? NodeMode.Ttl : NodeMode.Persistent),
+                Mode = hasTtl ? NodeMode.Ttl : NodeMode.Persistent,
                 Ttl = parsed.GetValue(ttl),
             };
-            if (hasTtl != (options.Mode == NodeMode.Ttl))
-            {
-                throw CommandException.Usage("--mode ttl requires --ttl, and the other modes do not allow it.");
-            }
-
             using var client = await parsed.ConnectAsync();
             var node = GetNode(client, parsed.GetRequiredValue(path), parsed.GetValue(fence));
             var created = await node.CreateAsync(bytes, options);

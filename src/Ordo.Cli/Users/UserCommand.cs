@@ -212,7 +212,7 @@ internal static class UserCommand
         else if (parsed.WantsJson)
         {
             // The API's message has no token, because the cluster receives only its hash.
-            var json = JsonNode.Parse(parsed.FormatJson(user.ToProto()))!.AsObject();
+            var json = JsonNode.Parse(JsonOutput.Format(user.ToProto()))!.AsObject();
             json["token"] = token;
             JsonOutput.Print(json);
         }

@@ -18,24 +18,22 @@ internal static class WalCommand
             Description = "The data directory of a member, or one of its log files.",
             HelpName = "PATH",
         };
-        var limit = CliOptions.IntegerOption("--limit", "Stop after this many log records.", 1, long.MaxValue);
         var command = new CliCommand(
             "wal",
             "Prints the write-ahead log of a member without changing it.",
             "ordo wal ordo-data/member-1",
-            "ordo wal ordo-data/member-1/wal-0000000000000001.log --limit 10"
+            "ordo wal ordo-data/member-1/wal-0000000000000001.log | head"
         )
         {
             path,
-            limit,
         };
         command.SetAction(parsed =>
-            PrintLog(parsed.GetRequiredValue(path), parsed.GetValue(limit) ?? long.MaxValue, parsed.WantsJson)
+            PrintLog(parsed.GetRequiredValue(path))
         );
         return command;
     }
 
-    private static int PrintLog(string path, long limit, bool json)
+    private static int PrintLog(string path)
     {
         var file = File.Exists(path) ? Path.GetFileName(path) : null;
         var directory = file is null ? path : Path.GetDirectoryName(Path.GetFullPath(path))!;
@@ -45,20 +43,14 @@ internal static class WalCommand
         }
 
         using var output = StandardOutput.OpenBuffered();
-        WalPrinter writer = json ? new JsonWalPrinter(output) : new TextWalPrinter(output);
+        var writer = new WalPrinter(output);
         var hasItems = false;
-        var records = 0L;
         var items = LogInspector
             .Read(new PosixDisk(directory))
             .Where(item => file is null || item.FileName == file || item is LogErrorItem);
         foreach (var item in items)
         {
             hasItems = true;
-            if (item is ScannedRecord && ++records > limit)
-            {
-                break;
-            }
-
             writer.Write(item);
             if (item is LogErrorItem problem)
             {

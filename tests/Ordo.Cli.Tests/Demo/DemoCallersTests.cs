@@ -79,7 +79,7 @@ public sealed class DemoCallersTests : IDisposable
         Assert.True(_statistics.GetLongestDowntime() >= stall);
         _statistics.ResetWaitTimes();
         Assert.Equal(TimeSpan.Zero, _statistics.GetLongestCallerWait());
-        Assert.Equal((2, 2), (_statistics.IdCount, _statistics.HighestId));
+        Assert.Equal(2, _statistics.IdCount);
     }
 
     public void Dispose() => _stopCallersTokenSource.Dispose();

@@ -28,23 +28,9 @@ public sealed class LocalClusterDirectoryTests : IDisposable
     }
 
     [Fact]
-    public void Directory_of_a_cluster_that_never_started_is_replaced()
+    public void Directory_of_a_cluster_rejects_different_settings()
     {
         OpenDirectory(3, _freeBasePort).Dispose();
-        using var recreated = OpenDirectory(2, _freeBasePort + 1);
-        Assert.Equal(ClusterFile.Create(2, _freeBasePort + 1).Members, recreated.ClusterFile.Members);
-        Assert.False(Directory.Exists(Path.Combine(DataPath, "member-3")));
-    }
-
-    [Fact]
-    public void Directory_of_a_started_cluster_rejects_different_settings()
-    {
-        OpenDirectory(3, _freeBasePort).Dispose();
-        using (var member = DataDirectories.Open(Path.Combine(DataPath, "member-3"), new MemberId(3)))
-        {
-            member.UpdateIdentity(member.Identity with { HasEverStarted = true });
-        }
-
         Assert.Equal(CommandException.UsageExitCode, AssertOpenFails(2, _freeBasePort).ExitCode);
         Assert.Equal(CommandException.UsageExitCode, AssertOpenFails(3, _freeBasePort + 1).ExitCode);
         using var reopened = OpenDirectory(null, null);
@@ -65,14 +51,6 @@ public sealed class LocalClusterDirectoryTests : IDisposable
 
         Assert.Contains("started before", AssertOpenFails(members, _freeBasePort).Message, StringComparison.Ordinal);
         Assert.Equal([survivor], Directory.GetDirectories(DataPath));
-    }
-
-    [Fact]
-    public void Missing_member_directory_prevents_replacing_the_cluster()
-    {
-        OpenDirectory(3, _freeBasePort).Dispose();
-        Directory.Delete(Path.Combine(DataPath, "member-1"), recursive: true);
-        Assert.Equal(CommandException.UsageExitCode, AssertOpenFails(2, _freeBasePort).ExitCode);
     }
 
     [Fact]

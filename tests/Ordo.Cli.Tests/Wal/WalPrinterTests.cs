@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Ordo.Cli.Wal;
 using Ordo.Primitives;
 using Ordo.Raft;
@@ -75,40 +74,17 @@ public sealed class WalPrinterTests
     public void Does_not_report_an_earlier_format_as_corruption()
     {
         var output = new StringWriter();
-        new TextWalPrinter(output).Write(new LogErrorItem("wal", 0, new FormatTooOldException("wal", 2, 3)));
+        new WalPrinter(output).Write(new LogErrorItem("wal", 0, new FormatTooOldException("wal", 2, 3)));
         Assert.Empty(output.ToString());
     }
 
     [Fact]
-    public void Json_output_has_one_object_per_line()
-    {
-        var printed = PrintLogToString(CreateDiskWithSampleLog(), output => new JsonWalPrinter(output)).Split('\n');
-        var lines = printed.Select(line => JsonDocument.Parse(line).RootElement).ToList();
-        Assert.Equal(
-            ["segment", "record", "record", "tail-marker", "unknown", "end"],
-            lines.Select(line => line.GetProperty("item").GetString())
-        );
-        Assert.Equal(
-            """{"index":2,"term":3,"kind":"next-ids","name":"invoices","count":5,"key":"order-1","origin":"2/1/1","time":"2026-"""
-                + """11-21T00:00:00.000Z","session":9,"request":2,"lowestPendingRequest":1}""",
-            lines[2].GetProperty("entries")[1].GetRawText()
-        );
-    }
-
-    [Fact]
-    public void Each_command_of_a_batch_is_printed_with_the_index_of_the_entry()
+    public void Each_command_of_a_batch_is_printed()
     {
         var fenced = new NextIdsCommand("b") { Fence = new CommandFence("job", 4) };
         var batch = new BatchCommand([new(new NextIdsCommand("a"), new(9, 2, 1)), new(fenced, new(9, 3, 1))]);
         AssertPrinted("next-ids name=a count=1", batch);
         AssertPrinted("next-ids name=b count=1 fence=job=4", batch);
-
-        var lines = PrintLogToString(CreateDiskWithCommand(batch), output => new JsonWalPrinter(output)).Split('\n');
-        var entries = JsonDocument.Parse(lines[1]).RootElement.GetProperty("entries").EnumerateArray();
-        Assert.Equal(
-            [(1, 2), (1, 3)],
-            entries.Select(entry => (entry.GetProperty("index").GetInt32(), entry.GetProperty("request").GetInt32()))
-        );
     }
 
     private static void AssertPrinted(string expected, Command command) =>
@@ -147,12 +123,10 @@ public sealed class WalPrinterTests
         return disk;
     }
 
-    private static string PrintAsText(MemoryDisk disk) => PrintLogToString(disk, output => new TextWalPrinter(output));
-
-    private static string PrintLogToString(MemoryDisk disk, Func<TextWriter, WalPrinter> createPrinter)
+    private static string PrintAsText(MemoryDisk disk)
     {
         var output = new StringWriter { NewLine = "\n" };
-        var printer = createPrinter(output);
+        var printer = new WalPrinter(output);
         foreach (var item in LogInspector.Read(disk))
         {
             printer.Write(item);

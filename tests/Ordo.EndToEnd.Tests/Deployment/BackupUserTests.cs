@@ -33,7 +33,7 @@ public sealed class BackupUserTests
         Assert.Equal("forbidden", (await SendAsync(writer, HttpMethod.Get, "v1/cluster/backup")).ErrorCode);
         Assert.Equal("forbidden", (await SendAsync(writer, HttpMethod.Post, "v1/cluster/backup/confirm")).ErrorCode);
 
-        (await RunAsync(backup, "backup", "/dev/null")).AssertSuccess();
+        (await RunAsync(backup, "backup", "-")).AssertSuccess();
         Assert.Matches(
             @"ordo_backup_confirmed_seconds\S* 0\s",
             (await SendAsync(backup, HttpMethod.Get, "metrics")).Body

@@ -1,4 +1,4 @@
-using System.Text.Json;
+using System.Globalization;
 
 namespace Ordo.EndToEnd.Tests.ExactlyOnce;
 
@@ -176,15 +176,14 @@ public sealed class ExactlyOnceTests
         var log = await TestChildProcess.RunAsync(
             cluster.WorkingDirectory,
             Repository.OrdoExecutablePath,
-            ["wal", cluster.GetDataDirectory(member), "--json"]
+            ["wal", cluster.GetDataDirectory(member)]
         );
         return
         [
             .. from line in log.AssertSuccess()
-            let item = JsonDocument.Parse(line).RootElement
-            where item.GetProperty("item").GetString() == "record"
-            from entry in item.GetProperty("entries").EnumerateArray()
-            select entry.GetProperty("index").GetInt64(),
+            let words = line.Split(' ', StringSplitOptions.RemoveEmptyEntries)
+            where words is ["entry", ..]
+            select long.Parse(words[1], CultureInfo.InvariantCulture),
         ];
     }
 }

@@ -297,7 +297,6 @@ public sealed class LockCommandTests(SharedMember shared)
             """
             echo $ORDO_FENCING_TOKEN; read line
             "$ORDO" next ids --fence $ORDO_FENCE 2>&1
-            "$ORDO" next ids --fence $ORDO_FENCE --interval 1s 2>&1
             "$ORDO" topic publish news text --fence $ORDO_FENCE 2>&1
             """,
             ShortTtl
@@ -308,7 +307,7 @@ public sealed class LockCommandTests(SharedMember shared)
         var newToken = await ReadNumberAsync(successor);
 
         await holder.WriteInputLineAsync("write now");
-        for (var write = 0; write < 3; write++)
+        for (var write = 0; write < 2; write++)
         {
             var line = await holder.WaitForNextOutputLineAsync(_ => true);
             Assert.Contains($"token {token} does not hold the lock 'job'", line, StringComparison.Ordinal);

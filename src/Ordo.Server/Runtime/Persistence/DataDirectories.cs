@@ -42,13 +42,9 @@ internal static class DataDirectories
 
     /// <summary>Writes the directories of a whole new cluster, as <c>ordo up</c> does.</summary>
     /// <param name="paths">The directory of each member. No member may have been started in any of them.</param>
-    /// <param name="voters">
-    /// The number of voters, or null to make all members voters. The members with the lowest IDs are chosen.
-    /// </param>
     /// <param name="adminTokenHash">See <see cref="ClusterConfiguration.AdminTokenHash"/>.</param>
     public static void InitializeCluster(
         IReadOnlyDictionary<int, string> paths,
-        int? voters = null,
         string adminTokenHash = ""
     )
     {
@@ -57,8 +53,7 @@ internal static class DataDirectories
             Guid.NewGuid(),
             members,
             Guid.NewGuid,
-            voters,
-            adminTokenHash
+            adminTokenHash: adminTokenHash
         );
         foreach (var identity in identities)
         {
