@@ -36,7 +36,9 @@ internal static class EnvironmentVariableChecker
         names
             .Where(IsUnknown)
             .Order(StringComparer.Ordinal)
-            .Select(name => $"warning: The environment variable {name} is not a setting. Correct its name or unset it.");
+            .Select(name =>
+                $"warning: The environment variable {name} is not a setting. Correct its name or unset it."
+            );
 
     private static bool IsUnknown(string name) =>
         name.StartsWith(Prefix, StringComparison.OrdinalIgnoreCase)

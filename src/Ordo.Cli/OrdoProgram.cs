@@ -112,11 +112,7 @@ internal static class OrdoProgram
         }
 
         var variables = Environment.GetEnvironmentVariables().Keys.Cast<string>();
-        foreach (
-            var warning in EnvironmentVariableChecker.GetWarnings(
-                variables
-            )
-        )
+        foreach (var warning in EnvironmentVariableChecker.GetWarnings(variables))
         {
             StandardError.WriteLine(warning);
         }

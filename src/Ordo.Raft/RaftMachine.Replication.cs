@@ -224,10 +224,9 @@ public sealed partial class RaftMachine
         if (conflicts)
         {
             throw new RaftInvariantException(
-                $"The log of leader {leader} conflicts with committed entry {index}. The leader was elected by "
-                    + "members that had lost that entry, because their data directories were rolled back to older "
-                    + "copies. IDs may have been issued twice. Put the newest data directories back, and start all "
-                    + "members together. Use your own records to find the duplicates."
+                $"The log of leader {leader} conflicts with committed entry {index}, because data directories "
+                    + "were rolled back to older copies. IDs may have been issued twice, so check your own records. "
+                    + "Put the newest data directories back, and start all members together."
             );
         }
     }

@@ -474,10 +474,9 @@ public sealed partial class RaftMachine
         if (index > _log.LastIndex)
         {
             throw new RaftInvariantException(
-                $"This member earlier acknowledged storing the log up to committed index {index}, but its "
-                    + $"log now ends at {_log.LastIndex}. The disk has lost data. Keep this member stopped, and "
-                    + "move its data directory aside so that it is not used again. The other members continue if "
-                    + "they have a quorum. Then replace this member with 'ordo cluster replace'."
+                $"This member earlier acknowledged storing the log up to committed index {index}, but its log "
+                    + $"now ends at {_log.LastIndex}. The disk has lost data. Move the data directory aside, and run "
+                    + "'ordo cluster replace'."
             );
         }
 

@@ -219,9 +219,8 @@ public sealed class BackupTests(SharedMember shared)
         }
 
         var report = await RestoreAsync("users.backup", "all");
-        Assert.Contains("  fired: admin ''", report);
+        Assert.Contains("These users return with their old tokens: boss, fired.", report);
         Assert.Contains(report, line => line.Contains("ordo seq resume", StringComparison.Ordinal));
-        Assert.Contains(report, line => line.Contains("voided", StringComparison.Ordinal));
 
         await RestoreAsync("users.backup", "one", "--drop-user", "fired");
         Assert.Equal("boss", Assert.Single(ReadUsers("one")).Name);

@@ -230,12 +230,7 @@ public sealed partial class DocumentedCommandsTests
 
             var localCommand = DefaultPortRegex()
                 .Replace(command, match => $"localhost:{basePort + int.Parse(match.Groups["offset"].Value)}");
-            var result = await TestChildProcess.RunAsync(
-                folder,
-                "/bin/sh",
-                ["-c", localCommand],
-                EnvironmentVariables
-            );
+            var result = await TestChildProcess.RunAsync(folder, "/bin/sh", ["-c", localCommand], EnvironmentVariables);
             return string.Join('\n', result.AssertSuccess()).TrimEnd('\n').Split('\n');
         }
 

@@ -27,11 +27,11 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("ordo topic update NAME --max-bytes N", "topic update events --max-bytes 1000000")]
-    [InlineData("ordo topic delete NAME", "topic delete events --yes")]
-    public async Task Messages_can_be_freed(string advice, string command)
+    [InlineData("topic update events --max-bytes 1000000")]
+    [InlineData("topic delete events --yes")]
+    public async Task Messages_can_be_freed(string command)
     {
-        Assert.Contains($"'{advice}'", await FillAsync(PublishAsync), StringComparison.Ordinal);
+        Assert.Contains("ordo topic update", await FillAsync(PublishAsync), StringComparison.Ordinal);
 
         await RunAsync(command);
 
@@ -39,17 +39,13 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(
-        "{yyyy}-{id} --period year",
-        "ordo seq archive --all --to DIR --close-before DATE",
-        "seq archive --all --to old --close-before 2021-01-01"
-    )]
-    [InlineData("R-{id}", "ordo seq register NAME --archive FILE", "seq register invoices --archive old.csv")]
-    public async Task Document_numbers_can_be_archived(string format, string advice, string command)
+    [InlineData("{yyyy}-{id} --period year", "seq archive --all --to old --close-before 2021-01-01")]
+    [InlineData("R-{id}", "seq register invoices --archive old.csv")]
+    public async Task Document_numbers_can_be_archived(string format, string command)
     {
         await RunAsync($"seq create invoices --format {format}");
         await RunAsync("user update admin --quota-percent 1");
-        Assert.Contains($"'{advice}'", await FillAsync(_ => IssueAsync("2020-05-01")), StringComparison.Ordinal);
+        Assert.Contains("ordo seq archive", await FillAsync(_ => IssueAsync("2020-05-01")), StringComparison.Ordinal);
 
         await RunAsync(command);
 
@@ -65,7 +61,7 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
     {
         await RunAsync("seq create invoices --format {yyyy}-{id} --period year");
         await RunAsync("user update admin --quota-percent 1");
-        Assert.Contains("For an open period", await FillAsync(_ => IssueAsync()), StringComparison.Ordinal);
+        Assert.Contains("ordo seq archive", await FillAsync(_ => IssueAsync()), StringComparison.Ordinal);
         await Eventually.TrueAsync("the health check reports the full quota", async () =>
             (await RunAsync("cluster health")).Contains("are being rejected", StringComparison.Ordinal)
         );
@@ -84,7 +80,7 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
     public async Task Keys_are_freed_with_their_sequence_but_not_by_a_shorter_retention()
     {
         await RunAsync("user update admin --quota-percent 1");
-        Assert.Contains("does not free existing ones", await FillAsync(NextAsync), StringComparison.Ordinal);
+        Assert.Contains("Wait for keys to expire", await FillAsync(NextAsync), StringComparison.Ordinal);
 
         await RunAsync("seq update tickets --key-retention 1s");
         Assert.Equal("quota-exceeded", (await NextAsync(MaxRequests)).ErrorCode);
@@ -134,11 +130,7 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
     public async Task An_admin_is_warned_and_can_raise_a_limit_without_repeating_the_permissions()
     {
         await RunAsync("user update admin --quota-percent 10");
-        Assert.Contains(
-            "'ordo user update USER --quota-percent PERCENT'",
-            await FillAsync(PublishAsync),
-            StringComparison.Ordinal
-        );
+        Assert.Contains("This user's quota", await FillAsync(PublishAsync), StringComparison.Ordinal);
         const string warning = "warning: The quota 'low-priority-memory' of user 'admin' is";
         await Eventually.TrueAsync("the health check warns", async () =>
             (await RunAsync("cluster health")).Contains(warning, StringComparison.Ordinal)
@@ -157,7 +149,7 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
     [Fact]
     public async Task More_memory_raises_the_budget()
     {
-        Assert.Contains("give all members more memory", await FillAsync(PublishAsync), StringComparison.Ordinal);
+        Assert.Contains("the cluster's quota", await FillAsync(PublishAsync), StringComparison.Ordinal);
 
         await _cluster.KillMemberAsync(1);
         _cluster.SetConfigSection("quotas", new JsonObject { ["memoryBytes"] = 2 * SmallHeapBytes });

@@ -33,6 +33,25 @@ public sealed class ShutdownTests
     public Task Shutdown_without_automatic_restarts_frees_the_ports() => Shutdown_frees_the_ports("--processes");
 
     [Fact]
+    public async Task Leader_and_followers_log_no_failure_when_they_stop()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(3);
+        await using var watch = TestChildProcess.StartOrdo(
+            cluster.WorkingDirectory,
+            ["lock", "watch", "job", "--json", "--server", cluster.GetMemberClient(1).ApiAddress]
+        );
+        await watch.WaitForOutputLineAsync(_ => true);
+
+        Assert.Equal(0, await cluster.OrdoUpProcess.TerminateAndWaitAsync());
+
+        var shutdownLog = cluster.OrdoUpProcess.ErrorLines.SkipWhile(line =>
+            !line.StartsWith("ordo: stopping", StringComparison.Ordinal)
+        );
+        Assert.NotEmpty(shutdownLog);
+        Assert.All(shutdownLog, line => Assert.DoesNotMatch("warn:|fail|Exception|aborted|canceled|lost", line));
+    }
+
+    [Fact]
     public async Task Member_shuts_down_gracefully_on_SIGHUP()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(1);

@@ -179,9 +179,8 @@ internal static class RestoreCommand
             foreach (var name in unknownUsers)
             {
                 report.WriteLine(
-                    $"The backup has no user '{name}'. If that user was created after the backup, no action is "
-                        + "needed: --drop-user has revoked the user's certificates. If you misspelled the name, "
-                        + "run the restore again with the correct name and an empty --data directory."
+                    $"The backup has no user '{name}', so only the certificates for that name were revoked. If "
+                        + "you misspelled the name, restore again into an empty directory."
                 );
             }
 

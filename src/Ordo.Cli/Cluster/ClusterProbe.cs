@@ -121,10 +121,9 @@ internal static class ClusterProbe
         )
         {
             throw new CommandException(
-                $"Member {first.Responder} belongs to cluster {first.Id}, but member "
-                    + $"{second.Responder} belongs to cluster {second.Id}. Two clusters can issue the same "
-                    + "numbers. Check --server. If it is right, stop the members of the wrong cluster, and move their "
-                    + "data directories away."
+                $"Member {first.Responder} belongs to cluster {first.Id}, but member {second.Responder} "
+                    + $"belongs to cluster {second.Id}. Two clusters can issue the same numbers. If --server is "
+                    + "right, stop the members of the wrong cluster, and move their data directories away."
             );
         }
     }

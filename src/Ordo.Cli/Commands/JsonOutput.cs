@@ -29,8 +29,7 @@ internal static class JsonOutput
     public static void Print<T>(T value, JsonTypeInfo<T> type) =>
         Console.Out.WriteLine(Write(writer => JsonSerializer.Serialize(writer, value, type)));
 
-    public static void Print(IMessage message) =>
-        Console.Out.WriteLine(Format(message));
+    public static void Print(IMessage message) => Console.Out.WriteLine(Format(message));
 
     public static void Print(JsonObject value) => Console.Out.WriteLine(Write(writer => value.WriteTo(writer)));
 
@@ -64,8 +63,7 @@ internal static class JsonOutput
         }
     }
 
-    public static string Format(IMessage message) =>
-        ApiJsonWriter.Format(message, int64AsString: false);
+    public static string Format(IMessage message) => ApiJsonWriter.Format(message, int64AsString: false);
 
     /// <summary>Prints one line on standard error. As JSON, it is a problem like those of the HTTP API.</summary>
     public static void PrintFailure(CommandException failure, bool json)

@@ -63,7 +63,9 @@ internal static class ShellCompletionCommand
         {
             shell,
         };
-        command.SetAction(parsed => Console.Out.WriteLine(parsed.GetRequiredValue(shell) == "bash" ? BashScript : ZshScript));
+        command.SetAction(parsed =>
+            Console.Out.WriteLine(parsed.GetRequiredValue(shell) == "bash" ? BashScript : ZshScript)
+        );
         return command;
     }
 }

@@ -137,9 +137,7 @@ internal sealed class DemoRun(
         var startedAt = Stopwatch.GetTimestamp();
         await cluster.WaitUntilMemberReadyAsync(victim, stop);
         var recoveryTime = Stopwatch.GetElapsedTime(startedAt);
-        WriteEvent(
-            $"member {victim.Id} was started again and is ready after {recoveryTime.TotalMilliseconds:F0} ms"
-        );
+        WriteEvent($"member {victim.Id} was started again and is ready after {recoveryTime.TotalMilliseconds:F0} ms");
         _failovers.Add(new FailoverResult(victim.Id, failoverTime, longestWait, leader.Id, recoveryTime));
     }
 
@@ -153,7 +151,11 @@ internal sealed class DemoRun(
     }
 
     /// <summary>Waits for a leader other than the excluded member.</summary>
-    private async Task<ClusterFileMember> WaitForLeaderAsync(OrdoClient observer, int? excludedId, CancellationToken stop)
+    private async Task<ClusterFileMember> WaitForLeaderAsync(
+        OrdoClient observer,
+        int? excludedId,
+        CancellationToken stop
+    )
     {
         var startedAt = Stopwatch.GetTimestamp();
         while (Stopwatch.GetElapsedTime(startedAt) < FailoverTimeout)
@@ -182,5 +184,6 @@ internal sealed class DemoRun(
         }
     }
 
-    private void WriteEvent(string message) => events.WriteLine($"{_statistics.Elapsed.TotalSeconds, 6:F1} s  {message}");
+    private void WriteEvent(string message) =>
+        events.WriteLine($"{_statistics.Elapsed.TotalSeconds, 6:F1} s  {message}");
 }

@@ -12,7 +12,6 @@ internal sealed record FailoverResult(
     TimeSpan RestartToReadyDuration
 );
 
-
 /// <summary>Tracks the IDs that callers received and how long they waited. This class is thread-safe.</summary>
 internal sealed class DemoStatistics(IdAndLatencyRecorder recorder, int callers)
 {

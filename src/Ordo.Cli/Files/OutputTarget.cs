@@ -8,11 +8,7 @@ namespace Ordo.Cli.Files;
 /// <param name="FullPath">The path. For a regular file, symbolic links have been followed.</param>
 /// <param name="IsStream">Whether the target is not a file that may be replaced, such as a pipe or a device.</param>
 /// <param name="Status">The existing Unix file, or null.</param>
-internal sealed record OutputTarget(
-    string FullPath,
-    bool IsStream,
-    UnixFileStatus? Status = null
-)
+internal sealed record OutputTarget(string FullPath, bool IsStream, UnixFileStatus? Status = null)
 {
     public const string StandardOutputArgument = "-";
 

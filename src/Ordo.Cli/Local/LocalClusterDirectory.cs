@@ -117,9 +117,8 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
             )
             {
                 throw new CommandException(
-                    $"'{path}' describes an existing cluster, whose backend cannot be changed. Omit "
-                        + "--backend and --etcd, or pass another directory to --data to create a new cluster. To "
-                        + "change the etcd endpoints, edit etcd:servers in that file.",
+                    $"'{path}' describes an existing cluster, whose backend cannot be changed. Omit --backend "
+                        + "and --etcd to use the settings in that file.",
                     CommandException.UsageExitCode
                 );
             }
@@ -141,8 +140,7 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
             ClusterPorts.EnsureFree((cluster ?? BuildClusterFileFromOptions(members, basePort)).Members);
             return new LocalClusterDirectory(
                 path,
-                cluster
-                    ?? CreateCluster(path, BuildClusterFileFromOptions(members, basePort), etcd, etcdPrefix),
+                cluster ?? CreateCluster(path, BuildClusterFileFromOptions(members, basePort), etcd, etcdPrefix),
                 storageLock
             );
         }
@@ -182,12 +180,7 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
             file.Members.Select(member => member with { ZooKeeperPort = 0 });
     }
 
-    private static void EnsureMatchesOptions(
-        string path,
-        ClusterFile? cluster,
-        int? members,
-        int? basePort
-    )
+    private static void EnsureMatchesOptions(string path, ClusterFile? cluster, int? members, int? basePort)
     {
         if (cluster is not null && members is { } count && count != cluster.Members.Count)
         {
@@ -213,12 +206,7 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
     /// Creates the files of a new cluster. <c>ordo.json</c> is written last, and members cannot start without it. An
     /// interrupted attempt therefore leaves only directories that were never used, which are safe to overwrite.
     /// </summary>
-    private static ClusterFile CreateCluster(
-        string path,
-        ClusterFile cluster,
-        string? etcd,
-        string? etcdPrefix
-    )
+    private static ClusterFile CreateCluster(string path, ClusterFile cluster, string? etcd, string? etcdPrefix)
     {
         // Check all directories before writing any. New directories in place of lost ones could form a quorum.
         foreach (var directory in Directory.EnumerateDirectories(Path.GetDirectoryName(path)!, "member-*"))
@@ -226,9 +214,8 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
             if (MemberDirectory.LoadVerifiedIdentity(new PosixDisk(directory), directory) is { HasEverStarted: true })
             {
                 throw new CommandException(
-                    $"Cannot create a new cluster, because {directory} holds the data of a member that has been "
-                        + "started before. To run the existing cluster, put its ordo.json back in the parent of that "
-                        + "directory. To create a new cluster, use a different --data directory."
+                    $"Cannot create a new cluster, because {directory} holds the data of a member that has "
+                        + "been started before. Put its ordo.json back in the parent of that directory."
                 );
             }
         }

@@ -120,7 +120,7 @@ internal static class SeqRegisterCommand
             await using var output = StandardOutput.OpenBuffered();
             if (parsed.WantsJson)
             {
-                await PrintJsonAsync( pages, output);
+                await PrintJsonAsync(pages, output);
             }
             else
             {
@@ -179,10 +179,7 @@ internal static class SeqRegisterCommand
         register.OmittedPeriodCount > 0 || register.Periods.Any(period => period.FirstRetainedId > period.Start);
 
     /// <summary>Prints one response. Entries are written as they arrive, because there can be a million.</summary>
-    private static async Task PrintJsonAsync(
-        IAsyncEnumerable<RegisterEntryPage> pages,
-        TextWriter output
-    )
+    private static async Task PrintJsonAsync(IAsyncEnumerable<RegisterEntryPage> pages, TextWriter output)
     {
         const string opening = "{\"entries\":[";
         var isEmpty = true;

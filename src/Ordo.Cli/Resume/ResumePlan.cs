@@ -65,8 +65,8 @@ internal sealed class ResumePlan
         else if (sequences.FirstOrDefault(plan.NeedsFile) is { } used)
         {
             throw new CommandException(
-                $"'{used.Name}' has issued numbers, so --all needs the numbers in use. Nothing was changed. Add --used "
-                    + "FILE. To raise a single counter, use 'ordo seq advance'."
+                $"'{used.Name}' has issued numbers, so --all needs the numbers in use. Nothing was changed. "
+                    + "Add --used FILE."
             );
         }
 
@@ -174,8 +174,8 @@ internal sealed class ResumePlan
         )
         {
             throw new CommandException(
-                $"Line {row.Line} has an invalid number and no line break, so the file seems cut off. Nothing was "
-                    + "changed. Export the numbers again. If the file is complete, add a line break at its end."
+                $"Line {row.Line} has an invalid number and no line break, so the file seems cut off. Nothing "
+                    + "was changed. Export the numbers again, with a final line break."
             );
         }
 

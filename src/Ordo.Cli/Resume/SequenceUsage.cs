@@ -80,9 +80,9 @@ internal sealed class SequenceUsage
     {
         if (formats.ParseNumber(number) is not var (date, series, id))
         {
-            return $"does not match the format of its period. The newest format is {_sequence.Format}. Correct the "
-                + "row, or delete it if the number is from another system. If the format changed after the backup, "
-                + $"run 'ordo seq update {_sequence.Name} --format FORMAT --from-period PERIOD'.";
+            return $"does not match the format of its period (the newest is {_sequence.Format}). Correct the row. If "
+                + $"the format changed after the backup, run 'ordo seq update {_sequence.Name} --format FORMAT "
+                + "--from-period PERIOD' instead.";
         }
 
         KeepHighest(new Counter(_rule.GetPeriodStartDate(date), series), id, number);

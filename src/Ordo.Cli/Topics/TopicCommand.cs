@@ -206,10 +206,8 @@ internal static class TopicCommand
             if (topic.FirstOffset < offset)
             {
                 throw new CommandException(
-                    $"Offsets {topic.FirstOffset} to {offset - 1} were kept, because replicas may need them. A "
-                        + "replica loads a checkpoint (a saved state) and then replays the later messages. The topic "
-                        + "keeps every message after its oldest checkpoint. Retry after the replicas have saved "
-                        + "newer checkpoints."
+                    $"Offsets {topic.FirstOffset} to {offset - 1} were kept, because replicas may need them. "
+                        + "Retry after the replicas have saved newer checkpoints."
                 );
             }
         });

@@ -27,9 +27,7 @@ internal static class WalCommand
         {
             path,
         };
-        command.SetAction(parsed =>
-            PrintLog(parsed.GetRequiredValue(path))
-        );
+        command.SetAction(parsed => PrintLog(parsed.GetRequiredValue(path)));
         return command;
     }
 

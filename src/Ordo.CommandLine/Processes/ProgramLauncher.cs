@@ -34,7 +34,10 @@ public static class ProgramLauncher
     }
 
     /// <inheritdoc cref="ProcessTree.Start"/>
-    internal static RunningProgram Start(IReadOnlyList<string> commandLine, IEnumerable<KeyValuePair<string, string>> variables)
+    internal static RunningProgram Start(
+        IReadOnlyList<string> commandLine,
+        IEnumerable<KeyValuePair<string, string>> variables
+    )
     {
         var environment = ReadEnvironment();
         foreach (var (name, value) in variables)

@@ -31,7 +31,10 @@ public sealed class RunningProgram : IDisposable
     /// <summary>Ends the watchdog. Processes that are still running are left alone.</summary>
     public void Dispose() => _watchdog?.Dispose();
 
-    internal static RunningProgram StartOnWindows(IReadOnlyList<string> commandLine, Dictionary<string, string> environment)
+    internal static RunningProgram StartOnWindows(
+        IReadOnlyList<string> commandLine,
+        Dictionary<string, string> environment
+    )
     {
         var startInfo = WindowsCommand.CreateStartInfo(commandLine);
         foreach (var (name, value) in environment)
@@ -44,7 +47,10 @@ public sealed class RunningProgram : IDisposable
     }
 
     /// <summary>Starts a program under a watchdog.</summary>
-    internal static RunningProgram StartOnUnix(IReadOnlyList<string> commandLine, Dictionary<string, string> environment)
+    internal static RunningProgram StartOnUnix(
+        IReadOnlyList<string> commandLine,
+        Dictionary<string, string> environment
+    )
     {
         // Remove the handler of .NET, so that the runtime cannot collect the program's exit status first.
         Libc.SetSignalHandler(Libc.SigChld, Libc.DefaultSignalHandler);
@@ -59,7 +65,10 @@ public sealed class RunningProgram : IDisposable
         try
         {
             string[] variables = [.. environment.Select(variable => $"{variable.Key}={variable.Value}")];
-            var id = PosixSpawn.Start(commandLine, watchdog is null ? variables : [.. variables, watchdog.MarkerVariable]);
+            var id = PosixSpawn.Start(
+                commandLine,
+                watchdog is null ? variables : [.. variables, watchdog.MarkerVariable]
+            );
             watchdog?.Watch(id);
             var exit = new TaskCompletionSource<ProgramExit>(TaskCreationOptions.RunContinuationsAsynchronously);
             new Thread(() => ReapChildren(id, exit)) { IsBackground = true, Name = "ordo-reaper" }.Start();

@@ -88,11 +88,9 @@ internal sealed class StateHashChecker
         {
             var peers = string.Join(" and ", _mismatchingPeers.Select(member => member.Value).Order());
             throw new StateCorruptException(
-                $"After entry {localIndex}, the state of this member differs from that of member {peers}. No quorum "
-                    + "has confirmed this member's state, so the state may be corrupt. Restart this member to "
-                    + "recover from its snapshot and log. If the error recurs, the members' logs have diverged. "
-                    + "In that case, leave this member stopped, and check whether any data directory was replaced "
-                    + "with an older copy."
+                $"After entry {localIndex}, the state of this member differs from that of member {peers}, and "
+                    + "may be corrupt. Restart this member. If the error recurs, leave this member stopped, because "
+                    + "the logs have diverged."
             );
         }
     }

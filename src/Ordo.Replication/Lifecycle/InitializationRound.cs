@@ -109,7 +109,7 @@ internal sealed class InitializationRound(IReadOnlyList<LifecycleEffect.ProbePee
             return new InitializationStep.Refuse(
                 "An earlier initialization began with other members or data directories, and its cluster may have "
                     + $"issued numbers. {string.Concat(changed)}Put the original directories back and repeat the "
-                    + $"command, or restore a backup. {LifecycleMessages.StartOverAdvice}"
+                    + "command."
             );
         }
 
@@ -117,7 +117,7 @@ internal sealed class InitializationRound(IReadOnlyList<LifecycleEffect.ProbePee
         {
             return new InitializationStep.Refuse(
                 "An earlier initialization began with another access:adminToken setting. Restart the members with "
-                    + $"that setting, and repeat the command. {LifecycleMessages.StartOverAdvice}"
+                    + "that setting, and repeat the command."
             );
         }
 

@@ -3,14 +3,9 @@ namespace Ordo.Replication;
 /// <summary>Explains the state of a data directory to operators and clients.</summary>
 internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry self)
 {
-    public const string StartOverAdvice =
-        "If no number of that cluster is in use, you can start over: stop all members, empty their data directories, "
-        + "start them and initialize again.";
-
     private const string RejoinAdvice =
-        "This member waits until the other members form a quorum and let it rejoin with an empty directory. If they "
-        + "cannot form a quorum, keep all data directories. Run 'ordo cluster recover' on the most up-to-date intact "
-        + "one, or restore a backup with 'ordo restore'.";
+        "This member waits until the other members form a quorum and let it rejoin. If they cannot, keep all data "
+        + "directories, and run 'ordo cluster recover' on the most up-to-date intact one.";
 
     private string Directory => options.DataDirectory;
 
@@ -22,8 +17,7 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
 
     public string DescribeContact(Guid clusterId) =>
         $"Member {self.Id} has been in contact with the existing cluster {clusterId}, and a new cluster would repeat "
-        + $"its numbers. Check the member's data directory. {JoinAdvice} If that cluster is lost, restore a backup. "
-        + StartOverAdvice;
+        + $"its numbers. {JoinAdvice}";
 
     public string DescribeLogOfOtherCluster(Guid clusterId) =>
         $"Member {self.Id} began to initialize a cluster, but its log in {options.LogBackend.Name} now belongs to "
@@ -56,12 +50,11 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
 
             // Initialization comes last, because it repeats the numbers of a cluster that existed before.
             DirectoryState.Uninitialized =>
-                "This member is not initialized, because its data directory holds no cluster. If it has run before, "
-                    + $"check the path ({options.SettingPrefix}data) and its volume. {JoinAdvice} If the whole cluster "
-                    + "is lost, restore a backup with 'ordo restore'. Only if this cluster has never existed, run "
-                    + "'ordo cluster init'.",
+                $"This member is not initialized, because its data directory ({options.SettingPrefix}data) "
+                    + "holds no cluster. If it has run before, check the path and its volume. Only if this cluster "
+                    + "has never existed, run 'ordo cluster init'.",
             DirectoryState.DataLost => "The data directory of this member is empty, but the member joined cluster "
-                + $"{admission.Identity.DiscoveredClusterId} with a different directory. Without that data, the member "
+                + $"{admission.Identity.DiscoveredClusterId} with a different directory, so the member "
                 + "does not vote. Put its original directory back and restart. If that directory is lost, run "
                 + $"'ordo cluster replace {self.Id}'.",
             DirectoryState.RolledBack =>

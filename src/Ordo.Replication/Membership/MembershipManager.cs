@@ -374,9 +374,8 @@ internal sealed class MembershipManager(
             return (
                 null,
                 existing.IsWaitingToJoin
-                    ? $"Member {number} is already in the cluster configuration and is expected to join, so you do "
-                        + "not need to add it. It joins automatically once it reaches the other members. Make sure "
-                        + $"that the settings of member {number} list the addresses of the other members."
+                    ? $"Member {number} is already in the cluster configuration, and joins automatically once it "
+                        + "reaches the other members. Make sure that its settings list their addresses."
                     : $"Member {number} already exists. Start the new member with an unused member ID. "
                         + $"If member {number} has lost its data directory, run 'ordo cluster replace {number}'."
             );

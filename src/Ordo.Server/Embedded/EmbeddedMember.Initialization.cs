@@ -44,10 +44,9 @@ internal sealed partial class EmbeddedMember
         if (!Options.IsInitializedByHost && Options.Members.Count == 1)
         {
             throw new ServerStartException(
-                $"The Ordo member in {Options.DataDirectory} is not initialized. If the application has run before, "
-                    + "check that this is the right path (Ordo:data) and that its volume is mounted. If the data is "
-                    + "lost, restore a backup with 'ordo restore'. Only for a new installation, run the application "
-                    + $"once with {InitArgument.Name}."
+                $"The Ordo member in {Options.DataDirectory} is not initialized. If the application has run "
+                    + "before, check the path (Ordo:data) and its volume. Only for a new installation, run the "
+                    + $"application once with {InitArgument.Name}."
             );
         }
     }

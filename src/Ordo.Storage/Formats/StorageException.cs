@@ -74,7 +74,6 @@ public sealed class FormatTooOldException(string file, uint foundVersion, uint s
     : StorageException(
         file,
         $"'{file}' has format {foundVersion}, which an earlier version of Ordo wrote. This version reads only "
-            + $"format {supportedVersion} and has changed nothing. Run the earlier version on this directory, or "
-            + "start this version on an empty directory. With an empty directory, create each sequence again with a "
-            + "start value above its last issued number."
+            + $"format {supportedVersion} and has changed nothing. Run the earlier version, because an empty "
+            + "directory would repeat the issued numbers."
     );

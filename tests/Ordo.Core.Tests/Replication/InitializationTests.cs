@@ -35,7 +35,7 @@ public sealed class InitializationTests : IDisposable
         ExchangeHandshakes();
 
         AssertNothingWasAccepted();
-        Assert.Matches("check the path.*cluster replace.*ordo restore.*cluster init", _members[1].Status.Rejection);
+        Assert.Matches("check the path.*never existed.*cluster init", _members[1].Status.Rejection);
     }
 
     [Theory]

@@ -22,17 +22,13 @@ public sealed class EtcdRecoveryTests
         Assert.NotEmpty(Directory.GetFiles(cluster.GetDataDirectory(3), "*.snap"));
         await etcd.RestartFromSnapshotAsync("old");
         Assert.Equal(1, await cluster.GetMemberProcess(1).WaitForExitAsync());
-        Assert.Contains(
-            "etcd was restored from an older snapshot",
-            cluster.GetMemberStderrLines(1)[^1],
-            StringComparison.Ordinal
-        );
+        Assert.Contains("etcd has lost commands", cluster.GetMemberStderrLines(1)[^1], StringComparison.Ordinal);
         // A member must detect at every start that etcd was rolled back, so member 3 starts twice.
         foreach (var member in new[] { 1, 3, 3 })
         {
             Assert.Equal(1, await cluster.StartMember(member).WaitForExitAsync());
             Assert.Contains(
-                "etcd was restored from an older snapshot",
+                "etcd has lost commands",
                 cluster.GetMemberStderrLines(member)[^1],
                 StringComparison.Ordinal
             );

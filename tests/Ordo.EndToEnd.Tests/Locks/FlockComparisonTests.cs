@@ -24,7 +24,9 @@ public sealed class FlockComparisonTests(SharedMember shared)
 
     [Fact]
     public Task Wrapper_does_not_react_to_signals_that_the_caller_ignores() =>
-        AssertSameAsync("""env --ignore-signal=HUP,INT "$@" sh -c 'kill -HUP $PPID $$; kill -INT $PPID $$; echo alive'""");
+        AssertSameAsync(
+            """env --ignore-signal=HUP,INT "$@" sh -c 'kill -HUP $PPID $$; kill -INT $PPID $$; echo alive'"""
+        );
 
     [Theory]
     [InlineData(""" "$@" ls /proc/self/fd """)]

@@ -52,10 +52,7 @@ public sealed class QuotaWarningTests : IAsyncLifetime
 
         var warning = Assert.Single(await WaitForWarningsAsync(_admin, count: 1));
 
-        Assert.Matches(
-            "^The quota 'low-priority-memory' of user 'shop' is 8.% used.* messages.*update shop --quota",
-            warning
-        );
+        Assert.Matches("^The quota 'low-priority-memory' of user 'shop' is 8.% used.*ordo topic update", warning);
         Assert.Equal([warning], await GetWarningsAsync(_shop));
         Assert.Contains($"{warning} See 'ordo cluster quotas'.", _log.GetMessages(LogLevel.Warning));
         var metrics = await GetMetricsAsync(_admin);

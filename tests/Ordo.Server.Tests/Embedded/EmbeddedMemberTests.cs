@@ -294,7 +294,7 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
             using var host = _embeddedHostHarness.BuildHost();
             var failure = await Assert.ThrowsAsync<ServerStartException>(() => host.StartAsync(TestCancellationToken));
             Assert.Contains(directory, failure.Message, StringComparison.Ordinal);
-            Assert.Matches("Ordo:data.*ordo restore.*--ordo-init", failure.Message);
+            Assert.Matches("Ordo:data.*new installation.*--ordo-init", failure.Message);
         }
 
         Assert.Equal(directoryExists, Directory.Exists(directory));

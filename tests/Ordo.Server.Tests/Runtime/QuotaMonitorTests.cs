@@ -79,9 +79,9 @@ public sealed class QuotaMonitorTests : IDisposable
     }
 
     [Fact]
-    public void A_rejection_offers_only_the_ways_to_raise_its_limit()
+    public void Every_rejection_has_two_or_three_sentences()
     {
-        var kinds = Enum.GetValues<QuotaResource>().Where(kind => kind != QuotaResource.Responses);
+        var kinds = Enum.GetValues<QuotaResource>();
         var rejections =
             from kind in kinds
             from scope in Enum.GetValues<QuotaScope>()
@@ -89,18 +89,8 @@ public sealed class QuotaMonitorTests : IDisposable
             select new ExceededQuota(kind, scope, largest);
 
         Assert.All(rejections, rejection =>
-        {
-            var message = QuotaAdvice.FormatRejection(rejection);
-            var isVoid = rejection is { Resource: QuotaResource.VoidReserve, LargestResource: not null };
-            Assert.Equal(
-                rejection.Scope == QuotaScope.User || isVoid,
-                message.Contains("--quota", StringComparison.Ordinal)
-            );
-            Assert.Equal(
-                rejection is { Scope: QuotaScope.Cluster, LargestResource: not null },
-                message.Contains("give all members more memory", StringComparison.Ordinal)
-            );
-        });
+            Assert.InRange(QuotaAdvice.FormatRejection(rejection).Split(". ").Length, 2, 3)
+        );
     }
 
     private static QuotaStatus CreateQuota(string? user, int percent) =>

@@ -104,10 +104,9 @@ internal sealed class EtcdClusterRegistry(PrefixedEtcdStore keys, Handshake self
         {
             return registered.ValueAsText == self.DirectoryId.ToString()
                 ? null
-                : $"Member {self.From} is registered under the key prefix '{keys.KeyPrefix}' in etcd with a different "
-                    + "data directory. Check the path of the directory. If the original directory is lost, use a "
-                    + "member ID that has never been used. A new or restored cluster needs an unused prefix "
-                    + "(etcd:prefix).";
+                : $"Member {self.From} is registered under the key prefix '{keys.KeyPrefix}' in etcd with a "
+                    + "different data directory. Put that directory back, or use a new member ID. A new or restored "
+                    + "cluster needs an unused prefix (etcd:prefix).";
         }
 
         // etcd keeps the registrations of removed members. They are compared only if no listed member is registered.

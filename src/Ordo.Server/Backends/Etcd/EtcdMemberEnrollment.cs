@@ -64,9 +64,9 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
         if (result[IncarnationKey]?.ValueAsNumber > _incarnation)
         {
             throw new MemberInvariantException(
-                $"This is an older copy of the directory of member {_ownHandshake.From}. According to etcd, the "
-                    + "member has been started again since this copy was made. Put the newest directory back. If "
-                    + "that directory is lost, use an empty directory and a member ID that has never been used."
+                $"This is an older copy of the directory of member {_ownHandshake.From}. Put the newest "
+                    + "directory back. If it is lost, use an empty directory and a member ID that has never been "
+                    + "used."
             );
         }
 
@@ -210,9 +210,8 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
 
     private MemberInvariantException CreateDataLossException(string memberName) =>
         new(
-            $"etcd has lost commands that {memberName} had received. Either etcd was restored from an older "
-                + $"snapshot, or keys under the key prefix '{keys.KeyPrefix}' were deleted. This member has saved "
-                + "the state that it could recover. To rebuild the cluster from that state, set a new etcd:prefix. "
-                + "Then run 'ordo cluster recover' with --config on the most up-to-date data directory."
+            $"etcd has lost commands that {memberName} had received under the key prefix '{keys.KeyPrefix}'. "
+                + "Set a new etcd:prefix, and run 'ordo cluster recover' with --config on the most up-to-date data "
+                + "directory."
         );
 }

@@ -27,10 +27,10 @@ internal static class RegisterErrors
             ),
             CommandStatus.PeriodClosed => new(
                 OrdoErrorCode.PeriodClosed,
-                "The numbering period that contains the document date was closed on "
-                    + $"{FormatDay(result.GetPayload<ClosedPeriod>().ClosedAtMs)}. A closed period issues no more "
-                    + "numbers. Use a date in an open period. If this is a retry, look for the key in the archive "
-                    + "first, because the document may already have a number."
+                "The period of the document date was closed on "
+                    + $"{FormatDay(result.GetPayload<ClosedPeriod>().ClosedAtMs)}. Use a date in an open period. If "
+                    + "this is a retry, look for the key in the archive first, because the document may already "
+                    + "have a number."
             ),
             CommandStatus.PeriodNotFound => new(
                 OrdoErrorCode.NotFound,
@@ -66,9 +66,8 @@ internal static class RegisterErrors
                     + "register has changed, read it again from the start, or run the archive command again."
             ),
             CommandStatus.InvalidFormat => OperationError.Invalid(
-                "The date fields of the format do not fit the sequence's periods. Yearly periods need {yyyy}. In "
-                    + "addition to the year, quarters need {q}, months need {MM}, weeks need {ww}, and days need {MM} "
-                    + "and {dd}. Only weekly periods allow {ww}. An example is INV-{yyyy}-{id:00000}."
+                "The date fields of the format do not fit the sequence's periods. Use {yyyy}, and add {q} for "
+                    + "quarters, {MM} for months, {MM} and {dd} for days, or {ww} for weeks only."
             ),
             CommandStatus.FormatConflict => new(
                 OrdoErrorCode.Rejected,

@@ -17,8 +17,9 @@ internal static class SessionErrors
             ),
             CommandStatus.SessionNotFound => new(
                 OrdoErrorCode.SessionNotFound,
-                "The session was deleted, has expired, was evicted, or belongs to another user. This attempt was not "
-                    + "executed. If you have sent the request before, its outcome is unknown. Create a new session."
+                "The session was deleted, has expired, was evicted, or belongs to another user. This attempt "
+                    + "was not executed, but if you have sent the request before, its outcome is unknown. Create a "
+                    + "new session."
             ),
             CommandStatus.SessionWindowExceeded => new(
                 OrdoErrorCode.Rejected,
@@ -39,9 +40,9 @@ internal static class SessionErrors
             CommandStatus.IdempotencyKeyReused when result.Payload is ReusedIdempotencyKey { Number: not "" } key =>
                 new(
                     OrdoErrorCode.KeyReused,
-                    $"This idempotency key belongs to {key.Number}, which was requested with another date, series or "
-                        + "count. To retry that request, send it unchanged. For a new document, use a key that is "
-                        + "unique in the whole sequence, for example one that includes the year and the series."
+                    $"This idempotency key belongs to {key.Number}, which was requested with another date, "
+                        + "series or count. To retry that request, send it unchanged. For a new document, use a key "
+                        + "that is unique in the whole sequence."
                 ),
             CommandStatus.IdempotencyKeyReused => new(
                 OrdoErrorCode.KeyReused,

@@ -34,7 +34,7 @@ internal sealed partial class MemberEventLog(MemberHostOptions options, ILogger 
         }
         else if (!previousLeader.IsNone)
         {
-            LogLeaderLost(options.SelfId, previousLeader.Value, status.Term.Value);
+            LogAwaitingLeader(options.SelfId, previousLeader.Value, status.Term.Value);
         }
         else if (isAvailable)
         {
@@ -66,9 +66,9 @@ internal sealed partial class MemberEventLog(MemberHostOptions options, ILogger 
     [LoggerMessage(
         EventId = 13,
         Level = LogLevel.Information,
-        Message = "Member {Member}: lost leader {Leader} in term {Term}."
+        Message = "Member {Member}: Waiting for a successor to leader {Leader} in term {Term}."
     )]
-    private partial void LogLeaderLost(int member, int leader, long term);
+    private partial void LogAwaitingLeader(int member, int leader, long term);
 
     [LoggerMessage(
         EventId = 28,

@@ -72,9 +72,8 @@ internal sealed class MemberMilestones
         failure switch
         {
             OutOfMemoryException =>
-                "The member ran out of memory. Every member holds all of the cluster's data in memory. This "
-                    + "member therefore needs as high a memory limit as the members that wrote the data. Raise the "
-                    + "limit, and restart the member.",
+                "The member ran out of memory. Restart it with as high a memory limit as the members that "
+                    + "wrote the data.",
             RaftInvariantException
             or MemberInvariantException
             or StorageException

@@ -50,7 +50,8 @@ internal sealed partial class PeerConnectionHandler(
         }
         catch (Exception failure) when (IsDisconnect(failure))
         {
-            LogConnectionClosed(peer.Value, failure.Message);
+            // Every shutdown ends connections. PeerLink warns if a peer stays unreachable.
+            LogConnectionClosed(LogLevel.Debug, peer.Value, failure.Message);
         }
 
         if (RemoveConnectionIfCurrent(peer, connection))
@@ -205,7 +206,7 @@ internal sealed partial class PeerConnectionHandler(
 
             if (state == FrameReadStatus.Malformed)
             {
-                LogConnectionClosed(peer.Value, "The peer sent a malformed frame.");
+                LogConnectionClosed(LogLevel.Information, peer.Value, "The peer sent a malformed frame.");
                 return;
             }
 
@@ -224,12 +225,8 @@ internal sealed partial class PeerConnectionHandler(
     )]
     private partial void LogConnectionRejected(string? remote, string reason);
 
-    [LoggerMessage(
-        EventId = 4,
-        Level = LogLevel.Information,
-        Message = "Closed the connection from member {Peer}: {Reason}"
-    )]
-    private partial void LogConnectionClosed(int peer, string reason);
+    [LoggerMessage(EventId = 4, Message = "Closed the connection from member {Peer}: {Reason}")]
+    private partial void LogConnectionClosed(LogLevel level, int peer, string reason);
 
     [LoggerMessage(EventId = 5, Level = LogLevel.Debug, Message = "Peer handshake failed: {Reason}")]
     private partial void LogHandshakeFailed(string reason);

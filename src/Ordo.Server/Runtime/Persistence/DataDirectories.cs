@@ -43,10 +43,7 @@ internal static class DataDirectories
     /// <summary>Writes the directories of a whole new cluster, as <c>ordo up</c> does.</summary>
     /// <param name="paths">The directory of each member. No member may have been started in any of them.</param>
     /// <param name="adminTokenHash">See <see cref="ClusterConfiguration.AdminTokenHash"/>.</param>
-    public static void InitializeCluster(
-        IReadOnlyDictionary<int, string> paths,
-        string adminTokenHash = ""
-    )
+    public static void InitializeCluster(IReadOnlyDictionary<int, string> paths, string adminTokenHash = "")
     {
         var members = paths.Keys.Order().Select(id => new MemberId(id)).ToList();
         var identities = DirectoryIdentity.CreateForNewCluster(

@@ -7,15 +7,6 @@ namespace Ordo.Server.Runtime;
 /// <summary>Describes a quota that is full or almost full, and its remedy, for warnings and errors.</summary>
 internal static class QuotaAdvice
 {
-    private const string ShortenKeyRetention =
-        "'ordo seq update NAME --key-retention 1d' makes new keys expire sooner, but does not free existing ones.";
-
-    private const string Archive =
-        "'ordo seq archive --all --to DIR --close-before DATE'. For an open period or a sequence without periods, use "
-        + "'ordo seq register NAME --archive FILE'.";
-
-    private const string SeeQuotas = "An admin can see the usage with 'ordo cluster quotas'.";
-
     /// <summary>Returns the message of a rejection.</summary>
     public static string FormatRejection(ExceededQuota exceeded)
     {
@@ -30,21 +21,17 @@ internal static class QuotaAdvice
 
         if (largest is null)
         {
-            return $"{owner} quota for {Describe(resource)} has reached its maximum count. {GetRemedy(resource)} "
-                + $"{GetCountAdvice(scope, "USER")} {SeeQuotas}";
+            return $"{owner} quota for {Describe(resource)} has reached its maximum count. {GetRemedy(resource)}";
         }
 
         if (resource == QuotaResource.VoidReserve)
         {
-            return $"{owner} quota 'void-reserve' has no space for this void. Voids use that reserve while the quota "
-                + $"'memory' is full. {GetVoidReserveAdvice(scope, "USER")} {SeeQuotas}";
+            return $"{owner} quota 'void-reserve' has no space for this void. {GetRemedy(resource)}";
         }
 
-        var cause = MemoryBudget.HasLowPriority(resource)
-            ? $"'low-priority-memory' has no space for more {Describe(resource)}. Document numbers, leases "
-                + "and locks have a higher limit."
-            : $"'memory' has no space for more {Describe(resource)}.";
-        return $"{owner} quota {cause} {GetLargestDataAdvice(largest.Value, scope, "USER")} {SeeQuotas}";
+        var name = MemoryBudget.HasLowPriority(resource) ? "low-priority-memory" : "memory";
+        return $"{owner} quota '{name}' has no space for more {Describe(resource)}. "
+            + $"The largest kind of data is {Describe(largest.Value)}. {GetRemedy(largest.Value)}";
     }
 
     /// <summary>Returns the warning about a quota that is full or almost full.</summary>
@@ -56,14 +43,8 @@ internal static class QuotaAdvice
                 ? $"{quota.Count:N0} of {quota.MaxCount:N0}"
                 : $"{ToMebibytes(quota.Bytes):N2} of {ToMebibytes(quota.MaxBytes):N2} MiB";
         var level = quota.IsFull ? "full" : $"{Math.Floor(quota.UsedPercent)}% used";
-        string?[] sentences =
-        [
-            $"The quota '{quota.Name}' of {owner} is {level} ({usage}).",
-            DescribeConsequence(quota),
-            DescribeLargestOwner(quota),
-            GetAdvice(quota),
-        ];
-        return string.Join(' ', sentences.OfType<string>());
+        return $"The quota '{quota.Name}' of {owner} is {level} ({usage}){DescribeLargestOwner(quota)}. "
+            + $"{DescribeConsequence(quota)} {GetAdvice(quota)}";
     }
 
     private static string DescribeConsequence(QuotaStatus quota) =>
@@ -81,87 +62,40 @@ internal static class QuotaAdvice
             ? "add to topics, the tree or the keys of plain sequences"
             : "need more";
 
-    private static string? DescribeLargestOwner(QuotaStatus quota) =>
+    private static string DescribeLargestOwner(QuotaStatus quota) =>
         quota switch
         {
-            { LargestOwner: null } => null,
-            { Kind: QuotaKind.Series } => $"The sequence '{quota.LargestOwner}' has the most series.",
-            _ => $"The largest user is '{quota.LargestOwner}'.",
+            { LargestOwner: null } => "",
+            { Kind: QuotaKind.Series } => $", and the sequence '{quota.LargestOwner}' has the most series",
+            _ => $", and the largest user is '{quota.LargestOwner}'",
         };
 
-    private static string GetAdvice(QuotaStatus quota)
-    {
-        if (quota.LargestResource is { } largest)
+    private static string GetAdvice(QuotaStatus quota) =>
+        quota switch
         {
-            return GetLargestDataAdvice(largest, quota.Scope, quota.User);
-        }
-
-        return quota switch
-        {
-            { Kind: QuotaKind.Users } => "Delete users that are no longer needed with 'ordo user delete NAME'.",
+            { LargestResource: { } largest } => GetRemedy(largest),
+            { Kind: QuotaKind.Users } => "Delete unused users with 'ordo user delete NAME'.",
             { Kind: QuotaKind.Series } => "Create another sequence for further series.",
-            { Resource: QuotaResource.VoidReserve } => GetVoidReserveAdvice(quota.Scope, quota.User),
-            { Resource: { } resource } => $"{GetRemedy(resource)} {GetCountAdvice(quota.Scope, quota.User)}",
+            { Resource: { } resource } => GetRemedy(resource),
             _ => throw new UnreachableException(),
         };
-    }
-
-    private static string GetLargestDataAdvice(QuotaResource largest, QuotaScope scope, string? user) =>
-        $"The largest kind of data is {Describe(largest)}. {GetRemedy(largest)} {GetMemoryAdvice(scope, user)}";
-
-    private static string GetVoidReserveAdvice(QuotaScope scope, string? user)
-    {
-        var advice = $"{GetRemedy(QuotaResource.VoidReserve)} {GetMemoryAdvice(scope, user)}";
-
-        // Even if the cluster's reserve is full, the user's own limit may be the reason why a void needs it.
-        return scope == QuotaScope.Cluster && user is not null
-            ? $"{advice} If the user has a limit, an admin can raise it with {FormatQuotaCommand(user)}."
-            : advice;
-    }
-
-    private static string GetMemoryAdvice(QuotaScope scope, string? user) =>
-        scope == QuotaScope.User
-            ? GetUserLimitAdvice(user)
-            : "To raise the quota, give all members more memory. If 'quotas:memoryBytes' is set, raise it too.";
-
-    private static string GetCountAdvice(QuotaScope scope, string? user) =>
-        scope == QuotaScope.User ? GetUserLimitAdvice(user) : "More memory does not raise this limit.";
-
-    private static string GetUserLimitAdvice(string? user) =>
-        $"An admin can raise the user's limit with {FormatQuotaCommand(user)}.";
-
-    private static string FormatQuotaCommand(string? user) => $"'ordo user update {user} --quota-percent PERCENT'";
 
     private static string GetRemedy(QuotaResource resource) =>
         resource switch
         {
-            QuotaResource.Sequences => "Delete sequences that are no longer needed with 'ordo seq delete NAME'. "
-                + "Deleted names, which 'ordo backup verify' lists, keep some memory. Adding --purge frees it, but "
-                + "lets their numbers repeat.",
-            QuotaResource.Keys =>
-                $"Keys are freed when they expire, or when their sequence or topic is deleted. {ShortenKeyRetention} "
-                    + "Topics always keep their keys for 7 days. Requests without a key need no space for one.",
-            QuotaResource.Registers =>
-                $"Archive numbers with {Archive} Unexpired idempotency keys and a small record of each period remain.",
-            QuotaResource.ArchivedKeys => $"These keys are freed when their retention ends. {ShortenKeyRetention}",
-            QuotaResource.VoidReserve => $"Archive the periods that have void numbers with {Archive}",
-            QuotaResource.Sessions => "Reuse clients, and delete sessions that are no longer needed.",
-            QuotaResource.Responses =>
-                "The cluster stores each response until the client confirms receiving it. HTTP clients confirm "
-                    + "responses with the Ordo-Lowest-Pending header. For example, send 'Ordo-Lowest-Pending: 8' to "
-                    + "confirm the responses to requests 1 to 7.",
-            QuotaResource.Topics => "Delete topics that are no longer needed with 'ordo topic delete NAME'.",
-            QuotaResource.Consumers =>
-                "Delete consumers that are no longer needed with 'ordo consumer delete TOPIC NAME'. Delete "
-                    + "skipped messages with 'ordo topic trim NAME --before OFFSET'.",
-            QuotaResource.Messages =>
-                "Limit a topic with 'ordo topic update NAME --max-bytes N', or delete it with 'ordo topic delete NAME'. The "
-                    + "topic of a replica keeps its checkpoint and all later messages despite a limit.",
-            QuotaResource.Leases =>
-                "End leases that are no longer needed with 'ordo lease revoke ID'. An admin can find them with 'ordo "
-                    + "lease list'. A revoked lease counts until its TTL has passed.",
-            QuotaResource.Locks => "Release locks, or reduce the number of waiters. 'ordo lock list' lists them.",
-            QuotaResource.Tree => "Delete nodes that are no longer needed with 'ordo node delete PATH'.",
+            QuotaResource.Sequences => "Delete unused sequences with 'ordo seq delete NAME'.",
+            QuotaResource.Keys or QuotaResource.ArchivedKeys =>
+                "Wait for keys to expire, and let new ones expire sooner with 'ordo seq update --key-retention'.",
+            QuotaResource.Registers => "Archive numbers with 'ordo seq archive'.",
+            QuotaResource.VoidReserve => "Archive the periods that have void numbers with 'ordo seq archive'.",
+            QuotaResource.Sessions => "Reuse clients instead of creating new ones.",
+            QuotaResource.Responses => "Confirm the received responses, in HTTP with the Ordo-Lowest-Pending header.",
+            QuotaResource.Topics => "Delete unused topics with 'ordo topic delete NAME'.",
+            QuotaResource.Consumers => "Delete unused consumers with 'ordo consumer delete TOPIC NAME'.",
+            QuotaResource.Messages => "Limit a topic with 'ordo topic update NAME --max-bytes N'.",
+            QuotaResource.Leases => "End unused leases with 'ordo lease revoke ID'.",
+            QuotaResource.Locks => "Release some of the locks that 'ordo lock list' shows.",
+            QuotaResource.Tree => "Delete unused nodes with 'ordo node delete PATH'.",
             _ => throw new UnreachableException(),
         };
 

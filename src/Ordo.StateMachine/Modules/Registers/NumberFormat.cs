@@ -247,9 +247,8 @@ public sealed partial class NumberFormat
         var (idIndex, seriesIndex) = (IndexOf(FormatField.Id), IndexOf(FormatField.Series));
         var between = _segments.Take(Math.Min(idIndex, seriesIndex)..Math.Max(idIndex, seriesIndex));
         return between.All(static segment => segment.Literal.All(char.IsAsciiDigit))
-            ? "The format is ambiguous, because it does not show where the series ends and the ID begins. For "
-                + "example, A11 could be ID 11 of series A or ID 1 of series A1. Put a character other than a digit "
-                + "between {series} and {id}, as in {series}-{id}."
+            ? "The format is ambiguous, because it does not show where the series ends and the ID begins. Put a "
+                + "character other than a digit between them, as in {series}-{id}."
             : null;
     }
 
