@@ -47,14 +47,6 @@ public sealed class BenchTests
             }
         }
 
-        var members = report.GetProperty("members").EnumerateArray().ToList();
-        Assert.Equal([1, 2, 3], members.Select(member => member.GetProperty("id").GetInt32()));
-        Assert.All(members, member =>
-            Assert.True(
-                member.GetProperty("flushes").GetDouble() > 0 && member.GetProperty("flushedBytes").GetDouble() > 0
-            )
-        );
-        Assert.All(members, member => Assert.NotEqual("tmpfs", member.GetProperty("fileSystem").GetString()));
         Assert.Empty(report.GetProperty("violations").EnumerateArray());
         Assert.True(
             report.GetProperty("checkedIds").GetInt64() >= results.Sum(result => result.GetProperty("ids").GetDouble())

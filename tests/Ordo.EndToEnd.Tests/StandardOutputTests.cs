@@ -4,24 +4,20 @@ namespace Ordo.EndToEnd.Tests;
 public sealed class StandardOutputTests(SharedMember shared)
 {
     [Fact]
-    public async Task Client_stops_requesting_IDs_when_its_output_pipe_closes()
+    public async Task Command_ends_silently_when_its_output_pipe_closes()
     {
         var cluster = await shared.GetClusterAsync();
         var sequence = SharedMember.CreateUniqueName();
+        await cluster.RunOrdoAndGetOutputAsync("seq", "create", sequence);
         var result = await RunShellAsync(
             cluster,
             $$"""
-            for i in {1..3000}; do echo get; done > {{sequence}}.txt
-            "$ORDO" client --sequence {{sequence}} < {{sequence}}.txt | head -2
+            "$ORDO" next {{sequence}} --count 100000 | head -2
             echo "${PIPESTATUS[0]}"
             """
         );
         Assert.Equal("1", result.OutputLines[^1]);
         Assert.Empty(result.ErrorLines);
-
-        // The client may consume more than two IDs before it notices the closed pipe, but far fewer than 3,000.
-        var next = Assert.Single(await cluster.RunOrdoAndGetOutputAsync("next", sequence));
-        Assert.InRange(int.Parse(next), 3, 2_000);
     }
 
     [Fact]

@@ -133,11 +133,9 @@ internal static class BenchCommand
             var result = NamesCluster(parsed.CommandResult)
                 ? await NextIdBenchmark.RunAsync(options, parsed.GetConnection(), idsPerRequest, stop)
                 : await NextIdBenchmark.RunAsync(options, (int)(parsed.GetValue(members) ?? 3), idsPerRequest, stop);
-            Action<NextIdBenchmarkResult> write = json
-                ? NextIdBenchmarkReport.WriteJson
-                : NextIdBenchmarkReport.WriteText;
+            Action<BenchmarkSeries> write = json ? NextIdBenchmarkReport.WriteJson : NextIdBenchmarkReport.WriteText;
             write(result);
-            result.Series.ThrowIfIdViolations();
+            result.ThrowIfIdViolations();
         });
     }
 

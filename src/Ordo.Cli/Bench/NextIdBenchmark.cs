@@ -4,21 +4,6 @@ using Ordo.CommandLine;
 
 namespace Ordo.Cli.Bench;
 
-/// <summary>The disk activity of a member during the benchmark, and its memory usage afterward.</summary>
-/// <param name="FileSystemType">The file system of the data directory, or null if it is unknown.</param>
-internal sealed record BenchMemberStatistics(
-    int MemberId,
-    double DiskFlushCount,
-    double FlushedBytes,
-    string? FileSystemType,
-    double ResidentBytes
-);
-
-internal sealed record NextIdBenchmarkResult(
-    BenchmarkSeries Series,
-    IReadOnlyList<BenchMemberStatistics> MemberStatistics
-);
-
 /// <summary>
 /// Measures the throughput and latency of requests for IDs. The cluster responds to a request only after a quorum has
 /// flushed it to disk.
@@ -26,7 +11,7 @@ internal sealed record NextIdBenchmarkResult(
 internal static class NextIdBenchmark
 {
     /// <summary>Measures a temporary cluster, and deletes it afterward.</summary>
-    public static async Task<NextIdBenchmarkResult> RunAsync(
+    public static async Task<BenchmarkSeries> RunAsync(
         BenchOptions options,
         int memberCount,
         int idsPerRequest,
@@ -54,7 +39,7 @@ internal static class NextIdBenchmark
     }
 
     /// <summary>Measures an existing cluster, and deletes the benchmark's sequences even after a failure.</summary>
-    public static async Task<NextIdBenchmarkResult> RunAsync(
+    public static async Task<BenchmarkSeries> RunAsync(
         BenchOptions options,
         ConnectionSettings connection,
         int idsPerRequest,
@@ -81,7 +66,7 @@ internal static class NextIdBenchmark
         }
     }
 
-    private static async Task<NextIdBenchmarkResult> MeasureAsync(
+    private static async Task<BenchmarkSeries> MeasureAsync(
         BenchOptions options,
         IReadOnlyList<BenchMember> members,
         OrdoWorkload load,
@@ -91,36 +76,17 @@ internal static class NextIdBenchmark
     )
     {
         await load.FindLeaderIndexAsync(stop);
-        var before = members.Select(GetStatistics).ToList();
-        var series = new BenchmarkSeries("ordo", load, idsPerRequest);
-        await BenchmarkSeries.RunInterleavedAsync(options, [series], progress, stop);
-        var statistics = members
-            .Select(GetStatistics)
-            .Zip(before, (current, initial) =>
-                current with
-                {
-                    DiskFlushCount = current.DiskFlushCount - initial.DiskFlushCount,
-                    FlushedBytes = current.FlushedBytes - initial.FlushedBytes,
-                }
-            );
-        return new NextIdBenchmarkResult(series, [.. statistics]);
-
-        BenchMemberStatistics GetStatistics(BenchMember member, int index)
+        foreach (var member in members)
         {
-            var metrics = OrdoWorkload.FetchMetrics(member);
-            var fileSystem = OrdoWorkload.FindFileSystemType(metrics);
             TemporaryDirectory.EnsureDiskBacked(
                 $"The data of {member.ApiAddress}",
-                fileSystem,
+                OrdoWorkload.FindFileSystemType(OrdoWorkload.FetchMetrics(member)),
                 "Measure members whose data is on a real disk"
             );
-            return new BenchMemberStatistics(
-                load.MemberIds[index],
-                metrics.GetValueOrDefault("ordo_flushes_total"),
-                metrics.GetValueOrDefault("ordo_flushed_bytes_total"),
-                fileSystem,
-                metrics.GetValueOrDefault("process_resident_memory_bytes")
-            );
         }
+
+        var series = new BenchmarkSeries("ordo", load, idsPerRequest);
+        await BenchmarkSeries.RunInterleavedAsync(options, [series], progress, stop);
+        return series;
     }
 }

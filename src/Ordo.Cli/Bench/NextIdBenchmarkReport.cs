@@ -7,47 +7,21 @@ namespace Ordo.Cli.Bench;
 /// <summary>Prints what <c>ordo bench next</c> measured.</summary>
 internal static class NextIdBenchmarkReport
 {
-    private const double BytesPerMegabyte = 1e6;
-    private const double BytesPerMebibyte = 1024 * 1024;
-
-    public static void WriteText(NextIdBenchmarkResult result)
+    public static void WriteText(BenchmarkSeries series)
     {
-        WriteResultsTable(result.Series);
-        var members = new TextTable("member", "flushes", "MB flushed", "file system", "RSS MiB");
-        foreach (var member in result.MemberStatistics)
-        {
-            members.AddRow(
-                $"{member.MemberId}",
-                $"{member.DiskFlushCount:F0}",
-                $"{member.FlushedBytes / BytesPerMegabyte:F1}",
-                member.FileSystemType ?? "-",
-                $"{member.ResidentBytes / BytesPerMebibyte:F0}"
-            );
-        }
-
-        members.WriteToConsole();
-        WriteIdCheckSummary(result.Series);
+        WriteResultsTable(series);
+        WriteIdCheckSummary(series);
     }
 
-    public static void WriteJson(NextIdBenchmarkResult result) =>
+    public static void WriteJson(BenchmarkSeries series) =>
         Console.Out.WriteLine(
             new JsonObject
             {
                 ["results"] = new JsonArray([
-                    .. result.Series.MedianResultPerPlan.Select(run => ToJsonObject(run, result.Series.IdsPerRequest)),
+                    .. series.MedianResultPerPlan.Select(run => ToJsonObject(run, series.IdsPerRequest)),
                 ]),
-                ["members"] = new JsonArray([
-                    .. result.MemberStatistics.Select(member => new JsonObject
-                    {
-                        ["id"] = member.MemberId,
-                        ["flushes"] = member.DiskFlushCount,
-                        ["flushedBytes"] = member.FlushedBytes,
-                        ["fileSystem"] = member.FileSystemType,
-                        ["residentBytes"] = member.ResidentBytes,
-                    }),
-                ]),
-                ["checkedIds"] = result.Series.CheckedIdCount,
-                ["violations"] = new JsonArray([.. result.Series.IdViolations]),
+                ["checkedIds"] = series.CheckedIdCount,
+                ["violations"] = new JsonArray([.. series.IdViolations]),
             }.ToJsonString()
         );
 

@@ -48,13 +48,9 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
     ];
 
     private ISequence[] _sequenceHandlesByMember = [];
-    private int[] _memberIds = [];
     private int _runCount;
 
     public int MemberCount => members.Count;
-
-    /// <summary>The member IDs, in the order in which the members were listed.</summary>
-    public IReadOnlyList<int> MemberIds => _memberIds;
 
     public async Task<int> FindLeaderIndexAsync(CancellationToken stop)
     {
@@ -65,8 +61,8 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
             while (true)
             {
                 var infos = await Task.WhenAll(_clients.Select(client => client.GetClusterAsync(timeout.Token)));
-                _memberIds = [.. infos.Select(info => info.Responder)];
-                if (_memberIds.Distinct().Count() < _memberIds.Length)
+                int[] memberIds = [.. infos.Select(info => info.Responder)];
+                if (memberIds.Distinct().Count() < memberIds.Length)
                 {
                     throw new CommandException(
                         "A member has failed or was named twice. List each running member once in --server, and retry."
@@ -77,7 +73,7 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
                 if (FindLatestLeaderId(infos) is { } leader)
                 {
                     // If the leader is not among the listed members, use the first member instead.
-                    return Math.Max(0, Array.IndexOf(_memberIds, leader));
+                    return Math.Max(0, Array.IndexOf(memberIds, leader));
                 }
 
                 // With the etcd backend, no member is the leader and all members are equivalent. Use the first one.

@@ -58,7 +58,8 @@ internal static class ShellCompletionCommand
             "completion",
             "Prints a shell script that completes the commands and options of ordo.",
             "source <(ordo completion bash)",
-            "source <(ordo completion zsh)"
+            "source <(ordo completion zsh)",
+            "ordo completion bash > /etc/bash_completion.d/ordo"
         )
         {
             shell,

@@ -45,10 +45,11 @@ public sealed class ProxiesDocPageTests
             async () => (await RunCurlAsync($"{url}/health/ready")).ExitCode == 0
         );
 
-        // `ordo client` sends all its requests over one gRPC stream, so the proxy must keep that stream open.
+        // With a key, each line is one request. All use the same gRPC stream, which the proxy must keep open.
         const int requests = 50;
-        var ids = (await RunOrdoAsync(string.Concat(Enumerable.Repeat("get\n", requests)), "client")).AssertSuccess();
-        Assert.Contains(ids, line => line.EndsWith($"Received id: {requests}", StringComparison.Ordinal));
+        var lines = string.Concat(Enumerable.Repeat("text\n", requests));
+        var offsets = (await RunOrdoAsync(lines, "topic", "publish", "lines", "--key", "line")).AssertSuccess();
+        Assert.Equal($"{requests}", offsets[^1]);
 
         // The benchmark sends concurrent requests and checks every ID.
         string[] shortRun = ["--callers", "8", "--duration", "1s", "--warm-up", "0.1", "--rounds", "1"];

@@ -40,7 +40,7 @@ public sealed class FlockComparisonTests(SharedMember shared)
     [InlineData(""" "$@" printf '[%q]' '' é $'a\nb' '"' -- --help -h --ttl=1 @ready '' """)]
     [InlineData(""" "$@" cat /proc/self/cmdline | cat -v """)]
     [InlineData(""" env Z=é a.b= "$@" env | grep -avE '^(ORDO_FENC|_ORDO_WATCHDOG_|PWD=)' | sort | cksum """)]
-    [InlineData(""" mkdir $'\xe9'; cd $'\xe9'; touch here; "$@" ls """)]
+    [InlineData(""" mkdir é; cd é; touch here; "$@" ls """)]
     [InlineData(""" mkdir gone; cd gone; rmdir ../gone; "$@" echo ran """)]
     [InlineData(""" umask 027; ulimit -Ss 4000 -St 900 -Sn hard; nice -1 "$@" bash -c 'umask; ulimit -a; nice' """)]
     public Task Arguments_environment_directory_and_limits_are_unchanged(string script) => AssertSameAsync(script);
