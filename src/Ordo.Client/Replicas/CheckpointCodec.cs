@@ -21,12 +21,12 @@ internal sealed class CheckpointCodec<TState>
     /// <summary>Describes how a state differs from its decoded copy, or returns null.</summary>
     private readonly Func<TState, TState, string?> _findDifference;
 
-    /// <param name="serializer">The application's serializer, or null for the default.</param>
-    /// <exception cref="ArgumentException">The state cannot be saved. The message names the field at fault.</exception>
+    /// <param name="serializer">The application's serializer, or null to save the state as JSON.</param>
+    /// <exception cref="ArgumentException">The state cannot be saved.</exception>
     [RequiresUnreferencedCode(ReplicaFactory.ReflectionWarning)]
     [RequiresDynamicCode(ReplicaFactory.ReflectionWarning)]
-    public CheckpointCodec(IReplicaSerializer<TState>? serializer)
-        : this(serializer ?? new DefaultSerializer(), FindFieldDifference) { }
+    public CheckpointCodec(IReplicaSerializer<TState>? serializer, JsonSerializerOptions jsonOptions)
+        : this(serializer ?? new DefaultSerializer(jsonOptions), ObjectGraphComparer.FindStateDifference) { }
 
     private CheckpointCodec(IReplicaSerializer<TState> serializer, Func<TState, TState, string?> findDifference)
     {
@@ -34,11 +34,10 @@ internal sealed class CheckpointCodec<TState>
         _findDifference = findDifference;
         try
         {
-            // Serialize a new instance as a trial, so that problems show at startup. The declared field types do not
-            // reveal every problem. For example, a dictionary's comparer may have been made from a lambda.
+            // Serialize a new instance as a trial, so that the problems of an empty state show at startup.
             EncodeVerified(new TState(), []);
         }
-        catch (NotSupportedException failure)
+        catch (Exception failure) when (failure is NotSupportedException or JsonException)
         {
             throw new ArgumentException($"{typeof(TState).Name} cannot be replicated. {failure.Message}", failure);
         }
@@ -77,9 +76,7 @@ internal sealed class CheckpointCodec<TState>
         var data = _serializer.Serialize(state);
         if (_findDifference(state, Decode(Combine(data, [])).State) is { } difference)
         {
-            throw new NotSupportedException(
-                $"A checkpoint would lose data. When the state was serialized and restored as a test, {difference}"
-            );
+            throw new NotSupportedException($"After the state was saved and restored as a test, {difference}");
         }
 
         return data;
@@ -114,23 +111,10 @@ internal sealed class CheckpointCodec<TState>
 
     [RequiresUnreferencedCode(ReplicaFactory.ReflectionWarning)]
     [RequiresDynamicCode(ReplicaFactory.ReflectionWarning)]
-    private static string? FindFieldDifference(TState state, TState copy) =>
-        ObjectGraphComparer.FindStateDifference(state, copy) is { } difference
-            ? $"{difference}. Make the serializer restore this field, or mark the field [NonSerialized] if it does "
-                + "not need to be saved."
-            : null;
-
-    [RequiresUnreferencedCode(ReplicaFactory.ReflectionWarning)]
-    [RequiresDynamicCode(ReplicaFactory.ReflectionWarning)]
-    private sealed class DefaultSerializer : IReplicaSerializer<TState>
+    private sealed class DefaultSerializer(JsonSerializerOptions options) : IReplicaSerializer<TState>
     {
-        private readonly FieldSerializer _fieldSerializer = new(typeof(TState), typeof(TState).Assembly);
+        public byte[] Serialize(TState state) => JsonSerializer.SerializeToUtf8Bytes(state, options);
 
-        public byte[] Serialize(TState state) =>
-            _fieldSerializer.UnsupportedTypeError is { } error
-                ? throw new NotSupportedException(error)
-                : _fieldSerializer.Serialize(state);
-
-        public TState Deserialize(ReadOnlyMemory<byte> data) => (TState)_fieldSerializer.Deserialize(data)!;
+        public TState Deserialize(ReadOnlyMemory<byte> data) => JsonSerializer.Deserialize<TState>(data.Span, options)!;
     }
 }

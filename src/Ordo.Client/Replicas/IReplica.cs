@@ -4,8 +4,8 @@ namespace Ordo.Client;
 /// The local copy of a replicated state. Every process applies the same commands to its own copy, in the same order.
 /// </summary>
 /// <typeparam name="TState">
-/// The state, which implements <see cref="IReplicatedState{TCommand, TResult}"/>. Checkpoints save all of its instance
-/// fields, including private ones, except those marked with <see cref="NonSerializedAttribute"/>.
+/// The state, which implements <see cref="IReplicatedState{TCommand, TResult}"/>. By default, checkpoints save its
+/// public properties and fields as JSON. A private field needs the attribute <c>[JsonInclude]</c>.
 /// </typeparam>
 /// <example>
 /// <code>

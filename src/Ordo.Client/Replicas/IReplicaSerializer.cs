@@ -2,10 +2,10 @@ namespace Ordo.Client;
 
 /// <summary>Converts the state of a replica to and from the bytes of a checkpoint.</summary>
 /// <remarks>
-/// Supply one to control the format, to migrate old checkpoints, or to save types that the default serializer rejects.
+/// Supply one to control the format, to migrate old checkpoints, or to save types that JSON cannot restore.
 /// All replicas of a topic must be able to read each other's checkpoints. Before a checkpoint is stored, the replica
 /// deserializes it and compares the result with its state, field by field. It discards a checkpoint that differs. Mark
-/// fields that are not state with <see cref="NonSerializedAttribute"/> to exclude them from the comparison. A replica
+/// fields that are not state with the attribute <c>[JsonIgnore]</c> to exclude them from the comparison. A replica
 /// that is created with <c>JsonTypeInfo</c> arguments uses no reflection, and compares the serialized bytes instead.
 /// </remarks>
 /// <typeparam name="TState">The state of the replica.</typeparam>

@@ -45,7 +45,7 @@ internal sealed partial class Replica<TState>(
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     private readonly StoredResultCache _resultCache = new(
-        dispatcher.CreateResultSerializer,
+        dispatcher.ResultSerializer,
         ValidateOptions(options).MaxStoredResults
     );
     private readonly TimeProvider _clock = ClientClock.Of(topic);

@@ -120,7 +120,7 @@ public static class ReplicaExtensions
     }
 
     /// <summary>Creates a replica that is safe for trimming and native AOT, and waits until it has caught up.</summary>
-    /// <remarks>All replicas of the topic must use this form, because it stores results in another format.</remarks>
+    /// <remarks>All replicas of the topic must use this form and the same JSON settings.</remarks>
     /// <typeparam name="TState">The type of the replicated state.</typeparam>
     /// <typeparam name="TCommand">The type of its commands.</typeparam>
     /// <typeparam name="TResult">The type of the result of a command.</typeparam>

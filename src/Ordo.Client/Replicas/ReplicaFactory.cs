@@ -18,12 +18,15 @@ internal static class ReplicaFactory
     )
         where TState : class, new() =>
         (topic, options) =>
-            new Replica<TState>(
+        {
+            var jsonOptions = JsonContracts.CreateOptions(options.JsonOptions);
+            return new Replica<TState>(
                 topic,
                 options,
-                CommandDispatcher<TState>.Create(options.JsonOptions),
-                new CheckpointCodec<TState>(serializer)
+                CommandDispatcher<TState>.Create(jsonOptions),
+                new CheckpointCodec<TState>(serializer, jsonOptions)
             );
+        };
 
     public static Func<ITopic, ReplicaOptions, Replica<TState>> WithoutReflection<TState, TCommand, TResult>(
         IReplicaSerializer<TState> serializer,
@@ -35,13 +38,13 @@ internal static class ReplicaFactory
         ArgumentNullException.ThrowIfNull(serializer);
         ArgumentNullException.ThrowIfNull(commandType);
         ArgumentNullException.ThrowIfNull(resultType);
-        var commandContract = JsonContracts.Prepare(commandType, nameof(commandType));
-        var resultContract = JsonContracts.Prepare(resultType, nameof(resultType));
+        JsonContracts.Validate(commandType, nameof(commandType));
+        JsonContracts.Validate(resultType, nameof(resultType));
         return (topic, options) =>
             new Replica<TState>(
                 topic,
                 options,
-                CommandDispatcher<TState>.Create(commandContract, resultContract),
+                CommandDispatcher<TState>.Create(commandType, resultType),
                 CheckpointCodec<TState>.CreateWithoutReflection(serializer)
             );
     }

@@ -9,9 +9,9 @@ namespace Ordo.Client;
 public sealed record ReplicaOptions
 {
     /// <summary>
-    /// The options for serializing commands as JSON. By default, public fields are included, and a constructor
-    /// parameter without a default value is required. With any options, an unknown JSON property is an error, and enums
-    /// are written by name. These options do not affect how the state is saved.
+    /// The options for serializing the state, commands and results as JSON. By default, public fields are included, and
+    /// a constructor parameter without a default value is required. With any options, an unknown JSON property is an
+    /// error, read-only members are restored, and enums are written by name unless you add a converter for them.
     /// </summary>
     /// <remarks>
     /// All replicas must be able to read every command. Upgrade all of them before you submit a new kind of command.
@@ -35,7 +35,8 @@ public sealed record ReplicaOptions
     /// <summary>
     /// The maximum number of command results to keep, so that a retry with the same idempotency key can return the
     /// original result. The oldest results are dropped first. The results are part of each checkpoint and take at most
-    /// 8 MiB. The value must be at least 1. The default is 10,000.
+    /// 8 MiB. A checkpoint omits a result that JSON cannot restore. The value must be at least 1. The default
+    /// is 10,000.
     /// </summary>
     public int MaxStoredResults { get; init; } = 10_000;
 

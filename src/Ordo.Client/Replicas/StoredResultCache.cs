@@ -28,11 +28,10 @@ internal sealed partial class StoredResultJsonContext : JsonSerializerContext;
 /// records the results and includes them in checkpoints. A retry then gets the original result in any process. A result
 /// is serialized immediately, because it may refer to a part of the state that later commands change.
 /// </remarks>
-internal sealed class StoredResultCache(Func<IValueSerializer> createSerializer, int maxCount)
+internal sealed class StoredResultCache(VerifyingJsonSerializer serializer, int maxCount)
 {
     private const int MaxBytes = 8 * 1024 * 1024;
 
-    private readonly Lazy<IValueSerializer> _serializer = new(createSerializer);
     private readonly Queue<StoredCommandResult> _resultsOldestFirst = new();
     private readonly Dictionary<long, StoredCommandResult> _byOffset = [];
     private readonly Dictionary<string, (int PinCount, StoredCommandResult? Result)> _pinsByKeyHash = [];
@@ -78,7 +77,7 @@ internal sealed class StoredResultCache(Func<IValueSerializer> createSerializer,
         StoredCommandResult stored;
         try
         {
-            stored = new StoredCommandResult(offset, keyHash, _serializer.Value.Serialize(result));
+            stored = new StoredCommandResult(offset, keyHash, serializer.Serialize(result));
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
@@ -116,7 +115,7 @@ internal sealed class StoredResultCache(Func<IValueSerializer> createSerializer,
     {
         try
         {
-            result = _serializer.Value.Deserialize(data);
+            result = serializer.Deserialize(data);
             return true;
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)

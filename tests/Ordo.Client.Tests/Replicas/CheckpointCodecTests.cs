@@ -1,7 +1,5 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using System.Collections.ObjectModel;
-using System.Numerics;
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
@@ -14,209 +12,106 @@ namespace Ordo.Client.Tests.Replicas;
 /// </summary>
 public sealed class CheckpointCodecTests
 {
+    private static readonly JsonSerializerOptions Json = JsonContracts.CreateOptions(new ReplicaOptions().JsonOptions);
+
     [Fact]
-    public void Fields_and_properties_of_every_accessibility_are_restored()
+    public void An_ordinary_class_is_restored()
     {
-        var state = new DerivedState();
-        state.Mutate();
-        Assert.NotEqual(new DerivedState().ToString(), state.ToString());
-        Assert.Equal(state.ToString(), RoundTripState(state).ToString());
+        var state = new Shop();
+        state.Sell("Tea");
+
+        var restored = RoundTrip(state);
+
+        Assert.Equal(("Tea", 1, 1), (restored.LastProduct, restored.Counts["TEA"], restored.SaleCount));
+        Assert.Equal([1, 3], restored.Shelves);
+        Assert.Equal([2], restored.OpenTills);
+        Assert.Same(StringComparer.Ordinal, restored.Products.Comparer);
+        Assert.Null(restored.Cache);
     }
 
     [Fact]
-    public void Scalars_are_restored_exactly()
+    public void Common_values_and_collections_pass_verification()
     {
-        object[] values =
-        [
-            .. new object[] { true, 'x', '\uD83D', "é😀", "cut \uD83D", (byte)1, long.MinValue, ulong.MaxValue },
-            .. new object[] { double.NaN, float.NegativeInfinity, 0.1 + 0.2, 1.50m, Int128.MaxValue, (Half)1 },
-            .. new object[] { BigInteger.Pow(10, 50), DayOfWeek.Friday, (DayOfWeek)99, Guid.NewGuid() },
-            .. new object[] { DateTime.Now, DateTime.UtcNow, DateTime.MaxValue, DateTimeOffset.Now, TimeSpan.MinValue },
-            .. new object[]
-            {
-                DateOnly.MaxValue,
-                TimeOnly.MaxValue,
-                new Uri("a/b#c", UriKind.Relative),
-                new Version(1, 2),
-            },
-            .. new object[] { (1, "a"), Tuple.Create(1), KeyValuePair.Create(1, 2L), new Point(1, 2) },
-        ];
-        Assert.Equal(values, RoundTripValue(values));
-        Assert.Equal((5, null), RoundTripValue<(int?, Point?)>((5, null)));
-        Assert.Equal(new Point(1, 2), RoundTripValue<Point?>(new Point(1, 2)));
-        Assert.Equal([1, 2], RoundTripValue(new byte[] { 1, 2 }));
-        Assert.Equal("ab", RoundTripValue(new StringBuilder("a").Append('b')).ToString());
-        Assert.Equal("{ \"a\": 1 }", RoundTripValue(JsonElement.Parse("{ \"a\": 1 }")).GetRawText());
+        RoundTrip((double.NaN, 1.50m, Guid.Empty, DateTime.UnixEpoch, DateTimeOffset.MaxValue, (DayOfWeek)99));
+        RoundTrip((new Uri("a/b#c", UriKind.Relative), JsonElement.Parse("{ \"a\": 1 }"), "ab"u8.ToArray()).ToTuple());
+        RoundTrip((new Queue<int>([2, 1]), new SortedSet<int>([2, 1]), ImmutableArray.Create(1)).ToTuple());
+        RoundTrip(new ConcurrentDictionary<string, int>(Enumerable.Range(0, 99).ToDictionary(item => $"{item}")));
+        RoundTrip(new HashSet<string?>(StringComparer.Ordinal) { "a", null });
+        RoundTrip<IReadOnlyList<int>[]>([
+            [],
+            [],
+            [1],
+            [1, 2],
+            new int[1],
+        ]);
     }
 
     [Fact]
-    public void Collections_keep_their_type_and_order()
-    {
-        int[] items = [3, 1, 2];
-        IEnumerable<int>[] collections =
-        [
-            items,
-            [.. items],
-            [7],
-            new List<int>(items),
-            new LinkedList<int>(items),
-            new Stack<int>(items),
-            new Queue<int>(items),
-            new HashSet<int>(items),
-            new SortedSet<int>(items),
-            new ConcurrentStack<int>(items),
-            new ConcurrentQueue<int>(items),
-            new ReadOnlyCollection<int>(items),
-            ImmutableArray.Create(items),
-            ImmutableList.Create(items),
-            ImmutableStack.Create(items),
-            ImmutableQueue.Create(items),
-            ImmutableHashSet.Create(items),
-            ImmutableSortedSet.Create(items),
-        ];
-        Assert.All(collections.Zip(RoundTripValue(collections)), pair =>
-        {
-            Assert.IsType(pair.First.GetType(), pair.Second);
-            Assert.Equal(pair.First.ToList(), pair.Second.ToList());
-        });
-        Assert.Equal(
-            6,
-            RoundTripValue(
-                new[,]
-                {
-                    { 1, 2, 3 },
-                    { 4, 5, 6 },
-                }
-            )[1, 2]
-        );
-        Assert.True(RoundTripValue(default(ImmutableArray<int>)).IsDefault);
-    }
-
-    [Fact]
-    public void A_priority_queue_keeps_the_order_of_equal_priorities()
-    {
-        var queue = new PriorityQueue<int, int>(Enumerable.Range(0, 50).Select(item => (item, item % 3)));
-        queue.Dequeue();
-        var restored = RoundTripValue(queue);
-        Assert.All(Enumerable.Range(0, 49), _ => Assert.Equal(queue.Dequeue(), restored.Dequeue()));
-    }
-
-    [Fact]
-    public void Comparers_are_restored()
-    {
-        var ignoreCase = StringComparer.OrdinalIgnoreCase;
-        var source = new Dictionary<string, int>(ignoreCase) { ["a"] = 1, ["b"] = 2 };
-        IReadOnlyDictionary<string, int>[] maps =
-        [
-            source,
-            source.AsReadOnly(),
-            source.ToImmutableDictionary(ignoreCase),
-            source.ToImmutableSortedDictionary(ignoreCase),
-            new ConcurrentDictionary<string, int>(source, ignoreCase),
-            new OrderedDictionary<string, int>(source, ignoreCase),
-            new SortedDictionary<string, int>(source, ignoreCase),
-            new SortedList<string, int>(source, ignoreCase),
-        ];
-        Assert.All(RoundTripValue(maps), map => Assert.Equal(2, map["B"]));
-        Assert.Equal([3, 2, 1], RoundTripValue(new SortedSet<int>([1, 2, 3], new SignedComparer(-1))).ToList());
-        Assert.Equal(1, RoundTripValue(new Dictionary<(string, int), int> { [("a", 2)] = 1 })[("a", 2)]);
-        Assert.Contains(null, RoundTripValue(new HashSet<string?> { "a", null }));
-    }
-
-    [Fact]
-    public void Derived_types_and_constants_are_restored()
-    {
-        var restored = RoundTripValue<List<Shape>>([new Circle(2), new LabeledShape<int>(3)]);
-        Assert.Equal([new Circle(2), new LabeledShape<int>(3)], restored);
-        Assert.Same(Status.Open, RoundTripValue(Status.Open));
-    }
-
-    [Fact]
-    public void Shared_references_and_long_cycles_are_restored()
-    {
-        var nodes = Enumerable.Range(0, 20_000).Select(_ => new Node()).ToList();
-        foreach (var (node, next) in nodes.Zip([.. nodes.Skip(1), nodes[0]]))
-        {
-            node.Next = next;
-            node.Neighbors.Add(next);
-        }
-
-        var restored = RoundTripValue(nodes);
-        Assert.Same(restored[0], restored[^1].Next);
-        Assert.Contains(restored[501], restored[500].Neighbors);
-    }
-
-    [Fact]
-    public void Excluded_and_new_fields_get_their_initial_values()
-    {
-        var restored = RoundTripState(new StateWithCache { Count = 2, Cache = () => 9 });
-        Assert.Equal((2, 1), (restored.Count, restored.Cache()));
-        Assert.Equal(5, DecodeStateFromJson<StateWithCache>("{}").Count);
-    }
-
-    [Theory]
-    [InlineData("""{"Other":1}""", "has no field or property Other")]
-    [InlineData("""{"Value":1}""", "Value cannot be restored")]
-    [InlineData("""{"Value":{"$type":"System.IO.FileStream"}}""", "not allowed")]
-    [InlineData("""{"Value":{"$type":"Xunit.FactAttribute, xunit.v3.core"}}""", "unknown")]
-    [InlineData("""{"Value":{"$type":"System.Int64[]","$arguments":[100000000],"$items":[]}}""", "length")]
-    [InlineData("""{"Value":{"$type":"System.Int64[,]","$arguments":[65536,65536],"$items":[]}}""", "length")]
-    public void A_checkpoint_that_does_not_fit_the_type_is_rejected(string json, string reason) =>
-        Assert.Contains(
-            reason,
-            Assert.Throws<NotSupportedException>(() => DecodeStateFromJson<Box<object>>(json)).Message,
-            StringComparison.Ordinal
-        );
-
-    [Theory]
-    [InlineData(100)]
-    [InlineData(100_000)]
-    public void A_deeply_nested_type_name_is_not_resolved(int depth)
-    {
-        var name = "System.Int32" + string.Concat(Enumerable.Repeat("[]", depth));
-        A_checkpoint_that_does_not_fit_the_type_is_rejected($$$"""{"Value":{"$type":"{{{name}}}"}}""", "unknown");
-    }
-
-    [Fact]
-    public void Types_that_cannot_be_saved_are_rejected_at_start()
-    {
-        AssertStateTypeRejected<Box<Action>>("Box<Action>.Value");
-        AssertStateTypeRejected<Box<Dictionary<int, List<Func<int>>>>>(".Value", "delegates");
-        AssertStateTypeRejected<Box<IReadOnlyList<Box<Random>>>>("Box<Random>.Value");
-        AssertStateTypeRejected<Box<Stream>>(".Value", "Stream");
-        AssertStateTypeRejected<Box<IServiceProvider>>(".Value");
-        AssertStateTypeRejected<Box<Lazy<int>>>(".Value");
-        AssertStateTypeRejected<Box<nint>>(".Value");
-        AssertStateTypeRejected<Box<InlineBuffer>>(".Value", "inline");
-        AssertStateTypeRejected<Box<DerivedList>>(".Value", "derives from a collection");
-        AssertStateTypeRejected<Box<IJob>>("Job.Run");
-        AssertStateTypeRejected<StateWithLambdaComparer>("StateWithLambdaComparer.Sorted");
-    }
-
-    [Fact]
-    public void Values_that_cannot_be_saved_are_rejected_before_a_checkpoint()
-    {
-        object[] values = [Enumerable.Range(1, 3).Where(item => item > 1), new Action(() => { }), Node.Sentinel];
-        Assert.All(values, value =>
-        {
-            var failure = Assert.Throws<NotSupportedException>(() => RoundTripValue<(object, Node?)>((value, null)));
-            Assert.Contains(".Value cannot be saved", failure.Message, StringComparison.Ordinal);
-        });
-    }
-
-    [Fact]
-    public void Verification_finds_what_comparing_json_would_miss()
+    public void A_state_that_json_does_not_restore_is_reported()
     {
         var shared = new List<int>();
-        AssertDataLossDetected(
-            new Dictionary<string, int>(StringComparer.OrdinalIgnoreCase),
-            "has a different comparer"
+        var ignoreCase = new Dictionary<string, int>(StringComparer.OrdinalIgnoreCase);
+        var counter = new PrivateCounter();
+        counter.Increment();
+
+        AssertReported(counter, "PrivateCounter._count has a different value.*JsonInclude");
+        AssertReported(ignoreCase, "Value has a different comparer");
+        AssertReported<List<int>[]>([shared, shared], "Value does not share");
+        AssertReported(new Stack<int>([1, 2]), "Value has a different value");
+        AssertReported(new PriorityQueue<int, int>([(1, 1)]), "cannot be read");
+        Assert.Matches(
+            "has 0 items instead of 1",
+            ObjectGraphComparer.FindStateDifference(
+                new PriorityQueue<int, int>([(1, 1)]),
+                new PriorityQueue<int, int>()
+            )
         );
-        AssertDataLossDetected<List<int>[]>([shared, shared], "does not share");
-        AssertDataLossDetected(new Stack<int>([1, 2]), "has a different value");
-        AssertDataLossDetected<object>(1, "has a different value");
-        AssertDataLossDetected<BaseState>(new DerivedState(), "has type BaseState instead of DerivedState");
-        AssertDataLossDetected(new GetOnlyState { Items = { 1 } }, "GetOnlyState.Items has 0 items instead of 1");
+        AssertReported("cut \uD83D", "Value has a different value");
+        AssertReported<object>(1, "Value has type JsonElement instead of Int32");
+        AssertReported<Shape>(new Circle(1), "Value has type Shape instead of Circle.*JsonDerivedType");
+        AssertReported<ICollection<int>>(new HashSet<int>(), "Value has type List");
+        AssertReported(new LabeledList { Label = "a" }, "LabeledList.Label is null");
+        Assert.NotNull(ObjectGraphComparer.FindStateDifference(default(InlineBuffer), default(InlineBuffer)));
+        Assert.NotNull(
+            ObjectGraphComparer.FindStateDifference(ignoreCase.AsReadOnly(), ignoreCase.ToDictionary().AsReadOnly())
+        );
+    }
+
+    [Fact]
+    public void A_state_that_depends_on_the_machine_is_reported()
+    {
+        AssertReported(new DateTime(2026, 1, 1, 12, 0, 0, DateTimeKind.Local), "Value is a local time");
+        AssertReported(new SortedSet<string>(), "Value .*culture");
+        AssertReported(new SortedSet<(int, (string, int)?)>(), "Value .*culture");
+        AssertReported(ImmutableSortedDictionary<string, int>.Empty, "Value .*culture");
+    }
+
+    [Fact]
+    public void A_problem_of_the_initial_state_is_reported_at_start()
+    {
+        var failure = Assert.Throws<ArgumentException>(() => new CheckpointCodec<Names>(serializer: null, Json));
+        Assert.Matches("Names.All .*culture", failure.Message);
+    }
+
+    [Fact]
+    public void Enums_are_saved_by_name()
+    {
+        var data = CreateCodec<DayOfWeek>().EncodeVerifiedState(new() { Value = DayOfWeek.Friday });
+        Assert.Equal("""{"value":"Friday"}""", Encoding.UTF8.GetString(data));
+    }
+
+    [Fact]
+    public void A_new_member_gets_its_initial_value() =>
+        Assert.Equal([1, 2, 3], Decode<Shop>("""{"value":{}}""").Shelves);
+
+    [Fact]
+    public void A_checkpoint_that_does_not_fit_the_type_is_rejected()
+    {
+        Assert.Throws<NotSupportedException>(() => Decode<int>("""{"removed":1}"""));
+        Assert.Throws<NotSupportedException>(() => Decode<DayOfWeek>("""{"value":"Removed"}"""));
+        Assert.Throws<NotSupportedException>(() => Decode<Circle>("""{"value":{}}"""));
+        Assert.Throws<NotSupportedException>(() => Decode<Shop>("""{"value":{"saleCount":1}}"""));
+        Assert.Throws<NotSupportedException>(() => Decode<Shop>("""{"value":{"counts":{"a":1,"A":2}}}"""));
     }
 
     [Fact]
@@ -238,171 +133,77 @@ public sealed class CheckpointCodecTests
         Assert.Null(ObjectGraphComparer.FindStateDifference(original, copy));
     }
 
-    [Fact]
-    public void A_command_whose_json_loses_data_is_rejected()
-    {
-        var json = new ReplicaOptions().JsonOptions;
-        var failure = Assert.Throws<ArgumentException>(() =>
-            CommandDispatcher<NoOpState<GetOnlyState>>.Create(json).SerializeCommand(new GetOnlyState { Items = { 1 } })
-        );
-        Assert.Contains("GetOnlyState.Items", failure.Message, StringComparison.Ordinal);
-        Assert.Throws<ArgumentException>(() =>
-            CommandDispatcher<NoOpState<BaseState>>.Create(json).SerializeCommand<BaseState>(new DerivedState())
-        );
+    private static CheckpointCodec<Box<T>> CreateCodec<T>() => new(serializer: null, Json);
 
-        var order = new Order([1, 2], ("a", 1), 5, new byte[] { 1, 2, 3 }.AsMemory(1)) { Note = "local" };
-        Assert.NotEmpty(CommandDispatcher<NoOpState<Order>>.Create(json).SerializeCommand(order));
+    private static T RoundTrip<T>(T value)
+    {
+        var codec = CreateCodec<T>();
+        return codec.Decode(codec.EncodeVerified(new Box<T> { Value = value }, [])).State.Value;
     }
 
-    private static T RoundTripState<T>(T state)
-        where T : class, new() =>
-        new CheckpointCodec<T>(null).Decode(new CheckpointCodec<T>(null).EncodeVerified(state, [])).State;
+    private static T Decode<T>(string json) =>
+        CreateCodec<T>().Decode(Encoding.UTF8.GetBytes($"[]\n{json}")).State.Value;
 
-    private static T RoundTripValue<T>(T value) => RoundTripState(new Box<T> { Value = value }).Value;
-
-    private static T DecodeStateFromJson<T>(string json)
-        where T : class, new() => new CheckpointCodec<T>(null).Decode(Encoding.UTF8.GetBytes($"[]\n[{json}]")).State;
-
-    private static void AssertStateTypeRejected<T>(params string[] parts)
-        where T : class, new()
-    {
-        var failure = Assert.Throws<ArgumentException>(() => new CheckpointCodec<T>(null));
-        Assert.All(parts, part => Assert.Contains(part, failure.Message, StringComparison.Ordinal));
-    }
-
-    private static void AssertDataLossDetected<T>(T value, string reason)
-    {
-        var format = new CheckpointCodec<Box<T>>(new PlainJsonSerializer<Box<T>>());
-        var failure = Assert.Throws<NotSupportedException>(() =>
-            format.EncodeVerified(new Box<T> { Value = value }, [])
-        );
-        Assert.Contains(reason, failure.Message, StringComparison.Ordinal);
-    }
-
-    private sealed class PlainJsonSerializer<T> : IReplicaSerializer<T>
-        where T : class
-    {
-        public byte[] Serialize(T state) => JsonSerializer.SerializeToUtf8Bytes(state);
-
-        public T Deserialize(ReadOnlyMemory<byte> data) => JsonSerializer.Deserialize<T>(data.Span)!;
-    }
+    private static void AssertReported<T>(T value, string pattern) =>
+        Assert.Matches(pattern, Assert.Throws<NotSupportedException>(() => RoundTrip(value)).Message);
 
     private sealed class Box<T>
     {
         public T Value { get; init; } = default!;
     }
 
-    private sealed class NoOpState<TCommand> : IReplicatedState<TCommand, int>
+    private sealed class Shop
     {
-        public int Apply(TCommand command) => 0;
-    }
+        [JsonInclude]
+        private readonly List<string> _sales = [];
 
-    private class BaseState
-    {
-        private int _count;
+        public Dictionary<string, int> Counts { get; } = new(StringComparer.OrdinalIgnoreCase);
 
-        public virtual void Mutate() => _count += 1;
+        public SortedSet<string> Products { get; } = new(StringComparer.Ordinal);
 
-        public override string ToString() => $"{_count}";
-    }
+        public List<int> Shelves { get; } = [1, 2, 3];
 
-    private sealed class DerivedState : BaseState
-    {
-        private readonly List<int> _prefilled = [1, 2, 3];
-        private readonly Lock _gate = new();
-        private int _count;
+        public HashSet<int> OpenTills { get; } = [1, 2];
 
-        public HashSet<int> GetOnly { get; } = [];
+        public string? LastProduct { get; private set; }
 
-        public string? PrivateSetter { get; private set; } = "initial";
+        public int SaleCount => _sales.Count;
 
         [JsonIgnore]
-        public Counter Nested { get; } = new(0);
+        public string? Cache { get; private set; }
 
-        public override void Mutate()
+        public void Sell(string product)
         {
-            lock (_gate)
-            {
-                base.Mutate();
-                _count += 2;
-                _prefilled.Remove(2);
-                GetOnly.Add(4);
-                PrivateSetter = null;
-                Nested.Increment();
-            }
+            _sales.Add(product);
+            Counts[product] = 1;
+            Products.Add(product);
+            Shelves.Remove(2);
+            OpenTills.Remove(1);
+            LastProduct = product;
+            Cache = product;
         }
-
-        public override string ToString() =>
-            $"{base.ToString()} {_count} {string.Join(',', _prefilled)} {GetOnly.Sum()} {PrivateSetter} {Nested}";
     }
 
-    private sealed class Counter(int value)
+    private sealed class PrivateCounter
     {
-#pragma warning disable MA0143 // The test needs state that is stored in a primary constructor parameter.
-        public void Increment() => value++;
-#pragma warning restore MA0143
+        private int _count;
 
-        public override string ToString() => $"{value}";
+        public int Increment() => ++_count;
     }
 
-    private sealed class GetOnlyState
+    private sealed class Names
     {
-        public HashSet<int> Items { get; } = [];
+        public HashSet<string> All { get; } = new(StringComparer.InvariantCulture);
     }
 
-    private sealed class StateWithCache
+    private sealed class LabeledList : List<int>
     {
-        public int Count { get; init; } = 5;
-
-        [field: NonSerialized]
-        public Func<int> Cache { get; init; } = () => 1;
+        public string? Label { get; init; }
     }
 
-    private sealed class StateWithLambdaComparer
-    {
-        public SortedSet<int> Sorted { get; } = new(Comparer<int>.Create((x, y) => y - x));
-    }
-
-    private sealed class SignedComparer(int sign) : Comparer<int>
-    {
-        public override int Compare(int x, int y) => sign * x.CompareTo(y);
-    }
-
-    private sealed class Node
-    {
-        public static readonly Node Sentinel = new();
-
-        public Node? Next { get; set; }
-
-        public HashSet<Node> Neighbors { get; } = [];
-    }
-
-    private sealed class Status(string name)
-    {
-        public static Status Open { get; } = new("open");
-
-        public string Name { get; } = name;
-    }
-
-    private sealed class DerivedList : List<int>;
-
-    private interface IJob;
-
-    private sealed record Job(Action Run) : IJob;
-
-    private abstract record Shape;
+    private record Shape;
 
     private sealed record Circle(int Radius) : Shape;
-
-    private sealed record LabeledShape<T>(T Label) : Shape;
-
-    private sealed record Order(IReadOnlyList<int> Items, (string, int) Pair, object Extra, Memory<byte> Bytes)
-    {
-        [JsonIgnore]
-        public string? Note { get; init; }
-    }
-
-    private readonly record struct Point(int X, int Y);
 
     [InlineArray(4)]
     private struct InlineBuffer

@@ -1,11 +1,17 @@
+using System.Text.Json;
+
 namespace Ordo.Client.Tests.Replicas;
 
 public sealed class StoredResultCacheTests
 {
+    private static readonly VerifyingJsonSerializer IntegerSerializer = new(
+        JsonSerializerOptions.Default.GetTypeInfo(typeof(int))
+    );
+
     [Fact]
     public void Any_serializer_failure_keeps_the_original_result()
     {
-        var results = new StoredResultCache(() => throw new InvalidOperationException(), maxCount: 1);
+        var results = new StoredResultCache(IntegerSerializer, maxCount: 1);
         results.Add(offset: 1, "a", "result");
         Assert.True(results.TryGet(offset: 1, "a", out var result));
         Assert.Equal("result", result);
@@ -14,7 +20,7 @@ public sealed class StoredResultCacheTests
     [Fact]
     public void Evicted_result_is_retained_until_it_is_unpinned()
     {
-        var results = new StoredResultCache(() => new FieldSerializer(typeof(int), GetType().Assembly), maxCount: 1);
+        var results = new StoredResultCache(IntegerSerializer, maxCount: 1);
         results.Pin("a");
         results.Pin("a");
         results.Add(offset: 1, "a", 10);

@@ -124,7 +124,7 @@ public sealed class ReplicaHostingTests
                 services.AddOrdoReplica<StateWithCallback>("callback")
             )
         );
-        Assert.Contains("StateWithCallback.OnChange", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("$.OnChange", failure.Message, StringComparison.OrdinalIgnoreCase);
     }
 
     private static Task<HealthReport> CheckHealthAsync(IHost host) =>
@@ -137,7 +137,7 @@ public sealed class ReplicaHostingTests
 
     private sealed class StateWithCallback : IReplicatedState<int, int>
     {
-        public Action? OnChange { get; set; }
+        public Action OnChange { get; set; } = () => { };
 
         public int Apply(int command) => command;
     }

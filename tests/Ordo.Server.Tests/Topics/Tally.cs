@@ -1,14 +1,13 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Ordo.Client;
 
 namespace Ordo.Server.Tests.Topics;
 
-/// <summary>
-/// A replicated state whose properties have no setters. By default, <see cref="JsonSerializer"/> therefore loses their
-/// values when it deserializes the state.
-/// </summary>
+/// <summary>A replicated state with a private field and properties that have no setters.</summary>
 internal sealed class Tally : IReplicatedState<int, int>
 {
+    [JsonInclude]
     private int _sum;
 
     public HashSet<int> Values { get; } = [];
