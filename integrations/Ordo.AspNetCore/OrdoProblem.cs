@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Ordo.Client;
+using Ordo.Protocol;
 
 namespace Ordo.AspNetCore;
 

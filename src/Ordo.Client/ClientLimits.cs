@@ -1,3 +1,5 @@
+using static Ordo.Protocol.ProtocolLimits;
+
 namespace Ordo.Client;
 
 /// <summary>Validates arguments against the cluster's limits before a request is sent.</summary>
@@ -7,36 +9,7 @@ internal static class ClientLimits
     public const int CheckpointPartBytes = 512 * 1024;
 
     /// <summary>The size limit of a gRPC request, minus space for the client session.</summary>
-    private const int MaxTreeUpdateBytes = (1024 * 1024) - 64;
-
-    /// <summary>The maximum <see cref="GetHeadersSize"/> of one message.</summary>
-    public const int MaxHeadersBytes = 8 * 1024;
-
-    /// <summary>The maximum size of the data, content types and headers of a batch.</summary>
-    public const int MaxBatchBytes = 1_010_000;
-
-    private const int HeaderOverheadBytes = 32;
-    private const int MaxFormattedNumbersPerRequest = 1000;
-    private const int MaxMessagesPerBatch = 1000;
-    private const int MaxMessageBytes = 1_000_000;
-    private const int MaxCheckpointBytes = 64 * 1024 * 1024;
-    private const int MaxContentTypeLength = 200;
-    private const int MaxLockHolders = 1000;
-    private const int MaxLockValueBytes = 1024;
-    private const int MaxNameLength = 200;
-    private const int MaxSeriesLength = 40;
-    private const int MaxNumberLength = 200;
-    private const int MaxIdempotencyKeyLength = 200;
-    private const int MinTokenLength = 20;
-    private const int MaxIdsPerRequest = 100_000;
-    private const long MaxSequenceStep = 1_000_000_000;
-    private static readonly DateOnly MinDocumentDate = new(2001, 1, 1);
-    private static readonly DateOnly MaxDocumentDate = new(2099, 12, 31);
-    private static readonly TimeSpan MinLeaseTtl = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan MaxLeaseTtl = TimeSpan.FromHours(1);
-    private static readonly TimeSpan MaxHoldAtLeast = TimeSpan.FromDays(30);
-    private static readonly TimeSpan MinKeyRetention = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan MaxKeyRetention = TimeSpan.FromDays(30);
+    private const int MaxTreeUpdateBytes = MaxRequestBytes - 64;
 
     private static readonly System.Buffers.SearchValues<char> AllowedNameCharacters =
         System.Buffers.SearchValues.Create("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._:-");
@@ -206,7 +179,7 @@ internal static class ClientLimits
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(limit);
         ArgumentOutOfRangeException.ThrowIfLessThan(wait, TimeSpan.Zero);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(wait, TimeSpan.FromMinutes(5));
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(wait, MaxMessageWait);
     }
 
     public static void CheckMessage(

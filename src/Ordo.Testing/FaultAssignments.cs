@@ -1,4 +1,5 @@
 using Ordo.Client;
+using Ordo.Protocol;
 using Ordo.Protocol.V1;
 
 namespace Ordo.Testing;

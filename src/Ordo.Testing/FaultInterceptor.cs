@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 using Ordo.Client;
+using Ordo.Protocol;
 using Ordo.Protocol.V1;
 
 namespace Ordo.Testing;

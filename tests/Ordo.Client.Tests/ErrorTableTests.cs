@@ -1,3 +1,5 @@
+using Ordo.Protocol;
+
 namespace Ordo.Client.Tests;
 
 public sealed class ErrorTableTests

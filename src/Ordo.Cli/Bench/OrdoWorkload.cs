@@ -4,7 +4,7 @@ using Ordo.Cli.Clients;
 using Ordo.Cli.Local;
 using Ordo.Client;
 using Ordo.CommandLine;
-using Ordo.Shared;
+using Ordo.Protocol;
 
 namespace Ordo.Cli.Bench;
 

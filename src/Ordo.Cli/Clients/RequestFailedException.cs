@@ -1,6 +1,7 @@
 using Ordo.Cli.Commands;
 using Ordo.Client;
 using Ordo.CommandLine;
+using Ordo.Protocol;
 using Proto = Ordo.Protocol.V1;
 
 namespace Ordo.Cli.Clients;

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Ordo.Client;
+using Ordo.Protocol;
 
 namespace Ordo.Cli.Commands;
 

@@ -11,6 +11,7 @@ using Google.Protobuf.WellKnownTypes;
 using Ordo.Cli.Clients;
 using Ordo.Client;
 using Ordo.CommandLine;
+using Ordo.Protocol;
 using Ordo.Server.Json;
 using Proto = Ordo.Protocol.V1;
 

@@ -380,7 +380,7 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
         // Tracing must not make a valid batch too large.
         var trace = TraceHeaders.Capture();
         var traceBytes = messages.Count * ClientLimits.GetHeadersSize(trace);
-        if (traceBytes > 0 && messages.Sum(ClientLimits.GetMessageSize) + traceBytes > ClientLimits.MaxBatchBytes)
+        if (traceBytes > 0 && messages.Sum(ClientLimits.GetMessageSize) + traceBytes > ProtocolLimits.MaxBatchBytes)
         {
             trace = null;
         }

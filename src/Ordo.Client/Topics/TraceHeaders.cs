@@ -37,7 +37,7 @@ internal static class TraceHeaders
         }
 
         var merged = headers?.Concat(trace).ToDictionary() ?? trace;
-        return ClientLimits.GetHeadersSize(merged) <= ClientLimits.MaxHeadersBytes ? merged : headers;
+        return ClientLimits.GetHeadersSize(merged) <= ProtocolLimits.MaxHeadersBytes ? merged : headers;
     }
 
     /// <summary>Returns the context in the headers, or the default if it is missing or malformed.</summary>

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Threading.RateLimiting;
-using Ordo.Client;
 using Ordo.Server.Operations;
 
 namespace Ordo.Server.Access;

@@ -1,7 +1,6 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
-using Ordo.Client;
 using Ordo.Server.Http;
 using Ordo.Server.Operations;
 using Ordo.Server.Options;

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Ordo.Client;
 using Ordo.Server.Operations;
 using Ordo.Server.Options;
 using Ordo.StateMachine;

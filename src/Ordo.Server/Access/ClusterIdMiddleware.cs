@@ -1,6 +1,5 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
-using Ordo.Client;
 using Ordo.Server.Operations;
 using Ordo.Server.Runtime;
 

@@ -1,5 +1,4 @@
 using Microsoft.AspNetCore.Http;
-using Ordo.Client;
 using Ordo.Server.Http;
 using Ordo.Server.Operations;
 

@@ -1,7 +1,6 @@
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
-using Ordo.Client;
 using Ordo.Server.Features;
 using Ordo.Server.Http;
 using Ordo.Server.Operations;

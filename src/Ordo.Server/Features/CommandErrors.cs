@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Ordo.Client;
 using Ordo.Server.Operations;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;

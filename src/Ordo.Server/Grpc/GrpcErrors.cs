@@ -1,5 +1,4 @@
 using Grpc.Core;
-using Ordo.Client;
 using Ordo.Server.Operations;
 
 namespace Ordo.Server.Grpc;

@@ -5,7 +5,6 @@ using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.Logging;
 using Ordo.Server.Options;
 using Ordo.Server.Runtime;
-using Ordo.Shared;
 
 namespace Ordo.Server;
 

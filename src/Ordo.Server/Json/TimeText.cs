@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Google.Protobuf.WellKnownTypes;
-using Ordo.Client;
 
 namespace Ordo.Server.Json;
 

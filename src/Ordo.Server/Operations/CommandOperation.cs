@@ -1,4 +1,3 @@
-using Ordo.Client;
 using Ordo.Protocol.V1;
 using Ordo.StateMachine;
 

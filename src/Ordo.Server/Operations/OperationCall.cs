@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Google.Protobuf;
-using Ordo.Client;
 using Ordo.Protocol.V1;
 using Ordo.Server.Access;
 using Ordo.Server.Features;

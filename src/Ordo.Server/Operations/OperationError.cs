@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using Ordo.Client;
 using Ordo.Protocol.V1;
 using Ordo.Replication;
 using FailureKind = Ordo.Replication.FailureKind;

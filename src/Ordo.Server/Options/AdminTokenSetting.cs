@@ -7,7 +7,6 @@ namespace Ordo.Server.Options;
 internal static class AdminTokenSetting
 {
     private const string HashPrefix = "sha256:";
-    private const int MinTokenLength = 20;
 
     /// <summary>Returns a value that lets a member recognize a token, but does not let anyone use it.</summary>
     public static string Conceal(string token) => HashPrefix + ComputeHash(token);
@@ -16,7 +15,7 @@ internal static class AdminTokenSetting
     public static bool IsValid(string value) =>
         FindHash(value) is { } hash
             ? hash.Length == 2 * SHA256.HashSizeInBytes && hash.All(char.IsAsciiHexDigit) && hash != ComputeHash("")
-            : value.Trim().Length >= MinTokenLength;
+            : value.Trim().Length >= ProtocolLimits.MinTokenLength;
 
     /// <summary>Returns the token's hash in lowercase hexadecimal, or an empty string if there is no token.</summary>
     public static string GetHash(string value) => value.Length == 0 ? "" : FindHash(value) ?? ComputeHash(value);

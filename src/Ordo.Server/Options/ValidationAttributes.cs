@@ -1,5 +1,4 @@
 using System.ComponentModel.DataAnnotations;
-using Ordo.Client;
 using Ordo.Server.Backends.Etcd;
 using Ordo.Server.ZooKeeper;
 using Ordo.Shared;

@@ -5,7 +5,6 @@ using System.Security.Cryptography;
 using System.Text;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
-using Ordo.Client;
 using Ordo.Server.Access;
 using Ordo.Server.Features;
 using Ordo.Server.FlowControl;

@@ -35,8 +35,16 @@ public sealed class ProjectReferenceTests
         {
             "src" when project.Name == "Ordo.Cli" => AllowedLibraryReferences.Keys,
             "src" => AllowedLibraryReferences.GetValueOrDefault(project.Name, []),
-            "integrations" => ["Ordo.Client"],
-            "systems" => ["Ordo.Primitives", "Ordo.Storage", "Ordo.CommandLine", "Ordo.Client", "Ordo.Server"],
+            "integrations" => ["Ordo.Protocol", "Ordo.Client"],
+            "systems" =>
+            [
+                "Ordo.Primitives",
+                "Ordo.Storage",
+                "Ordo.CommandLine",
+                "Ordo.Protocol",
+                "Ordo.Client",
+                "Ordo.Server",
+            ],
             "tools" when project.Name is "Ordo.Simulation" or "Ordo.Lab" =>
             [
                 .. MemberCoreProjectNames,
@@ -44,7 +52,14 @@ public sealed class ProjectReferenceTests
             ],
             "tools" when project.Name == "Ordo.TestKit" => [],
             "samples" when project.Name == "Shop.AppHost" => ["Ordo.Aspire.Hosting", "Ordo.Cli", "Shop"],
-            "samples" or "docs" => ["Ordo.Client", "Ordo.Server", "Ordo.AspNetCore", "Ordo.EntityFrameworkCore"],
+            "samples" or "docs" =>
+            [
+                "Ordo.Protocol",
+                "Ordo.Client",
+                "Ordo.Server",
+                "Ordo.AspNetCore",
+                "Ordo.EntityFrameworkCore",
+            ],
             // Test projects and the remaining tools may reference any project except a test project.
             _ => ProjectFile
                 .All.Select(other => other.Name)

@@ -32,6 +32,17 @@ public sealed class ServerLayerTests
         Assert.DoesNotContain(used, type => IsInNamespace(type, "Ordo.Raft") || IsInNamespace(type, "Ordo.Storage"));
     }
 
+    [Fact]
+    public void Only_embedding_uses_the_client()
+    {
+        var client = ProjectAssembly.Load("Ordo.Client");
+        var users = ServerTypes
+            .Where(type => ILReferenceScanner.Scan([type]).ReferencedTypes.Any(used => used.Assembly == client))
+            .ToList();
+        Assert.NotEmpty(users);
+        Assert.DoesNotContain(users, type => !IsInNamespace(type, "Ordo.Server.Embedded"));
+    }
+
     [Theory]
     [InlineData("Ordo.Server.Http")]
     [InlineData("Ordo.Server.Grpc")]

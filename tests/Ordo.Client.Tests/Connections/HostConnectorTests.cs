@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Authentication;
-using Ordo.Client.Connections;
 using Ordo.Client.Tests.Fakes;
+using Ordo.Protocol;
 
 namespace Ordo.Client.Tests.Connections;
 

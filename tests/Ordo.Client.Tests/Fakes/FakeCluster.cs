@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
+using Ordo.Protocol;
 using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Tests.Fakes;

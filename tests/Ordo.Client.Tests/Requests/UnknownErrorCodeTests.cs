@@ -1,4 +1,5 @@
 using Ordo.Client.Tests.Fakes;
+using Ordo.Protocol;
 using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Tests.Requests;

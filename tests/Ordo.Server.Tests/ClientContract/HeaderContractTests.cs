@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Ordo.Client;
+using Ordo.Protocol;
 
 namespace Ordo.Server.Tests.ClientContract;
 
@@ -36,7 +37,7 @@ public sealed class HeaderContractTests(ClientContractFixture clients) : IClassF
     [ClassData(typeof(AllTransports))]
     public async Task Trace_context_is_omitted_if_a_batch_has_no_space_for_it(Transport transport)
     {
-        const int FullBytes = ClientLimits.MaxBatchBytes / 1000;
+        const int FullBytes = ProtocolLimits.MaxBatchBytes / 1000;
         var topic = clients.GetClient(transport).GetTopic($"batch-{transport}");
         using var activity = new Activity("publish").Start();
         var traceBytes = ClientLimits.GetHeadersSize(TraceHeaders.Capture());
@@ -57,7 +58,7 @@ public sealed class HeaderContractTests(ClientContractFixture clients) : IClassF
     public async Task Largest_message_with_the_largest_headers_survives_tracing_and_replay(Transport transport)
     {
         var topic = clients.GetClient(transport).GetTopic($"largest-{transport}");
-        var value = new string('x', ClientLimits.MaxHeadersBytes - 33);
+        var value = new string('x', ProtocolLimits.MaxHeadersBytes - 33);
         using var activity = new Activity("publish").Start();
         await Assert.ThrowsAsync<ArgumentException>(async () =>
             await topic.PublishAsync(WithHeader(value + "x"), cancellationToken: TestToken)

@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Ordo.Client;
+using Ordo.Protocol;
 using Ordo.Server.Tests.Hosting;
 
 namespace Ordo.Server.Tests.Http;

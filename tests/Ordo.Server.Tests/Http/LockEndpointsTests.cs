@@ -1,4 +1,4 @@
-using Ordo.Client;
+using Ordo.Protocol;
 using Ordo.Server.Tests.Hosting;
 using Ordo.StateMachine;
 using static Ordo.Server.Tests.Http.LockRequests;

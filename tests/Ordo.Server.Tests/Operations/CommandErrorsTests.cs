@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Ordo.Protocol;
 using Ordo.Server.Features;
 using Ordo.Server.Grpc;
 using Ordo.StateMachine;

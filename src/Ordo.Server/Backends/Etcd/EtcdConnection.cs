@@ -6,10 +6,8 @@ using System.Security.Cryptography.X509Certificates;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Microsoft.Extensions.Logging;
-using Ordo.Client.Connections;
 using Ordo.Replication;
 using Ordo.Server.Runtime;
-using Ordo.Shared;
 
 namespace Ordo.Server.Backends.Etcd;
 

@@ -1,4 +1,3 @@
-using Ordo.Client;
 using Ordo.Server.Operations;
 using Ordo.StateMachine;
 

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
-using Ordo.Client;
 using Ordo.Protocol.V1;
 using Ordo.Replication;
 using Ordo.Server.FlowControl;
@@ -31,7 +30,7 @@ internal sealed class RequestStream(IDuplexStream<ExecuteRequest, ExecuteRespons
     /// The size limit of a request frame. The longest topic message fits within it. So does a full frame in which every
     /// name, idempotency key and fence has the maximum length.
     /// </summary>
-    public const int MaxRequestFrameBytes = 1024 * 1024;
+    public const int MaxRequestFrameBytes = ProtocolLimits.MaxRequestBytes;
 
     /// <summary>The stream stops reading while this many items are waiting for their reply to be sent.</summary>
     private const int MaxOutstandingItems = 8192;

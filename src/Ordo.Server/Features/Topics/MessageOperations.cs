@@ -16,7 +16,7 @@ internal static class MessageOperations
     /// The longest time that a read may wait for a message. Proxies tend to drop a connection that is silent for
     /// longer.
     /// </summary>
-    public static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(5);
+    public static readonly TimeSpan MaxWait = ProtocolLimits.MaxMessageWait;
 
     private const int MessageObjectBytes = 320;
     private const int HeaderObjectBytes = 200;

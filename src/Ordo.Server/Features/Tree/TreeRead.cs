@@ -4,7 +4,6 @@ using Ordo.Server.FlowControl;
 using Ordo.Server.Operations;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
-using OrdoErrorCode = Ordo.Client.OrdoErrorCode;
 
 namespace Ordo.Server.Features;
 

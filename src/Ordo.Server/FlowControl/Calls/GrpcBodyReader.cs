@@ -8,7 +8,6 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
-using Ordo.Client;
 using Ordo.Server.Features;
 using Ordo.Server.Grpc;
 using Ordo.Server.Operations;

@@ -3,7 +3,6 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using Microsoft.Extensions.Logging;
-using Ordo.Client.Connections;
 using Ordo.Primitives;
 using Ordo.Replication;
 using Ordo.Replication.Wire;

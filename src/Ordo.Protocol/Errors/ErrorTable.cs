@@ -1,8 +1,9 @@
 using Grpc.Core;
+using Ordo.Client;
 using Ordo.Protocol.V1;
 using static Grpc.Core.StatusCode;
 
-namespace Ordo.Client;
+namespace Ordo.Protocol;
 
 /// <summary>Defines how each <see cref="OrdoErrorCode"/> appears in HTTP, in gRPC and in .NET.</summary>
 /// <remarks>The server and the client share this table, so they cannot disagree about an error.</remarks>

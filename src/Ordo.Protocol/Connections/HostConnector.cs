@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 
-namespace Ordo.Client.Connections;
+namespace Ordo.Protocol;
 
 /// <summary>Connects to whichever address of a host name responds first. It is thread-safe.</summary>
 /// <remarks>

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
-namespace Ordo.Shared;
+namespace Ordo.Protocol;
 
 /// <summary>Loads a certificate and its private key from PEM in a form that TLS can use on every platform.</summary>
 /// <remarks>

@@ -3,9 +3,10 @@ using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using Google.Rpc;
 using Grpc.Core;
+using Ordo.Client;
 using Ordo.Protocol.V1;
 
-namespace Ordo.Client;
+namespace Ordo.Protocol;
 
 /// <summary>Creates a <see cref="Problem"/>, and carries it in the details of a gRPC status.</summary>
 /// <remarks>The details follow https://google.aip.dev/193.</remarks>

@@ -1,3 +1,4 @@
+// Applications use this type with the client's exceptions, so it shares their namespace.
 namespace Ordo.Client;
 
 /// <summary>Why a request failed. Each value corresponds to one error code of the HTTP and gRPC APIs.</summary>

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Google.Protobuf.WellKnownTypes;
 
-namespace Ordo.Client;
+namespace Ordo.Protocol;
 
 /// <summary>Parses the durations of the HTTP API, the CLI, and the settings of clients and members.</summary>
 internal static partial class DurationParser

@@ -1,7 +1,7 @@
 using Grpc.Core;
 using Ordo.Protocol.V1;
 
-namespace Ordo.Client;
+namespace Ordo.Protocol;
 
 /// <summary>One row of the <see cref="ErrorTable"/>.</summary>
 /// <param name="WireCode">The <c>code</c> of a <see cref="Problem"/>.</param>
