@@ -33,7 +33,7 @@ internal sealed class RaftLogBackend : ILogBackend
     private readonly TimeSpan _diskStallTimeout;
     private readonly ProposalQueue _proposals;
     private readonly LinearizableReadQueue _reads;
-    private readonly ForwardedCommandDeduplicator _commandAdmission = new();
+    private readonly ForwardedCommandDeduplicator _deduplicator = new();
     private readonly ClusterClock _clusterClock;
     private readonly List<(MemberId From, ForwardedCommands Commands)> _bufferedForwardedCommands = [];
 
@@ -131,7 +131,7 @@ internal sealed class RaftLogBackend : ILogBackend
     /// Whether this member leads, has applied all entries of earlier terms, and knows the cluster time.
     /// </summary>
     private bool IsReadyLeader =>
-        IsLeader && _commandAdmission.IsAdmittingInTerm(Raft.Term) && _clusterClock.IsQuorumTimeCurrent(Now);
+        IsLeader && _deduplicator.IsAcceptingInTerm(Raft.Term) && _clusterClock.IsQuorumTimeCurrent(Now);
 
     private bool CanAcceptCommands => IsReadyLeader && Raft.CanAcceptProposals && _hasFreeDiskSpace;
 
@@ -235,7 +235,7 @@ internal sealed class RaftLogBackend : ILogBackend
     {
         if (IsLeader && term == Raft.Term)
         {
-            _commandAdmission.StartAdmitting(term, state);
+            _deduplicator.StartAccepting(term, state);
             _groupCommitPolicy = new GroupCommitPolicy(Now);
             UpdateClusterTime(state);
         }
@@ -344,7 +344,7 @@ internal sealed class RaftLogBackend : ILogBackend
     /// </summary>
     private void UpdateClusterTime(OrdoState state)
     {
-        if (!IsLeader || !_commandAdmission.IsAdmittingInTerm(Raft.Term))
+        if (!IsLeader || !_deduplicator.IsAcceptingInTerm(Raft.Term))
         {
             return;
         }
@@ -475,5 +475,5 @@ internal sealed class RaftLogBackend : ILogBackend
     }
 
     private ForwardRejected? Propose(MemberId origin, ForwardedCommands commands, string? rejectionReason) =>
-        _commandAdmission.ProposeOnce(Raft, origin, commands, _clusterClock.QuorumTimeMs, rejectionReason);
+        _deduplicator.ProposeOnce(Raft, origin, commands, _clusterClock.QuorumTimeMs, rejectionReason);
 }

@@ -40,7 +40,7 @@ public sealed class LinearizableReadQueue(ulong incarnation, MemberOptions optio
 
     /// <summary>Adds a read, which stays until its deadline at the latest.</summary>
     /// <remarks>
-    /// The queue has no limit of its own. Admission control limits the calls that arrive over the network. A program
+    /// The queue has no limit of its own. Flow control limits the calls that arrive over the network. A program
     /// that embeds the member must limit its own concurrent calls.
     /// </remarks>
     public void Add(ReadInput read)

@@ -21,7 +21,7 @@ public sealed record DirectoryIdentity(MemberId Member, Guid DirectoryId, Cluste
     public ClusterProposal? AcceptedProposal { get; init; }
 
     /// <summary>
-    /// The ID of a cluster that has contacted this directory without admitting it, or an empty ID. After such a
+    /// The ID of a cluster that has contacted this directory without adding it, or an empty ID. After such a
     /// contact, the directory takes no part in an initialization.
     /// </summary>
     public Guid DiscoveredClusterId { get; init; }

@@ -56,12 +56,12 @@ internal sealed class InitializationRound(IReadOnlyList<LifecycleEffect.ProbePee
     {
         List<Handshake> answers = [.. _replies.Append(own).OrderBy(answer => answer.From.Value)];
         var ownReport = own.InitializationReport!;
-        if (answers.Find(answer => answer.SenderConfiguration is not null) is { } admitted)
+        if (answers.Find(answer => answer.SenderConfiguration is not null) is { } joined)
         {
-            var clusterId = admitted.SenderConfiguration!.ClusterId;
+            var clusterId = joined.SenderConfiguration!.ClusterId;
             return clusterId == ownReport.AcceptedProposal?.ClusterId
                 ? new InitializationStep.Wait($"Member {own.From} has not joined the new cluster {clusterId} yet.")
-                : new InitializationStep.Refuse($"Member {admitted.From} is already initialized. {ownReport.Refusal}");
+                : new InitializationStep.Refuse($"Member {joined.From} is already initialized. {ownReport.Refusal}");
         }
 
         var reports = answers.ConvertAll(answer => answer.InitializationReport!);

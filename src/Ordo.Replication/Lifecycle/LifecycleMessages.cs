@@ -26,21 +26,21 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
     /// <summary>Describes the settings that all members of a new cluster share. Members compare this text.</summary>
     public string DescribeSharedSettings(ExternalLogState? externalLog)
     {
-        var members = AdmissionMachine.FormatMemberIds(options.Members.Select(member => member.Id));
+        var members = JoinMachine.FormatMemberIds(options.Members.Select(member => member.Id));
         var location = externalLog is ExternalLogState.Empty log ? $" ({log.Location})" : "";
         var tls = options.SupportsPeerTls ? "on" : "off";
         return $"the member list [{members}], the backend {options.LogBackend.Name}{location} and peer TLS {tls}";
     }
 
     /// <summary>Explains to a client why the member accepts no requests. Shutdown has a separate message.</summary>
-    public string DescribeRejection(AdmissionMachine admission, string? corruption, ExternalLogState? externalLog) =>
-        admission.State switch
+    public string DescribeRejection(JoinMachine machine, string? corruption, ExternalLogState? externalLog) =>
+        machine.State switch
         {
-            DirectoryState.Admitted => "This member is starting. Retry after a moment.",
+            DirectoryState.Joined => "This member is starting. Retry after a moment.",
             DirectoryState.Uninitialized when externalLog is ExternalLogState.Occupied log => log.Reason,
             DirectoryState.Uninitialized when externalLog is ExternalLogState.Unavailable log => log.Reason,
-            DirectoryState.Uninitialized when admission.Identity.DiscoveredClusterId != Guid.Empty =>
-                $"This member does not belong to cluster {admission.Identity.DiscoveredClusterId} yet. If it has run "
+            DirectoryState.Uninitialized when machine.Identity.DiscoveredClusterId != Guid.Empty =>
+                $"This member does not belong to cluster {machine.Identity.DiscoveredClusterId} yet. If it has run "
                     + "before, check the path of its data directory. "
                     + (
                         options.LogBackend.StoresLogLocally
@@ -54,7 +54,7 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
                     + "holds no cluster. If it has run before, check the path and its volume. Only if this cluster "
                     + "has never existed, run 'ordo cluster init'.",
             DirectoryState.DataLost => "The data directory of this member is empty, but the member joined cluster "
-                + $"{admission.Identity.DiscoveredClusterId} with a different directory, so the member "
+                + $"{machine.Identity.DiscoveredClusterId} with a different directory, so the member "
                 + "does not vote. Put its original directory back and restart. If that directory is lost, run "
                 + $"'ordo cluster replace {self.Id}'.",
             DirectoryState.RolledBack =>
@@ -65,14 +65,14 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
             DirectoryState.Removed =>
                 "This member was removed from the cluster, or another server replaced it. To let this member join "
                     + "again, start it with an empty directory.",
-            _ => throw new MemberInvariantException($"Unknown directory state {admission.State}."),
+            _ => throw new MemberInvariantException($"Unknown directory state {machine.State}."),
         };
 
     /// <summary>Returns the notification for the current state, or null if the state needs no attention.</summary>
     /// <remarks>The log has the same explanation as a rejection, and adds the path, which clients do not see.</remarks>
-    public LifecycleEffect.Notify? DescribeState(AdmissionMachine admission)
+    public LifecycleEffect.Notify? DescribeState(JoinMachine machine)
     {
-        var stateEvent = admission.State switch
+        var stateEvent = machine.State switch
         {
             DirectoryState.Uninitialized => LifecycleEvent.Uninitialized,
             DirectoryState.DataLost => LifecycleEvent.DataLost,
@@ -82,11 +82,11 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
         };
         return stateEvent == LifecycleEvent.None
             ? null
-            : new(stateEvent, $"{Directory}: {DescribeRejection(admission, corruption: null, externalLog: null)}");
+            : new(stateEvent, $"{Directory}: {DescribeRejection(machine, corruption: null, externalLog: null)}");
     }
 
     /// <summary>Reports that a new data directory has become part of a cluster.</summary>
-    public LifecycleEffect.Notify DescribeAdmission(DirectoryIdentity identity) =>
+    public LifecycleEffect.Notify DescribeJoin(DirectoryIdentity identity) =>
         identity.AcceptedProposal is { } proposal
             ? new(
                 LifecycleEvent.ClusterCreated,

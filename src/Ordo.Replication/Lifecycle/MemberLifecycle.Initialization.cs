@@ -23,10 +23,10 @@ public sealed partial class MemberLifecycle
         {
             request.OnCompleted(new(InitializationOutcome.Unavailable, Member.StoppingMessage));
         }
-        else if (_admission.Identity.Configuration is not null)
+        else if (_joinMachine.Identity.Configuration is not null)
         {
             request.OnCompleted(
-                DescribeOwnCluster(isNew: _admission.Identity.AcceptedProposal?.AttemptId == request.AttemptId)
+                DescribeOwnCluster(isNew: _joinMachine.Identity.AcceptedProposal?.AttemptId == request.AttemptId)
             );
         }
         else if (_initializations.Count == MaxPendingInitializations)
@@ -60,7 +60,7 @@ public sealed partial class MemberLifecycle
         )
         {
             initialization.Round.OnReply(probe, reply);
-            UpdateAdmission(now, () => _admission.HandleHandshake(reply));
+            UpdateJoinState(now, () => _joinMachine.HandleHandshake(reply));
         }
         else
         {
@@ -75,7 +75,7 @@ public sealed partial class MemberLifecycle
     /// <summary>Reports the state of the external log. The host polls it while the directory has no cluster.</summary>
     public void OnExternalLogRead(ExternalLogState state, Instant now)
     {
-        if (_admission.Identity is not { Configuration: null } identity)
+        if (_joinMachine.Identity is not { Configuration: null } identity)
         {
             return;
         }
@@ -90,7 +90,7 @@ public sealed partial class MemberLifecycle
             else
             {
                 var configuration = CreateStaticConfiguration(log.ClusterId, log.AdminTokenHash)!;
-                UpdateAdmission(now, () => _admission.JoinCluster(configuration));
+                UpdateJoinState(now, () => _joinMachine.JoinCluster(configuration));
             }
         }
 
@@ -158,7 +158,7 @@ public sealed partial class MemberLifecycle
                     RequiresPeerTls = Options.SupportsPeerTls,
                     AdminTokenHash = proposal.AdminTokenHash,
                 };
-                UpdateAdmission(now, () => _admission.JoinCluster(configuration));
+                UpdateJoinState(now, () => _joinMachine.JoinCluster(configuration));
 
                 // The peers learn of the commit from this member's next handshake.
                 Effects.Enqueue(new LifecycleEffect.ReconnectToPeers(ClosesInboundConnections: false));
@@ -181,7 +181,7 @@ public sealed partial class MemberLifecycle
     {
         if (offered is not null && CreateInitializationReport() is { Refusal: null, WaitReason: null })
         {
-            UpdateAdmission(now, () => _admission.AcceptProposal(offered));
+            UpdateJoinState(now, () => _joinMachine.AcceptProposal(offered));
         }
     }
 
@@ -221,7 +221,7 @@ public sealed partial class MemberLifecycle
 
     private InitializationResult DescribeOwnCluster(bool isNew)
     {
-        var clusterId = _admission.Identity.Configuration!.ClusterId;
+        var clusterId = _joinMachine.Identity.Configuration!.ClusterId;
         return isNew
             ? new(InitializationOutcome.Initialized, $"Initialized cluster {clusterId}.", clusterId)
             : new(

@@ -42,7 +42,7 @@ public sealed partial class MemberLifecycle
     private readonly LifecycleMessages _messages;
     private readonly HashSet<MemberId> _handshakenPeers = [];
 
-    private AdmissionMachine _admission;
+    private JoinMachine _joinMachine;
     private MemberPhase _phase;
     private Instant _phaseDeadline = Instant.DistantFuture;
     private volatile LifecycleStatus _status;
@@ -84,7 +84,7 @@ public sealed partial class MemberLifecycle
             identity = identity with { Configuration = configuration };
         }
 
-        _admission = new AdmissionMachine(MemberIds, identity);
+        _joinMachine = new JoinMachine(MemberIds, identity);
         SaveIdentityIfChanged();
         _status = CreateStatus();
     }
@@ -126,7 +126,7 @@ public sealed partial class MemberLifecycle
         NotifyOfDirectoryState();
         if (Options.LogBackend.StoresLogLocally || !_isNewDirectory)
         {
-            Effects.Enqueue(new LifecycleEffect.ConnectToPeers(_admission.Identity.Configuration));
+            Effects.Enqueue(new LifecycleEffect.ConnectToPeers(_joinMachine.Identity.Configuration));
         }
 
         EnterPhase(MemberPhase.WaitingForCluster, _isListeningForCluster ? now + Options.DiscoveryPeriod : null);
@@ -173,7 +173,7 @@ public sealed partial class MemberLifecycle
     /// <summary>Creates the handshake that the host is about to send to a peer.</summary>
     public Handshake CreateHandshake(MemberId peer)
     {
-        var handshake = _admission.CreateOutgoingHandshake(peer, Progress.Metadata?.GetPeerIncarnationRecord(peer));
+        var handshake = _joinMachine.CreateOutgoingHandshake(peer, Progress.Metadata?.GetPeerIncarnationRecord(peer));
         return handshake with
         {
             // After a failure, the newest configuration may not be durable, so no peer may adopt it.
@@ -189,8 +189,8 @@ public sealed partial class MemberLifecycle
     public HandshakeResult HandleHandshake(Handshake handshake, Instant now)
     {
         HandshakeRejection? rejection = null;
-        _admission.FlushedRecordNumber = Progress.FlushedRecordNumber;
-        UpdateAdmission(now, () => rejection = _admission.HandleHandshake(handshake));
+        _joinMachine.FlushedRecordNumber = Progress.FlushedRecordNumber;
+        UpdateJoinState(now, () => rejection = _joinMachine.HandleHandshake(handshake));
         AcceptProposal(handshake.OfferedProposal, now);
         if (IsClosedToPeers)
         {
@@ -232,9 +232,9 @@ public sealed partial class MemberLifecycle
     public void OnConfigurationApplied(ClusterConfiguration configuration, Instant now)
     {
         // Ignore a report that arrives after the data directory was reset. A reset directory belongs to no cluster.
-        if (_admission.Identity.Configuration is not null)
+        if (_joinMachine.Identity.Configuration is not null)
         {
-            UpdateAdmission(now, () => _admission.ApplyNewerConfiguration(configuration));
+            UpdateJoinState(now, () => _joinMachine.ApplyNewerConfiguration(configuration));
         }
     }
 
@@ -256,7 +256,7 @@ public sealed partial class MemberLifecycle
     /// </remarks>
     public void OnStorageCorrupt(CorruptFileException corruption, Instant now)
     {
-        if (!_admission.TryMarkCorruptForReplacement())
+        if (!_joinMachine.TryMarkCorruptForReplacement())
         {
             Fail(corruption, now);
             return;
@@ -331,24 +331,24 @@ public sealed partial class MemberLifecycle
     }
 
     /// <summary>
-    /// Passes an event to the admission state machine. Saves any change to the directory's identity, and then acts on
+    /// Passes an event to the join state machine. Saves any change to the directory's identity, and then acts on
     /// the new state.
     /// </summary>
-    private void UpdateAdmission(Instant now, Action update)
+    private void UpdateJoinState(Instant now, Action update)
     {
         if (IsClosedToPeers)
         {
             return;
         }
 
-        var previousState = _admission.State;
-        var previousConfiguration = _admission.Identity.Configuration;
+        var previousState = _joinMachine.State;
+        var previousConfiguration = _joinMachine.Identity.Configuration;
         update();
         try
         {
             SaveIdentityIfChanged();
         }
-        catch (DiskFullException) when (WasAdmitted(previousState) && _admission.State != DirectoryState.RolledBack)
+        catch (DiskFullException) when (HasEverJoined(previousState) && _joinMachine.State != DirectoryState.RolledBack)
         {
             // The member can continue without this write, because only the cluster configuration has changed. The next
             // update tries to save it again. After a restart, the member learns the configuration from its log or a
@@ -361,39 +361,39 @@ public sealed partial class MemberLifecycle
         }
 
         // The state Uninitialized was already logged at startup.
-        if (_admission.State != previousState && _admission.State != DirectoryState.Uninitialized)
+        if (_joinMachine.State != previousState && _joinMachine.State != DirectoryState.Uninitialized)
         {
             NotifyOfDirectoryState();
         }
 
-        if (_admission.Identity.Configuration != previousConfiguration)
+        if (_joinMachine.Identity.Configuration != previousConfiguration)
         {
-            Effects.Enqueue(new LifecycleEffect.ConnectToPeers(_admission.Identity.Configuration));
+            Effects.Enqueue(new LifecycleEffect.ConnectToPeers(_joinMachine.Identity.Configuration));
         }
 
         FollowDirectoryState(now);
-        if (previousConfiguration is null && _admission.Identity.Configuration is not null)
+        if (previousConfiguration is null && _joinMachine.Identity.Configuration is not null)
         {
-            CompleteInitializations(DescribeOwnCluster(isNew: _admission.Identity.AcceptedProposal is not null));
+            CompleteInitializations(DescribeOwnCluster(isNew: _joinMachine.Identity.AcceptedProposal is not null));
         }
     }
 
     /// <summary>Whether a member in this state has already recorded on disk that it joined a cluster.</summary>
-    private static bool WasAdmitted(DirectoryState state) =>
-        state is DirectoryState.Admitted or DirectoryState.Corrupt or DirectoryState.Replaced or DirectoryState.Removed;
+    private static bool HasEverJoined(DirectoryState state) =>
+        state is DirectoryState.Joined or DirectoryState.Corrupt or DirectoryState.Replaced or DirectoryState.Removed;
 
     /// <summary>
     /// Starts the member when its directory belongs to the cluster, and stops the member when that is no longer true.
     /// </summary>
     private void FollowDirectoryState(Instant now)
     {
-        var belongsToCluster = _admission.State == DirectoryState.Admitted;
+        var belongsToCluster = _joinMachine.State == DirectoryState.Joined;
         switch (_phase)
         {
             case MemberPhase.WaitingForCluster when belongsToCluster:
                 OpenStorage();
                 break;
-            case MemberPhase.WaitingForCluster when _admission.State == DirectoryState.Replaced:
+            case MemberPhase.WaitingForCluster when _joinMachine.State == DirectoryState.Replaced:
                 QuarantineDirectory(now);
                 break;
             case >= MemberPhase.Recovering and <= MemberPhase.Running when !belongsToCluster:
@@ -412,7 +412,7 @@ public sealed partial class MemberLifecycle
     {
         if (_isNewDirectory)
         {
-            Effects.Enqueue(_messages.DescribeAdmission(_admission.Identity));
+            Effects.Enqueue(_messages.DescribeJoin(_joinMachine.Identity));
         }
 
         _isStorageInUse = true;
@@ -427,7 +427,7 @@ public sealed partial class MemberLifecycle
     private void SaveIncarnation(Instant now)
     {
         var recovered = _stateAwaitingIncarnation!;
-        var identity = _admission.CreateIdentityForStart(recovered.IncarnationRecord);
+        var identity = _joinMachine.CreateIdentityForStart(recovered.IncarnationRecord);
         try
         {
             _directory.UpdateIdentity(identity);
@@ -444,7 +444,7 @@ public sealed partial class MemberLifecycle
         }
 
         _stateAwaitingIncarnation = null;
-        _admission.OnStorageOpened(identity);
+        _joinMachine.OnStorageOpened(identity);
         Progress.OnStorageRecovered(recovered);
         _handshakenPeers.Clear();
         EnterPhase(MemberPhase.WaitingForPeers, now + Options.PeerHandshakeTimeout);
@@ -460,7 +460,7 @@ public sealed partial class MemberLifecycle
     {
         if (
             _phase == MemberPhase.WaitingForPeers
-            && _admission.Identity.Configuration!.GetPeersOf(_self.Id).All(peer => _handshakenPeers.Contains(peer.Id))
+            && _joinMachine.Identity.Configuration!.GetPeersOf(_self.Id).All(peer => _handshakenPeers.Contains(peer.Id))
         )
         {
             StartMember();
@@ -469,7 +469,7 @@ public sealed partial class MemberLifecycle
 
     private void StartMember()
     {
-        var identity = _admission.Identity;
+        var identity = _joinMachine.Identity;
         var configuration = identity.Configuration!.WithDefaultAddresses(Options.Members);
         EnterPhase(MemberPhase.Starting);
         Effects.Enqueue(new LifecycleEffect.StartMember(identity with { Configuration = configuration }));
@@ -477,7 +477,7 @@ public sealed partial class MemberLifecycle
 
     /// <summary>
     /// Moves the directory's files into a quarantine folder, because the cluster no longer relies on them. The member
-    /// then waits to be admitted with the empty directory.
+    /// then waits to join with the empty directory.
     /// </summary>
     private void QuarantineDirectory(Instant now)
     {
@@ -491,7 +491,7 @@ public sealed partial class MemberLifecycle
             return;
         }
 
-        _admission = new AdmissionMachine(MemberIds, _directory.Identity);
+        _joinMachine = new JoinMachine(MemberIds, _directory.Identity);
         _isNewDirectory = true;
         _corruption = null;
         Progress.OnDirectoryReset();
@@ -541,17 +541,17 @@ public sealed partial class MemberLifecycle
         {
             rejection = Member.StoppingMessage;
         }
-        else if (_phase != MemberPhase.Running || _admission.State != DirectoryState.Admitted)
+        else if (_phase != MemberPhase.Running || _joinMachine.State != DirectoryState.Joined)
         {
-            rejection = _messages.DescribeRejection(_admission, _corruption, _externalLog);
+            rejection = _messages.DescribeRejection(_joinMachine, _corruption, _externalLog);
         }
 
-        return new LifecycleStatus(_phase, _admission.State, _admission.Identity, rejection, _hasFinishedStartup);
+        return new LifecycleStatus(_phase, _joinMachine.State, _joinMachine.Identity, rejection, _hasFinishedStartup);
     }
 
     private void NotifyOfDirectoryState()
     {
-        if (_messages.DescribeState(_admission) is { } notice)
+        if (_messages.DescribeState(_joinMachine) is { } notice)
         {
             Effects.Enqueue(notice);
         }
@@ -559,9 +559,9 @@ public sealed partial class MemberLifecycle
 
     private void SaveIdentityIfChanged()
     {
-        if (!ReferenceEquals(_admission.Identity, _directory.Identity))
+        if (!ReferenceEquals(_joinMachine.Identity, _directory.Identity))
         {
-            _directory.UpdateIdentity(_admission.Identity);
+            _directory.UpdateIdentity(_joinMachine.Identity);
         }
     }
 

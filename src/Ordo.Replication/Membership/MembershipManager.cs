@@ -81,7 +81,7 @@ internal sealed class MembershipManager(
     /// <c>IsSeen</c> is false for a peer that has not reported its version yet.
     /// </summary>
     /// <remarks>
-    /// A member that waits to join counts too. The leader could admit it with an old version while the command that
+    /// A member that waits to join counts too. The leader could let it join with an old version while the command that
     /// raises the level is on its way to the log.
     /// </remarks>
     public IEnumerable<(MemberId Member, bool IsSeen)> GetMembersBelowFeatureLevel(int level) =>
@@ -139,7 +139,7 @@ internal sealed class MembershipManager(
 
     /// <summary>
     /// Proposes the next change that needs no operator, if this member is the leader. Such a change replaces a corrupt
-    /// member, admits or promotes a member, or makes TLS mandatory.
+    /// member, lets a member join, promotes one, or makes TLS mandatory.
     /// </summary>
     public void ProposeAutomaticChange(ILogBackend log, int level, Instant now)
     {

@@ -16,23 +16,23 @@ internal sealed class ForwardedCommandDeduplicator
         "The leader cannot read this member's commands. "
         + "Check that all members run the same version, and restart this member.";
 
-    private readonly (ulong Incarnation, ulong Number)[] _lastAdmittedCommandIdByMember = new (ulong, ulong)[
+    private readonly (ulong Incarnation, ulong Number)[] _lastProposedCommandIdByMember = new (ulong, ulong)[
         MemberId.MaxValue + 1
     ];
     private ModuleSet _modules = OrdoModules.Default;
-    private Term _admittingTerm;
+    private Term _acceptingTerm;
     private long _lastStampedClusterTimeMs;
 
-    public bool IsAdmittingInTerm(Term term) => _admittingTerm == term && term > default(Term);
+    public bool IsAcceptingInTerm(Term term) => _acceptingTerm == term && term > default(Term);
 
-    public void StartAdmitting(Term term, OrdoState state)
+    public void StartAccepting(Term term, OrdoState state)
     {
-        _admittingTerm = term;
+        _acceptingTerm = term;
         _modules = state.Modules;
         _lastStampedClusterTimeMs = state.ClusterTimeMs;
         for (var member = 1; member <= MemberId.MaxValue; member++)
         {
-            _lastAdmittedCommandIdByMember[member] = state.GetLastAppliedCommandId(new MemberId(member));
+            _lastProposedCommandIdByMember[member] = state.GetLastAppliedCommandId(new MemberId(member));
         }
     }
 
@@ -46,13 +46,13 @@ internal sealed class ForwardedCommandDeduplicator
         string? rejectionReason
     )
     {
-        ref var lastAdmitted = ref _lastAdmittedCommandIdByMember[origin.Value];
-        if (forwarded.Incarnation < lastAdmitted.Incarnation)
+        ref var lastProposed = ref _lastProposedCommandIdByMember[origin.Value];
+        if (forwarded.Incarnation < lastProposed.Incarnation)
         {
             return null; // The member sent these commands before its latest restart.
         }
 
-        var expected = forwarded.Incarnation == lastAdmitted.Incarnation ? lastAdmitted.Number + 1 : 1;
+        var expected = forwarded.Incarnation == lastProposed.Incarnation ? lastProposed.Number + 1 : 1;
         if (forwarded.FirstCommandNumber > expected)
         {
             return new ForwardRejected(forwarded.Incarnation, expected, HasMissingCommands: true, Reason: null);
@@ -100,7 +100,7 @@ internal sealed class ForwardedCommandDeduplicator
             }
 
             _lastStampedClusterTimeMs = hasTimeAdvanced ? clusterTimeMs : _lastStampedClusterTimeMs;
-            lastAdmitted = (forwarded.Incarnation, forwarded.FirstCommandNumber + offset);
+            lastProposed = (forwarded.Incarnation, forwarded.FirstCommandNumber + offset);
         }
 
         return null;

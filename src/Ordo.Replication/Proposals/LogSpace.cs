@@ -90,14 +90,14 @@ internal sealed class LogSpace
         }
     }
 
-    public bool Admits(CommandSource source, Command command)
+    public bool HasRoomFor(CommandSource source, Command command)
     {
         if (!IsLimited || source.Class is not (CommandClass.Ordinary or CommandClass.Renewal))
         {
             return true;
         }
 
-        // Every member may be admitting such a command at this moment.
+        // Every member may be proposing such a command at this moment.
         var addedBytes = command.PayloadSizeBytes * _memberCount;
         var abundance = GetFreeBytes(after: addedBytes) / (_capacityBytes * ScarceFraction);
         var allowanceBytes = _capacityBytes * abundance * abundance;

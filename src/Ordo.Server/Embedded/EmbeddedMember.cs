@@ -78,7 +78,7 @@ internal sealed partial class EmbeddedMember(
 
         // Wait for startup only if this member already belongs to a cluster, and never wait for a leader. If the
         // application's instances start one at a time, waiting for the others would block the first instance forever.
-        if (host.DirectoryState == DirectoryState.Admitted)
+        if (host.DirectoryState == DirectoryState.Joined)
         {
             await Task.WhenAny(host.StartupFinishedTask, host.StopReasonTask).WaitAsync(cancellationToken);
         }

@@ -23,7 +23,7 @@ public sealed class OrdoState : IStateView
     /// </summary>
     private const int RestoredPositionsPerSecond = 1 << 20;
 
-    private readonly Ledger _ledger = new();
+    private readonly RecordTracker _tracker = new();
     private readonly ByteWriter _scratch = new();
     private readonly CoreModule _core;
     private readonly QuotaTable _quotas;
@@ -46,13 +46,13 @@ public sealed class OrdoState : IStateView
     internal OrdoState(ModuleSet modules, StateLimits limits)
     {
         Modules = modules;
-        _core = new CoreModule(_ledger, modules.MaxFeatureLevel);
-        _quotas = new QuotaTable(_ledger, limits);
-        _idempotencyKeys = new IdempotencyKeyStore(_ledger, limits, _quotas);
-        _sessions = new SessionTable(_ledger, limits, _quotas, Registry.Results);
-        _access = new AccessTable(_ledger, _sessions);
+        _core = new CoreModule(_tracker, modules.MaxFeatureLevel);
+        _quotas = new QuotaTable(_tracker, limits);
+        _idempotencyKeys = new IdempotencyKeyStore(_tracker, limits, _quotas);
+        _sessions = new SessionTable(_tracker, limits, _quotas, Registry.Results);
+        _access = new AccessTable(_tracker, _sessions);
 
-        var services = new ModuleServices(_ledger, limits, _quotas, _idempotencyKeys, _access);
+        var services = new ModuleServices(_tracker, limits, _quotas, _idempotencyKeys, _access);
         _modules = [_core, _quotas, _access, _sessions, .. modules.CreateModules(services)];
         Array.ForEach(_modules, Registry.AddModule);
     }
@@ -67,7 +67,7 @@ public sealed class OrdoState : IStateView
     public long ClusterTimeMs => _core.Progress.ClusterTimeMs;
 
     /// <inheritdoc/>
-    public StateHash Hash => new(_ledger.ContentHash, _core.Progress.ResultChainHash);
+    public StateHash Hash => new(_tracker.ContentHash, _core.Progress.ResultChainHash);
 
     /// <inheritdoc/>
     public int ClusterFeatureLevel => _core.ClusterFeatureLevel;
@@ -88,7 +88,7 @@ public sealed class OrdoState : IStateView
     public ReadOnlyMemory<byte> EncodedClusterConfiguration => _core.ClusterConfiguration;
 
     /// <summary>The work that this instance has done so far. One unit is roughly a nanosecond of CPU time.</summary>
-    public long WorkDone => _ledger.Work.Total;
+    public long WorkDone => _tracker.Work.Total;
 
     /// <summary>The value of <see cref="WorkDone"/> when the latest command began.</summary>
     public long WorkDoneBeforeLastCommand { get; private set; }
@@ -122,7 +122,7 @@ public sealed class OrdoState : IStateView
     public ApplyResult Apply(ReadOnlySpan<byte> entry, List<StateEvent>? events = null)
     {
         WorkDoneBeforeLastCommand = WorkDone;
-        _ledger.Work.CountParsing(entry.Length);
+        _tracker.Work.CountParsing(entry.Length);
         var command = ReadCommand(entry, out var header);
         var origin = header.Origin;
         var outcome = _core.Origins.CheckForDuplicateOrOutOfOrder(origin);
@@ -375,7 +375,7 @@ public sealed class OrdoState : IStateView
     )
     {
         var digest = StoredResponse.ComputeRequestDigest(command.Body, request.Nonce);
-        if (_sessions.AdmitOrReplayRequest(request, digest, context, out var result) is not { } session)
+        if (_sessions.BeginOrReplayRequest(request, digest, context, out var result) is not { } session)
         {
             return result.IsReplayed
                 ? registration.Module.ReviseStoredResult(command.ToCommand(), result, context.ClusterTimeMs)
@@ -428,8 +428,8 @@ public sealed class OrdoState : IStateView
     {
         _scratch.Clear();
         Registry.Results.Write(_scratch, result);
-        _scratch.WriteUInt64(_ledger.ContentHash);
-        _ledger.Work.CountParsing(_scratch.Length);
+        _scratch.WriteUInt64(_tracker.ContentHash);
+        _tracker.Work.CountParsing(_scratch.Length);
         var chainHash = Hash64.Compute(_scratch.WrittenSpan, _core.Progress.ResultChainHash);
         _core.Progress = new ApplyProgressRow(Position + (ulong)count, clusterTimeMs, chainHash);
     }

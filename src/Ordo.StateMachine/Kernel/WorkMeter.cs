@@ -2,7 +2,7 @@ namespace Ordo.StateMachine;
 
 /// <summary>Counts the work of applying commands, so that a member can keep its steps short without a clock.</summary>
 /// <remarks>
-/// One unit is roughly a nanosecond of CPU time. <see cref="Ledger"/> counts every change of a record,
+/// One unit is roughly a nanosecond of CPU time. <see cref="RecordTracker"/> counts every change of a record,
 /// so a module reports only additional work, such as a search through a table. The count is not part of the replicated
 /// state and can differ between members. It must never affect a result.
 /// </remarks>

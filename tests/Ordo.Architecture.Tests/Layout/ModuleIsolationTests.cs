@@ -125,7 +125,9 @@ public sealed partial class ModuleIsolationTests
     [GeneratedRegex(@"^(?:public|internal)(?: [a-z]+)+ (?<name>[A-Z]\w*)", RegexOptions.Multiline)]
     private static partial Regex TypeDeclaration();
 
-    /// <summary>Matches the members that change a ledger, or that change a list of rows without its ledger.</summary>
-    [GeneratedRegex(@"\.(Ledger|LinkedList`1|LinkedListNode`1)\.(Add|Remove|Replace|Report|Clear|set_|get_ValueRef)")]
+    /// <summary>Matches the members that change a tracker, or that change a list of rows without its tracker.</summary>
+    [GeneratedRegex(
+        @"\.(RecordTracker|LinkedList`1|LinkedListNode`1)\.(Add|Remove|Replace|Report|Clear|set_|get_ValueRef)"
+    )]
     private static partial Regex TableBypass();
 }

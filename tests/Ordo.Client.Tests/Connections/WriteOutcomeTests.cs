@@ -1,3 +1,4 @@
+using Ordo.Protocol;
 using Grpc.Core;
 using Ordo.Client.Connections;
 using Ordo.Client.Tests.Fakes;

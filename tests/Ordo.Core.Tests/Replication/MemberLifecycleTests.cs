@@ -147,7 +147,7 @@ public sealed class MemberLifecycleTests : IDisposable
         return effects;
     }
 
-    /// <summary>Returns the life cycle of an admitted member whose storage has just been opened.</summary>
+    /// <summary>Returns the life cycle of a joined member whose storage has just been opened.</summary>
     private MemberLifecycle Recover(int memberCount)
     {
         List<MemberId> members = [.. Enumerable.Range(1, memberCount).Select(number => new MemberId(number))];

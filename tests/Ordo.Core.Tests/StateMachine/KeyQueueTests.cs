@@ -12,7 +12,7 @@ public sealed class KeyQueueTests
         var seed = TestSeed.Get();
         var random = new Random(seed);
         var scratch = new ByteWriter();
-        var queue = new KeyQueue(new Ledger(), new IdempotencyKeyTable("orders", ownerUserId: 0), id: 1);
+        var queue = new KeyQueue(new RecordTracker(), new IdempotencyKeyTable("orders", ownerUserId: 0), id: 1);
         queue.Records.SetFirstOffset(firstOffset);
         var newestByKey = new Dictionary<KeyDigest, IdempotencyRecord?>();
         var isGrowing = true;

@@ -72,7 +72,7 @@ public sealed class PrincipalAuthorizationTests
     [Fact]
     public void An_evicted_revocation_still_applies_to_its_name()
     {
-        var revocations = new UserRevocationTable(new Ledger());
+        var revocations = new UserRevocationTable(new RecordTracker());
         for (var number = 1; number <= UserRevocationTable.MaxUserNames + 1; number++)
         {
             revocations.Add($"user{number}", timeMs: number);

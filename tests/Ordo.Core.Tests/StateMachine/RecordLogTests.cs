@@ -8,7 +8,7 @@ public sealed class RecordLogTests
         foreach (var seed in TestSeed.GetSeeds(5))
         {
             var random = new Primitives.SeededRandom(seed);
-            var log = new RecordLog(new Ledger(), static _ => default);
+            var log = new RecordLog(new RecordTracker(), static _ => default);
             var expected = new Queue<byte[]>();
             for (var step = 0; step < 5000; step++)
             {

@@ -149,7 +149,7 @@ internal sealed class ReferenceStateModel(StateLimits limits)
                 : CommandResult.FromStatus(CommandStatus.RequestNumberReused);
         }
 
-        if (!TryAdmit(session, request.RequestNumber))
+        if (!TryAccept(session, request.RequestNumber))
         {
             return new ExceededQuota(QuotaResource.Responses, QuotaScope.Cluster).ToResult();
         }
@@ -166,7 +166,7 @@ internal sealed class ReferenceStateModel(StateLimits limits)
     private bool IsResponseQuotaFull =>
         _sessions.Values.Sum(session => session.ResponsesByRequestNumber.Count) >= limits.MaxStoredResponses;
 
-    private bool TryAdmit(ModelSession session, ulong number)
+    private bool TryAccept(ModelSession session, ulong number)
     {
         if (session.ThrottledNumber >= session.LowestPendingRequestNumber && number > session.ThrottledNumber)
         {

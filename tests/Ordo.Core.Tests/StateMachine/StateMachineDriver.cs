@@ -156,7 +156,7 @@ internal static class StateInspectionExtensions
     /// </summary>
     public static ulong ComputeHashExcludingApplyProgress(this OrdoState state)
     {
-        var progressHash = new Ledger();
+        var progressHash = new RecordTracker();
         progressHash.Add(new ApplyProgressRow(state.Position, state.ClusterTimeMs, state.Hash.ResultChainHash));
         var (incarnation, number) = state.GetLastAppliedCommandId(new MemberId(1));
         if (number > 0)

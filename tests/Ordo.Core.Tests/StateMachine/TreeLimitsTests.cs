@@ -125,7 +125,7 @@ public sealed class TreeLimitsTests
         var request = new SessionRequestId(_driver.OpenSession(), 1, 1);
         var sessions = (SessionTable)_driver.State.Sessions;
         var context = new CommandContext(_driver.State.Position, _driver.ClusterTimeMs);
-        sessions.StoreResult(sessions.AdmitOrReplayRequest(request, digest: 0, context, out _)!, 1, digest: 0, result);
+        sessions.StoreResult(sessions.BeginOrReplayRequest(request, digest: 0, context, out _)!, 1, digest: 0, result);
 
         Assert.True(_driver.Restart().State.TryGetStoredSessionResult(request.SessionId, 1, out var loaded));
         Assert.Equal(result, loaded);

@@ -316,7 +316,7 @@ public sealed class MemberHostTests : IDisposable
             )
         );
         await _logger.WaitForMessageAsync(LogLevel.Information, "Member 1 has joined cluster");
-        Assert.Equal(DirectoryState.Admitted, host.DirectoryState);
+        Assert.Equal(DirectoryState.Joined, host.DirectoryState);
     }
 
     [Fact]

@@ -8,7 +8,7 @@ using Ordo.Server.Runtime;
 
 namespace Ordo.Fuzzer.Targets;
 
-/// <summary>Sends frames to the handler of the peer port, and passes the handshake to the admission logic.</summary>
+/// <summary>Sends frames to the handler of the peer port, and passes the handshake to the join logic.</summary>
 /// <remarks>Each part of the input is one frame. The target repairs its length and checksum.</remarks>
 internal sealed class PeerConnectionTarget : AsyncFuzzTarget
 {
@@ -90,7 +90,7 @@ internal sealed class PeerConnectionTarget : AsyncFuzzTarget
 
     private sealed class Host : IPeerHost
     {
-        private readonly AdmissionMachine _member = new(SampleCluster.Members, SampleCluster.CreateIdentity(1));
+        private readonly JoinMachine _member = new(SampleCluster.Members, SampleCluster.CreateIdentity(1));
 
         public bool HasReceivedHandshake { get; private set; }
 
@@ -100,7 +100,7 @@ internal sealed class PeerConnectionTarget : AsyncFuzzTarget
 
         public MemberMetrics Metrics => throw new NotSupportedException();
 
-        public bool IsAdmitted => true;
+        public bool HasJoined => true;
 
         public MemberCertificates? Certificates => null;
 
@@ -118,7 +118,7 @@ internal sealed class PeerConnectionTarget : AsyncFuzzTarget
                 _member.Identity.DirectoryId,
                 Configuration: null
             );
-            var newMember = new AdmissionMachine(SampleCluster.Members, emptyDirectory);
+            var newMember = new JoinMachine(SampleCluster.Members, emptyDirectory);
             if (handshake.OfferedProposal is { } proposal)
             {
                 newMember.AcceptProposal(proposal);

@@ -109,7 +109,7 @@ internal sealed class LeaseChecker(FullTtlChecker fullTtlChecker, SimulationCoun
         }
     }
 
-    /// <summary>Checks that a write was admitted or rejected correctly. Returns whether it was admitted.</summary>
+    /// <summary>Checks that a write was accepted or rejected correctly. Returns whether it was accepted.</summary>
     private bool CheckWrite(CommandExecution execution, ulong id, ConnectionWrite? write)
     {
         if (!IsValid(id) || write is not var (connectionId, number))
@@ -122,13 +122,13 @@ internal sealed class LeaseChecker(FullTtlChecker fullTtlChecker, SimulationCoun
         var hasGap = !hasMoved && number != lease.WriteCount + 1;
         counters.WritesRejectedAfterReattach += hasMoved ? 1 : 0;
         counters.WritesRejectedAfterGap += hasGap ? 1 : 0;
-        var isAdmitted = CheckAcceptance(execution, mayUseLease: true, isStale: hasMoved || hasGap);
-        if (isAdmitted)
+        var isAccepted = CheckAcceptance(execution, mayUseLease: true, isStale: hasMoved || hasGap);
+        if (isAccepted)
         {
             _leases[id] = lease with { WriteCount = number };
         }
 
-        return isAdmitted;
+        return isAccepted;
     }
 
     private void OnRenew(RenewLeasesCommand command, RenewedLeases result, Renewal renewal)

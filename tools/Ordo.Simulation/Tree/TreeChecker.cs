@@ -8,7 +8,7 @@ namespace Ordo.Simulation;
 /// Compares the results, events and nodes of the tree with the <see cref="TreeModel"/>. An ephemeral node must
 /// disappear together with its lease, and a sweep must delete exactly the nodes that are due.
 /// </summary>
-/// <param name="leases">Decides which leases exist and which writes they admit. It must see each command first.</param>
+/// <param name="leases">Decides which leases exist and which writes they accept. It sees each command first.</param>
 internal sealed class TreeChecker(LeaseChecker leases, SimulationCounters counters)
 {
     private readonly List<(ulong Position, ImmutableSortedDictionary<string, ModelNode> Nodes)> _history =

@@ -14,7 +14,7 @@ internal sealed class CounterModule(ModuleServices services) : StateModule, ICou
 
     private const byte CounterRecordKind = 1;
 
-    private readonly OptionalRow<CounterRow> _counter = new(services.Ledger);
+    private readonly OptionalRow<CounterRow> _counter = new(services.Tracker);
 
     /// <summary>The state machine's production modules, plus the counter module.</summary>
     public static ModuleSet Modules { get; } =

@@ -79,7 +79,7 @@ internal sealed class SimulatedHost
     public bool HasSwappedDataDirectory => _originalDisk is not null;
 
     /// <summary>
-    /// Whether the original disk was replaced. The member must then wait to be admitted to the cluster.
+    /// Whether the original disk was replaced. The member must then wait to join the cluster.
     /// </summary>
     public bool HasReplacementDisk { get; private set; }
 

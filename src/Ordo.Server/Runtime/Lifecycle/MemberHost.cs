@@ -138,7 +138,7 @@ internal sealed class MemberHost : IAsyncDisposable
     /// completes if the member has no log to replay.
     /// </summary>
     public Task UsersRecoveredTask =>
-        DirectoryState == DirectoryState.Admitted ? _supervisor.Milestones.UsersRecovered : Task.CompletedTask;
+        DirectoryState == DirectoryState.Joined ? _supervisor.Milestones.UsersRecovered : Task.CompletedTask;
 
     /// <inheritdoc cref="MemberMilestones.StopReason"/>
     public Task<string?> StopReasonTask => _supervisor.Milestones.StopReason;

@@ -9,7 +9,7 @@ internal interface IPeerHost
     MemberMetrics Metrics { get; }
 
     /// <summary>Whether the member belongs to a cluster, and therefore expects its peers to be reachable.</summary>
-    bool IsAdmitted { get; }
+    bool HasJoined { get; }
 
     /// <summary>The certificates for peer TLS, or null if it is not configured.</summary>
     MemberCertificates? Certificates { get; }

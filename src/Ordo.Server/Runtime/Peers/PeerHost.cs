@@ -45,7 +45,7 @@ internal sealed partial class PeerHost : IPeerHost, IAsyncDisposable
     /// <summary>Why this member currently rejects a peer's handshake, or null if it rejects no peer.</summary>
     public string? RejectionReason => _rejections.CurrentReason;
 
-    public bool IsAdmitted => Lifecycle.Status.DirectoryState == DirectoryState.Admitted;
+    public bool HasJoined => Lifecycle.Status.DirectoryState == DirectoryState.Joined;
 
     public MemberCertificates? Certificates => _options.CertificateProvider?.Invoke();
 
@@ -66,8 +66,8 @@ internal sealed partial class PeerHost : IPeerHost, IAsyncDisposable
         Links.ApplyConfiguration(configuration);
         if (configuration is not null)
         {
-            var admitted = configuration.Members.Where(entry => !entry.IsWaitingToJoin).Select(entry => entry.Id);
-            _inboundConnections.RestrictConnectionsToMembers([.. admitted], configuration.RequiresPeerTls);
+            var joined = configuration.Members.Where(entry => !entry.IsWaitingToJoin).Select(entry => entry.Id);
+            _inboundConnections.RestrictConnectionsToMembers([.. joined], configuration.RequiresPeerTls);
         }
     }
 

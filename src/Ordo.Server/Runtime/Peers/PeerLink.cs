@@ -356,7 +356,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
             return;
         }
 
-        if (!_host.IsAdmitted)
+        if (!_host.HasJoined)
         {
             _disconnectedAt = _clock.GetTimestamp();
         }

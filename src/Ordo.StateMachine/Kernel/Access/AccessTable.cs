@@ -16,10 +16,10 @@ internal enum AccessRecordKind : byte
 }
 
 /// <summary>The users and their permissions. While there are no users, every client may do everything.</summary>
-internal sealed class AccessTable(Ledger ledger, SessionTable sessions) : StateModule, IAccessView
+internal sealed class AccessTable(RecordTracker tracker, SessionTable sessions) : StateModule, IAccessView
 {
-    private readonly RowTable<string, UserRow> _rows = new(ledger, StringComparer.Ordinal);
-    private readonly UserRevocationTable _userRevocations = new(ledger);
+    private readonly RowTable<string, UserRow> _rows = new(tracker, StringComparer.Ordinal);
+    private readonly UserRevocationTable _userRevocations = new(tracker);
     private readonly Dictionary<Principal, AccessUser> _usersByPrincipal = [];
 
     /// <summary>Runs after a user has been deleted, so that modules can end what the user left in force.</summary>

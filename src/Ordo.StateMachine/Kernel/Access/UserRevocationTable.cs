@@ -9,7 +9,7 @@ namespace Ordo.StateMachine;
 /// A certificate identifies its user by name alone. Without this table, the certificates of a revoked user would become
 /// valid again when a new user is created with the same name.
 /// </remarks>
-internal sealed class UserRevocationTable(Ledger ledger)
+internal sealed class UserRevocationTable(RecordTracker tracker)
 {
     internal const int MaxUserNames = 10_000;
 
@@ -20,7 +20,7 @@ internal sealed class UserRevocationTable(Ledger ledger)
     /// </summary>
     private const string AllUserNamesKey = "";
 
-    private readonly RowTable<string, RevocationRow> _rows = new(ledger, StringComparer.Ordinal);
+    private readonly RowTable<string, RevocationRow> _rows = new(tracker, StringComparer.Ordinal);
 
     /// <summary>
     /// Returns when a user name was last revoked, in Unix milliseconds, or 0 if it never was. A revocation that applies

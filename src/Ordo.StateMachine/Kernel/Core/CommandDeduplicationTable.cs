@@ -7,7 +7,7 @@ namespace Ordo.StateMachine;
 /// <summary>
 /// Remembers the last applied command of each member, so that its commands take effect once and in order.
 /// </summary>
-internal sealed class CommandDeduplicationTable(Ledger ledger)
+internal sealed class CommandDeduplicationTable(RecordTracker tracker)
 {
     private readonly StoredRow<LastAppliedCommandRow>?[] _lastAppliedByMember = new StoredRow<LastAppliedCommandRow>?[
         MemberId.MaxValue + 1
@@ -46,7 +46,7 @@ internal sealed class CommandDeduplicationTable(Ledger ledger)
         var next = new LastAppliedCommandRow(origin.Member, origin.Incarnation, origin.CommandNumber);
         if (row is null)
         {
-            row = new(ledger, next);
+            row = new(tracker, next);
         }
         else
         {

@@ -20,15 +20,15 @@ internal enum CoreRecordKind : byte
 /// Holds the state that belongs to no feature. This is the count of applied commands, the feature level, each
 /// member's last applied command, and the cluster configuration.
 /// </summary>
-internal sealed class CoreModule(Ledger ledger, int maxFeatureLevel) : StateModule
+internal sealed class CoreModule(RecordTracker tracker, int maxFeatureLevel) : StateModule
 {
-    private readonly StoredRow<ApplyProgressRow> _progress = new(ledger, default);
-    private readonly StoredRow<FeatureLevelRow> _featureLevel = new(ledger, new(FeatureLevel.Initial));
-    private readonly OptionalRow<ClusterConfigurationRow> _clusterConfiguration = new(ledger);
+    private readonly StoredRow<ApplyProgressRow> _progress = new(tracker, default);
+    private readonly StoredRow<FeatureLevelRow> _featureLevel = new(tracker, new(FeatureLevel.Initial));
+    private readonly OptionalRow<ClusterConfigurationRow> _clusterConfiguration = new(tracker);
 
     public override string SectionName => "core";
 
-    public CommandDeduplicationTable Origins { get; } = new(ledger);
+    public CommandDeduplicationTable Origins { get; } = new(tracker);
 
     public ApplyProgressRow Progress
     {

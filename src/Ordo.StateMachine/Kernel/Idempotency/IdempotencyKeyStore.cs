@@ -6,7 +6,7 @@ namespace Ordo.StateMachine;
 
 /// <summary>The idempotency keys of all modules. A key is removed after it expires, and never to free space.</summary>
 /// <remarks>The key of a document number is part of its register entry, and moves here when that is archived.</remarks>
-internal sealed class IdempotencyKeyStore(Ledger ledger, StateLimits limits, QuotaTable quotas)
+internal sealed class IdempotencyKeyStore(RecordTracker tracker, StateLimits limits, QuotaTable quotas)
 {
     /// <summary>The queues of all resources. The one whose oldest key expires next comes first.</summary>
     private readonly PriorityQueue<KeyQueue, (ExpiryQueueEntry Expiry, byte QueueId)> _queuesByExpiry = new();
@@ -25,7 +25,7 @@ internal sealed class IdempotencyKeyStore(Ledger ledger, StateLimits limits, Quo
     /// <summary>Adds a record. The table must not have an unexpired record with the same key.</summary>
     public void Add(IdempotencyKeyTable table, in IdempotencyRecord record)
     {
-        var queue = table.GetOrCreateQueue(ledger, record.QueueId);
+        var queue = table.GetOrCreateQueue(tracker, record.QueueId);
         queue.Add(record, _scratch);
         if (queue.Count == 1)
         {
@@ -46,7 +46,7 @@ internal sealed class IdempotencyKeyStore(Ledger ledger, StateLimits limits, Quo
             return false;
         }
 
-        if (table.GetOrCreateQueue(ledger, record.QueueId) is { Count: 0 } queue)
+        if (table.GetOrCreateQueue(tracker, record.QueueId) is { Count: 0 } queue)
         {
             queue.Index.BeginBulkLoad();
         }
@@ -99,7 +99,7 @@ internal sealed class IdempotencyKeyStore(Ledger ledger, StateLimits limits, Quo
     {
         foreach (var queue in table.Queues)
         {
-            ledger.Work.CountScan(_queuesByExpiry.Count);
+            tracker.Work.CountScan(_queuesByExpiry.Count);
             queue.Delete();
             _queuesByExpiry.Remove(queue, out _, out _);
             ChargeQueue(queue, count: -1);
@@ -113,7 +113,7 @@ internal sealed class IdempotencyKeyStore(Ledger ledger, StateLimits limits, Quo
     {
         if (!IdempotencyRecord.IsArchivedQueue(queue.Id))
         {
-            ledger.AddCharge(new(QuotaResource.Keys, queue.Table.OwnerUserId, MemoryFootprint.ForKeyQueues(count)));
+            tracker.AddCharge(new(QuotaResource.Keys, queue.Table.OwnerUserId, MemoryFootprint.ForKeyQueues(count)));
         }
     }
 

@@ -44,7 +44,7 @@ internal sealed class IdempotencyKeyTable(string scopeName, ulong ownerUserId)
         return false;
     }
 
-    public KeyQueue GetOrCreateQueue(Ledger ledger, byte id)
+    public KeyQueue GetOrCreateQueue(RecordTracker tracker, byte id)
     {
         var index = 0;
         while (index < Queues.Count && Queues[index].Id < id)
@@ -54,7 +54,7 @@ internal sealed class IdempotencyKeyTable(string scopeName, ulong ownerUserId)
 
         if (index == Queues.Count || Queues[index].Id != id)
         {
-            Queues.Insert(index, new KeyQueue(ledger.CreateScope(ComputeHashSeed(scopeName)), this, id));
+            Queues.Insert(index, new KeyQueue(tracker.CreateScope(ComputeHashSeed(scopeName)), this, id));
         }
 
         return Queues[index];

@@ -11,7 +11,7 @@ namespace Ordo.StateMachine;
 /// The records are packed into blocks, so the garbage collector sees no object per key. Only the oldest record can be
 /// removed. A later record that expires earlier stays in memory until then, but lookups no longer find it.
 /// </remarks>
-internal sealed class KeyQueue(Ledger scope, IdempotencyKeyTable table, byte id)
+internal sealed class KeyQueue(RecordTracker scope, IdempotencyKeyTable table, byte id)
 {
     public IdempotencyKeyTable Table => table;
 

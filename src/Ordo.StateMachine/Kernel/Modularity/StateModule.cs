@@ -8,7 +8,7 @@ namespace Ordo.StateMachine;
 /// <remarks>
 /// A module must be deterministic. Its behavior may depend only on the commands that it has executed. Its snapshot
 /// section must hold all state that affects its behavior. The module stores the records of that section in tables,
-/// which keep the content hash and the quota usage up to date. See <see cref="Ledger"/>.
+/// which keep the content hash and the quota usage up to date. See <see cref="RecordTracker"/>.
 /// </remarks>
 internal abstract class StateModule
 {
@@ -103,12 +103,12 @@ internal abstract class StateModule
 
 /// <summary>The services that <see cref="OrdoState"/> shares with all feature modules.</summary>
 internal sealed record ModuleServices(
-    Ledger Ledger,
+    RecordTracker Tracker,
     StateLimits Limits,
     QuotaTable Quotas,
     IdempotencyKeyStore IdempotencyKeys,
     AccessTable Access
 )
 {
-    public WorkMeter Work => Ledger.Work;
+    public WorkMeter Work => Tracker.Work;
 }

@@ -39,12 +39,12 @@ internal sealed class QuotaTable : StateModule, IQuotasView
 
     private readonly StoredRow<BudgetRow> _budget;
 
-    internal QuotaTable(Ledger ledger, StateLimits limits)
+    internal QuotaTable(RecordTracker tracker, StateLimits limits)
     {
         _limits = limits;
-        _reserveUseByOwner = new(ledger);
-        _budget = new(ledger, new BudgetRow(MemoryBudget.DefaultBytes));
-        ledger.ReportChargesTo(AddUsage);
+        _reserveUseByOwner = new(tracker);
+        _budget = new(tracker, new BudgetRow(MemoryBudget.DefaultBytes));
+        tracker.ReportChargesTo(AddUsage);
     }
 
     public override string SectionName => "quotas";

@@ -11,7 +11,8 @@ namespace Ordo.StateMachine;
 /// The responses are in a list that is sorted by request number. This is efficient because a client typically has at
 /// most a few dozen pending requests, which arrive almost in order.
 /// </remarks>
-internal sealed class Session(Ledger ledger, SessionRow row, UserSessions owner) : StoredRow<SessionRow>(ledger, row)
+internal sealed class Session(RecordTracker tracker, SessionRow row, UserSessions owner)
+    : StoredRow<SessionRow>(tracker, row)
 {
     private readonly List<StoredResponse> _responses = [];
 
@@ -74,7 +75,7 @@ internal sealed class Session(Ledger ledger, SessionRow row, UserSessions owner)
         }
 
         _responses.RemoveRange(0, count);
-        Ledger.Work.CountBytes(usage.MemoryBytes);
+        Tracker.Work.CountBytes(usage.MemoryBytes);
         Refund(hashSum, usage);
         TrimExcessCapacity();
     }
@@ -98,7 +99,7 @@ internal sealed class Session(Ledger ledger, SessionRow row, UserSessions owner)
     {
         _responseHashSum += hashChange;
         _responseUsage = _responseUsage.Plus(usageChange);
-        Ledger.Add(new RecordSummary(hashChange, new Charge(QuotaResource.Responses, Row.OwnerUserId, usageChange)));
+        Tracker.Add(new RecordSummary(hashChange, new Charge(QuotaResource.Responses, Row.OwnerUserId, usageChange)));
     }
 
     /// <summary>Releases the memory that is left over from a burst of requests.</summary>

@@ -16,7 +16,7 @@ internal enum SessionRecordKind : byte
 /// The client sessions and their stored responses, which let a client retry a request without repeating its effect.
 /// </summary>
 internal sealed partial class SessionTable(
-    Ledger ledger,
+    RecordTracker tracker,
     StateLimits limits,
     QuotaTable quotas,
     ResultCodec resultCodec
@@ -116,7 +116,7 @@ internal sealed partial class SessionTable(
     /// Returns the session if the request should be executed. Returns null if the request was already executed or is
     /// rejected. In that case, <paramref name="result"/> holds the stored result or the rejection.
     /// </summary>
-    internal Session? AdmitOrReplayRequest(
+    internal Session? BeginOrReplayRequest(
         in SessionRequestId request,
         ulong digest,
         CommandContext context,
@@ -351,7 +351,7 @@ internal sealed partial class SessionTable(
             _byOwnerId.Add(row.OwnerUserId, owner);
         }
 
-        var session = new Session(ledger, row, owner);
+        var session = new Session(tracker, row, owner);
         owner.MarkUsed(session);
         _byId.Add(row.Id, session);
         session.LruNode = _byLastUse.AddLast(session);

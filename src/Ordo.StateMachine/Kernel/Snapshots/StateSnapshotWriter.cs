@@ -50,7 +50,7 @@ internal sealed class StateSnapshotWriter(Action<ReadOnlySpan<byte>>? sink)
     }
 
     /// <summary>Writes a record that is already encoded.</summary>
-    /// <param name="seed">The <see cref="Ledger.HashSeed"/> of the record's table.</param>
+    /// <param name="seed">The <see cref="RecordTracker.HashSeed"/> of the record's table.</param>
     public void WriteRecord(ReadOnlySpan<byte> bytes, ulong seed)
     {
         if (_pendingSectionHeader.Length > 0)

@@ -1,7 +1,7 @@
 namespace Ordo.StateMachine;
 
 /// <summary>A table of at most one row.</summary>
-internal sealed class OptionalRow<TRow>(Ledger ledger)
+internal sealed class OptionalRow<TRow>(RecordTracker tracker)
     where TRow : struct, IStateRecord
 {
     private StoredRow<TRow>? _stored;
@@ -11,7 +11,7 @@ internal sealed class OptionalRow<TRow>(Ledger ledger)
     public void Set(TRow? row)
     {
         _stored?.Delete();
-        _stored = row is { } added ? new StoredRow<TRow>(ledger, added) : null;
+        _stored = row is { } added ? new StoredRow<TRow>(tracker, added) : null;
     }
 
     public ISnapshotPart CaptureSnapshot() => new RowsSnapshotPart<TRow>(Row is { } row ? [row] : []);

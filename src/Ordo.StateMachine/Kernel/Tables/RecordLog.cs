@@ -15,7 +15,11 @@ namespace Ordo.StateMachine;
 /// </remarks>
 /// <param name="getCharge">Returns the charge of an encoded record.</param>
 /// <param name="keepsSummaries">Whether to spend memory so that whole blocks can be removed without being read.</param>
-internal sealed class RecordLog(Ledger ledger, Func<ReadOnlySpan<byte>, Charge> getCharge, bool keepsSummaries = false)
+internal sealed class RecordLog(
+    RecordTracker tracker,
+    Func<ReadOnlySpan<byte>, Charge> getCharge,
+    bool keepsSummaries = false
+)
 {
     // Blocks start small and grow with the log. A record that is larger than the maximum block size gets a block of its
     // own.
@@ -66,10 +70,10 @@ internal sealed class RecordLog(Ledger ledger, Func<ReadOnlySpan<byte>, Charge> 
     /// <param name="charge">The charge of one copy. Passing it saves decoding the record.</param>
     public void Add(ReadOnlySpan<byte> record, in Charge charge, int copies = 1)
     {
-        var hash = ledger.Hash(record);
-        ledger.AddHash(hash * (ulong)copies);
-        ledger.AddCharge(charge, copies);
-        ledger.Work.CountBytes(charge.Usage.MemoryBytes * (copies - 1));
+        var hash = tracker.Hash(record);
+        tracker.AddHash(hash * (ulong)copies);
+        tracker.AddCharge(charge, copies);
+        tracker.Work.CountBytes(charge.Usage.MemoryBytes * (copies - 1));
         for (var i = 0; i < copies; i++)
         {
             Append(record, hash, charge);
@@ -113,7 +117,7 @@ internal sealed class RecordLog(Ledger ledger, Func<ReadOnlySpan<byte>, Charge> 
             var to = Math.Min(end, block.NextRecordOffset);
             if (from == block.FirstRecordOffset && to == block.NextRecordOffset && block.SummariesByOwner is not null)
             {
-                ledger.Work.CountScan(block.SummariesByOwner.Count);
+                tracker.Work.CountScan(block.SummariesByOwner.Count);
                 foreach (var summary in block.SummariesByOwner.Values)
                 {
                     yield return summary;
@@ -135,13 +139,13 @@ internal sealed class RecordLog(Ledger ledger, Func<ReadOnlySpan<byte>, Charge> 
         ArgumentOutOfRangeException.ThrowIfGreaterThan(count, Count);
         if (count == 1)
         {
-            ledger.Remove(Summarize(this[FirstOffset].Span)); // Expiry is frequent, so it avoids the enumerator.
+            tracker.Remove(Summarize(this[FirstOffset].Span)); // Expiry is frequent, so it avoids the enumerator.
         }
         else
         {
             foreach (var summary in SummarizeFirst(count))
             {
-                ledger.Remove(summary);
+                tracker.Remove(summary);
             }
         }
 
@@ -161,7 +165,7 @@ internal sealed class RecordLog(Ledger ledger, Func<ReadOnlySpan<byte>, Charge> 
     /// <summary>Returns a copy. Both logs share their blocks, so only one of them may be changed.</summary>
     public RecordLog Clone()
     {
-        var copy = new RecordLog(ledger, getCharge, keepsSummaries)
+        var copy = new RecordLog(tracker, getCharge, keepsSummaries)
         {
             FirstOffset = FirstOffset,
             Count = Count,
@@ -174,7 +178,7 @@ internal sealed class RecordLog(Ledger ledger, Func<ReadOnlySpan<byte>, Charge> 
     /// <summary>Captures the current records. The result may be read on another thread.</summary>
     public RecordLogSnapshot CaptureSnapshot() => new([.. _blocks], FirstOffset, NextOffset);
 
-    private RecordSummary Summarize(ReadOnlySpan<byte> record) => new(ledger.Hash(record), getCharge(record));
+    private RecordSummary Summarize(ReadOnlySpan<byte> record) => new(tracker.Hash(record), getCharge(record));
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private void Append(ReadOnlySpan<byte> record, ulong hash, in Charge charge)

@@ -4,28 +4,28 @@ namespace Ordo.StateMachine;
 
 /// <summary>A table of rows in insertion order. Other indexes can refer to its nodes.</summary>
 /// <remarks>Use the inherited members only to read. <c>ModuleIsolationTests</c> checks this.</remarks>
-internal sealed class RowList<TRow>(Ledger ledger) : LinkedList<TRow>
+internal sealed class RowList<TRow>(RecordTracker tracker) : LinkedList<TRow>
     where TRow : struct, IStateRecord
 {
-    private readonly Ledger _ledger = ledger;
+    private readonly RecordTracker _tracker = tracker;
 
     public static void Update(LinkedListNode<TRow> node, in TRow row) =>
-        GetList(node)._ledger.Replace(ref node.ValueRef, row);
+        GetList(node)._tracker.Replace(ref node.ValueRef, row);
 
     public static void Delete(LinkedListNode<TRow> node)
     {
         var list = GetList(node);
         list.Remove(node);
-        list._ledger.Remove(node.Value);
+        list._tracker.Remove(node.Value);
     }
 
     public LinkedListNode<TRow> Append(in TRow row)
     {
-        _ledger.Add(row);
+        _tracker.Add(row);
         return AddLast(row);
     }
 
-    /// <summary>Moves a node here from another list with the same ledger.</summary>
+    /// <summary>Moves a node here from another list with the same tracker.</summary>
     public void MoveToEnd(LinkedListNode<TRow> node)
     {
         GetList(node).Remove(node);

@@ -5,7 +5,7 @@ namespace Ordo.StateMachine;
 
 /// <summary>A table of rows with unique keys.</summary>
 /// <param name="order">The order of <see cref="Values"/>, or null for a hash table.</param>
-internal sealed class RowTable<TKey, TRow>(Ledger ledger, IComparer<TKey>? order = null)
+internal sealed class RowTable<TKey, TRow>(RecordTracker tracker, IComparer<TKey>? order = null)
     where TKey : notnull
     where TRow : IStateRecord
 {
@@ -27,11 +27,11 @@ internal sealed class RowTable<TKey, TRow>(Ledger ledger, IComparer<TKey>? order
     {
         if (_rows.TryGetValue(key, out var previous))
         {
-            ledger.Replace(ref previous, row);
+            tracker.Replace(ref previous, row);
         }
         else
         {
-            ledger.Add(row);
+            tracker.Add(row);
         }
 
         _rows[key] = row;
@@ -41,7 +41,7 @@ internal sealed class RowTable<TKey, TRow>(Ledger ledger, IComparer<TKey>? order
     {
         if (_rows.Remove(key, out var row))
         {
-            ledger.Remove(row);
+            tracker.Remove(row);
         }
     }
 }

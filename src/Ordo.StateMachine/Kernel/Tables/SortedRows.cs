@@ -4,7 +4,7 @@ using System.Collections.Immutable;
 namespace Ordo.StateMachine;
 
 /// <summary>A sorted table that a snapshot can capture in constant time. Rows compare by their keys.</summary>
-internal sealed class SortedRows<TRow>(Ledger ledger)
+internal sealed class SortedRows<TRow>(RecordTracker tracker)
     where TRow : struct, IStateRecord, IComparable<TRow>
 {
     public ImmutableSortedSet<TRow> Rows { get; private set; } = [];
@@ -16,7 +16,7 @@ internal sealed class SortedRows<TRow>(Ledger ledger)
     {
         Remove(row);
         Rows = Rows.Add(row);
-        ledger.Add(row);
+        tracker.Add(row);
     }
 
     /// <summary>Removes the row with the key of <paramref name="key"/>. Returns whether it existed.</summary>
@@ -28,10 +28,10 @@ internal sealed class SortedRows<TRow>(Ledger ledger)
         }
 
         Rows = Rows.Remove(row);
-        ledger.Remove(row);
+        tracker.Remove(row);
         return true;
     }
 
     /// <summary>Returns a copy that replaces this table, which must not change afterward.</summary>
-    public SortedRows<TRow> Clone() => new(ledger) { Rows = Rows };
+    public SortedRows<TRow> Clone() => new(tracker) { Rows = Rows };
 }

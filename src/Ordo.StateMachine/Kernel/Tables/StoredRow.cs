@@ -6,26 +6,26 @@ namespace Ordo.StateMachine;
 internal class StoredRow<TRow> : IDeletable
     where TRow : struct, IStateRecord
 {
-    private Ledger? _ledger;
+    private RecordTracker? _tracker;
     private TRow _row;
 
-    public StoredRow(Ledger ledger, in TRow row)
+    public StoredRow(RecordTracker tracker, in TRow row)
     {
-        _ledger = ledger;
+        _tracker = tracker;
         _row = row;
-        ledger.Add(row);
+        tracker.Add(row);
     }
 
     public ref readonly TRow Row => ref _row;
 
-    protected Ledger Ledger => _ledger ?? throw new UnreachableException($"The row {_row} was deleted.");
+    protected RecordTracker Tracker => _tracker ?? throw new UnreachableException($"The row {_row} was deleted.");
 
-    public void Update(in TRow row) => Ledger.Replace(ref _row, row);
+    public void Update(in TRow row) => Tracker.Replace(ref _row, row);
 
     public virtual void Delete()
     {
-        Ledger.Remove(_row);
-        _ledger = null;
+        Tracker.Remove(_row);
+        _tracker = null;
     }
 }
 

@@ -12,7 +12,7 @@ namespace Ordo.StateMachine;
 /// </remarks>
 internal sealed class LeaseTable(ModuleServices services) : StateModule, ILeasesView
 {
-    private readonly RowTable<ulong, LeaseState> _leasesById = new(services.Ledger);
+    private readonly RowTable<ulong, LeaseState> _leasesById = new(services.Tracker);
     private readonly SortedSet<ulong> _sortedIds = [];
     private readonly List<ILeaseObserver> _observers = [];
 
@@ -40,7 +40,7 @@ internal sealed class LeaseTable(ModuleServices services) : StateModule, ILeases
     /// Checks that the sender may use a lease for a write, and counts the write. Returns null or a rejection.
     /// </summary>
     /// <param name="write">The write's place in its connection, or null if the sender needs no order.</param>
-    public CommandResult? AdmitWrite(ulong id, ConnectionWrite? write, CommandContext context)
+    public CommandResult? AcceptWrite(ulong id, ConnectionWrite? write, CommandContext context)
     {
         if (!TryFindUsable(id, context, out var lease))
         {
@@ -190,7 +190,7 @@ internal sealed class LeaseTable(ModuleServices services) : StateModule, ILeases
 
     private CommandResult Close(DeleteLeaseCommand command, CommandContext context)
     {
-        if (command.ConnectionWrite is { } write && AdmitWrite(command.LeaseId, write, context) is { } rejection)
+        if (command.ConnectionWrite is { } write && AcceptWrite(command.LeaseId, write, context) is { } rejection)
         {
             return rejection;
         }

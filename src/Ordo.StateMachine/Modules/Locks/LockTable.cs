@@ -373,7 +373,7 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
     {
         if (!_locks.TryGet(claim.LockName, out var state))
         {
-            state = new LockState(services.Ledger, claim.LockName, claim.Limit);
+            state = new LockState(services.Tracker, claim.LockName, claim.Limit);
             _locks.Add(claim.LockName, state);
         }
 
@@ -484,15 +484,15 @@ internal sealed class LockTable(ModuleServices services, LeaseTable leases)
         );
     }
 
-    private sealed class LockState(Ledger ledger, string name, int limit)
+    private sealed class LockState(RecordTracker tracker, string name, int limit)
     {
         public string Name => name;
 
         public int Limit => limit;
 
-        public RowList<LockClaim> Holders { get; } = new(ledger);
+        public RowList<LockClaim> Holders { get; } = new(tracker);
 
-        public RowList<LockClaim> Waiters { get; } = new(ledger);
+        public RowList<LockClaim> Waiters { get; } = new(tracker);
 
         public bool IsFull => Holders.Count >= limit;
 

@@ -20,17 +20,17 @@ internal sealed class Period : StoredRow<PeriodRow>
 
     private (NumberFormat Format, NumberTemplate Template)? _cachedTemplate;
 
-    public Period(Ledger ledger, PeriodRow row, int version)
-        : base(ledger, row)
+    public Period(RecordTracker tracker, PeriodRow row, int version)
+        : base(tracker, row)
     {
         Version = version;
         HashSeed = Hash64.Compute(
             [.. BitConverter.GetBytes(row.PeriodStartDate.DayNumber), .. Encoding.ASCII.GetBytes(row.Series)],
-            ledger.HashSeed
+            tracker.HashSeed
         );
-        var entryLedger = ledger.WithSeed(HashSeed);
-        Entries = new RecordLog(entryLedger, static record => IssuedNumberRow.Read(record).GetCharge(record.Length));
-        _voids = new(entryLedger);
+        var entryTracker = tracker.WithSeed(HashSeed);
+        Entries = new RecordLog(entryTracker, static record => IssuedNumberRow.Read(record).GetCharge(record.Length));
+        _voids = new(entryTracker);
     }
 
     /// <summary>The version of the <see cref="PeriodTable"/> in which this instance was created.</summary>

@@ -15,7 +15,7 @@ namespace Ordo.StateMachine;
 /// <para>Both collections are immutable, so capturing a snapshot takes constant time. An active period is copied when
 /// it first changes after a snapshot.</para>
 /// </remarks>
-internal sealed class PeriodTable(Ledger ledger)
+internal sealed class PeriodTable(RecordTracker tracker)
 {
     private static readonly ImmutableSortedSet<(PeriodKey Key, Period Period)> NoActivePeriods = ImmutableSortedSet<(
         PeriodKey Key,
@@ -72,7 +72,7 @@ internal sealed class PeriodTable(Ledger ledger)
         key.Encode(encoded);
         foreach (var record in _compact.EnumerateFrom(encoded))
         {
-            ledger.Work.CountParsing(record.Length);
+            tracker.Work.CountParsing(record.Length);
             yield return PeriodRow.Decode(record);
         }
     }
@@ -92,14 +92,14 @@ internal sealed class PeriodTable(Ledger ledger)
         var record = writer.ToArray();
         _compact = _compact.With(record, out _);
         _compactCount++;
-        ledger.Add(SummarizeCompact(record));
+        tracker.Add(SummarizeCompact(record));
     }
 
     /// <summary>Makes a new or compact counter active. The caller must then add its entries.</summary>
     public Period Activate(in PeriodRow row)
     {
         RemoveCompact(row.Key);
-        var period = new Period(ledger, row, _version);
+        var period = new Period(tracker, row, _version);
         _active = _active.Add((row.Key, period));
         return period;
     }
@@ -128,7 +128,7 @@ internal sealed class PeriodTable(Ledger ledger)
     public ISnapshotPart CaptureSnapshot()
     {
         _version++;
-        return new SnapshotPart(_compact, Active, ledger.HashSeed);
+        return new SnapshotPart(_compact, Active, tracker.HashSeed);
     }
 
     private PeriodRow? FindCompact(PeriodKey key)
@@ -146,14 +146,14 @@ internal sealed class PeriodTable(Ledger ledger)
         if (removed is not null)
         {
             _compactCount--;
-            ledger.Remove(SummarizeCompact(removed));
+            tracker.Remove(SummarizeCompact(removed));
         }
     }
 
     private RecordSummary SummarizeCompact(byte[] record)
     {
         var usage = RegisterFootprint.ForCompactPeriod(record.Length);
-        return new(ledger.Hash(record), new(QuotaResource.Registers, PeriodRow.Decode(record).OwnerUserId, usage));
+        return new(tracker.Hash(record), new(QuotaResource.Registers, PeriodRow.Decode(record).OwnerUserId, usage));
     }
 
     private sealed class SnapshotPart(SortedRecords compact, IEnumerable<Period> active, ulong seed) : ISnapshotPart

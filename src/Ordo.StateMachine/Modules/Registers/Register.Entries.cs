@@ -168,7 +168,7 @@ internal sealed partial class Register
         var affectedPeriods = new HashSet<DateOnly>();
         foreach (var period in periodStart is { } date ? Periods.GetActive(date) : Periods.Active)
         {
-            Ledger.Work.CountRecords(1);
+            Tracker.Work.CountRecords(1);
             var (firstId, endId) = (GetFirstRetainedId(period), period.GetFirstIdAfter(exportPosition));
             if (firstId >= endId)
             {
@@ -206,7 +206,7 @@ internal sealed partial class Register
             var seriesCount = 0;
             foreach (var period in Periods.GetActive(periodStart))
             {
-                Ledger.Work.CountRecords(1);
+                Tracker.Work.CountRecords(1);
                 seriesCount++;
                 if (
                     period.CountEntriesUpTo(position) is > 0 and var count
@@ -290,7 +290,7 @@ internal sealed partial class Register
     /// <summary>Returns whether an ID in a half-open range was voided after a log position.</summary>
     private bool HasVoidAfter(Period period, ulong position, long firstId, long endId)
     {
-        Ledger.Work.CountScan(period.Voids.Count);
+        Tracker.Work.CountScan(period.Voids.Count);
         return period.Voids.Any(row =>
             row.NumberId >= firstId && row.NumberId < endId && row.VoidedAtLogPosition > position
         );

@@ -13,16 +13,16 @@ internal sealed partial class Register : StoredRow<RegisterRow>
     private readonly long _defaultStartId;
     private PeriodKey? _latestUsedPeriod;
 
-    public Register(Ledger ledger, RegisterRow row, in SequenceState sequence)
-        : base(ledger.CreateScope(IdempotencyKeyTable.ComputeHashSeed(row.RegisterName)), row)
+    public Register(RecordTracker tracker, RegisterRow row, in SequenceState sequence)
+        : base(tracker.CreateScope(IdempotencyKeyTable.ComputeHashSeed(row.RegisterName)), row)
     {
         _defaultStartId = sequence.StartId;
         _formats = new FormatSchedule(row.PeriodRule, []);
-        _formatRows = new(Ledger);
-        _pendingPurges = new(Ledger);
-        Ledger.AddCharge(new(QuotaResource.Registers, sequence.OwnerUserId, RegisterFootprint.PerRegister));
-        Series = new SeriesTable(Ledger);
-        Periods = new PeriodTable(Ledger);
+        _formatRows = new(Tracker);
+        _pendingPurges = new(Tracker);
+        Tracker.AddCharge(new(QuotaResource.Registers, sequence.OwnerUserId, RegisterFootprint.PerRegister));
+        Series = new SeriesTable(Tracker);
+        Periods = new PeriodTable(Tracker);
     }
 
     public SeriesTable Series { get; }
@@ -137,7 +137,7 @@ internal sealed partial class Register : StoredRow<RegisterRow>
         {
             for (var date = from; FindFirst(enumerateFrom(date)) is { } row; date = row.PeriodStartDate.AddDays(1))
             {
-                Ledger.Work.CountRecords(1);
+                Tracker.Work.CountRecords(1);
                 starts.Add(row.PeriodStartDate);
             }
         }
@@ -158,7 +158,7 @@ internal sealed partial class Register : StoredRow<RegisterRow>
         _formats.SetFormatFrom(next.EffectiveFromDate, next.FormatPattern);
     }
 
-    public override void Delete() => Ledger.DeleteScope();
+    public override void Delete() => Tracker.DeleteScope();
 
     /// <inheritdoc cref="FormatSchedule.ParseNumber"/>
     public ParsedNumber? ParseNumber(string text) => _formats.ParseNumber(text);
@@ -194,7 +194,7 @@ internal sealed partial class Register : StoredRow<RegisterRow>
             return CommandStatus.NumberAmbiguous;
         }
 
-        Ledger.Work.CountRecords(Periods.Count);
+        Tracker.Work.CountRecords(Periods.Count);
         var rows = Periods.Active.Select(static active => active.Row).Concat(Periods.CompactRowsDescending);
         var candidates = rows.Where(row => HasIssued(row, id)).Take(2).ToList();
         return candidates.Count > 1
@@ -210,7 +210,7 @@ internal sealed partial class Register : StoredRow<RegisterRow>
             Series.CaptureSnapshot(),
             _pendingPurges.Rows,
             Periods.CaptureSnapshot(),
-            Ledger.HashSeed
+            Tracker.HashSeed
         );
 
     private CommandStatus FindRetained(PeriodRow? candidate, long id, out Period? period)

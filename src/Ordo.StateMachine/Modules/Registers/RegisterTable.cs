@@ -204,7 +204,7 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
 
     private Register AddRegister(Sequence sequence, RegisterRow row)
     {
-        var register = new Register(services.Ledger, row, sequence.Row);
+        var register = new Register(services.Tracker, row, sequence.Row);
         sequence.Numbering = new RegisterNumbering(this, sequence, register);
         return register;
     }

@@ -9,7 +9,7 @@ namespace Ordo.StateMachine;
 /// <remarks>
 /// No two series differ only by case. Their numbers would be duplicates in a database that ignores case.
 /// </remarks>
-internal sealed class SeriesTable(Ledger ledger)
+internal sealed class SeriesTable(RecordTracker tracker)
 {
     /// <summary>The indexes of all series, sorted by name without regard to case.</summary>
     private readonly List<ushort> _sortedIndexes = [];
@@ -77,7 +77,7 @@ internal sealed class SeriesTable(Ledger ledger)
         var row = new SeriesRow(Count + 1, series, owner);
         _series[Count] = (series, owner);
         _sortedIndexes.Insert(~Search(series), (ushort)row.Index);
-        ledger.Add(row);
+        tracker.Add(row);
     }
 
     /// <summary>Returns the current series. The result may be enumerated later, on another thread.</summary>

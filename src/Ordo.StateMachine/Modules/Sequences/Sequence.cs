@@ -1,7 +1,7 @@
 namespace Ordo.StateMachine;
 
 /// <summary>One sequence in memory, with its idempotency keys and its register.</summary>
-internal sealed class Sequence(Ledger ledger, SequenceState row) : StoredRow<SequenceState>(ledger, row)
+internal sealed class Sequence(RecordTracker tracker, SequenceState row) : StoredRow<SequenceState>(tracker, row)
 {
     /// <summary>The keys of a plain sequence, or the unexpired keys of a register's archived entries.</summary>
     public IdempotencyKeyTable? IdempotencyKeys { get; private set; }

@@ -10,7 +10,7 @@ namespace Ordo.StateMachine;
 // changes nothing.
 internal sealed partial class SequenceTable
 {
-    private readonly OptionalRow<SuspendedNamesRow> _suspendedNames = new(services.Ledger);
+    private readonly OptionalRow<SuspendedNamesRow> _suspendedNames = new(services.Tracker);
 
     private Suspension InitialSuspension => _suspendedNames.Row?.Suspension ?? Suspension.None;
 

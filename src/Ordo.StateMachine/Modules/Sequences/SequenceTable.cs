@@ -11,11 +11,11 @@ namespace Ordo.StateMachine;
 internal sealed partial class SequenceTable(ModuleServices services) : StateModule, ISequencesView
 {
     private readonly SortedNameMap<Sequence> _byName = new();
-    private readonly OptionalRow<AutoCreateDisabledRow> _autoCreateDisabled = new(services.Ledger);
+    private readonly OptionalRow<AutoCreateDisabledRow> _autoCreateDisabled = new(services.Tracker);
     private readonly StateLimits _limits = services.Limits;
     private readonly QuotaTable _quotas = services.Quotas;
     private readonly IdempotencyKeyStore _idempotencyKeys = services.IdempotencyKeys;
-    private readonly SortedRows<TombstoneRow> _tombstones = new(services.Ledger);
+    private readonly SortedRows<TombstoneRow> _tombstones = new(services.Tracker);
     private Sequence? _lastLoadedSequence;
 
     public override string SectionName => "sequences";
@@ -445,7 +445,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
     /// <summary>Adds a sequence. The caller must have checked the quota.</summary>
     private Sequence Add(in SequenceState row)
     {
-        var sequence = new Sequence(services.Ledger, row);
+        var sequence = new Sequence(services.Tracker, row);
         _byName.Add(row.Name, sequence);
         SuspendedCount += row.IsSuspended ? 1 : 0;
         return sequence;

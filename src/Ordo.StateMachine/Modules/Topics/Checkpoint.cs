@@ -9,7 +9,7 @@ namespace Ordo.StateMachine;
 /// A snapshot of an application's state after all messages up to <see cref="LastCoveredOffset"/>. A client uploads the
 /// checkpoint in parts. The offset is 0 until the upload is complete.
 /// </summary>
-internal sealed class Checkpoint(Ledger scope, ulong uploadId)
+internal sealed class Checkpoint(RecordTracker scope, ulong uploadId)
 {
     /// <summary>
     /// The size of the header of each uploaded part, in bytes. The header holds the record kind, upload ID, part index

@@ -11,13 +11,13 @@ internal sealed class Topic : StoredRow<TopicRow>
     /// <summary>How many messages before the result of a search by time are checked for a later timestamp.</summary>
     private const int MaxReorderedMessages = 1000;
 
-    private readonly Ledger _scope;
+    private readonly RecordTracker _scope;
     private readonly List<Checkpoint> _checkpoints = [];
 
-    public Topic(Ledger ledger, TopicRow row)
-        : base(ledger, row)
+    public Topic(RecordTracker tracker, TopicRow row)
+        : base(tracker, row)
     {
-        _scope = ledger.CreateScope(IdempotencyKeyTable.ComputeHashSeed(GetIdempotencyScopeName(row.Name)));
+        _scope = tracker.CreateScope(IdempotencyKeyTable.ComputeHashSeed(GetIdempotencyScopeName(row.Name)));
         Messages = new RecordLog(_scope, StoredMessage.GetCharge, keepsSummaries: true);
         Messages.SetFirstOffset(row.FirstRetainedOffset);
         Consumers = new(_scope, StringComparer.Ordinal);

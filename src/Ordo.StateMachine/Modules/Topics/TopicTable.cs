@@ -645,7 +645,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
 
     private Topic Add(TopicRow row)
     {
-        var topic = new Topic(services.Ledger, row);
+        var topic = new Topic(services.Tracker, row);
         _topics.Add(row.Name, topic);
         return topic;
     }

@@ -12,7 +12,7 @@ namespace Ordo.StateMachine;
 /// Nothing outside the draft changes until <see cref="TreeModule"/> commits it, so a failed transaction needs no
 /// rollback. The draft checks no preconditions. One instance is reused for all commands.
 /// </remarks>
-internal sealed class TreeDraft(Ledger ledger)
+internal sealed class TreeDraft(RecordTracker tracker)
 {
     /// <summary>An operation searches and copies several pages. It costs about as much as this many records.</summary>
     private const int RecordsPerOperation = 16;
@@ -73,10 +73,10 @@ internal sealed class TreeDraft(Ledger ledger)
     /// <summary>Makes the draft part of the state, in place of a version. Returns the new version.</summary>
     public TreeVersion Commit(TreeVersion replaced)
     {
-        ledger.AddHash(Tree.ContentHash - replaced.ContentHash);
+        tracker.AddHash(Tree.ContentHash - replaced.ContentHash);
         foreach (var (owner, usage) in UsageChanges)
         {
-            ledger.AddCharge(new(QuotaResource.Tree, owner, usage));
+            tracker.AddCharge(new(QuotaResource.Tree, owner, usage));
         }
 
         return Tree;
@@ -162,8 +162,8 @@ internal sealed class TreeDraft(Ledger ledger)
     /// <summary>Counts the work of one operation, except for hashing records and checking ACLs.</summary>
     public void CountOperation(string path)
     {
-        ledger.Work.CountRecords(RecordsPerOperation);
-        ledger.Work.CountParsing(path.Length);
+        tracker.Work.CountRecords(RecordsPerOperation);
+        tracker.Work.CountParsing(path.Length);
     }
 
     /// <summary>Checks an ACL for the sender of the draft's command. A repeated check reuses the verdict.</summary>
@@ -174,10 +174,10 @@ internal sealed class TreeDraft(Ledger ledger)
             return true;
         }
 
-        ledger.Work.CountBytes(acl.Encoded.Length);
+        tracker.Work.CountBytes(acl.Encoded.Length);
         if (!_aclVerdicts.TryGetValue((acl, permission), out var isAllowed))
         {
-            ledger.Work.CountParsing(acl.Encoded.Length);
+            tracker.Work.CountParsing(acl.Encoded.Length);
             isAllowed = acl.AllowsAny(permission, sender);
             _aclVerdicts.Add((acl, permission), isAllowed);
         }
@@ -205,7 +205,7 @@ internal sealed class TreeDraft(Ledger ledger)
     private void Store(TreeNode? previous, TreeNode node, byte[] record, SortedRecords nodeRecords, byte[]? replaced)
     {
         // Setting an ACL copies the data. Hash the old record again, so that the copy cannot hide corrupt memory.
-        var replacedHash = node.Version == previous?.Version ? ledger.Hash(replaced) : Hash(replaced);
+        var replacedHash = node.Version == previous?.Version ? tracker.Hash(replaced) : Hash(replaced);
         Tree = Tree with
         {
             NodeRecords = nodeRecords,
@@ -246,8 +246,8 @@ internal sealed class TreeDraft(Ledger ledger)
 
         restriction = path == TreePath.Root ? null : FindRestriction(TreePath.GetParent(path).ToString());
         var acl = Tree.Find(path)!.Acl;
-        ledger.Work.CountRecords(2);
-        ledger.Work.CountParsing(path.Length + acl.SizeBytes);
+        tracker.Work.CountRecords(2);
+        tracker.Work.CountParsing(path.Length + acl.SizeBytes);
         if (acl.RestrictsReading)
         {
             restriction = new ReadRestriction(path.Length, _sharedAcls.Intern(acl), restriction);
@@ -260,7 +260,7 @@ internal sealed class TreeDraft(Ledger ledger)
 
     private void CountAcl(NodeAcl acl, int sign)
     {
-        ledger.Work.CountParsing(acl.SizeBytes);
+        tracker.Work.CountParsing(acl.SizeBytes);
         if (acl.RestrictsReading)
         {
             Tree = Tree with { RestrictedNodeCount = Tree.RestrictedNodeCount + sign };
@@ -272,8 +272,8 @@ internal sealed class TreeDraft(Ledger ledger)
         record switch
         {
             null => 0,
-            { Length: < LargeRecordBytes } => ledger.Hash(record),
-            _ => _hashesOfLargeRecords.GetValue(record, large => new StrongBox<ulong>(ledger.Hash(large))).Value,
+            { Length: < LargeRecordBytes } => tracker.Hash(record),
+            _ => _hashesOfLargeRecords.GetValue(record, large => new StrongBox<ulong>(tracker.Hash(large))).Value,
         };
 
     private void CountNode(TreeNode node, byte[] record, int sign)

@@ -36,7 +36,7 @@ internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
     {
         _services = services;
         _leases = leases;
-        _draft = new TreeDraft(services.Ledger);
+        _draft = new TreeDraft(services.Tracker);
         leases.AddObserver(this);
     }
 
@@ -121,7 +121,7 @@ internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
         var readOnly = NodeAcl.Resolve([AclEntry.Open with { Permissions = NodePermissions.Read }], AclIdentity.Anyone);
         var root = new TreeNode(TreePath.Root);
         var zooKeeper = new TreeNode("/zookeeper");
-        var draft = new TreeDraft(new Ledger());
+        var draft = new TreeDraft(new RecordTracker());
         draft.Store(previous: null, root);
         draft.Store(previous: null, zooKeeper);
         draft.Store(previous: null, new TreeNode("/zookeeper/quota"));
@@ -187,7 +187,7 @@ internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
     {
         if (
             command.LeaseId != 0
-            && _leases.AdmitWrite(command.LeaseId, command.ConnectionWrite, context) is { } rejection
+            && _leases.AcceptWrite(command.LeaseId, command.ConnectionWrite, context) is { } rejection
         )
         {
             return rejection;

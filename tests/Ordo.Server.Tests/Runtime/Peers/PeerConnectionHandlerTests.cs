@@ -178,7 +178,7 @@ public sealed class PeerConnectionHandlerTests : IDisposable
 
         public MemberMetrics Metrics { get; } = new();
 
-        public bool IsAdmitted => true;
+        public bool HasJoined => true;
 
         public MemberCertificates? Certificates => null;
 

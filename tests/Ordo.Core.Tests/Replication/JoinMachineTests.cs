@@ -2,7 +2,7 @@ using Ordo.Primitives;
 
 namespace Ordo.Replication.Tests;
 
-public sealed class AdmissionMachineTests
+public sealed class JoinMachineTests
 {
     private static readonly MemberId[] MemberIds = [new(1), new(2), new(3)];
 
@@ -11,7 +11,7 @@ public sealed class AdmissionMachineTests
     [InlineData(2)]
     public void Wiped_member_is_rejected(int wipedId)
     {
-        var machines = CreateAdmittedMachines();
+        var machines = CreateJoinedMachines();
         var wiped = CreateEmptyMachine(new MemberId(wipedId));
         var other = machines[wipedId == 1 ? 1 : 0];
         Assert.NotNull(wiped.HandleHandshake(other.CreateOutgoingHandshake(new MemberId(wipedId))));
@@ -27,8 +27,8 @@ public sealed class AdmissionMachineTests
     [Fact]
     public void Rejects_a_member_of_another_cluster_and_reports_both_cluster_ids()
     {
-        var localCluster = CreateAdmittedMachines();
-        var otherCluster = CreateAdmittedMachines();
+        var localCluster = CreateJoinedMachines();
+        var otherCluster = CreateJoinedMachines();
         var reason = localCluster[0].HandleHandshake(otherCluster[1].CreateOutgoingHandshake(MemberIds[0]))!.Reason;
         Assert.Contains(localCluster[0].Identity.Configuration!.ClusterId.ToString(), reason, StringComparison.Ordinal);
         Assert.Contains(otherCluster[0].Identity.Configuration!.ClusterId.ToString(), reason, StringComparison.Ordinal);
@@ -37,7 +37,7 @@ public sealed class AdmissionMachineTests
     [Fact]
     public void Rejects_a_misaddressed_handshake_or_an_unknown_sender()
     {
-        var machines = CreateAdmittedMachines();
+        var machines = CreateJoinedMachines();
         Assert.NotNull(machines[0].HandleHandshake(machines[1].CreateOutgoingHandshake(MemberIds[2])));
         Assert.NotNull(
             machines[0]
@@ -51,12 +51,12 @@ public sealed class AdmissionMachineTests
     public void Configured_peers_must_include_every_member_of_the_cluster()
     {
         var exception = Assert.Throws<MemberInvariantException>(() =>
-            new AdmissionMachine([MemberIds[0]], CreateAdmittedMachines()[0].Identity)
+            new JoinMachine([MemberIds[0]], CreateJoinedMachines()[0].Identity)
         );
         Assert.Contains("1, 2, 3", exception.Message, StringComparison.Ordinal);
         Assert.Equal(
-            DirectoryState.Admitted,
-            new AdmissionMachine([.. MemberIds, new MemberId(4)], CreateAdmittedMachines()[0].Identity).State
+            DirectoryState.Joined,
+            new JoinMachine([.. MemberIds, new MemberId(4)], CreateJoinedMachines()[0].Identity).State
         );
     }
 
@@ -64,8 +64,8 @@ public sealed class AdmissionMachineTests
     public void New_member_joins_once_the_configuration_has_its_directory_id()
     {
         var (existing, newMember) = (
-            CreateAdmittedMachines()[0],
-            new AdmissionMachine([new MemberId(4)], CreateEmptyIdentity(new MemberId(4)))
+            CreateJoinedMachines()[0],
+            new JoinMachine([new MemberId(4)], CreateEmptyIdentity(new MemberId(4)))
         );
         Assert.Contains(
             "ordo cluster add",
@@ -84,13 +84,13 @@ public sealed class AdmissionMachineTests
             )
         );
         newMember.HandleHandshake(existing.CreateOutgoingHandshake(newMember.Identity.Member));
-        Assert.Equal(DirectoryState.Admitted, newMember.State);
+        Assert.Equal(DirectoryState.Joined, newMember.State);
     }
 
     [Fact]
     public void Replacement_gets_the_next_generation_and_stale_members_learn_of_it()
     {
-        var machines = CreateAdmittedMachines();
+        var machines = CreateJoinedMachines();
         var (configuration, replacement) = (machines[0].Identity.Configuration!, CreateEmptyIdentity(MemberIds[1]));
         var pendingConfiguration = configuration.WithMember(
             configuration[2]! with
@@ -115,7 +115,7 @@ public sealed class AdmissionMachineTests
 
         // Member 2 has returned with its old data directory. The cluster has replaced that directory in the meantime,
         // so the member must learn that it was removed.
-        Assert.Equal((DirectoryState.Removed, DirectoryState.Admitted), (machines[1].State, machines[2].State));
+        Assert.Equal((DirectoryState.Removed, DirectoryState.Joined), (machines[1].State, machines[2].State));
         Assert.Equal(
             new MemberId(2, Generation: 1),
             machines[2].Identity.Configuration!.FindByDirectoryId(replacement.DirectoryId)!.Id
@@ -130,7 +130,7 @@ public sealed class AdmissionMachineTests
     [Fact]
     public void Corrupt_directory_is_discarded_only_once_its_replacement_is_pending()
     {
-        var machines = CreateAdmittedMachines();
+        var machines = CreateJoinedMachines();
         Array.ForEach(machines, machine =>
             machine.OnStorageOpened(machine.CreateIdentityForStart(new IncarnationRecord(7, 1)))
         );
@@ -156,7 +156,7 @@ public sealed class AdmissionMachineTests
                 IsVoter = false,
             }
         );
-        var late = new AdmissionMachine(MemberIds, corrupt.Identity);
+        var late = new JoinMachine(MemberIds, corrupt.Identity);
         late.ApplyNewerConfiguration(
             pendingConfiguration.WithMember(pendingConfiguration[2]! with { DirectoryId = Guid.NewGuid() })
         );
@@ -177,15 +177,15 @@ public sealed class AdmissionMachineTests
     {
         var ids = Enumerable.Range(1, memberCount).Select(id => new MemberId(id)).ToList();
         var last = DirectoryIdentity.CreateForNewCluster(Guid.NewGuid(), ids, Guid.NewGuid, voterCount)[^1];
-        var machine = new AdmissionMachine(ids, last);
+        var machine = new JoinMachine(ids, last);
         Assert.Equal(requestsReplacement, machine.TryMarkCorruptForReplacement());
-        Assert.Equal(requestsReplacement ? DirectoryState.Corrupt : DirectoryState.Admitted, machine.State);
+        Assert.Equal(requestsReplacement ? DirectoryState.Corrupt : DirectoryState.Joined, machine.State);
     }
 
     [Fact]
     public void Directory_that_lacks_a_record_seen_by_a_peer_is_rolled_back()
     {
-        var before = CreateAdmittedMachines()[0];
+        var before = CreateJoinedMachines()[0];
         before.OnStorageOpened(before.CreateIdentityForStart(new IncarnationRecord(Incarnation: 7, RecordNumber: 1)));
         var copy = before.Identity;
         var original = CreateMachineWithOpenStorage(copy, new IncarnationRecord(Incarnation: 8, RecordNumber: 5));
@@ -207,7 +207,7 @@ public sealed class AdmissionMachineTests
             GetStateAfterHandshake(copy, new IncarnationRecord(9, 500), new IncarnationRecord(8, 20))
         ); // The rollback is detected even if the member has since written more records than it lost.
         Assert.Equal(
-            DirectoryState.Admitted,
+            DirectoryState.Joined,
             GetStateAfterHandshake(copy, new IncarnationRecord(9, 5), new IncarnationRecord(7, 4))
         );
     }
@@ -215,7 +215,7 @@ public sealed class AdmissionMachineTests
     [Fact]
     public void Rolled_back_state_survives_a_restart_and_peers_reject_the_member()
     {
-        var machines = CreateAdmittedMachines();
+        var machines = CreateJoinedMachines();
         Array.ForEach(machines, machine =>
             machine.OnStorageOpened(machine.CreateIdentityForStart(new IncarnationRecord(7, 1)))
         );
@@ -224,7 +224,7 @@ public sealed class AdmissionMachineTests
             HandleHandshakeWithLastSeenIncarnation(machines[0], new IncarnationRecord(8, 1))!.Reason,
             StringComparison.Ordinal
         );
-        var restarted = new AdmissionMachine(MemberIds, machines[0].Identity);
+        var restarted = new JoinMachine(MemberIds, machines[0].Identity);
         Assert.Equal(DirectoryState.RolledBack, restarted.State);
         Assert.Contains(
             "older copy",
@@ -236,7 +236,7 @@ public sealed class AdmissionMachineTests
     [Fact]
     public void Handshake_fails_transiently_until_both_members_have_opened_their_logs()
     {
-        var machines = CreateAdmittedMachines();
+        var machines = CreateJoinedMachines();
         Assert.True(
             machines[0]
                 .HandleHandshake(machines[1].CreateOutgoingHandshake(MemberIds[0], default(IncarnationRecord)))!
@@ -260,18 +260,15 @@ public sealed class AdmissionMachineTests
         return machine.State;
     }
 
-    private static AdmissionMachine CreateMachineWithOpenStorage(
-        DirectoryIdentity identity,
-        IncarnationRecord incarnation
-    )
+    private static JoinMachine CreateMachineWithOpenStorage(DirectoryIdentity identity, IncarnationRecord incarnation)
     {
-        var machine = new AdmissionMachine(MemberIds, identity);
+        var machine = new JoinMachine(MemberIds, identity);
         machine.OnStorageOpened(machine.CreateIdentityForStart(incarnation));
         return machine;
     }
 
     private static HandshakeRejection? HandleHandshakeWithLastSeenIncarnation(
-        AdmissionMachine machine,
+        JoinMachine machine,
         IncarnationRecord lastSeen
     ) =>
         machine.HandleHandshake(
@@ -284,14 +281,14 @@ public sealed class AdmissionMachineTests
             )
         );
 
-    private static AdmissionMachine[] CreateAdmittedMachines() =>
+    private static JoinMachine[] CreateJoinedMachines() =>
         [
             .. DirectoryIdentity
                 .CreateForNewCluster(Guid.NewGuid(), MemberIds, Guid.NewGuid)
-                .Select(identity => new AdmissionMachine(MemberIds, identity)),
+                .Select(identity => new JoinMachine(MemberIds, identity)),
         ];
 
-    private static AdmissionMachine CreateEmptyMachine(MemberId member) => new(MemberIds, CreateEmptyIdentity(member));
+    private static JoinMachine CreateEmptyMachine(MemberId member) => new(MemberIds, CreateEmptyIdentity(member));
 
     private static DirectoryIdentity CreateEmptyIdentity(MemberId member) =>
         new(member, Guid.NewGuid(), Configuration: null);

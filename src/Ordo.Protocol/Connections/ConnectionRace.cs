@@ -1,4 +1,4 @@
-namespace Ordo.Client.Connections;
+namespace Ordo.Protocol;
 
 /// <summary>Overlaps attempts to connect, as in RFC 8305, so that a silent target costs only a short delay.</summary>
 /// <param name="targets">The members or IP addresses, in the order of preference.</param>

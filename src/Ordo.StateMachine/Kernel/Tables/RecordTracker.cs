@@ -7,21 +7,21 @@ namespace Ordo.StateMachine;
 
 /// <summary>Keeps the content hash and the quota usage in step with the records of the state.</summary>
 /// <remarks>
-/// <para>Only tables, such as <see cref="RowTable{TKey, TRow}"/>, report changes to a ledger. A module passes its
-/// ledger to the tables that it creates.</para>
+/// <para>Only tables, such as <see cref="RowTable{TKey, TRow}"/>, report changes to a tracker. A module passes its
+/// tracker to the tables that it creates.</para>
 /// <para>The content hash is the sum of the hashes of all records, modulo 2⁶⁴, so it does not depend on their order.
 /// When a single record is changed or removed, its hash is recomputed from memory and subtracted. If that memory was
 /// corrupted, an error stays in the sum. The next full recomputation detects it, even though the record is gone.</para>
 /// </remarks>
-internal sealed class Ledger
+internal sealed class RecordTracker
 {
     private readonly Totals _totals;
     private readonly Scope? _scope;
 
-    public Ledger()
+    public RecordTracker()
         : this(new Totals(), scope: null, hashSeed: 0) { }
 
-    private Ledger(Totals totals, Scope? scope, ulong hashSeed) =>
+    private RecordTracker(Totals totals, Scope? scope, ulong hashSeed) =>
         (_totals, _scope, HashSeed) = (totals, scope, hashSeed);
 
     public ulong ContentHash => _totals.ContentHash;
@@ -29,20 +29,20 @@ internal sealed class Ledger
     /// <summary>The seed that makes equal records of different resources hash differently.</summary>
     public ulong HashSeed { get; }
 
-    /// <summary>The work meter of the state. It belongs here because every change passes through a ledger.</summary>
+    /// <summary>The work meter of the state. It belongs here because every change passes through a tracker.</summary>
     public WorkMeter Work => _totals.Work;
 
     public void ReportChargesTo(Action<QuotaResource, ulong, QuotaUsage> handler) => _totals.OnCharge = handler;
 
-    public Ledger WithSeed(ulong hashSeed) => new(_totals, _scope, hashSeed);
+    public RecordTracker WithSeed(ulong hashSeed) => new(_totals, _scope, hashSeed);
 
-    /// <summary>Creates a ledger for the records of one resource, which can be removed together.</summary>
-    public Ledger CreateScope(ulong hashSeed) => new(_totals, new Scope(_scope), hashSeed);
+    /// <summary>Creates a tracker for the records of one resource, which can be removed together.</summary>
+    public RecordTracker CreateScope(ulong hashSeed) => new(_totals, new Scope(_scope), hashSeed);
 
     /// <summary>Removes all records of a scope without reading them. Its tables must not change afterward.</summary>
     public void DeleteScope()
     {
-        var scope = _scope ?? throw new InvalidOperationException("The ledger of the whole state cannot be deleted.");
+        var scope = _scope ?? throw new InvalidOperationException("The tracker of the whole state cannot be deleted.");
         AddHash(0 - scope.HashSum);
         foreach (var charge in scope.CopyCharges())
         {
@@ -136,7 +136,7 @@ internal sealed class Ledger
         return Hash(scratch.WrittenSpan);
     }
 
-    /// <summary>What all ledgers of one state share.</summary>
+    /// <summary>What all trackers of one state share.</summary>
     private sealed class Totals
     {
         public ulong ContentHash { get; set; }

@@ -6,9 +6,9 @@ namespace Ordo.Replication;
 public enum DirectoryState
 {
     /// <summary>The directory belongs to a cluster, so the member may vote and acknowledge entries.</summary>
-    Admitted,
+    Joined,
 
-    /// <summary>The directory is new. It waits until a cluster admits it or is initialized with it.</summary>
+    /// <summary>The directory is new. It waits until a cluster adds it or is initialized with it.</summary>
     Uninitialized,
 
     /// <summary>
@@ -50,7 +50,7 @@ public enum DirectoryState
 /// crash vectors of Michael et al., "Recovering Shared Objects Without Stable Storage", DISC 2017.
 /// </para>
 /// </remarks>
-public sealed class AdmissionMachine
+public sealed class JoinMachine
 {
     /// <summary>
     /// How many recent process starts a data directory records. A peer may remember a start that is older than all of
@@ -62,7 +62,7 @@ public sealed class AdmissionMachine
 
     /// <summary>Initializes the machine from the stored identity of the directory.</summary>
     /// <param name="members">The configured members.</param>
-    public AdmissionMachine(IReadOnlyList<MemberId> members, DirectoryIdentity identity)
+    public JoinMachine(IReadOnlyList<MemberId> members, DirectoryIdentity identity)
     {
         _configuredMemberIds = members;
         Identity = identity;
@@ -74,7 +74,7 @@ public sealed class AdmissionMachine
         State = identity switch
         {
             { IsRolledBack: true } => DirectoryState.RolledBack,
-            { Configuration: not null } => DirectoryState.Admitted,
+            { Configuration: not null } => DirectoryState.Joined,
             _ => DirectoryState.Uninitialized,
         };
     }
@@ -124,7 +124,7 @@ public sealed class AdmissionMachine
             );
         }
 
-        State = DirectoryState.Admitted;
+        State = DirectoryState.Joined;
         Identity = Identity with
         {
             Configuration = configuration,
@@ -167,7 +167,7 @@ public sealed class AdmissionMachine
         }
 
         // The member may already have learned that it was replaced or removed. That state takes precedence.
-        State = State == DirectoryState.Admitted ? DirectoryState.Corrupt : State;
+        State = State == DirectoryState.Joined ? DirectoryState.Corrupt : State;
         return true;
     }
 
@@ -272,7 +272,7 @@ public sealed class AdmissionMachine
         }
 
         if (
-            State == DirectoryState.Admitted
+            State == DirectoryState.Joined
             && (FlushedRecordNumber == 0 || handshake.LastSeenReceiverIncarnation is null)
         )
         {
@@ -282,7 +282,7 @@ public sealed class AdmissionMachine
             );
         }
 
-        if (State == DirectoryState.Admitted && !HasRecordLastSeenByPeer(handshake.LastSeenReceiverIncarnation!.Value))
+        if (State == DirectoryState.Joined && !HasRecordLastSeenByPeer(handshake.LastSeenReceiverIncarnation!.Value))
         {
             Identity = Identity with { IsRolledBack = true };
             State = DirectoryState.RolledBack;
@@ -410,7 +410,7 @@ public sealed class AdmissionMachine
         if (entry.IsWaitingToJoin)
         {
             return new HandshakeRejection(
-                $"Member {handshake.From} is waiting for the leader to admit it to the cluster.",
+                $"Member {handshake.From} is waiting for the leader to let it join the cluster.",
                 IsTransient: true,
                 ShouldNotifyLeader: true
             );
