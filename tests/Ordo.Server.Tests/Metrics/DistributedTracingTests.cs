@@ -5,13 +5,13 @@ using Ordo.Server.Tests.Hosting;
 
 namespace Ordo.Server.Tests.Metrics;
 
-/// <summary>One trace covers a request from the client to the flush that makes its IDs durable.</summary>
+/// <summary>One trace covers a request from the client to the member.</summary>
 [Kind(TestKind.RealTime)]
 public sealed class DistributedTracingTests : IAsyncLifetime
 {
     private readonly TestCluster _cluster = new(3)
     {
-        // Spans need a clock that moves between the stages of one command.
+        // Spans need a clock that moves while a command runs.
         ConfigureOptions = options => options with { Clock = TimeProvider.System },
     };
     private readonly ConcurrentQueue<Activity> _completedSpans = [];
@@ -77,7 +77,7 @@ public sealed class DistributedTracingTests : IAsyncLifetime
             span is { OperationName: "ordo.next", Kind: ActivityKind.Server }
         );
         Assert.Equal((clientSpan.SpanId, memberId), (commandSpan.ParentSpanId, commandSpan.GetTagItem("ordo.member")));
-        AssertChildSpans(commandSpan);
+        Assert.True(commandSpan.Duration.Ticks > 1);
     }
 
     [Fact]
@@ -87,7 +87,6 @@ public sealed class DistributedTracingTests : IAsyncLifetime
         _rootActivity.Stop();
         await _cluster.CreateApiClient(2).PostAsync("/v1/sequences/traced/next", ("traceparent", traceParent));
         var commandSpan = Assert.Single(_completedSpans, span => span is { OperationName: "ordo.next" });
-        AssertChildSpans(commandSpan);
         await Eventually.TrueAsync("the HTTP span has ended", () =>
             _completedSpans.Any(span => span.SpanId == commandSpan.ParentSpanId)
         );
@@ -96,34 +95,5 @@ public sealed class DistributedTracingTests : IAsyncLifetime
             && span.Kind == ActivityKind.Server
             && span.ParentSpanId == _rootActivity.SpanId
         );
-    }
-
-    /// <summary>
-    /// Checks the child spans of one command. The trace can also contain the command that opens the client's session.
-    /// </summary>
-    private void AssertChildSpans(Activity commandSpan)
-    {
-        var children = _completedSpans
-            .Where(span => span.ParentSpanId == commandSpan.SpanId)
-            .OrderBy(span => span.StartTimeUtc)
-            .ToList();
-        Assert.Equal(["ordo.queue", "ordo.replicate", "ordo.apply"], children.Select(span => span.OperationName));
-        var flushes = _completedSpans.Where(span => span.ParentSpanId == children[1].SpanId).ToList();
-        Assert.NotEmpty(flushes);
-        Assert.All(flushes, flush => Assert.Equal("ordo.flush", flush.OperationName));
-        Assert.All([commandSpan, .. children, .. flushes], span =>
-        {
-            Assert.Equal(_traceId, span.TraceId);
-            Assert.InRange(
-                span.StartTimeUtc,
-                commandSpan.StartTimeUtc.AddTicks(-10),
-                commandSpan.StartTimeUtc + commandSpan.Duration
-            );
-            Assert.InRange(
-                span.StartTimeUtc + span.Duration,
-                commandSpan.StartTimeUtc,
-                commandSpan.StartTimeUtc + commandSpan.Duration + TimeSpan.FromTicks(10)
-            );
-        });
     }
 }

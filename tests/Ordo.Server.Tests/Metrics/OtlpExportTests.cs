@@ -53,7 +53,7 @@ public sealed class OtlpExportTests : IAsyncLifetime
 
         var address = $"127.0.0.1:{cluster.MemberConfigEntries[0].ApiPort}";
         await WaitForExportAsync(MetricsExportRpcPath, "ordo.flush.duration", address);
-        await WaitForExportAsync(TracesExportRpcPath, "ordo.flush", "POST /v1/sequences/{name}/next", address);
+        await WaitForExportAsync(TracesExportRpcPath, "ordo.next", "POST /v1/sequences/{name}/next", address);
     }
 
     private Task WaitForExportAsync(string path, params string[] substrings) =>

@@ -120,8 +120,6 @@ internal sealed class MemberMetrics : IDisposable
     /// </summary>
     internal Instant StepResponsesStartedAt { get; set; }
 
-    internal MemberTraceTimings TraceTimings { get; } = new();
-
     /// <summary>Whether the request duration has a listener. Without one, requests are not timed.</summary>
     internal bool IsRequestTimingEnabled => _requestDurationHistogram.Enabled;
 

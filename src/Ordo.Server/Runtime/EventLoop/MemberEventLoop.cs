@@ -110,7 +110,6 @@ internal sealed class MemberEventLoop(
     private Instant Step(StepTime time)
     {
         _isInStep = true;
-        _metrics.TraceTimings.StepStartedAt = time.Now;
         var effects = member.Step(time, CollectionsMarshal.AsSpan(_stepInputs));
         _progress.OnStepBegun(member);
         _metrics.RecordEventLoopStep(_stepInputs.Count);
@@ -169,9 +168,6 @@ internal sealed class MemberEventLoop(
             case MemberInfoRequest request:
                 request.ResponseSource.TrySetResult(member.GetInfo());
                 return;
-            case SubmitCommandInput { Callback: TracingCommandCallback traced }:
-                traced.OnDequeued();
-                break;
             case PeerMessageInput { Message: MemberStatus }:
                 _hasNewPeerStatus = true;
                 break;

@@ -233,10 +233,10 @@ internal sealed class MemberHost : IAsyncDisposable
             caller = new CommandLatencyRecorder(caller, command, now, Metrics);
         }
 
-        if (trace.TraceFlags.HasFlag(ActivityTraceFlags.Recorded) && MemberTraceTimings.ActivitySource.HasListeners())
+        if (trace.TraceFlags.HasFlag(ActivityTraceFlags.Recorded) && TracingCommandCallback.HasListeners)
         {
             var operation = CommandLatencyRecorder.GetOperationName(command);
-            caller = new TracingCommandCallback(caller, operation, trace, Id, Metrics.TraceTimings, Clock);
+            caller = new TracingCommandCallback(caller, operation, trace, Id, Clock);
         }
 
         _gateway.Submit(new SubmitCommandInput(caller, command, session, now + timeout, principal));

@@ -30,9 +30,7 @@ internal sealed class StorageThread : IDisposable
             if (input is LogRecordPersistedInput persisted)
             {
                 // Record the flush first, so that the metrics include it by the time a client gets its response.
-                var now = clock.GetInstant();
-                var duration = now - _flushStartedAt;
-                metrics.TraceTimings.RecordFlush(_flushStartedAt, now);
+                var duration = clock.GetInstant() - _flushStartedAt;
                 metrics.RecordFlush(duration, storage.FlushedBytes);
                 input = persisted with { FlushTime = duration };
             }
