@@ -27,7 +27,7 @@ internal static class ConsoleFiles
             var path = name == PageName ? "/" : $"/{name.Replace('\\', '/')}";
             var file = new Lazy<IResult>(() => CreateResult(name));
             routes
-                .MapGet(path, context => SendAsync(context, file.Value))
+                .MapMethods(path, [HttpMethods.Get, HttpMethods.Head], context => SendAsync(context, file.Value))
                 .AllowAnonymous()
                 .WithMetadata(EndpointMarker);
         }

@@ -76,7 +76,7 @@ internal sealed class MetricsHistory : IDisposable
 
     /// <summary>Maps the endpoint that returns the samples. It belongs to the console, and not to the API.</summary>
     public void MapEndpoint(IEndpointRouteBuilder routes) =>
-        routes.MapGet("/metrics/history", WriteHistoryAsync).RequireAnyUser();
+        routes.MapMethods("/metrics/history", [HttpMethods.Get, HttpMethods.Head], WriteHistoryAsync).RequireAnyUser();
 
     private Task WriteHistoryAsync(HttpContext context)
     {

@@ -203,8 +203,7 @@ internal sealed class MemberWebHost(
             }
         );
         SlowClientGuard.Use(app, options.Clock);
-        HttpOptionsHealthCheckMiddleware.Use(app);
-        HeadRequestMiddleware.UseRoutingWithHeadAsGet(app);
+        app.UseRouting();
         BrowserPolicyMiddleware.Use(app, options);
         ClusterIdMiddleware.Use(app, host);
         CallerMiddleware.Use(app, app.Services.GetRequiredService<Authenticator>());

@@ -12,8 +12,12 @@ internal static class HealthEndpoints
     public static void Map(IEndpointRouteBuilder routes)
     {
         var host = routes.ServiceProvider.GetRequiredService<OperationHost>();
-        routes.MapGet("/health/live", CheckLivenessAsync).AllowAnonymous();
-        routes.MapGet("/health/ready", context => CheckReadinessAsync(context, host)).AllowAnonymous();
+
+        // By default, the health checks of HAProxy use the method OPTIONS and the path "/".
+        string[] methods = [HttpMethods.Get, HttpMethods.Head, HttpMethods.Options];
+        routes.MapMethods("/", [HttpMethods.Options], CheckLivenessAsync).AllowAnonymous();
+        routes.MapMethods("/health/live", methods, CheckLivenessAsync).AllowAnonymous();
+        routes.MapMethods("/health/ready", methods, context => CheckReadinessAsync(context, host)).AllowAnonymous();
     }
 
     private static Task CheckLivenessAsync(HttpContext context)

@@ -9,7 +9,7 @@ namespace Ordo.Server.Http;
 internal static class OpenApiEndpoint
 {
     public static void Map(IEndpointRouteBuilder routes) =>
-        routes.MapGet("/openapi/v1.json", WriteAsync).AllowAnonymous();
+        routes.MapMethods("/openapi/v1.json", [HttpMethods.Get, HttpMethods.Head], WriteAsync).AllowAnonymous();
 
     /// <remarks>The response is not flushed here, so that flow control can count its memory.</remarks>
     private static Task WriteAsync(HttpContext context)

@@ -64,8 +64,9 @@ internal sealed record RestRoute(string Method, string Pattern, Operation Operat
     {
         var host = routes.ServiceProvider.GetRequiredService<OperationHost>();
         var binder = new RequestBinder(this, MaxJsonBytes ?? defaultMaxJsonBytes);
+        string[] methods = IsWrite ? [Method] : [HttpMethods.Get, HttpMethods.Head];
         var endpoint = routes
-            .MapMethods(Pattern, [Method], context => InvokeAsync(context, binder, host))
+            .MapMethods(Pattern, methods, context => InvokeAsync(context, binder, host))
             .WithMetadata(this)
             .RequirePermission(Operation.Permission, IsLocalRead);
         if (HasRawBody || MaxJsonBytes is not null)

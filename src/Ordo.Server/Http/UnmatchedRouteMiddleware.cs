@@ -35,14 +35,6 @@ internal static class UnmatchedRouteMiddleware
         }
 
         var isMethodNotAllowed = response.StatusCode == StatusCodes.Status405MethodNotAllowed;
-        if (
-            isMethodNotAllowed
-            && response.Headers.Allow.ToString().Split(", ").Contains(HttpMethods.Get, StringComparer.Ordinal)
-        )
-        {
-            response.Headers.Allow = $"{response.Headers.Allow}, {HttpMethods.Head}";
-        }
-
         var error = OperationError.Invalid(FormatProblemDetail(context.Request, response, isMethodNotAllowed));
         response.WriteProblem(error with { HttpStatus = response.StatusCode });
     }

@@ -17,7 +17,7 @@ internal sealed partial class MetricsEndpoint(RequestDelegate exporter, MemberMe
     {
         var exporter = routes.CreateApplicationBuilder().UseOpenTelemetryPrometheusScrapingEndpoint(_ => true).Build();
         var endpoint = new MetricsEndpoint(exporter, member);
-        routes.MapGet("/metrics", endpoint.HandleAsync).RequireAnyUser();
+        routes.MapMethods("/metrics", [HttpMethods.Get, HttpMethods.Head], endpoint.HandleAsync).RequireAnyUser();
     }
 
     private async Task HandleAsync(HttpContext context)

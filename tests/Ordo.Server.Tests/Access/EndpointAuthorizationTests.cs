@@ -91,6 +91,7 @@ public sealed class EndpointAuthorizationTests
         Assert.Equal(
             ["/", "/health/live", "/health/ready", "/openapi/v1.json"],
             publicRoutes
+                .Distinct(StringComparer.Ordinal)
                 .Where(route => !route.StartsWith("/console/", StringComparison.Ordinal))
                 .Order(StringComparer.Ordinal)
         );
