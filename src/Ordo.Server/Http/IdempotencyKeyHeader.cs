@@ -1,4 +1,4 @@
-using System.Text;
+using System.Text.RegularExpressions;
 
 namespace Ordo.Server.Http;
 
@@ -7,7 +7,7 @@ namespace Ordo.Server.Http;
 /// The IETF draft for this header requires a quoted string (RFC 8941, section 3.3.3), but many clients send the bare
 /// key. Both forms name the same key.
 /// </remarks>
-internal static class IdempotencyKeyHeader
+internal static partial class IdempotencyKeyHeader
 {
     public const string Name = "Idempotency-Key";
 
@@ -20,35 +20,15 @@ internal static class IdempotencyKeyHeader
             return value;
         }
 
-        return Unquote(value)
-            ?? throw BindingException.InvalidValue(
+        return QuotedKeyPattern.IsMatch(value)
+            ? Regex.Unescape(value[1..^1])
+            : throw BindingException.InvalidValue(
                 Name,
                 value,
                 """a key such as order-1 or "order-1". Within quotes, write \" for a quote and \\ for a backslash"""
             );
     }
 
-    private static string? Unquote(string value)
-    {
-        var key = new StringBuilder(value.Length);
-        var rest = value.AsSpan(1);
-        while (true)
-        {
-            switch (rest)
-            {
-                case ['"'] when key.Length > 0:
-                    return key.ToString();
-                case ['\\', '"' or '\\', ..]:
-                    key.Append(rest[1]);
-                    rest = rest[2..];
-                    break;
-                case [not ('"' or '\\'), ..]:
-                    key.Append(rest[0]);
-                    rest = rest[1..];
-                    break;
-                default:
-                    return null;
-            }
-        }
-    }
+    [GeneratedRegex("""^"([^"\\]|\\["\\])+"\z""", RegexOptions.ExplicitCapture)]
+    private static partial Regex QuotedKeyPattern { get; }
 }
