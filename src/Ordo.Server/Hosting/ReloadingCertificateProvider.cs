@@ -101,50 +101,45 @@ internal sealed partial class ReloadingCertificateProvider
     {
         var certificates = ReadFile(SettingKeys.TlsCertificate, files.CertificatePath);
         var key = ReadFile(SettingKeys.TlsKey, files.PrivateKeyPath);
-        X509Certificate2Collection chain = [];
-        X509Certificate2Collection caCertificates = [];
-        X509Certificate2? certificateWithKey = null;
+        var chain = ParseCertificates(SettingKeys.TlsCertificate, files.CertificatePath, certificates);
+        using var leaf = chain[0];
+        chain.RemoveAt(0);
+        EnsureWithinValidityPeriod(leaf, files, now);
+        var caCertificates =
+            files.CaPath.Length > 0
+                ? ParseCertificates(SettingKeys.TlsCa, files.CaPath, ReadFile(SettingKeys.TlsCa, files.CaPath))
+                : [];
+        var context = SslStreamCertificateContext.Create(ParseWithKey(certificates, key, files), chain, offline: true);
+        return new MemberCertificates(context, caCertificates);
+    }
+
+    private static X509Certificate2Collection ParseCertificates(string setting, string path, string pem)
+    {
+        const string reason = "the file contains no PEM certificate.";
         try
         {
-            ImportPem(chain, SettingKeys.TlsCertificate, files.CertificatePath, certificates);
-            using var leaf = chain[0];
-            chain.RemoveAt(0);
-            EnsureSupportedKeyType(leaf, files);
-            var errorText = key.Contains("ENCRYPTED", StringComparison.Ordinal)
-                ? "no unencrypted private key"
-                : $"no PEM private key that matches {SettingKeys.TlsCertificate} '{files.CertificatePath}'";
-            ParseOrThrow(SettingKeys.TlsKey, files.PrivateKeyPath, errorText, () =>
-                certificateWithKey = PemCertificate.Parse(certificates, key)
-            );
-            EnsureWithinValidityPeriod(leaf, files, now);
-            if (files.CaPath.Length > 0)
-            {
-                ImportPem(caCertificates, SettingKeys.TlsCa, files.CaPath, ReadFile(SettingKeys.TlsCa, files.CaPath));
-            }
-
-            return new MemberCertificates(
-                SslStreamCertificateContext.Create(certificateWithKey!, chain, offline: true),
-                caCertificates
-            );
+            X509Certificate2Collection certificates = [];
+            certificates.ImportFromPem(pem);
+            return certificates.Count > 0 ? certificates : throw CreateFileException(setting, path, reason);
         }
-        catch
+        catch (CryptographicException failure)
         {
-            certificateWithKey?.Dispose();
-            foreach (var certificate in chain.Concat(caCertificates))
-            {
-                certificate.Dispose();
-            }
-
-            throw;
+            throw CreateFileException(setting, path, reason, failure);
         }
     }
 
-    private static void ImportPem(X509Certificate2Collection collection, string setting, string path, string pem)
+    private static X509Certificate2 ParseWithKey(string certificates, string key, TlsFilePaths files)
     {
-        ParseOrThrow(setting, path, "no PEM certificate", () => collection.ImportFromPem(pem));
-        if (collection.Count == 0)
+        try
         {
-            throw CreateFileException(setting, path, "the file contains no PEM certificate.");
+            return PemCertificate.Parse(certificates, key);
+        }
+        catch (Exception failure) when (failure is CryptographicException or ArgumentException)
+        {
+            var reason =
+                $"the file contains no PEM private key that matches {SettingKeys.TlsCertificate} "
+                + $"'{files.CertificatePath}'. Use an RSA or ECDSA key without a password.";
+            throw CreateFileException(SettingKeys.TlsKey, files.PrivateKeyPath, reason, failure);
         }
     }
 
@@ -173,24 +168,6 @@ internal sealed partial class ReloadingCertificateProvider
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             return 0; // The code that loads the certificates reports why the file is unreadable.
-        }
-    }
-
-    /// <summary>
-    /// Rejects Ed25519 and Ed448 keys with a clear message. .NET cannot use them for TLS, and its own error wrongly
-    /// suggests that the key does not match the certificate.
-    /// </summary>
-    private static void EnsureSupportedKeyType(X509Certificate2 leaf, TlsFilePaths files)
-    {
-        const string ed25519 = "1.3.101.112"; // RFC 8410, section 3, defines both algorithm IDs.
-        const string ed448 = "1.3.101.113";
-        if (leaf.GetKeyAlgorithm() is ed25519 or ed448)
-        {
-            throw CreateFileException(
-                SettingKeys.TlsCertificate,
-                files.CertificatePath,
-                "Ed25519 and Ed448 keys are not supported. Use a certificate with an RSA or ECDSA key."
-            );
         }
     }
 
@@ -224,18 +201,6 @@ internal sealed partial class ReloadingCertificateProvider
                     : $"it cannot be read: {failure.Message}",
                 failure
             );
-        }
-    }
-
-    private static void ParseOrThrow(string setting, string path, string errorText, Action parse)
-    {
-        try
-        {
-            parse();
-        }
-        catch (Exception failure) when (failure is CryptographicException or ArgumentException)
-        {
-            throw CreateFileException(setting, path, $"the file contains {errorText}.", failure);
         }
     }
 

@@ -198,11 +198,7 @@ public sealed class ServerTlsTests : IDisposable
             "tls:key is ",
             "the file contains no PEM private key that matches tls:certificate"
         );
-        AssertStartupFails(
-            WriteTlsFiles(pem, encrypted),
-            "tls:key is ",
-            "the file contains no unencrypted private key."
-        );
+        AssertStartupFails(WriteTlsFiles(pem, encrypted), "tls:key is ", "without a password.");
         AssertStartupFails(
             WriteTlsFiles(pem, key) with
             {
@@ -221,25 +217,6 @@ public sealed class ServerTlsTests : IDisposable
             "tls:certificate is ",
             "the certificate is valid from "
         );
-    }
-
-    [Fact]
-    public void Ed25519_certificate_is_rejected_with_the_supported_key_types()
-    {
-        using var root = TestCertificates.CreateCa();
-        using var rootKey = root.GetECDsaPrivateKey()!;
-        var ed25519 = new PublicKey(new Oid("1.3.101.112"), parameters: null, new AsnEncodedData(new byte[32]));
-        var request = new CertificateRequest(new X500DistinguishedName("CN=member"), ed25519, HashAlgorithmName.SHA256);
-        using var certificate = request.Create(
-            root.SubjectName,
-            X509SignatureGenerator.CreateForECDsa(rootKey),
-            DateTimeOffset.UtcNow.AddDays(-1),
-            DateTimeOffset.UtcNow.AddDays(1),
-            serialNumber: [1]
-        );
-
-        var files = WriteTlsFiles(certificate.ExportCertificatePem(), _serverPrivateKey.ExportPkcs8PrivateKeyPem());
-        AssertStartupFails(files, "tls:certificate is ", "Use a certificate with an RSA or ECDSA key.");
     }
 
     [Fact]
