@@ -20,11 +20,11 @@ internal static class RouteCatalog
         .. UserRoutes.All,
     ];
 
-    public static void Map(IEndpointRouteBuilder routes, int defaultMaxJsonBytes)
+    public static void Map(IEndpointRouteBuilder routes)
     {
         foreach (var route in All)
         {
-            route.Map(routes, defaultMaxJsonBytes);
+            route.Map(routes);
         }
     }
 }

@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Ordo.Server.FlowControl;
+using Ordo.Server.Http;
 using Ordo.Server.Multiplexing;
 using Ordo.Server.Options;
 using Ordo.Server.Runtime;
@@ -34,7 +35,7 @@ internal static class KestrelSetup
         var certificate = options.Certificate;
         kestrel.AddServerHeader = false;
         kestrel.AllowAlternateSchemes = true; // A proxy that terminates TLS sends ":scheme: https" over cleartext.
-        ConfigureLimits(kestrel.Limits, options);
+        ConfigureLimits(kestrel.Limits);
         if (options.SelfMemberEntry.ApiPort > 0)
         {
             apiPort.Listen(
@@ -175,9 +176,9 @@ internal static class KestrelSetup
             ),
         };
 
-    private static void ConfigureLimits(KestrelServerLimits limits, OrdoMemberOptions options)
+    private static void ConfigureLimits(KestrelServerLimits limits)
     {
-        limits.MaxRequestBodySize = options.MaxBodyBytes;
+        limits.MaxRequestBodySize = RestRoute.DefaultMaxJsonBytes;
         limits.MaxRequestHeadersTotalSize = MaxHeaderBytes;
         limits.MaxRequestHeaderCount = 64;
         limits.MaxRequestLineSize = 8 * 1024; // Ample for a percent-encoded name and key of 200 characters each.

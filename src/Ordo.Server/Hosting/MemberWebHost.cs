@@ -216,7 +216,7 @@ internal sealed class MemberWebHost(
         CallFlowMiddleware.Use(app, flows);
         GrpcBodyReader.Use(app, options.Clock);
         UnmatchedRouteMiddleware.Use(app);
-        RouteCatalog.Map(app, options.MaxBodyBytes);
+        RouteCatalog.Map(app);
         HealthEndpoints.Map(app);
         OpenApiEndpoint.Map(app);
         MetricsEndpoint.Map(app, host.Metrics);

@@ -19,12 +19,10 @@ internal sealed class RequestBinder
     public const string Int64Parameter = "int64";
 
     private readonly RestRoute _route;
-    private readonly int _maxJsonBytes;
 
-    public RequestBinder(RestRoute route, int maxJsonBytes)
+    public RequestBinder(RestRoute route)
     {
         _route = route;
-        _maxJsonBytes = maxJsonBytes;
         var type = route.Operation.Rpc.InputType;
         Fields = [.. ApiJson.GetFields(type).Where(field => !route.OmittedFields.Contains(field.JsonName))];
         PathFields =
@@ -65,7 +63,7 @@ internal sealed class RequestBinder
         IReadOnlySet<FieldDescriptor> bodyFields = FrozenSet<FieldDescriptor>.Empty;
         if (_route is { IsWrite: true, HasRawBody: false })
         {
-            var json = await RequestBody.ReadJsonAsync(http, _maxJsonBytes);
+            var json = await RequestBody.ReadJsonAsync(http, _route.MaxJsonBytes ?? RestRoute.DefaultMaxJsonBytes);
             if (json.Length > 0)
             {
                 bodyFields = JsonBinder.Bind(http, json, request, Fields);

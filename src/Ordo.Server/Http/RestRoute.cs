@@ -16,6 +16,7 @@ namespace Ordo.Server.Http;
 internal sealed record RestRoute(string Method, string Pattern, Operation Operation, Func<RestCall, Task> Handler)
 {
     public const string BinaryContentType = "application/octet-stream";
+    public const int DefaultMaxJsonBytes = 64 * 1024;
 
     /// <summary>The name in generated clients. A second route of the same operation needs its own.</summary>
     public string Name { get; init; } = Operation.Rpc.Name;
@@ -32,7 +33,7 @@ internal sealed record RestRoute(string Method, string Pattern, Operation Operat
     /// <summary>Whether the handler reads the body, which can have any content type. Otherwise, it is JSON.</summary>
     public bool HasRawBody { get; init; }
 
-    /// <summary>The size limit of a JSON body, if the member's general limit is too low for this route.</summary>
+    /// <summary>The size limit of a JSON body, if the default is too low for this route.</summary>
     public int? MaxJsonBytes { get; init; }
 
     public IReadOnlyList<string> ResponseContentTypes { get; init; } = [ApiJson.ContentType];
@@ -59,11 +60,10 @@ internal sealed record RestRoute(string Method, string Pattern, Operation Operat
 
     public static RestRoute? Find(HttpContext context) => context.GetEndpoint()?.Metadata.GetMetadata<RestRoute>();
 
-    /// <param name="defaultMaxJsonBytes">The member's general size limit for a JSON body.</param>
-    public void Map(IEndpointRouteBuilder routes, int defaultMaxJsonBytes)
+    public void Map(IEndpointRouteBuilder routes)
     {
         var host = routes.ServiceProvider.GetRequiredService<OperationHost>();
-        var binder = new RequestBinder(this, MaxJsonBytes ?? defaultMaxJsonBytes);
+        var binder = new RequestBinder(this);
         string[] methods = IsWrite ? [Method] : [HttpMethods.Get, HttpMethods.Head];
         var endpoint = routes
             .MapMethods(Pattern, methods, context => InvokeAsync(context, binder, host))

@@ -91,11 +91,6 @@ public sealed record OrdoMemberOptions : MemberSettings
     [Setting("requests:deadline"), Duration("100ms", "10m")]
     public TimeSpan RequestDeadline { get; set; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>The maximum size of a request body in bytes (<c>requests:maxBodyBytes</c>).</summary>
-    /// <remarks>1 KiB to 1 MiB. The default is 64 KiB. Messages, checkpoints and nodes have their own limits.</remarks>
-    [Setting("requests:maxBodyBytes"), Range(1 << 10, 1 << 20, ErrorMessage = "{1} to {2} bytes")]
-    public int MaxBodyBytes { get; set; } = 64 * 1024;
-
     /// <summary>
     /// The maximum number of open connections to the API port and the ZooKeeper port together
     /// (<c>requests:maxConnections</c>).

@@ -15,7 +15,7 @@ namespace Ordo.Api.Tests.OpenApi;
 internal sealed class OpenApiGenerator(RestRoute route, SchemaCatalog schemas)
 {
     private readonly MethodDescriptor _rpc = route.Operation.Rpc;
-    private readonly RequestBinder _binder = new(route, maxJsonBytes: 0);
+    private readonly RequestBinder _binder = new(route);
 
     /// <remarks>A body of a DELETE request has no defined meaning in HTTP, so clients may drop it.</remarks>
     private bool HasJsonBody => route is { IsWrite: true, HasRawBody: false } && !HttpMethods.IsDelete(route.Method);

@@ -48,7 +48,6 @@ public sealed class EmbeddedOptionsLoaderTests
             ("storage:snapshotIntervalBytes", "70000"),
             ("storage:segmentBytes", "9437184"),
             ("requests:deadline", "1s"),
-            ("requests:maxBodyBytes", "2048"),
             ("requests:maxPending", "7"),
             ("requests:maxConnections", "11")
         );
@@ -70,7 +69,6 @@ public sealed class EmbeddedOptionsLoaderTests
                 SnapshotIntervalBytes = 70_000,
                 SegmentBytes = 9 * 1024 * 1024,
                 RequestDeadline = TimeSpan.FromSeconds(1),
-                MaxBodyBytes = 2048,
                 MaxPendingRequests = 7,
                 MaxConnections = 11,
             },

@@ -113,10 +113,7 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
     [InlineData("2.0")]
     public async Task Messages_have_their_own_body_size_limit(string version)
     {
-        await using var cluster = new TestCluster(1)
-        {
-            ConfigureOptions = options => options with { MaxBodyBytes = 1024 },
-        };
+        await using var cluster = new TestCluster(1);
         await cluster.StartMemberAsync(1);
         using var client = new HttpClient
         {
@@ -134,7 +131,7 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
         Assert.Contains("1000000 bytes", rejected.BodyText, StringComparison.Ordinal);
         Assert.Equal(
             HttpStatusCode.RequestEntityTooLarge,
-            (await api.SendAsync("PUT", "/v1/topics/long", new string(' ', 1025))).Status
+            (await api.SendAsync("PUT", "/v1/topics/long", new string(' ', 65_537))).Status
         );
     }
 

@@ -106,7 +106,7 @@ public sealed partial class RestRouteTests(ListeningMemberFixture member) : ICla
     {
         foreach (var route in RouteCatalog.All)
         {
-            var parameters = new RequestBinder(route, maxJsonBytes: 0).QueryFields;
+            var parameters = new RequestBinder(route).QueryFields;
             foreach (var (name, _) in parameters.Where(parameter => !parameter.Value.Field.IsRepeated))
             {
                 var response = await _api.SendAsync(route.Method, $"{GetSamplePath(route)}?{name}=2&{name}=3");

@@ -65,7 +65,7 @@ public sealed class ServerConfigurationTests : IDisposable
                     "member":1, "data":"elsewhere", "insecure":true, "listen":"*",
                     "election":{"timeoutMin":"1s","timeoutMax":"2s","heartbeatInterval":"100ms"},
                     "storage":{"snapshotIntervalBytes":1000000,"segmentBytes":33554432},
-                    "requests":{"deadline":"1500ms","maxBodyBytes":2048,"maxPending":20,"maxConnections":50},
+                    "requests":{"deadline":"1500ms","maxPending":20,"maxConnections":50},
                     "tls":{"certificate":"own.pem","key":"/keys/own.key"},
                     "log":{"level":"debug"},
                     """
@@ -85,7 +85,6 @@ public sealed class ServerConfigurationTests : IDisposable
             SnapshotIntervalBytes = 1_000_000,
             SegmentBytes = 33_554_432,
             RequestDeadline = TimeSpan.FromMilliseconds(1500),
-            MaxBodyBytes = 2048,
             MaxPendingRequests = 20,
             MaxConnections = 50,
             TlsFiles = new TlsFilePaths(Path.GetFullPath("own.pem"), "/keys/own.key", ""),
