@@ -23,8 +23,6 @@ internal sealed class MemberMetrics : IDisposable
     /// <summary>Only the fullest quotas of users are exported, which bounds the number of time series.</summary>
     internal const int MaxUserQuotaSeries = 50;
 
-    private const double MicrosecondsPerSecond = 1_000_000;
-
     /// <summary>
     /// The histogram bucket boundaries in seconds. They cover both fast log flushes and stalls that are long enough to
     /// cause an election.
@@ -60,11 +58,7 @@ internal sealed class MemberMetrics : IDisposable
     private long _backupConfirmedAt;
     private long _flushCount;
     private long _flushedBytes;
-    private long _flushMaxMicroseconds;
-    private long _eventLoopStepCount;
-    private long _eventLoopInputCount;
     private long _busyRejectionCount;
-    private long _peerFramesSent;
     private long _peerBytesSent;
     private long _savedSnapshotCount;
     private long _receivedSnapshotCount;
@@ -165,15 +159,8 @@ internal sealed class MemberMetrics : IDisposable
 
     internal void RecordFlush(TimeSpan duration, long totalBytes)
     {
-        var microseconds = (long)duration.TotalMicroseconds;
         Interlocked.Increment(ref _flushCount);
         Interlocked.Exchange(ref _flushedBytes, totalBytes);
-        if (microseconds > Interlocked.Read(ref _flushMaxMicroseconds))
-        {
-            // The check above cannot race with another write, because only the storage thread updates the maximum.
-            Interlocked.Exchange(ref _flushMaxMicroseconds, microseconds);
-        }
-
         RecordCatchingListenerErrors(_flushDurationHistogram, duration.TotalSeconds);
     }
 
@@ -201,19 +188,9 @@ internal sealed class MemberMetrics : IDisposable
         }
     }
 
-    internal void RecordEventLoopStep(int inputs)
-    {
-        Interlocked.Increment(ref _eventLoopStepCount);
-        Interlocked.Add(ref _eventLoopInputCount, inputs);
-    }
-
     internal void RecordBusyRejections(long count) => Interlocked.Add(ref _busyRejectionCount, count);
 
-    internal void RecordFramesSent(int frames, int bytes)
-    {
-        Interlocked.Add(ref _peerFramesSent, frames);
-        Interlocked.Add(ref _peerBytesSent, bytes);
-    }
+    internal void RecordPeerBytesSent(int bytes) => Interlocked.Add(ref _peerBytesSent, bytes);
 
     internal void RecordSnapshotSaved() => Interlocked.Increment(ref _savedSnapshotCount);
 
@@ -371,22 +348,9 @@ internal sealed class MemberMetrics : IDisposable
             () => Interlocked.Read(ref _flushedBytes),
             "By"
         );
-        Meter.CreateObservableGauge(
-            "ordo.flush.max",
-            () => Interlocked.Read(ref _flushMaxMicroseconds) / MicrosecondsPerSecond,
-            "s",
-            "The duration in seconds of the longest log flush since the member started."
-        );
-        AddCounter("ordo.event_loop.steps", "The number of iterations that the member's event loop has run.", () =>
-            Interlocked.Read(ref _eventLoopStepCount)
-        );
-        AddCounter("ordo.event_loop.inputs", "Inputs, such as requests, handled by the event loop.", () =>
-            Interlocked.Read(ref _eventLoopInputCount)
-        );
         AddCounter("ordo.requests.overloaded", "Requests rejected because a user's queue or log share was full.", () =>
             Interlocked.Read(ref _busyRejectionCount)
         );
-        AddCounter("ordo.peer.sent_frames", "Frames sent to peers.", () => Interlocked.Read(ref _peerFramesSent));
         AddCounter("ordo.peer.sent", "Bytes sent to peers.", () => Interlocked.Read(ref _peerBytesSent), "By");
         AddCounter("ordo.snapshots", "Snapshots written.", () => SavedSnapshotCount);
         AddCounter("ordo.snapshots.received", "Snapshots of other members that replaced the state.", () =>

@@ -112,7 +112,6 @@ internal sealed class MemberEventLoop(
         _isInStep = true;
         var effects = member.Step(time, CollectionsMarshal.AsSpan(_stepInputs));
         _progress.OnStepBegun(member);
-        _metrics.RecordEventLoopStep(_stepInputs.Count);
 
         // Start the disk writes and network sends first, so that they run while EndStep applies committed entries.
         backendDriver.Execute(effects);

@@ -24,7 +24,6 @@ internal sealed class FrameSender(Stream stream, MemberMetrics metrics, Cancella
     private ByteWriter _pendingBuffer = new(64 * 1024);
     private ByteWriter _sendBuffer = new(64 * 1024);
     private Task _sendTask = Task.CompletedTask;
-    private int _pendingFrameCount;
     private bool _isSending;
     private bool _isClosed;
 
@@ -38,7 +37,6 @@ internal sealed class FrameSender(Stream stream, MemberMetrics metrics, Cancella
             if (_pendingBuffer.Length < MaxPendingBytes && !_isClosed)
             {
                 PeerFrameCodec.Write(_pendingBuffer, message);
-                _pendingFrameCount++;
             }
         }
     }
@@ -48,7 +46,7 @@ internal sealed class FrameSender(Stream stream, MemberMetrics metrics, Cancella
     {
         lock (_lock)
         {
-            if (_isSending || _pendingFrameCount == 0 || _isClosed)
+            if (_isSending || _pendingBuffer.WrittenMemory.IsEmpty || _isClosed)
             {
                 return;
             }
@@ -75,10 +73,10 @@ internal sealed class FrameSender(Stream stream, MemberMetrics metrics, Cancella
     {
         try
         {
-            while (SwapBuffers() is var (bytes, frames))
+            while (SwapBuffers() is { IsEmpty: false } bytes)
             {
                 await stream.WriteAsync(bytes, connectionClosed.Token);
-                metrics.RecordFramesSent(frames, bytes.Length);
+                metrics.RecordPeerBytesSent(bytes.Length);
             }
         }
         catch (Exception failure) when (failure is IOException or OperationCanceledException)
@@ -88,17 +86,15 @@ internal sealed class FrameSender(Stream stream, MemberMetrics metrics, Cancella
         }
     }
 
-    private (ReadOnlyMemory<byte> Bytes, int Frames)? SwapBuffers()
+    private ReadOnlyMemory<byte> SwapBuffers()
     {
         lock (_lock)
         {
             _sendBuffer = _sendBuffer.Length > MaxRetainedBufferBytes ? new ByteWriter(64 * 1024) : _sendBuffer;
             _sendBuffer.Clear();
             (_sendBuffer, _pendingBuffer) = (_pendingBuffer, _sendBuffer);
-            var frames = _pendingFrameCount;
-            _pendingFrameCount = 0;
-            _isSending = frames > 0;
-            return _isSending ? (_sendBuffer.WrittenMemory, frames) : null;
+            _isSending = !_sendBuffer.WrittenMemory.IsEmpty;
+            return _sendBuffer.WrittenMemory;
         }
     }
 }
