@@ -85,7 +85,7 @@ internal sealed partial class EmbeddedMember(
 
         if (host.StopReasonTask.IsCompleted)
         {
-            throw new MemberStoppedException(await host.StopReasonTask ?? host.GetNotRunningReason());
+            throw new ServerStartException(await host.StopReasonTask ?? host.GetNotRunningReason());
         }
 
         Transport.Attach(host, options.Timeout);
@@ -245,10 +245,3 @@ internal sealed partial class EmbeddedMember(
 
 /// <summary>A callback that changes the options after they are read from the configuration.</summary>
 internal sealed record MemberOptionsConfigurator(Action<OrdoMemberOptions> Apply);
-
-/// <summary>
-/// The exception that is thrown when an embedded member stops while the application is starting. For example, the
-/// member may be unable to recover its log.
-/// </summary>
-/// <param name="message">One line that states why the member stopped.</param>
-public sealed class MemberStoppedException(string message) : Exception(message);

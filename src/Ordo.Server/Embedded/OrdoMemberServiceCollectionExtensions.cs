@@ -59,10 +59,9 @@ public static class OrdoMemberServiceCollectionExtensions
     /// any other hosted service starts. Several members wait for <c>ordo cluster init</c>.
     /// </para>
     /// <para>
-    /// Starting the host throws <see cref="ConfigurationException"/> for invalid options,
+    /// Starting the host throws <see cref="ConfigurationException"/> for invalid options, and
     /// <see cref="ServerStartException"/> for an uninitialized single member or an unusable data directory, certificate
-    /// or port, and <see cref="MemberStoppedException"/> if the member stops during startup. If the member fails later,
-    /// it stops the application with exit code 1.
+    /// or port. If the member fails later, it stops the application with exit code 1.
     /// </para>
     /// </remarks>
     /// <param name="services">The services of the application.</param>

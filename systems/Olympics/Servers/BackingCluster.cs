@@ -6,7 +6,6 @@ using Microsoft.Extensions.Logging.Console;
 using Ordo.Client;
 using Ordo.CommandLine;
 using Ordo.Server;
-using Ordo.Server.Embedded;
 using Ordo.Server.Options;
 using Ordo.Systems.Olympics.Registry;
 using Ordo.Systems.Olympics.Scores;
@@ -126,8 +125,7 @@ internal sealed class BackingCluster : IAsyncDisposable
             await host.StartAsync(cancellation);
             return new BackingCluster(host.Services.GetRequiredService<IOrdoClient>(), host);
         }
-        catch (Exception failure)
-            when (failure is MemberStoppedException or ServerStartException or ConfigurationException)
+        catch (Exception failure) when (failure is ServerStartException or ConfigurationException)
         {
             host.Dispose();
             throw new CommandException(failure.Message);
