@@ -111,15 +111,18 @@ internal static class KestrelSetup
             listen.UseHttps(certificate.CreateHandshakeOptions(membersOnly: true));
             listen.Run(connection => ServePeerAsync(connection, host));
         });
-        kestrel.Listen(port, listen =>
-            listen.Run(async connection =>
-                await (
-                    await ProtocolDetector.IsTlsAsync(connection, host.Clock)
-                        ? tlsHandoff.HandOffAndWaitForCloseAsync(connection)
-                        : ServePeerAsync(connection, host)
-                )
-            )
-        );
+        kestrel.Listen(port, listen => listen.Run(async connection =>
+            {
+                var protocol = await ProtocolDetector.DetectAsync(connection, host.Clock);
+                if (protocol is DetectedProtocol.Tls)
+                {
+                    await tlsHandoff.HandOffAndWaitForCloseAsync(connection);
+                }
+                else if (protocol is not null)
+                {
+                    await ServePeerAsync(connection, host);
+                }
+            }));
     }
 
     /// <summary>Resolves the <c>listen</c> setting, or the member's own address if that setting is empty.</summary>

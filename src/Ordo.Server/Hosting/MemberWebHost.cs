@@ -105,7 +105,7 @@ internal sealed class MemberWebHost(
         configure(builder.WebHost);
         var app = builder.Build();
         var ports = app.Services.GetRequiredService<PortLimiters>();
-        RegisterMetrics(ports, apiPort, options.Certificate, host.Metrics.Meter);
+        RegisterMetrics(ports, options.Certificate, host.Metrics.Meter);
         ConfigurePipeline(app, host, options);
         app.Services.GetRequiredService<FlowController>().RegisterMetrics(host.Metrics.Meter);
         var history = new MetricsHistory(host.Metrics.Meter, options.Clock);
@@ -160,12 +160,7 @@ internal sealed class MemberWebHost(
         limits.Dispose();
     }
 
-    private static void RegisterMetrics(
-        PortLimiters ports,
-        MultiProtocolPort apiPort,
-        ReloadingCertificateProvider? certificate,
-        Meter meter
-    )
+    private static void RegisterMetrics(PortLimiters ports, ReloadingCertificateProvider? certificate, Meter meter)
     {
         if (certificate is not null)
         {
@@ -181,11 +176,6 @@ internal sealed class MemberWebHost(
             "ordo.connections.rejected",
             () => ports.Clients.EvictionCount + ports.Peers.EvictionCount,
             description: "Connections that were closed because their port had no free slot."
-        );
-        meter.CreateObservableCounter(
-            "ordo.connections.timed_out",
-            () => apiPort.ProtocolDetectionTimeoutCount,
-            description: "Connections to the API port that were closed because they did not start a request in time."
         );
     }
 

@@ -1,7 +1,5 @@
 using System.Text;
 using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.Connections.Features;
-using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Multiplexing;
 
@@ -9,9 +7,6 @@ namespace Ordo.Server.Multiplexing;
 /// <remarks>The response is a constant. The request is never parsed, so it cannot reach an endpoint.</remarks>
 internal static class CleartextRejection
 {
-    /// <summary>The first byte of every TLS connection (RFC 8446, section 5.1).</summary>
-    private const byte TlsHandshakeRecord = 0x16;
-
     private const string Message = "This port requires TLS. Use https:// instead of http://.\n";
 
     private static readonly byte[] Http1Response = Encoding.ASCII.GetBytes(
@@ -27,47 +22,33 @@ internal static class CleartextRejection
         "000008" + "07" + "00" + "00000000" + "00000000" + "0000000C"
     );
 
-    /// <summary>
-    /// Passes a connection to <paramref name="serveTls"/>, or rejects it if it does not start with TLS.
-    /// </summary>
+    /// <summary>Passes a connection to <paramref name="serveTls"/>, unless it starts with plain HTTP.</summary>
     public static async Task ServeAsync(ConnectionContext connection, ConnectionDelegate serveTls, TimeProvider clock)
     {
-        if (await AcceptOrRejectAsync(connection, clock))
+        var protocol = await ProtocolDetector.DetectAsync(connection, clock);
+        if (protocol is DetectedProtocol.Http1 or DetectedProtocol.Http2)
+        {
+            await RejectAsync(connection, protocol is DetectedProtocol.Http1 ? Http1Response : Http2Response, clock);
+        }
+        else if (protocol is not null)
         {
             await serveTls(connection);
         }
     }
 
-    private static async Task<bool> AcceptOrRejectAsync(ConnectionContext connection, TimeProvider clock)
+    private static async Task RejectAsync(ConnectionContext connection, byte[] response, TimeProvider clock)
     {
-        var lifetime = connection.Features.Get<IConnectionLifetimeNotificationFeature>();
-        using var ending = new TimeoutSource(
-            ProtocolDetector.DetectionTimeout,
-            clock,
-            lifetime?.ConnectionClosedRequested ?? default
-        );
-        var input = connection.Transport.Input;
+        using var timeout = ProtocolDetector.StartTimeout(connection, clock);
         try
         {
-            var received = (await input.ReadAsync(ending.Token)).Buffer;
-            var isTls = received.FirstSpan is [TlsHandshakeRecord, ..];
-            var isHttp2 = Http2Preface.DetectProtocol(received) == DetectedProtocol.Http2;
-            input.AdvanceTo(received.Start);
-            if (isTls)
-            {
-                return true;
-            }
-
-            await connection.Transport.Output.WriteAsync(isHttp2 ? Http2Response : Http1Response, ending.Token);
+            await connection.Transport.Output.WriteAsync(response, timeout.Token);
 
             // Let the client close first. Closing with unread input resets the connection, which can lose the response.
-            await input.CopyToAsync(Stream.Null, ending.Token);
+            await connection.Transport.Input.CopyToAsync(Stream.Null, timeout.Token);
         }
         catch (Exception failure) when (failure is IOException or OperationCanceledException)
         {
             // The client has disconnected or is silent, or the member is stopping.
         }
-
-        return false;
     }
 }

@@ -15,10 +15,6 @@ namespace Ordo.Server.Multiplexing;
 /// </remarks>
 internal sealed class MultiProtocolPort(TimeProvider clock)
 {
-    private readonly ProtocolDetector _protocolDetector = new(clock);
-
-    public long ProtocolDetectionTimeoutCount => _protocolDetector.TimedOutCount;
-
     /// <summary>Registers the listener factories that <see cref="Listen"/> needs.</summary>
     public static void AddServices(IServiceCollection services) =>
         services
@@ -65,12 +61,12 @@ internal sealed class MultiProtocolPort(TimeProvider clock)
         ConnectionHandoffEndPoint http2
     )
     {
-        var protocol = await _protocolDetector.DetectAsync(connection);
+        var protocol = await ProtocolDetector.DetectAsync(connection, clock);
         if (protocol is DetectedProtocol.Http2)
         {
             await http2.HandOffAndWaitForCloseAsync(connection);
         }
-        else if (protocol is DetectedProtocol.Http1)
+        else if (protocol is not null)
         {
             try
             {

@@ -1,111 +1,64 @@
 using System.Buffers;
-using System.IO.Pipelines;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
+using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Multiplexing;
 
+/// <summary>The protocol that the first bytes of a connection suggest. Its parser validates the rest.</summary>
+internal enum DetectedProtocol
+{
+    Other,
+    Tls,
+    Http1,
+    Http2,
+}
+
 /// <summary>Detects the protocol of a connection from its first bytes, without consuming them.</summary>
-/// <remarks>
-/// Detection fails if too few bytes arrive within <see cref="DetectionTimeout"/>, or if the server stops.
-/// </remarks>
-internal sealed class ProtocolDetector(TimeProvider clock)
+internal static class ProtocolDetector
 {
     /// <summary>
-    /// How long a new connection may take to send its first bytes. It equals the timeout for request headers. A client
-    /// that connects and then stays silent for longer is disconnected.
+    /// How long a new connection may take to send its first bytes. It equals the timeout for request headers.
     /// </summary>
     public static readonly TimeSpan DetectionTimeout = TimeSpan.FromSeconds(10);
 
-    private long _timedOutCount;
+    private const int PrefixBytes = 3;
 
-    public long TimedOutCount => Interlocked.Read(ref _timedOutCount);
-
-    /// <summary>
-    /// Returns the protocol, or <see cref="DetectedProtocol.Undetermined"/> if the caller must close the connection.
-    /// </summary>
-    public async ValueTask<DetectedProtocol> DetectAsync(ConnectionContext connection)
+    /// <returns>Null if the client has disconnected or is silent, or if the server is stopping.</returns>
+    public static async Task<DetectedProtocol?> DetectAsync(ConnectionContext connection, TimeProvider clock)
     {
+        using var timeout = StartTimeout(connection, clock);
+        var input = connection.Transport.Input;
         try
         {
-            var protocol = connection.Transport.Input.TryRead(out var read)
-                ? PeekProtocol(connection.Transport.Input, read)
-                : DetectedProtocol.Undetermined;
-            return protocol is DetectedProtocol.Undetermined ? await WaitForBytesAndDetectAsync(connection) : protocol;
+            var received = (await input.ReadAtLeastAsync(PrefixBytes, timeout.Token)).Buffer;
+            var prefix = received.Length < PrefixBytes ? null : received.Slice(0, PrefixBytes).ToArray();
+            input.AdvanceTo(received.Start);
+            return prefix is null ? null : Classify(prefix);
         }
-        catch (Exception exception) when (exception is ConnectionResetException or ConnectionAbortedException)
+        catch (Exception failure) when (failure is IOException or OperationCanceledException)
         {
-            return DetectedProtocol.Undetermined; // The client has disconnected.
+            return null;
         }
     }
 
-    /// <summary>Returns whether a peer starts with a TLS handshake record (RFC 8446, section 5.1).</summary>
+    /// <summary>Limits a wait for a new client. The wait also ends when the server stops.</summary>
+    public static TimeoutSource StartTimeout(ConnectionContext connection, TimeProvider clock)
+    {
+        var lifetime = connection.Features.Get<IConnectionLifetimeNotificationFeature>();
+        return new TimeoutSource(DetectionTimeout, clock, lifetime?.ConnectionClosedRequested ?? default);
+    }
+
     /// <remarks>
     /// Ordo's cleartext peer handshake cannot be mistaken for TLS. That handshake starts with a length field, and the
     /// first bytes of a TLS record would decode to a length above the allowed maximum.
     /// </remarks>
-    public static async Task<bool> IsTlsAsync(ConnectionContext connection, TimeProvider clock)
-    {
-        using var timeoutSource = new CancellationTokenSource(DetectionTimeout, clock);
-        var input = connection.Transport.Input;
-        try
+    private static DetectedProtocol Classify(byte[] prefix) =>
+        prefix switch
         {
-            while (true)
-            {
-                var read = await input.ReadAsync(timeoutSource.Token);
-                var hasEnoughBytes = read.Buffer.Length >= 3;
-                var isTls = hasEnoughBytes && read.Buffer.Slice(0, 3).ToArray() is [0x16, 0x03, > 0];
-                input.AdvanceTo(read.Buffer.Start, hasEnoughBytes ? read.Buffer.Start : read.Buffer.End);
-                if (hasEnoughBytes || read.IsCompleted)
-                {
-                    return isTls;
-                }
-            }
-        }
-        catch (Exception exception)
-            when (exception is ConnectionResetException or ConnectionAbortedException or OperationCanceledException)
-        {
-            connection.Abort();
-            return false;
-        }
-    }
-
-    private async ValueTask<DetectedProtocol> WaitForBytesAndDetectAsync(ConnectionContext connection)
-    {
-        using var timeoutSource = new CancellationTokenSource(DetectionTimeout, clock);
-        var stopping = connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested
-            ?? CancellationToken.None;
-        await using var stopRegistration = stopping.UnsafeRegister(
-            source => ((CancellationTokenSource)source!).Cancel(),
-            timeoutSource
-        );
-        try
-        {
-            while (true)
-            {
-                var read = await connection.Transport.Input.ReadAsync(timeoutSource.Token);
-                var protocol = PeekProtocol(connection.Transport.Input, read);
-                if (protocol is not DetectedProtocol.Undetermined || read.IsCompleted)
-                {
-                    return protocol;
-                }
-            }
-        }
-        catch (OperationCanceledException) when (timeoutSource.IsCancellationRequested)
-        {
-            Interlocked.Add(ref _timedOutCount, stopping.IsCancellationRequested ? 0 : 1);
-            return DetectedProtocol.Undetermined;
-        }
-    }
-
-    /// <summary>Inspects the received bytes and leaves them in the pipe.</summary>
-    private static DetectedProtocol PeekProtocol(PipeReader input, ReadResult read)
-    {
-        var protocol = Http2Preface.DetectProtocol(read.Buffer);
-        input.AdvanceTo(
-            read.Buffer.Start,
-            protocol is DetectedProtocol.Undetermined ? read.Buffer.End : read.Buffer.Start
-        );
-        return protocol;
-    }
+            [0x16, 0x03, > 0] => DetectedProtocol.Tls, // A handshake record (RFC 8446, section 5.1).
+            [(byte)'P', (byte)'R', (byte)'I'] => DetectedProtocol.Http2, // The preface (RFC 9113, section 3.4).
+            [>= (byte)'A' and <= (byte)'Z', ..] => DetectedProtocol.Http1, // The name of a method.
+            _ => DetectedProtocol.Other,
+        };
 }

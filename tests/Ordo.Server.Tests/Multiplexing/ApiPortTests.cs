@@ -58,7 +58,6 @@ public sealed class ApiPortTests
 
         var metrics = await http2Client.GetStringAsync("/metrics", TestContext.Current.CancellationToken);
         Assert.Contains("\nordo_connections_rejected_total{} 1\n", metrics, StringComparison.Ordinal);
-        Assert.Contains("\nordo_connections_timed_out_total{} 0\n", metrics, StringComparison.Ordinal);
     }
 
     private static HttpClient CreateHttpClient(int port, Version version) =>

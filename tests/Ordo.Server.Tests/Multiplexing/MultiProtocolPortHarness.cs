@@ -30,9 +30,9 @@ internal sealed class MultiProtocolPortHarness : ILoggerProvider, ILogger, IAsyn
         builder.Logging.AddProvider(this);
         var anonymous = new UserFlows(new FairScheduler(maxWorkers: 2, Clock), new FairPool(1));
         Limiter = new ConnectionLimiter(() => maxConnections, maxConnections * BytesPerSlot, anonymous, this, Clock);
-        PortUnderTest = new MultiProtocolPort(Clock);
+        var portUnderTest = new MultiProtocolPort(Clock);
         var port = new LimitedEndPoint(address, ListenEndPoint.Port, Limiter);
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => PortUnderTest.Listen(kestrel, port, tls));
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => portUnderTest.Listen(kestrel, port, tls));
         MultiProtocolPort.AddServices(builder.Services);
         _app = builder.Build();
         HttpMetering.UseHeaderMetering(_app);
@@ -44,8 +44,6 @@ internal sealed class MultiProtocolPortHarness : ILoggerProvider, ILogger, IAsyn
     public TestClock Clock { get; } = new();
 
     public ConnectionLimiter Limiter { get; }
-
-    public MultiProtocolPort PortUnderTest { get; }
 
     public IEnumerable<string> LoggedErrors => _loggedErrors;
 
