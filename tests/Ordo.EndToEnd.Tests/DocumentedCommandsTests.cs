@@ -198,7 +198,6 @@ public sealed partial class DocumentedCommandsTests
     [GeneratedRegex(@"--callers [\d,]+", RegexOptions.None, RegexDefaults.TimeoutMs)]
     private static partial Regex CallersOptionRegex();
 
-
     /// <summary>Simulates a reader who runs the cluster in one terminal and all other commands in another.</summary>
     private sealed class TerminalSession(string folder, int basePort) : IAsyncDisposable
     {

@@ -1,7 +1,7 @@
-using Ordo.Protocol;
 using Grpc.Core;
 using Ordo.Client.Connections;
 using Ordo.Client.Tests.Fakes;
+using Ordo.Protocol;
 
 namespace Ordo.Client.Tests.Connections;
 
