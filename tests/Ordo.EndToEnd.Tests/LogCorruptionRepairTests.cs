@@ -13,7 +13,7 @@ public sealed class LogCorruptionRepairTests
     public async Task Member_with_a_corrupt_log_recovers_automatically_under_load()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(3);
-        var history = await RunActionUnderLoadAsync(cluster, async () =>
+        await RunActionUnderLoadAsync(cluster, async () =>
         {
             var corruptMember = await cluster.WaitForLeaderIdAsync();
             await cluster.KillMemberAsync(corruptMember);
@@ -28,8 +28,6 @@ public sealed class LogCorruptionRepairTests
             // The quorum now depends on the repaired member.
             await cluster.KillMemberAsync(await cluster.WaitForLeaderIdAsync());
         });
-        history.AssertIdsAreUniqueAndGapFree();
-        history.AssertIdsFollowRealTimeOrder();
     }
 
     [Fact]
@@ -39,7 +37,7 @@ public sealed class LogCorruptionRepairTests
         await using var cluster = await OrdoServeCluster.StartAsync(3);
         var corruptMember = await cluster.WaitForLeaderIdAsync();
         var log = Path.Combine(cluster.GetDataDirectory(corruptMember), FirstWalSegmentFileName);
-        var history = await RunActionUnderLoadAsync(cluster, async () =>
+        await RunActionUnderLoadAsync(cluster, async () =>
         {
             FlipBitInFirstLogRecord(log);
             await Eventually.TrueAsync("the corruption is logged", () =>
@@ -54,7 +52,6 @@ public sealed class LogCorruptionRepairTests
             cluster.StartMember(corruptMember);
             await cluster.WaitUntilReadyAsync(corruptMember);
         });
-        history.AssertIdsAreUniqueAndGapFree();
         Assert.Empty(Directory.GetDirectories(cluster.GetDataDirectory(corruptMember)));
     }
 
@@ -67,32 +64,13 @@ public sealed class LogCorruptionRepairTests
         file.WriteByte((byte)flipped);
     }
 
-    /// <summary>Runs an action while four callers request IDs, and returns their history.</summary>
-    private static async Task<CallHistory> RunActionUnderLoadAsync(OrdoServeCluster cluster, Func<Task> action)
+    /// <summary>Runs an action while four callers request IDs, and checks the IDs.</summary>
+    private static async Task RunActionUnderLoadAsync(OrdoServeCluster cluster, Func<Task> action)
     {
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        var callers = Enumerable
-            .Range(0, 4)
-            .Select(number => HttpLoadCallerFactory.Create(number, cluster.MemberClients, "invoices"))
-            .ToList();
-        var callerTasks = callers.Select(caller => Task.Run(() => caller.RunAsync(stop.Token))).ToList();
-        try
-        {
-            await Eventually.TrueAsync("all callers have received IDs", () =>
-                callers.All(caller => caller.CompletedCallCount > 10)
-            );
-            await action();
-            var before = callers.Select(caller => caller.CompletedCallCount).ToList();
-            await Eventually.TrueAsync("all callers make progress", () =>
-                callers.Zip(before).All(caller => caller.First.CompletedCallCount > caller.Second + 1)
-            );
-        }
-        finally
-        {
-            await stop.CancelAsync();
-        }
-
-        await Task.WhenAll(callerTasks);
-        return new CallHistory([.. callers.SelectMany(caller => caller.CompletedCalls)]);
+        using var load = new IdLoad(IdLoad.CreateHttpCallers(4, cluster.MemberClients, "invoices"));
+        await load.WaitForCallsAsync(10);
+        await action();
+        await load.WaitForCallsAsync(1);
+        await load.StopAndCheckAsync();
     }
 }

@@ -9,12 +9,8 @@ namespace Ordo.EndToEnd.Tests;
 public sealed class MixedVersionsTests
 {
     private const string SequenceName = "invoices";
-    private const int CallerCount = 32;
-
-    /// <summary>
-    /// How many IDs to issue between member restarts. The count is high enough for every caller to send requests.
-    /// </summary>
-    private const int IdCountBetweenUpgrades = 1000;
+    private const int CallersPerClient = 10;
+    private const int CallsBetweenUpgrades = 35;
 
     /// <summary>
     /// Upgrades members 1 and 2, and then downgrades member 3. The calls use no idempotency keys, and no call may fail.
@@ -43,17 +39,14 @@ public sealed class MixedVersionsTests
             cluster.GetMemberClient(2)
         );
         OrdoClient[] clients = [first, second, third];
-        var callers = Enumerable
-            .Range(0, CallerCount)
-            .Select(number => new LoadCaller(async _ =>
-                (await clients[number % clients.Length].GetSequence(SequenceName).NextAsync(), 0)
-            ))
-            .ToList();
-        using var stop = new CancellationTokenSource();
-        var loadTask = Task.WhenAll(callers.Select(caller => caller.RunAsync(stop.Token)));
+        using var load = new IdLoad([
+            .. clients.SelectMany(client =>
+                Enumerable.Repeat(() => client.GetSequence(SequenceName).NextAsync(), CallersPerClient)
+            ),
+        ]);
         foreach (var member in cluster.MemberClients)
         {
-            await WaitForMoreIdsAsync(callers, loadTask);
+            await load.WaitForCallsAsync(CallsBetweenUpgrades);
             await RestartMemberWithExecutableAsync(
                 cluster,
                 member.MemberId,
@@ -61,13 +54,9 @@ public sealed class MixedVersionsTests
             );
         }
 
-        await WaitForMoreIdsAsync(callers, loadTask);
-        await stop.CancelAsync();
-        await loadTask;
-        var history = new CallHistory([.. callers.SelectMany(caller => caller.CompletedCalls)]);
-        history.AssertIdsAreUniqueAndGapFree();
-        history.AssertIdsFollowRealTimeOrder();
-        await AllocateIdsAndAssertConvergedAsync(cluster, history.CallCount);
+        await load.WaitForCallsAsync(CallsBetweenUpgrades);
+        await load.StopAndCheckAsync();
+        await AllocateIdsAndAssertConvergedAsync(cluster, load.IdCount);
     }
 
     [Fact]
@@ -112,18 +101,6 @@ public sealed class MixedVersionsTests
         cluster.SetMemberExecutable(executable, member);
         cluster.StartMember(member);
         await cluster.WaitUntilReadyAsync(member);
-    }
-
-    private static async Task WaitForMoreIdsAsync(IReadOnlyList<LoadCaller> callers, Task loadTask)
-    {
-        var targetCount = callers.Sum(caller => caller.CompletedCallCount) + IdCountBetweenUpgrades;
-        await Eventually.TrueAsync("more IDs are issued", () =>
-            loadTask.IsFaulted || callers.Sum(caller => caller.CompletedCallCount) >= targetCount
-        );
-        if (loadTask.IsFaulted)
-        {
-            await loadTask;
-        }
     }
 
     /// <summary>

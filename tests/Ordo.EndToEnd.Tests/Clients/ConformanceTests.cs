@@ -99,7 +99,7 @@ public sealed class ConformanceTests(ClientPackages packages) : IAsyncLifetime
     [Fact]
     public async Task Write_takes_effect_once_if_its_response_is_dropped()
     {
-        // A client leaves the relay if the member is ever unavailable, for example because its disk is slow.
+        // A client leaves the proxy if the member is ever unavailable, for example because its disk is slow.
         await using var cluster = await OrdoServeCluster.StartAsync(1, prepare: cluster =>
             cluster.UseLongElectionTimeouts()
         );
@@ -130,11 +130,11 @@ public sealed class ConformanceTests(ClientPackages packages) : IAsyncLifetime
             async Task DropAsync(string first, string second, string expected, string path, string effect)
             {
                 Task result;
-                using (var relay = new ResponseDroppingRelay(member))
+                await using (var proxy = new ResponseDroppingProxy(member.ApiPort))
                 {
-                    await driver.ConnectAsync(relay.Address, stallTimeout: 30);
+                    await driver.ConnectAsync(proxy.ListenAddress, stallTimeout: 30);
                     await driver.RunAsync(first);
-                    var dropped = relay.DropResponsesAsync();
+                    var dropped = proxy.DropResponsesAsync();
                     result = driver.ExpectAsync(second, expected);
                     await dropped;
                     await member.WaitForAsync(path, json =>
@@ -170,14 +170,14 @@ public sealed class ConformanceTests(ClientPackages packages) : IAsyncLifetime
     {
         await using var cluster = await OrdoServeCluster.StartAsync(2);
         var member = cluster.GetMemberClient(1);
-        using var relay = new ResponseDroppingRelay(member);
-        await ForEachAsync(driver => Eventually.TrueAsync("the client is connected through the relay", async () =>
+        await using var proxy = new ResponseDroppingProxy(member.ApiPort);
+        await ForEachAsync(driver => Eventually.TrueAsync("the client is connected through the proxy", async () =>
             {
-                await driver.ConnectAsync(relay.Address, timeout: 3, stallTimeout: 30);
+                await driver.ConnectAsync(proxy.ListenAddress, timeout: 3, stallTimeout: 30);
                 return await driver.RunAsync("id NAME a") == "1";
             }));
 
-        await Task.WhenAll(relay.DropResponsesAsync(), ExpectAsync("id NAME b", "outcome-unknown"));
+        await Task.WhenAll(proxy.DropResponsesAsync(), ExpectAsync("id NAME b", "outcome-unknown"));
         await ForEachAsync(driver => member.WaitForIdAsync(driver.Name, 2));
         await ForEachAsync(driver => driver.ConnectAsync(member.ApiAddress));
         await ExpectAsync("id NAME b", "2");

@@ -32,11 +32,11 @@ public sealed class DjangoSampleTests(ClientPackages packages) : IDisposable
         );
 
         // The site crashes after Ordo has issued numbers whose responses were lost.
-        using var relay = new ResponseDroppingRelay(member);
-        await CrashAsync(relay.Address, async () =>
+        await using var proxy = new ResponseDroppingProxy(member.ApiPort);
+        await CrashAsync(proxy.ListenAddress, async () =>
         {
             await member.WaitForIdAsync("django.invoices", 10);
-            await relay.DropResponsesAsync();
+            await proxy.DropResponsesAsync();
         });
 
         // The site crashes at arbitrary moments, while the periodic command competes with it.

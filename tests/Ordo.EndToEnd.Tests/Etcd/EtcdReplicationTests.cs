@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Ordo.Client;
 using Ordo.EndToEnd.Tests.ExactlyOnce;
@@ -34,68 +33,37 @@ public sealed class EtcdReplicationTests
             }
         );
         var reads = new int[3];
-        List<LoadCaller> callers =
-        [
-            .. Enumerable
-                .Range(0, 6)
-                .Select(number => HttpLoadCallerFactory.Create(number, cluster.MemberClients, SequenceName)),
-            .. Enumerable
-                .Range(0, 24)
-                .Select(_ => new LoadCaller(async _ => (await client.GetSequence(SequenceName).NextAsync(), 0))),
-            .. cluster.MemberClients.Select(member => new LoadCaller(_ => NextAndReadAsync(member))),
-        ];
-        using var stop = new CancellationTokenSource();
-        var callerTasks = callers.ConvertAll(caller => Task.Run(() => caller.RunAsync(stop.Token)));
-        try
+        var sequence = client.GetSequence(SequenceName);
+        using var load = new IdLoad([
+            .. IdLoad.CreateHttpCallers(6, cluster.MemberClients, SequenceName),
+            .. Enumerable.Repeat(() => sequence.NextAsync(TestContext.Current.CancellationToken), 24),
+            .. cluster.MemberClients.Select(member => new Func<ValueTask<long>>(() => NextAndReadAsync(member))),
+        ]);
+        foreach (var member in cluster.MemberClients)
         {
-            foreach (var member in cluster.MemberClients)
-            {
-                await cluster.KillMemberAsync(member.MemberId);
-                await etcd.KillServerAsync(member.MemberId - 1); // The loop kills every server, including the leader.
-                await WaitForAllCallersToProgressAsync();
-                await etcd.RunEtcdctlWithRetryAsync("put", "unrelated-key", "value");
-                await etcd.RunEtcdctlWithRetryAsync("compact", $"{await etcd.GetLatestRevisionAsync()}");
-                etcd.StartServer(member.MemberId - 1);
-                cluster.StartMember(member.MemberId);
-                await cluster.WaitUntilReadyAsync();
-                await WaitForAllCallersToProgressAsync();
-            }
-
-            await Task.WhenAll(Enumerable.Range(0, 3).Select(etcd.KillServerAsync));
-            Enumerable.Range(0, 3).ToList().ForEach(etcd.StartServer);
-            await WaitForAllCallersToProgressAsync();
-            await Eventually.TrueAsync("the log is trimmed", etcd.IsOrdoLogTrimmedAsync);
-            await Eventually.TrueAsync("each member has served 20 reads", () =>
-                callerTasks.Exists(task => task.IsFaulted) || reads.Min() >= 20
-            );
-        }
-        finally
-        {
-            await stop.CancelAsync();
+            await cluster.KillMemberAsync(member.MemberId);
+            await etcd.KillServerAsync(member.MemberId - 1); // The loop kills every server, including the leader.
+            await load.WaitForCallsAsync(1);
+            await etcd.RunEtcdctlWithRetryAsync("put", "unrelated-key", "value");
+            await etcd.RunEtcdctlWithRetryAsync("compact", $"{await etcd.GetLatestRevisionAsync()}");
+            etcd.StartServer(member.MemberId - 1);
+            cluster.StartMember(member.MemberId);
+            await cluster.WaitUntilReadyAsync();
+            await load.WaitForCallsAsync(1);
         }
 
-        await Task.WhenAll(callerTasks);
-        var history = new CallHistory([.. callers.SelectMany(caller => caller.CompletedCalls)]);
-        history.AssertIdsAreUniqueAndGapFree();
-        history.AssertIdsFollowRealTimeOrder();
-        Assert.Equal(
-            history.CallCount + 1,
-            await client.GetSequence(SequenceName).NextAsync(TestContext.Current.CancellationToken)
-        );
+        await Task.WhenAll(Enumerable.Range(0, 3).Select(etcd.KillServerAsync));
+        Enumerable.Range(0, 3).ToList().ForEach(etcd.StartServer);
+        await load.WaitForCallsAsync(1);
+        await Eventually.TrueAsync("the log is trimmed", etcd.IsOrdoLogTrimmedAsync);
+        await load.WaitUntilAsync("each member has served 20 reads", () => reads.Min() >= 20);
 
-        async Task WaitForAllCallersToProgressAsync()
-        {
-            var now = Stopwatch.GetTimestamp();
-            await Eventually.TrueAsync("each caller has a new ID", () =>
-                callerTasks.Exists(task => task.IsFaulted)
-                || callers.TrueForAll(caller => caller.LastCompletedCallStartedAt > now)
-            );
-            await Task.WhenAll(callerTasks.Where(task => task.IsFaulted));
-        }
+        await load.StopAndCheckAsync();
+        Assert.Equal(load.IdCount + 1, await sequence.NextAsync(TestContext.Current.CancellationToken));
 
-        async Task<(long, int)> NextAndReadAsync(MemberHttpClient reader)
+        async ValueTask<long> NextAndReadAsync(MemberHttpClient reader)
         {
-            var id = await client.GetSequence(SequenceName).NextAsync();
+            var id = await sequence.NextAsync();
             if (
                 await reader.TrySendAsync(HttpMethod.Get, $"v1/sequences/{SequenceName}") is { IsRetryable: false } read
             )
@@ -107,7 +75,7 @@ public sealed class EtcdReplicationTests
                 reads[reader.MemberId - 1]++;
             }
 
-            return (id, 0);
+            return id;
         }
     }
 

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Ordo.Client;
 
 namespace Ordo.EndToEnd.Tests.Failover;
@@ -8,49 +7,20 @@ namespace Ordo.EndToEnd.Tests.Failover;
 public sealed class FailoverTests
 {
     private const string SequenceName = "invoices";
-    private const int CallersPerMember = 4;
+    private const int HttpCallerCount = 12;
     private const int ClientLibraryCallerCount = 48;
 
     [Fact]
     [Part(TestPart.Variants)]
     public async Task IDs_stay_consecutive_across_leader_kills_and_a_full_cluster_crash()
     {
-        var (killCount, idCount) = (20, 100_000);
         await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes", "--restart");
-        var startedAt = Stopwatch.GetTimestamp();
-        var callers = Enumerable
-            .Range(0, cluster.MemberClients.Count * CallersPerMember)
-            .Select(number => HttpLoadCallerFactory.Create(number, cluster.MemberClients, SequenceName))
-            .ToList();
-        var (history, kills) = await RunLoadWhileKillingLeadersAsync(cluster, callers, killCount, idCount);
-        var elapsed = Stopwatch.GetElapsedTime(startedAt);
+        using var load = new IdLoad(IdLoad.CreateHttpCallers(HttpCallerCount, cluster.MemberClients, SequenceName));
 
-        SaveMemberLogsWithKillTimes("failover-http.log", cluster, history, kills);
-        history.AssertIdsAreUniqueAndGapFree();
-        history.AssertIdsFollowRealTimeOrder();
-        var next = await CrashRestartAllAndGetNextIdAsync(cluster);
-        Assert.Equal(history.CallCount + 1, next);
+        await KillLeadersAsync(cluster, load, killCount: 20, idCount: 100_000);
 
-        var failoverTimes = kills
-            .Select(kill => history.GetFailoverTime(kill.KilledAtTimestamp, kill.ExitedAtTimestamp))
-            .Order()
-            .ToList();
-        var (median, worst) = (
-            failoverTimes[failoverTimes.Count / 2].TotalMilliseconds,
-            failoverTimes[^1].TotalMilliseconds
-        );
-        MeasurementLog.Write(
-            "failover-http.txt",
-            [
-                $"failover: {history.CallCount} IDs, {killCount} leader kills, "
-                    + $"{3 * CallersPerMember} callers on 3 members, {elapsed.TotalSeconds:0} s",
-                $"failover: IDs 1 to {history.CallCount} were each issued once, in real-time order. "
-                    + $"The next ID after all members were killed was {next}.",
-                $"failover: downtime: median {median:0} ms, worst {worst:0} ms (targets: 500 ms, 1000 ms)",
-                $"failover: calls: median {history.MedianLatency.TotalMilliseconds:0.0} ms, longest {history.MaxLatency.TotalMilliseconds:0} ms, "
-                    + $"{history.RetriedCallCount} retried",
-            ]
-        );
+        await load.StopAndCheckAsync();
+        Assert.Equal(load.IdCount + 1, await CrashRestartAllAndGetNextIdAsync(cluster));
     }
 
     [Fact]
@@ -64,29 +34,13 @@ public sealed class FailoverTests
         await using var second = CreateClient(cluster, 1);
         await using var third = CreateClient(cluster, 2);
         IOrdoClient[] clients = [first, second, third];
-        var callers = Enumerable
-            .Range(0, ClientLibraryCallerCount)
-            .Select(number => CreateClientLibraryLoadCaller(clients[number % 3], number))
-            .ToList();
-        var (history, kills) = await RunLoadWhileKillingLeadersAsync(cluster, callers, killCount, idCount);
+        using var load = new IdLoad([
+            .. Enumerable.Range(0, ClientLibraryCallerCount).Select(index => CreateCaller(clients[index % 3], index)),
+        ]);
 
-        history.AssertIdsAreUniqueAndGapFree();
-        history.AssertIdsFollowRealTimeOrder();
-        SaveMemberLogsWithKillTimes("failover-client.log", cluster, history, kills);
-        var failoverTimes = kills
-            .Select(kill => history.GetFailoverTime(kill.KilledAtTimestamp, kill.ExitedAtTimestamp))
-            .Order()
-            .ToList();
-        MeasurementLog.Write(
-            "failover-client.txt",
-            [
-                $"client library: {history.CallCount} IDs, {killCount} leader kills, "
-                    + $"{ClientLibraryCallerCount} callers on 3 clients. "
-                    + "Each ID was issued once, in real-time order, and no call failed.",
-                $"client library: downtime: median {failoverTimes[failoverTimes.Count / 2].TotalMilliseconds:0} ms, worst {failoverTimes[^1].TotalMilliseconds:0} ms; "
-                    + $"calls: median {history.MedianLatency.TotalMilliseconds:0.0} ms, longest {history.MaxLatency.TotalMilliseconds:0} ms",
-            ]
-        );
+        await KillLeadersAsync(cluster, load, killCount, idCount);
+
+        await load.StopAndCheckAsync();
     }
 
     private static OrdoClient CreateClient(OrdoUpCluster cluster, int memberIndex) =>
@@ -103,14 +57,14 @@ public sealed class FailoverTests
     /// cancels some calls. A canceled call may still consume an ID, which the caller gets through the cancellation
     /// exception.
     /// </summary>
-    private static LoadCaller CreateClientLibraryLoadCaller(IOrdoClient client, int number)
+    private static Func<ValueTask<long>> CreateCaller(IOrdoClient client, int callNumber)
     {
         var sequence = client.GetSequence(SequenceName);
-        return new LoadCaller(async n =>
+        return async () =>
         {
-            if ((n + number) % 64 != 0)
+            if (++callNumber % 64 != 0)
             {
-                return (await sequence.NextAsync(), 0);
+                return await sequence.NextAsync();
             }
 
             using var cancel = new CancellationTokenSource();
@@ -119,73 +73,44 @@ public sealed class FailoverTests
             await cancel.CancelAsync();
             try
             {
-                return (await call, 0);
+                return await call;
             }
             catch (OrdoCanceledException<long> exception)
             {
-                return (await exception.Outcome, 1);
+                return await exception.Outcome;
             }
             catch (OperationCanceledException)
             {
-                return (await sequence.NextAsync(), 1); // The canceled call consumed no ID.
+                return await sequence.NextAsync(); // The canceled call consumed no ID.
             }
-        });
+        };
     }
 
-    /// <summary>
-    /// Runs the callers while killing the leader <paramref name="killCount"/> times. Continues until the callers have
-    /// received at least <paramref name="idCount"/> IDs.
-    /// </summary>
-    private static async Task<(CallHistory History, IReadOnlyList<LeaderKill> Kills)> RunLoadWhileKillingLeadersAsync(
-        OrdoUpCluster cluster,
-        List<LoadCaller> callers,
-        int killCount,
-        int idCount
-    )
+    /// <summary>Spreads the kills evenly over at least <paramref name="idCount"/> IDs.</summary>
+    private static async Task KillLeadersAsync(OrdoUpCluster cluster, IdLoad load, int killCount, int idCount)
     {
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        var callerTasks = callers.Select(caller => Task.Run(() => caller.RunAsync(stop.Token))).ToList();
-        var kills = new List<LeaderKill>();
-        try
+        await WaitForMoreIdsAsync();
+        for (var kill = 0; kill < killCount; kill++)
         {
-            while (kills.Count < killCount)
-            {
-                await WaitForMoreIdsAsync();
-                kills.Add(await KillAndRestartLeaderAsync(cluster));
-            }
-
+            await KillAndRestartLeaderAsync(cluster);
             await WaitForMoreIdsAsync();
         }
-        finally
-        {
-            await stop.CancelAsync();
-        }
 
-        await Task.WhenAll(callerTasks);
-        return (new CallHistory([.. callers.SelectMany(caller => caller.CompletedCalls)]), kills);
-
-        async Task WaitForMoreIdsAsync()
+        Task WaitForMoreIdsAsync()
         {
-            var target = callers.Sum(caller => caller.CompletedCallCount) + (idCount / (killCount + 1));
-            await Eventually.TrueAsync($"more than {target} IDs are issued", () =>
-                callerTasks.Exists(task => task.IsFaulted) || callers.Sum(caller => caller.CompletedCallCount) > target
-            );
-            await Task.WhenAll(callerTasks.Where(task => task.IsFaulted));
+            var target = load.IdCount + (idCount / (killCount + 1));
+            return load.WaitUntilAsync($"more than {target} IDs are issued", () => load.IdCount > target);
         }
     }
 
     /// <summary>Kills the leader, and returns when it has been started again and has caught up.</summary>
-    private static async Task<LeaderKill> KillAndRestartLeaderAsync(OrdoUpCluster cluster)
+    private static async Task KillAndRestartLeaderAsync(OrdoUpCluster cluster)
     {
         var leader = await cluster.WaitForLeaderIdAsync();
         var process = cluster.GetMemberProcessId(leader);
-        var (killedAt, wallClockTime) = (Stopwatch.GetTimestamp(), DateTimeOffset.UtcNow);
         UnixProcess.Kill(process);
-        await Eventually.TrueAsync($"member {leader} has exited", () => UnixProcess.HasExited(process));
-        var kill = new LeaderKill(leader, killedAt, Stopwatch.GetTimestamp(), wallClockTime);
         await Eventually.TrueAsync($"member {leader} runs again", () => cluster.GetMemberProcessId(leader) != process);
         await Eventually.TrueAsync($"member {leader} has caught up", cluster.GetMemberClient(leader).IsReadyAsync);
-        return kill;
     }
 
     private static async Task<long> CrashRestartAllAndGetNextIdAsync(OrdoUpCluster cluster)
@@ -199,34 +124,4 @@ public sealed class FailoverTests
         await cluster.RestartAsync();
         return (await cluster.GetMemberClient(2).NextIdsAsync(SequenceName)).FirstIssuedId;
     }
-
-    /// <summary>Saves the members' logs merged with the kill times, to help diagnose slow failovers.</summary>
-    private static void SaveMemberLogsWithKillTimes(
-        string name,
-        OrdoUpCluster cluster,
-        CallHistory history,
-        IReadOnlyList<LeaderKill> kills
-    )
-    {
-        var killLines = kills.Select(kill =>
-            $"{kill.KilledAtWallClockTime:yyyy-MM-dd'T'HH:mm:ss.fff'Z'} member {kill.KilledMemberId} is killed: "
-            + $"{history.GetFailoverTime(kill.KilledAtTimestamp, kill.ExitedAtTimestamp).TotalMilliseconds:0} ms to the next ID"
-        );
-        var lines = cluster.OrdoUpProcess.ErrorLines.Concat(killLines).Order(StringComparer.Ordinal);
-        File.WriteAllLines(Path.Combine(Repository.Root, "artifacts", name), lines);
-    }
-
-    /// <summary>One kill of a leader.</summary>
-    /// <param name="KilledMemberId">The ID of the killed member.</param>
-    /// <param name="KilledAtTimestamp">The stopwatch timestamp of the kill.</param>
-    /// <param name="ExitedAtTimestamp">
-    /// The timestamp at which the exit was observed. The process cannot have served calls that started later.
-    /// </param>
-    /// <param name="KilledAtWallClockTime">The wall-clock time of the kill, for comparison with the logs.</param>
-    private sealed record LeaderKill(
-        int KilledMemberId,
-        long KilledAtTimestamp,
-        long ExitedAtTimestamp,
-        DateTimeOffset KilledAtWallClockTime
-    );
 }

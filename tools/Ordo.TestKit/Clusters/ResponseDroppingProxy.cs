@@ -1,15 +1,16 @@
 using System.Net;
 using System.Net.Sockets;
 
-namespace Ordo.Server.Tests.Hosting;
+namespace Ordo.TestKit;
 
 /// <summary>A TCP proxy that forwards requests to a member and can drop the responses, or the requests too.</summary>
-internal sealed class ResponseDroppingProxy : IAsyncDisposable
+public sealed class ResponseDroppingProxy : IAsyncDisposable
 {
     private readonly int _upstreamMemberPort;
     private readonly TcpListener _listener;
     private readonly CancellationTokenSource _shutdownTokenSource = new();
     private readonly Task _acceptLoopTask;
+    private readonly TaskCompletionSource _dropped = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TaskCompletionSource? _breakConnectionsSignal;
     private int _freezeCount;
     private volatile bool _dropsRequests;
@@ -31,6 +32,13 @@ internal sealed class ResponseDroppingProxy : IAsyncDisposable
     public void StartDroppingResponses() =>
         _breakConnectionsSignal = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    /// <summary>Starts to drop responses, and waits until the first one has been dropped.</summary>
+    public Task DropResponsesAsync()
+    {
+        StartDroppingResponses();
+        return _dropped.Task.WaitAsync(Eventually.DefaultTimeout, _shutdownTokenSource.Token);
+    }
+
     /// <summary>Drops all further responses on the open connections. Later connections work normally.</summary>
     public void FreezeOpenConnections() => Interlocked.Increment(ref _freezeCount);
 
@@ -39,8 +47,8 @@ internal sealed class ResponseDroppingProxy : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _shutdownTokenSource.CancelAsync();
         _listener.Dispose();
+        await _shutdownTokenSource.CancelAsync();
         await _acceptLoopTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _shutdownTokenSource.Dispose();
     }
@@ -59,7 +67,7 @@ internal sealed class ResponseDroppingProxy : IAsyncDisposable
     private async Task ProxyConnectionAsync(TcpClient accepted)
     {
         using var client = accepted;
-        using var upstream = new TcpClient();
+        using var upstream = new TcpClient { NoDelay = true };
         await upstream.ConnectAsync(IPAddress.Loopback, _upstreamMemberPort, _shutdownTokenSource.Token);
         var (clientStream, upstreamStream) = (client.GetStream(), upstream.GetStream());
         await Task.WhenAny(
@@ -93,6 +101,7 @@ internal sealed class ResponseDroppingProxy : IAsyncDisposable
 
             if (Volatile.Read(ref _breakConnectionsSignal) is { } disconnectSignal)
             {
+                _dropped.TrySetResult();
                 await disconnectSignal.Task.WaitAsync(_shutdownTokenSource.Token);
                 return;
             }
