@@ -1,4 +1,3 @@
-using System.Net;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
@@ -23,8 +22,10 @@ internal static class RunReport
         var lines = violations
             .Select(violation => $"{violation.Checker}: {violation.Message.ReplaceLineEndings(" ")}")
             .ToList();
-        var reportPath = Path.Combine(options.OutputDirectory, "report.html");
-        File.WriteAllText(reportPath, FormatHtml(title, options, history, violations));
+        var reportPath = Path.Combine(options.OutputDirectory, "report.txt");
+        var totals = Summarize(history).ConvertAll(total => $"{total.Value, 10:N0}  {total.Name}");
+        string[] header = [title, $"Executable: {options.Executable}", $"To repeat: {FormatCommand(options)}"];
+        File.WriteAllLines(reportPath, [.. header, .. lines, "", .. totals, "", .. FormatTimeline(history)]);
         File.WriteAllLines(Path.Combine(options.OutputDirectory, ViolationsFileName), lines);
         File.WriteAllLines(
             Path.Combine(options.OutputDirectory, "history.jsonl"),
@@ -32,60 +33,19 @@ internal static class RunReport
         );
 
         Console.WriteLine();
-        foreach (var (name, value) in Summarize(history))
-        {
-            Console.WriteLine($"{value, 10:N0}  {name}");
-        }
-
+        totals.ForEach(Console.WriteLine);
         Console.WriteLine();
         lines.ForEach(Console.WriteLine);
         Console.WriteLine($"{title}. Report: {reportPath}");
     }
 
-    /// <summary>Returns a page that needs no other files.</summary>
-    private static string FormatHtml(
-        string title,
-        RunOptions options,
-        History history,
-        IReadOnlyList<Violation> violations
-    )
+    private static IEnumerable<string> FormatTimeline(History history)
     {
-        var command = FormatCommand(options);
-        var results =
-            from checker in Checker.All
-            from violation in violations.Where(violation => violation.Checker == checker.Name).DefaultIfEmpty()
-            select new[] { checker.Name, violation?.Message ?? "No violation" };
-        var totals = Summarize(history).Select(total => new[] { total.Name, $"{total.Value:N0}" });
-        var rounds = history.All<RoundStart>().Select(round => new[] { $"{round.Time:F3}", round.Actions });
+        var rounds = history.All<RoundStart>().Select(round => (round.Time, Text: $"round: {round.Actions}"));
         var events = history
             .All<TimelineEvent>()
-            .OrderBy(entry => entry.Start)
-            .Select(entry => new[] { $"{entry.Start:F3}", $"{entry.End:F3}", entry.Kind, entry.Detail });
-        return $$"""
-            <!DOCTYPE html>
-            <html lang="en">
-            <meta charset="utf-8">
-            <title>{{WebUtility.HtmlEncode(title)}}</title>
-            <style>
-              body { font: 15px system-ui, sans-serif; margin: 2rem; }
-              table { border-collapse: collapse; }
-              th, td { border-bottom: 1px solid #ddd; padding: 0.2rem 1.5rem 0.2rem 0; text-align: left; }
-              figure { margin: 0; overflow-x: auto; }
-            </style>
-            <h1>{{WebUtility.HtmlEncode(title)}}</h1>
-            <p>Tested executable: <code>{{WebUtility.HtmlEncode(options.Executable)}}</code></p>
-            <p>To repeat the schedule with a new build: <code>{{WebUtility.HtmlEncode(command)}}</code></p>
-            <figure>{{TimelineChart.FormatSvg(history)}}</figure>
-            <h2>Checkers</h2>
-            {{FormatTable(["Checker", "Result"], results)}}
-            <h2>Totals</h2>
-            {{FormatTable(["Measure", "Value"], totals)}}
-            <h2>Rounds</h2>
-            {{FormatTable(["Start (s)", "Names for --only"], rounds)}}
-            <h2>Faults and operations</h2>
-            {{FormatTable(["Start (s)", "End (s)", "Kind", "Details"], events)}}
-            </html>
-            """;
+            .Select(entry => (Time: entry.Start, Text: $"  {entry.Kind} until {entry.End:F3} s: {entry.Detail}"));
+        return rounds.Concat(events).OrderBy(line => line.Time).Select(line => $"{line.Time, 10:F3} s  {line.Text}");
     }
 
     private static string FormatCommand(RunOptions options)
@@ -126,10 +86,4 @@ internal static class RunReport
             new Dictionary<string, object> { [observation.GetType().Name] = observation },
             JsonOptions
         );
-
-    private static string FormatTable(string[] header, IEnumerable<string[]> rows) =>
-        $"<table>{FormatRow("th", header)}{string.Concat(rows.Select(row => FormatRow("td", row)))}</table>";
-
-    private static string FormatRow(string tag, string[] cells) =>
-        $"<tr>{string.Concat(cells.Select(cell => $"<{tag}>{WebUtility.HtmlEncode(cell)}</{tag}>"))}</tr>\n";
 }
