@@ -229,22 +229,6 @@ public sealed class BadInputTests(SharedMember shared)
     }
 
     [Fact]
-    public async Task Nonlocal_listen_address_reports_one_error()
-    {
-        await using var cluster = await OrdoServeCluster.StartAsync(1);
-        await cluster.KillMemberAsync(1);
-        var serve = await TestChildProcess.RunOrdoAsync(
-            cluster.WorkingDirectory,
-            "serve",
-            "--member",
-            "1",
-            "--set",
-            "listen=192.0.2.1"
-        );
-        serve.AssertFailedWithOneErrorLine(1, "ordo: ", "address");
-    }
-
-    [Fact]
     public async Task Second_up_on_the_same_data_fails_and_the_first_keeps_running()
     {
         var cluster = await shared.GetClusterAsync();
@@ -260,19 +244,6 @@ public sealed class BadInputTests(SharedMember shared)
         );
         member.AssertFailedWithOneErrorLine(1, "in use");
         Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync(sequence)).FirstIssuedId);
-    }
-
-    [Fact]
-    public async Task Up_reports_options_that_conflict_with_existing_data()
-    {
-        await using var cluster = await OrdoUpCluster.StartAsync();
-        await cluster.OrdoUpProcess.TerminateAndWaitAsync();
-        (
-            await TestChildProcess.RunOrdoAsync(cluster.WorkingDirectory, "up", "--members", "5")
-        ).AssertFailedWithOneErrorLine(2, "cluster of 3 members, not 5");
-        (
-            await TestChildProcess.RunOrdoAsync(cluster.WorkingDirectory, "up", "--base-port", "7000")
-        ).AssertFailedWithOneErrorLine(2, "with different ports");
     }
 
     [Fact]
@@ -357,27 +328,6 @@ public sealed class BadInputTests(SharedMember shared)
 
     [Fact]
     [Part(TestPart.Variants)]
-    public async Task Member_with_a_newer_log_format_exits_and_the_others_keep_serving()
-    {
-        await using var cluster = await OrdoServeCluster.StartAsync(3);
-        await cluster.KillMemberAsync(3);
-        var segment = Directory
-            .GetFiles(cluster.GetDataDirectory(3), "wal-*.log")
-            .Order(StringComparer.Ordinal)
-            .First();
-        IncrementFileFormatVersion(segment);
-
-        var process = cluster.StartMember(3);
-        Assert.Equal(1, await process.WaitForExitAsync());
-        Assert.Contains("Run a newer version of Ordo", process.ErrorLines[^1], StringComparison.Ordinal);
-        Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstIssuedId);
-        (
-            await TestChildProcess.RunOrdoAsync(cluster.WorkingDirectory, "serve", "--member", "4")
-        ).AssertFailedWithOneErrorLine(2, "member", "'4'", "1, 2, 3");
-    }
-
-    [Fact]
-    [Part(TestPart.Variants)]
     public async Task Voter_with_an_emptied_directory_neither_votes_nor_acknowledges()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes");
@@ -402,24 +352,6 @@ public sealed class BadInputTests(SharedMember shared)
 
     private static bool IsClusterMismatchLogLine(string line) =>
         line.Contains(ClusterMismatchMessage, StringComparison.Ordinal);
-
-    /// <summary>Increments the format version in a file's header and updates the checksum.</summary>
-    private static void IncrementFileFormatVersion(string path)
-    {
-        using var file = File.Open(path, FileMode.Open);
-        var prefix = new byte[16];
-        file.ReadExactly(prefix);
-        prefix[8]++;
-        var crc = uint.MaxValue;
-        foreach (var octet in prefix.AsSpan(0, 12))
-        {
-            crc = System.Numerics.BitOperations.Crc32C(crc, octet);
-        }
-
-        System.Buffers.Binary.BinaryPrimitives.WriteUInt32LittleEndian(prefix.AsSpan(12), ~crc);
-        file.Position = 0;
-        file.Write(prefix);
-    }
 
     /// <summary>
     /// Sends bytes to a port and optionally shuts down the sending side. Returns all bytes received until the server

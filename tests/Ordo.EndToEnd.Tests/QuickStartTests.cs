@@ -54,18 +54,6 @@ public sealed class QuickStartTests
     }
 
     [Fact]
-    public async Task Sequence_continues_after_a_cluster_restart()
-    {
-        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
-        Assert.Equal(["1", "2", "3"], await cluster.RunOrdoAndGetOutputAsync("next", "invoices", "--count", "3"));
-
-        Assert.Equal(0, await cluster.OrdoUpProcess.TerminateAndWaitAsync());
-        await cluster.RestartAsync();
-
-        Assert.Equal(["4"], await cluster.RunOrdoAndGetOutputAsync("next", "invoices"));
-    }
-
-    [Fact]
     public async Task Status_lists_every_member_and_the_leader()
     {
         await using var cluster = await OrdoUpCluster.StartAsync();

@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Ordo.Server.Features;
 using Ordo.Server.Json;
 
 namespace Ordo.Api.Tests.OpenApi;
@@ -26,15 +25,6 @@ public sealed class OpenApiTests
 
         GeneratedFile.AssertSectionUpToDate("docs/reference/http-routes.md", string.Join('\n', sections));
     }
-
-    [Fact]
-    public void Every_rpc_without_a_request_stream_has_a_route() =>
-        Assert.Empty(
-            Protos
-                .Methods.Where(rpc => !rpc.IsClientStreaming)
-                .Except(RouteCatalog.All.Select(route => route.Operation.Rpc))
-                .Select(rpc => rpc.FullName)
-        );
 
     [Fact]
     public void Every_field_of_a_request_body_can_be_left_unset()

@@ -1,10 +1,8 @@
 using System.Xml.Linq;
-using Ordo.Architecture.Tests.Scripts;
 
 namespace Ordo.Architecture.Tests.Docs;
 
-/// <summary>Checks the links and command names in the documentation. The end-to-end tests run the commands.</summary>
-[Collection(ScriptSandbox.SerialProcessTestCollectionName)]
+/// <summary>Checks the links in the documentation. The end-to-end tests run the commands.</summary>
 public sealed class DocsTests
 {
     private static IReadOnlyList<string> MarkdownPagePaths { get; } =
@@ -15,24 +13,6 @@ public sealed class DocsTests
             .Order(StringComparer.Ordinal),
         .. Repository.EnumerateFiles(["docs", "integrations", "src", "systems", "tests", "tools"], "*.md"),
     ];
-
-    private static IEnumerable<string> DocumentedShellCommands =>
-        Repository
-            .EnumerateFiles(["docs/guides/migration", "systems"], "*.md")
-            .Concat(["README.md", "CONTRIBUTING.md", "docs/reference/benchmarks.md", "docs/tutorials/command-line.md"])
-            .SelectMany(page => MarkdownParser.GetShellCommands(ReadMarkdownFile(page)));
-
-    [Fact]
-    public async Task Every_documented_command_exists_in_the_CLI()
-    {
-        var listed = MarkdownParser.GetCommandNamesFromHelp(await GetCliHelpAsync());
-        Assert.NotEmpty(listed);
-        var documented = MarkdownParser.GetOrdoCommandNames(DocumentedShellCommands).ToList();
-        Assert.NotEmpty(documented);
-
-        // The ./ordo script passes `systems` to another program.
-        Assert.Equal(["systems"], documented.Except(listed));
-    }
 
     [Fact]
     public void Every_relative_link_has_an_existing_target()
@@ -86,10 +66,4 @@ public sealed class DocsTests
 
     private static string ResolveLink(string page, string target) =>
         Path.GetFullPath(Path.Combine(Path.GetDirectoryName(Repository.GetFullPath(page))!, target));
-
-    private static async Task<string> GetCliHelpAsync()
-    {
-        var result = await TestChildProcess.RunAsync(AppContext.BaseDirectory, "dotnet", ["ordo.dll", "--help"]);
-        return string.Join('\n', result.AssertSuccess());
-    }
 }

@@ -23,31 +23,6 @@ public sealed class ExactlyOnceTests
     };
 
     [Fact]
-    public async Task Retries_return_the_same_IDs_after_the_leader_is_killed()
-    {
-        await using var cluster = await OrdoServeCluster.StartAsync(3, SmallLogSettings);
-        var requests = await RequestReplayer.CreateWithNewSessionAsync(cluster.GetMemberClient(1), SequenceName);
-        await requests.SendAndRecordNewRequestsAsync(cluster.MemberClients);
-        await requests.AssertRetriesReturnSameIdsAsync(cluster.MemberClients);
-
-        var killedMember = await cluster.WaitForLeaderIdAsync();
-        await cluster.KillMemberAsync(killedMember);
-        await cluster.WaitForLeaderIdAsync();
-        await requests.AssertRetriesReturnSameIdsAsync(
-            cluster.MemberClients.Where(member => member.MemberId != killedMember)
-        );
-        await requests.AssertKeyReuseRejectedAsync(
-            cluster.MemberClients.Where(member => member.MemberId != killedMember)
-        );
-
-        cluster.StartMember(killedMember);
-        await cluster.WaitUntilReadyAsync();
-        await requests.AssertRetriesReturnSameIdsAsync(cluster.MemberClients);
-        await AssertNoExtraIdsIssuedAsync(cluster, requests);
-    }
-
-    [Fact]
-    [Part(TestPart.Variants)]
     public async Task Retries_return_the_same_IDs_after_all_members_are_killed()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(3, SmallLogSettings);

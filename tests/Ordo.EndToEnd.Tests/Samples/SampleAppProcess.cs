@@ -11,9 +11,6 @@ internal sealed class SampleAppProcess : IAsyncDisposable
 
     private SampleAppProcess(TestChildProcess process) => _process = process;
 
-    /// <summary>The lines of standard output so far, followed by those of standard error.</summary>
-    public IEnumerable<string> AllOutputLines => _process.OutputLines.Concat(_process.ErrorLines);
-
     /// <summary>Starts a sample that was built with the tests. Creates the folder if necessary.</summary>
     public static SampleAppProcess Start(string name, string folder, params IReadOnlyList<string> arguments) =>
         StartProgram(Repository.GetExecutablePath(name, name), folder, arguments);

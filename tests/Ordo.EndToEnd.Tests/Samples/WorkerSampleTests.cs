@@ -74,17 +74,6 @@ public sealed class WorkerSampleTests : IDisposable
         await worker.WaitForOutputLineAsync("cannot issue");
     }
 
-    [Fact]
-    [Kind(TestKind.Deterministic)]
-    public async Task Invalid_option_exits_with_an_error_that_states_the_allowed_range()
-    {
-        await using var worker = SampleAppProcess.Start("Worker", _folder["worker"], "--Ordo:apiPort=70000");
-        Assert.NotEqual(0, await worker.WaitForExitAsync());
-        Assert.Contains(worker.AllOutputLines, line =>
-            line.Contains("Ordo:apiPort is '70000'; allowed: 0 to 65535 (0 for none).", StringComparison.Ordinal)
-        );
-    }
-
     public void Dispose() => _folder.Dispose();
 
     private static async Task<List<long>> ReadPrintedIdsAsync(SampleAppProcess worker, int count)

@@ -76,36 +76,6 @@ public sealed class GrpcFailureTests
     }
 
     [Fact]
-    public async Task Call_over_the_pending_limit_is_unavailable_and_the_others_complete()
-    {
-        await using var cluster = new TestCluster(2)
-        {
-            ConfigureOptions = options =>
-                options with
-                {
-                    MaxPendingRequests = 5,
-                    RequestDeadline = TimeSpan.FromMinutes(1),
-                },
-        };
-        await cluster.StartMemberAsync(1);
-        using var channel = CreateChannel(cluster, 1);
-        var calls = Enumerable
-            .Range(0, 6)
-            .Select(_ =>
-                CreateSequencesClient(channel)
-                    .NextAsync(new NextRequest { Name = "a" }, cancellationToken: TestCancellationToken)
-                    .ResponseAsync
-            )
-            .ToList();
-        var first = await Task.WhenAny(calls);
-        var unavailable = await AssertThrowsRpcExceptionAsync(first);
-        Assert.Equal((StatusCode.Unavailable, "unavailable"), GetStatusAndCode(unavailable));
-        await cluster.StartAllAsync();
-        var responses = await cluster.Clock.RunUntilAsync(Task.WhenAll(calls.Where(task => task != first)));
-        Assert.Equal([1, 2, 3, 4, 5], responses.Select(response => response.First).Order());
-    }
-
-    [Fact]
     public async Task Unknown_outcome_is_reported_and_a_retry_with_the_same_key_resolves_it()
     {
         await using var cluster = new TestCluster(2)

@@ -30,6 +30,8 @@ sequences = sequences_pb2_grpc.SequenceServiceStub(channel)
 sequences.CreateSequence(sequences_pb2.CreateSequenceRequest(name="invoices", format="INV-{id}"))
 issued = sequences.Next(sequences_pb2.NextRequest(name="invoices", date="2026-12-31"))
 assert issued.number == "INV-1" and not issued.HasField("replayed")
+compressible = sequences_pb2.NextRequest(name="compressed", idempotency_key="k" * 200)
+assert sequences.Next(compressible, compression=grpc.Compression.Gzip).first == 1
 
 registers = registers_pb2_grpc.RegisterServiceStub(channel)
 registers.VoidNumber(registers_pb2.VoidNumberRequest(name="invoices", number=issued.number, reason="Typo"))
