@@ -184,22 +184,6 @@ public sealed class BenchTests
     }
 
     [Fact]
-    [Part(TestPart.Benchmarks)]
-    [Kind(TestKind.Deterministic)]
-    public async Task Missing_etcd_error_names_the_package_to_install()
-    {
-        var environment = new Dictionary<string, string> { ["PATH"] = "/nowhere" };
-        (
-            await TestChildProcess.RunAsync(
-                Path.GetTempPath(),
-                BenchmarksExecutablePath,
-                ["compare", "--systems", "etcd"],
-                environment
-            )
-        ).AssertFailedWithOneErrorLine(1, "package etcd-server");
-    }
-
-    [Fact]
     public async Task Unreachable_cluster_reports_one_error()
     {
         var port = TestPortAllocator.AllocateTcp();

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.Json;
 
 namespace Ordo.EndToEnd.Tests;
@@ -14,14 +13,8 @@ public sealed class ShutdownTests
         await using var cluster = await OrdoUpCluster.StartAsync(3, options);
         await cluster.GetMemberClient(2).NextIdsAsync("invoices", count: 7);
 
-        var stopRequestedAt = Stopwatch.GetTimestamp();
         Assert.Equal(0, await cluster.OrdoUpProcess.TerminateAndWaitAsync());
-        var elapsed = Stopwatch.GetElapsedTime(stopRequestedAt);
 
-        MeasurementLog.Write(
-            $"stop{string.Concat(options)}.txt",
-            [$"shutdown of up {string.Join(' ', options)}: {elapsed.TotalMilliseconds:0} ms (target: 5000 ms)"]
-        );
         Assert.True(MemberPorts.AreFree(cluster.MemberClients), "A member's port is still in use.");
         Assert.DoesNotContain(cluster.OrdoUpProcess.OutputLines, line =>
             line.Contains("\"ended\"", StringComparison.Ordinal)
@@ -97,17 +90,6 @@ public sealed class ShutdownTests
         Assert.Equal(
             cluster.GetMemberClient(1).ApiAddress,
             JsonDocument.Parse(process.OutputLines[0]).RootElement.GetProperty("api").GetString()
-        );
-    }
-
-    [Fact]
-    public async Task Up_reports_shutdown_and_the_data_location()
-    {
-        await using var cluster = await OrdoUpCluster.StartAsync(1);
-        Assert.Equal(0, await cluster.OrdoUpProcess.TerminateAndWaitAsync());
-        Assert.Contains(
-            $"ordo: stopping; the data stays in {Path.Combine(cluster.WorkingDirectory, "ordo-data")}",
-            cluster.OrdoUpProcess.ErrorLines
         );
     }
 

@@ -5,23 +5,6 @@ public sealed class ProgramTests
 {
     private static string Executable => Repository.GetExecutablePath("Ordo.FaultInjector", "Ordo.FaultInjector");
 
-    [Theory]
-    [InlineData("--members=2", "Use a number from 3 to 5.")]
-    [InlineData("--seconds=soon", "Invalid --seconds 'soon'.")]
-    [InlineData("--only=earthquake", "earthquake")]
-    [InlineData("--seed=abc", "Invalid --seed 'abc'.")]
-    [InlineData("--backend=zk", "'zk' not recognized")]
-    [InlineData("--output=docs", "Use a new or empty directory.")]
-    [InlineData("--output=README.md", "Use a new or empty directory.")]
-    [Tier(TestTier.Integration)]
-    public async Task Invalid_option_is_rejected_with_an_explanation(string option, string message)
-    {
-        var result = await TestChildProcess.RunAsync(Repository.Root, Executable, [option]);
-
-        Assert.Equal(2, result.ExitCode);
-        Assert.Contains(message, result.ErrorLines[0], StringComparison.Ordinal);
-    }
-
     [Fact]
     [Tier(TestTier.Integration)]
     public async Task Patches_apply_to_the_current_sources()

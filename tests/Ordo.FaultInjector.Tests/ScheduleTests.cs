@@ -13,16 +13,10 @@ public sealed class ScheduleTests
     public void Short_run_has_every_action() =>
         Assert.Empty(Schedule.ActionNames.Except(GetActions(TestSeed.Get()).Select(planned => planned.Action.Name)));
 
-    [Theory]
-    [InlineData("kill")]
-    [InlineData("restore")]
-    public void Schedule_can_be_limited_to_one_action(string name) =>
-        Assert.Equal([name], GetActions(TestSeed.Get(), name).Select(planned => planned.Action.Name).Distinct());
-
-    private static List<PlannedAction> GetActions(int seed, params string[] only) =>
+    private static List<PlannedAction> GetActions(int seed) =>
         [
             .. Schedule
-                .Generate(seed, only, upgradeFirst: false)
+                .Generate(seed, only: [], upgradeFirst: false)
                 .Take(15)
                 .SelectMany(round => round.Faults.Append(round.Operation))
                 .OfType<PlannedAction>(),

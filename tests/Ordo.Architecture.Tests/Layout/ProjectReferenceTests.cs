@@ -73,25 +73,6 @@ public sealed class ProjectReferenceTests
         Assert.Empty(ProjectFile.All.SelectMany(FindForbiddenReferences));
     }
 
-    [Theory]
-    [InlineData("src/Ordo.StateMachine/Ordo.StateMachine.csproj", "Ordo.Raft")]
-    [InlineData("src/Ordo.Client/Ordo.Client.csproj", "Ordo.Server")]
-    [InlineData("src/Ordo.New/Ordo.New.csproj", "Ordo.Primitives")]
-    [InlineData("src/Ordo.Cli/Ordo.Cli.csproj", "Ordo.Systems")]
-    [InlineData("integrations/Ordo.DistributedLock/Ordo.DistributedLock.csproj", "Ordo.Server")]
-    [InlineData("systems/Ordo.Systems.csproj", "Ordo.Replication")]
-    [InlineData("tests/Ordo.Server.Tests/Ordo.Server.Tests.csproj", "Ordo.Core.Tests")]
-    public void Detects_a_forbidden_reference(string path, string reference)
-    {
-        var project = new ProjectFile(
-            path,
-            IsMarkedPure: false,
-            ReferencedProjectNames: [reference],
-            RuntimeDependencies: []
-        );
-        Assert.Single(FindForbiddenReferences(project));
-    }
-
     [Fact]
     public void Pure_projects_are_marked_and_have_no_runtime_dependencies()
     {

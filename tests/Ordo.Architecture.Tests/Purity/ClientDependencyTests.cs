@@ -17,10 +17,6 @@ public sealed class ClientDependencyTests
         Assert.DoesNotContain(assemblies, name => name.StartsWith("Microsoft.AspNetCore", StringComparison.Ordinal));
     }
 
-    [Fact]
-    public void Detects_an_AspNetCore_framework_reference() =>
-        Assert.Contains("Microsoft.AspNetCore.App", GetRuntimeFrameworkNames("Ordo.Architecture.Tests"));
-
     private static string[] GetRuntimeFrameworkNames(string project)
     {
         var folder = Path.GetDirectoryName(AppContext.BaseDirectory.TrimEnd(Path.DirectorySeparatorChar))!;

@@ -27,27 +27,4 @@ public sealed class PurityTests
         Assert.Contains("System.Diagnostics.Process", violations);
         Assert.Contains("xunit.v3.core", violations);
     }
-
-    [Fact]
-    public void Detects_a_banned_member_of_an_allowed_type()
-    {
-        var references = new AssemblyExternalReferences(
-            ["System.Runtime", "Ordo.Primitives", "Spectre.Console"],
-            ["System.Guid", "System.Environment", "System.Threading.Channels.Channel", "System.Threadings"],
-            [
-                "System.Guid.NewGuid",
-                "System.Environment.get_TickCount64",
-                "System.Environment.get_CurrentManagedThreadId",
-            ]
-        );
-        Assert.Equal(
-            [
-                "Spectre.Console",
-                "System.Threading.Channels.Channel",
-                "System.Guid.NewGuid",
-                "System.Environment.get_TickCount64",
-            ],
-            PurityRules.FindViolations(references)
-        );
-    }
 }

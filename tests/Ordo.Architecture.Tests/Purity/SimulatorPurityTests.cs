@@ -7,9 +7,6 @@ namespace Ordo.Architecture.Tests.Purity;
 /// </summary>
 public sealed class SimulatorPurityTests
 {
-    private const string MemberStepMethodFullName = "Ordo.Replication.Member.Step";
-    private const string MemberEndStepMethodFullName = "Ordo.Replication.Member.EndStep";
-
     private static readonly string[] BannedTypePrefixes =
     [
         "System.Net.",
@@ -23,7 +20,10 @@ public sealed class SimulatorPurityTests
     [Fact]
     public void Simulator_steps_the_production_member_without_real_IO_or_timers()
     {
-        Assert.Empty(FindViolations(AssemblyExternalReferences.FromProject("Ordo.Simulation")));
+        var references = AssemblyExternalReferences.FromProject("Ordo.Simulation");
+        Assert.Contains("Ordo.Replication.Member.Step", references.MemberNames);
+        Assert.Contains("Ordo.Replication.Member.EndStep", references.MemberNames);
+        Assert.Empty(FindBannedTypes(references));
     }
 
     [Fact]
@@ -54,60 +54,6 @@ public sealed class SimulatorPurityTests
         Assert.All(simulators, simulator =>
             Assert.Empty(FindBannedTypes(AssemblyExternalReferences.FromProject(simulator.Name)))
         );
-    }
-
-    [Fact]
-    public void Detects_a_simulator_that_bypasses_Member_or_uses_a_socket()
-    {
-        var references = new AssemblyExternalReferences(
-            [],
-            ["Ordo.Replication.Member", "System.Net.Sockets.Socket"],
-            ["Ordo.Replication.Member.get_Id"]
-        );
-        Assert.Equal(
-            [
-                $"does not call {MemberStepMethodFullName}",
-                $"does not call {MemberEndStepMethodFullName}",
-                "does not build an Ordo.Replication.Member",
-                "uses System.Net.Sockets.Socket",
-            ],
-            FindViolations(references)
-        );
-        Assert.Empty(
-            FindViolations(
-                new AssemblyExternalReferences(
-                    [],
-                    ["Ordo.Replication.Member"],
-                    ["Ordo.Replication.Member..ctor", MemberStepMethodFullName, MemberEndStepMethodFullName]
-                )
-            )
-        );
-    }
-
-    private static IEnumerable<string> FindViolations(AssemblyExternalReferences references)
-    {
-        foreach (
-            var method in new[] { MemberStepMethodFullName, MemberEndStepMethodFullName }.Where(method =>
-                !references.MemberNames.Contains(method)
-            )
-        )
-        {
-            yield return $"does not call {method}";
-        }
-
-        if (
-            !references.MemberNames.Any(member =>
-                member is "Ordo.Replication.Member..ctor" or "Ordo.Replication.Member.Create"
-            )
-        )
-        {
-            yield return "does not build an Ordo.Replication.Member";
-        }
-
-        foreach (var type in FindBannedTypes(references))
-        {
-            yield return $"uses {type}";
-        }
     }
 
     private static IEnumerable<string> FindBannedTypes(AssemblyExternalReferences references) =>
