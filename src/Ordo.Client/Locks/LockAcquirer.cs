@@ -45,7 +45,15 @@ internal sealed class LockAcquirer(OrdoClient client, string name, LockOptions o
             cancellationToken.ThrowIfCancellationRequested();
             try
             {
-                if (await AttemptAsync(cancellationToken).ConfigureAwait(false) is (IsFinal: true, var held))
+                var lease = await client.Leases.RentAsync(options.Ttl, cancellationToken).ConfigureAwait(false);
+                if (IsTooLateForJob || !lease.IsValid)
+                {
+                    // A grant could not be used, but would still reserve the lock.
+                    await client.Leases.CloseAsync(lease).ConfigureAwait(false);
+                    continue;
+                }
+
+                if (await AttemptAsync(lease, cancellationToken).ConfigureAwait(false) is (IsFinal: true, var held))
                 {
                     return held is null && _mayHaveReserved ? throw CreateUnusedGrantException() : held;
                 }
@@ -67,18 +75,11 @@ internal sealed class LockAcquirer(OrdoClient client, string name, LockOptions o
     }
 
     /// <summary>Tries to acquire the lock with one lease. A result that is not final needs another attempt.</summary>
-    private async ValueTask<(bool IsFinal, IHeldLock? Held)> AttemptAsync(CancellationToken cancellationToken)
+    private async ValueTask<(bool IsFinal, IHeldLock? Held)> AttemptAsync(ClientLease lease, CancellationToken cancellationToken)
     {
-        var lease = await client.Leases.RentAsync(options.Ttl, cancellationToken).ConfigureAwait(false);
         var mustCloseLease = true;
         try
         {
-            // Check before the request too, because an unused grant would reserve the lock.
-            if (IsTooLateForJob || !lease.IsValid)
-            {
-                return (IsFinal: false, null);
-            }
-
             var token = await RequestTokenAsync(lease, cancellationToken).ConfigureAwait(false);
             if (token is null)
             {

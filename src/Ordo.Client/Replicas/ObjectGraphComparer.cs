@@ -197,7 +197,7 @@ internal sealed class ObjectGraphComparer
             if (left?.GetType() != right?.GetType())
             {
                 return "has a different comparer. Create the collection empty in the initializer of a get-only "
-                    + "property, or restore the comparer in an IReplicaSerializer.";
+                    + "property of its exact type, or restore the comparer in an IReplicaSerializer.";
             }
 
             _pendingPairs.Push((left, right, member));

@@ -68,7 +68,7 @@ public static class ProgramLauncher
         var isMissing = error == Libc.NotFoundError; // Windows uses the same number.
         var cause = !isMissing && Directory.Exists(program) ? "Is a directory" : Marshal.GetPInvokeErrorMessage(error);
         return new CommandException(
-            $"Cannot start '{program}': {cause}. Specify an executable file or a program on the PATH.",
+            $"Cannot start '{program}': {cause}. Specify a program, or an executable script with a #! line.",
             isMissing ? NotFoundExitCode : NotExecutableExitCode
         );
     }

@@ -98,7 +98,7 @@ internal sealed class FairPool(long capacity)
             !reservation.IsEvicted
         );
 
-        // Most connections have the same size, so a flood of connections needs no full scan.
+        // Most connections have the same size, so a flood of anonymous connections needs no full scan.
         return candidates.FirstOrDefault(reservation => reservation.Size == largest.PeakReservationSize)
             ?? candidates.MaxBy(reservation => reservation.Size)!;
     }
@@ -138,6 +138,9 @@ internal sealed class FairPool(long capacity)
         }
 
         public long Size { get; private set; }
+
+        /// <summary>What all reservations of the same owner hold together.</summary>
+        public long OwnerSize => _account.Held;
 
         /// <summary>Canceled when the holder must end. The callbacks run on the thread pool.</summary>
         public CancellationToken Evicted => _eviction.Token;

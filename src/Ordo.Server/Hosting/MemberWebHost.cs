@@ -174,7 +174,7 @@ internal sealed class MemberWebHost(
 
         meter.CreateObservableCounter(
             "ordo.connections.rejected",
-            () => ports.Clients.EvictionCount + ports.Peers.EvictionCount,
+            () => ports.Clients.ClosedCount + ports.Peers.ClosedCount,
             description: "Connections that were closed because their port had no free slot."
         );
     }

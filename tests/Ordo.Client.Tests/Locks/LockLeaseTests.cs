@@ -305,6 +305,20 @@ public sealed class LockLeaseTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Renewal_connection_is_not_kept_at_a_member_without_a_quorum()
+    {
+        await using var client = CreateClient();
+        await AcquireAsync(client);
+        _cluster.LeaderId = 0;
+        PauseCalls("BatchKeepAlive");
+        var connectionCount = _member.TotalAcceptedConnectionCount;
+        AdvanceTo(seconds: 25);
+
+        // The clock stands still, so no timeout can have caused the second attempt.
+        await Wait.UntilTrueAsync(() => _member.TotalAcceptedConnectionCount >= connectionCount + 2);
+    }
+
+    [Fact]
     public async Task Renewal_connection_closes_after_the_last_lease()
     {
         await using var client = CreateClient();

@@ -32,6 +32,7 @@ public sealed class ConnectionLimiterTests
         var flood = await ConnectManyAsync(20, _ => ConnectAsync());
 
         Assert.DoesNotContain([user, member, newcomer], connection => connection.IsEvicted);
+        Assert.NotSame(flood[^1].InputFlow, newcomer.InputFlow);
         Assert.Equal(flood[^6..], flood.Where(connection => !connection.IsEvicted));
     }
 

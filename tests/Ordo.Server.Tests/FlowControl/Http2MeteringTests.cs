@@ -45,7 +45,7 @@ public sealed class Http2MeteringTests
         await using var server = await MultiProtocolPortHarness.StartAsync(maxConnections: 8);
         using var client = await ConnectWithZeroWindowAsync(server);
         await client.SendAsync(Requests(100, EndHeadersFlag, GetRoot[..1]));
-        await Eventually.TrueAsync("the connection is evicted", () => server.Limiter.EvictionCount == 1);
+        await Eventually.TrueAsync("the connection is evicted", () => server.Limiter.ClosedCount == 1);
         await Eventually.TrueAsync("the memory is released", () => GetReservedBytes(server) == 0);
         Assert.Empty(server.LoggedErrors);
     }

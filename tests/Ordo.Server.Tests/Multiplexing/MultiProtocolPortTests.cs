@@ -145,7 +145,7 @@ public sealed class MultiProtocolPortTests
         await http1Client.GetStringAsync("/", TestContext.Current.CancellationToken);
         await http2Client.GetStringAsync("/", TestContext.Current.CancellationToken);
         using var third = await server.OpenRawConnectionAsync();
-        await Eventually.TrueAsync("a connection is evicted", () => server.Limiter.EvictionCount == 1);
+        await Eventually.TrueAsync("a connection is evicted", () => server.Limiter.ClosedCount == 1);
         Assert.Equal("HTTP/2", await http2Client.GetStringAsync("/", TestContext.Current.CancellationToken));
     }
 

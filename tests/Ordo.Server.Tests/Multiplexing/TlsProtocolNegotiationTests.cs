@@ -99,7 +99,7 @@ public sealed class TlsProtocolNegotiationTests : IDisposable
         using var second = await OpenUnauthenticatedSslStreamAsync(server);
         await second.AuthenticateAsClientAsync(CreateClientTlsOptions(), TestCancellationToken);
         await first.AssertAbortedAsync();
-        Assert.Equal(1, server.Limiter.EvictionCount);
+        Assert.Equal(1, server.Limiter.ClosedCount);
     }
 
     private static SslClientAuthenticationOptions CreateClientTlsOptions() =>

@@ -213,7 +213,9 @@ internal sealed partial class LeaseRenewer(
         }
 
         connections.LearnMembers(address, status);
-        return network;
+
+        // A member without a quorum would let the keep-alive wait until it times out.
+        return status.Backend is { Healthy: false } ? throw new IOException($"{endPoint} has no quorum.") : network;
     }
 
     private void BackOffAfterFailures()

@@ -42,9 +42,9 @@ internal sealed partial class ConnectionLimiter(
     public FairPool AnonymousSlots { get; } = new(capacity: 1);
 
     /// <summary>The number of connections that have been evicted and closed.</summary>
-    public long EvictionCount { get; private set; }
+    public long ClosedCount { get; private set; }
 
-    private long ClosingCount => UserSlots.EvictionCount + AnonymousSlots.EvictionCount - EvictionCount;
+    private long ClosingCount => UserSlots.EvictionCount + AnonymousSlots.EvictionCount - ClosedCount;
 
     /// <summary>Accepts the next connection. Returns null if the listener has stopped.</summary>
     public async ValueTask<ConnectionContext?> AcceptAsync(IConnectionListener listener, CancellationToken cancellation)
@@ -74,7 +74,7 @@ internal sealed partial class ConnectionLimiter(
         connection.Abort();
         lock (_lock)
         {
-            EvictionCount++;
+            ClosedCount++;
             if (_logThrottle.TryAcquireLogPermit(nameof(LogEvicted)))
             {
                 LogEvicted(log, $"{connection.RemoteEndPoint}", $"{connection.LocalEndPoint}", getSlotCount());

@@ -13,6 +13,9 @@ namespace Ordo.Server.FlowControl;
 /// </remarks>
 internal sealed class LimitedConnection : DelegatingConnection
 {
+    /// <summary>An address loses its priority while its anonymous connections hold this many slots.</summary>
+    private const int BurstSize = 6;
+
     /// <summary>Enough for a TLS handshake and the first request.</summary>
     private static readonly TimeSpan MaxHandshakeCost = TimeSpan.FromMilliseconds(10);
 
@@ -44,8 +47,22 @@ internal sealed class LimitedConnection : DelegatingConnection
 
     public bool IsEvicted => _slots.IsEvicted;
 
-    /// <summary>A new connection does not wait behind those that keep sending without authenticating.</summary>
-    public Flow InputFlow => IsAnonymous && _inputCost < MaxHandshakeCost ? _flows.Priority : _flows.Input;
+    /// <remarks>
+    /// A handshake waits neither behind connections that keep sending without authenticating, nor behind a burst of
+    /// handshakes from another address.
+    /// </remarks>
+    public Flow InputFlow
+    {
+        get
+        {
+            if (!IsAnonymous || _inputCost >= MaxHandshakeCost)
+            {
+                return _flows.Input;
+            }
+
+            return _slots.OwnerSize < BurstSize ? _flows.Priority : _flows.Ordinary;
+        }
+    }
 
     /// <summary>Makes a user the owner, unless the connection already belongs to one.</summary>
     public void AssignTo(UserFlows flows)

@@ -39,7 +39,7 @@ internal abstract class CommandDefinition(byte kind, Permission requiredPermissi
 
     /// <summary>
     /// Whether the command may be part of a <see cref="BatchCommand"/>. Such a command must belong to the initial
-    /// feature level, and cannot have <see cref="Command.ExtraPermissions"/> or a preparer.
+    /// feature level, and cannot have <see cref="Command.ExtraPermissions"/>.
     /// </summary>
     public bool IsBatchable { get; init; }
 
