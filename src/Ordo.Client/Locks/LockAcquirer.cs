@@ -75,7 +75,10 @@ internal sealed class LockAcquirer(OrdoClient client, string name, LockOptions o
     }
 
     /// <summary>Tries to acquire the lock with one lease. A result that is not final needs another attempt.</summary>
-    private async ValueTask<(bool IsFinal, IHeldLock? Held)> AttemptAsync(ClientLease lease, CancellationToken cancellationToken)
+    private async ValueTask<(bool IsFinal, IHeldLock? Held)> AttemptAsync(
+        ClientLease lease,
+        CancellationToken cancellationToken
+    )
     {
         var mustCloseLease = true;
         try

@@ -138,8 +138,8 @@ internal sealed class TreeRead(TreeVersion tree, ulong position, TreeAccess acce
                     return new OperationError(
                         OrdoErrorCode.Rejected,
                         $"The subtree {TreeErrors.Quote(reply.Nodes[0].Path)} exceeds 3 MiB or "
- + $"{TreeRules.MaxNodesPerRead:N0} nodes, the limit for one read. "
- + "List its children, and read them separately."
+                            + $"{TreeRules.MaxNodesPerRead:N0} nodes, the limit for one read. "
+                            + "List its children, and read them separately."
                     );
                 }
             }
