@@ -1,7 +1,6 @@
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
-using Ordo.Client;
 using Ordo.Protocol;
 using Ordo.Protocol.V1;
 

@@ -207,8 +207,10 @@ internal sealed class ObjectGraphComparer
     }
 
     /// <summary>The default equality of strings is ordinal, so naming that comparer changes nothing.</summary>
+#pragma warning disable MA0024 // The default comparer is only recognized here, not used.
     private static object? NormalizeComparer(object? comparer) =>
         ReferenceEquals(comparer, EqualityComparer<string>.Default) ? StringComparer.Ordinal : comparer;
+#pragma warning restore MA0024
 
     private string? CompareItems(object original, object copy, string member)
     {

@@ -3,7 +3,6 @@ using Ordo.Primitives;
 using Ordo.Server.FlowControl;
 using Ordo.Server.Metrics;
 using Ordo.Server.Options;
-using Ordo.Server.Runtime;
 
 namespace Ordo.Server;
 

@@ -3,7 +3,6 @@ using System.Net.Sockets;
 using Ordo.Cli.Local;
 using Ordo.CommandLine;
 using Ordo.Primitives;
-using Ordo.Server.Options;
 using Ordo.Server.Runtime;
 
 namespace Ordo.Cli.Tests.Local;

@@ -6,7 +6,6 @@ using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging.Abstractions;
 using Ordo.Server.FlowControl;
-using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Tests.FlowControl;
 

@@ -1,6 +1,5 @@
 using Ordo.Replication;
 using Ordo.Server.FlowControl;
-using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 
 namespace Ordo.Server.Tests.FlowControl;

@@ -3,7 +3,6 @@ using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Ordo.Server.FlowControl;
-using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Tests.Grpc;
 

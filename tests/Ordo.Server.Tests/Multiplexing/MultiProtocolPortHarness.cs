@@ -9,7 +9,6 @@ using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Microsoft.Extensions.Logging;
 using Ordo.Server.FlowControl;
 using Ordo.Server.Multiplexing;
-using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Tests.Multiplexing;
 

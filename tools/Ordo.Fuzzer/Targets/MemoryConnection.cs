@@ -1,7 +1,6 @@
 using System.IO.Pipelines;
 using System.Net;
 using Microsoft.AspNetCore.Connections;
-using Ordo.Server.FlowControl;
 
 namespace Ordo.Fuzzer.Targets;
 

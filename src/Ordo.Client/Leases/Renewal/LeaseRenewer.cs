@@ -171,7 +171,9 @@ internal sealed partial class LeaseRenewer(
         try
         {
             var connection = _connection ?? Connect(Min(interval / 2, settings.ConnectTimeout));
+#pragma warning disable RS0030 // The source was created with a TimeProvider, which CancelAfter uses.
             timeout.CancelAfter(Min(interval * Math.Max(_timeoutCount, 1), settings.StallTimeout));
+#pragma warning restore RS0030
             var sentAt = settings.RealTime;
             var reply = connection.KeepAlive(request, abort.Token);
             _addresses.RecordSuccess();

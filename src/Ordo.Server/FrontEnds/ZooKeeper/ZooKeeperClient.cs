@@ -8,7 +8,6 @@ using Microsoft.AspNetCore.Http.Features;
 using Ordo.Server.Access;
 using Ordo.Server.Features;
 using Ordo.Server.FlowControl;
-using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 
 namespace Ordo.Server.ZooKeeper;

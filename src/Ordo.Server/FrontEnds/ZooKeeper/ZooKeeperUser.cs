@@ -1,5 +1,4 @@
 using Ordo.Server.FlowControl;
-using Ordo.Server.Runtime;
 
 namespace Ordo.Server.ZooKeeper;
 

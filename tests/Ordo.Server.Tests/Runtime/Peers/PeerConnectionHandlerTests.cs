@@ -6,7 +6,6 @@ using Ordo.Primitives;
 using Ordo.Raft;
 using Ordo.Replication;
 using Ordo.Replication.Wire;
-using Ordo.Server.FlowControl;
 using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Tests.Runtime;
