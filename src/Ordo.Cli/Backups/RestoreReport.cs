@@ -37,11 +37,14 @@ internal static class RestoreReport
             return;
         }
 
-        output.WriteLine(
-            users.Count == 0
-                ? "The backup has no users, so the cluster is open to everyone."
-                : $"These users return with their old tokens: {string.Join(", ", users.Select(user => user.Name))}."
-        );
+        if (users.Count == 0)
+        {
+            output.WriteLine("The backup has no users, so the cluster is open to everyone.");
+            return;
+        }
+
+        var names = string.Join(", ", users.Select(user => user.Name));
+        output.WriteLine($"These users return with their old tokens: {names}.");
         output.WriteLine("If a user was deleted after the backup, first restore again with --drop-user NAME.");
     }
 }

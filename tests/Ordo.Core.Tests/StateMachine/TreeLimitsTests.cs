@@ -196,6 +196,19 @@ public sealed class TreeLimitsTests
     }
 
     [Fact]
+    public void Ending_a_lease_with_few_nodes_below_many_ancestors_counts_as_expensive()
+    {
+        var lease = _driver.GrantLease();
+        _driver.ChangeTree(new CreateNode("/restricted", null, Acl: [LargestEntry]));
+        foreach (var parent in CreateDeepParents()[1..])
+        {
+            _driver.CreateEphemeral($"{parent}/x", lease);
+        }
+
+        Assert.InRange(_driver.State.Leases.EstimateWorkToEnd(lease), CommandWork.Expensive, long.MaxValue);
+    }
+
+    [Fact]
     public void A_sweep_stops_after_many_ancestors()
     {
         foreach (var parent in CreateDeepParents().Append(""))
@@ -214,7 +227,7 @@ public sealed class TreeLimitsTests
     {
         const int pathLength = 4000;
         var lease = _driver.GrantLease();
-        for (var i = 0; i < TreeRules.MaxEphemeralPathLengthPerLease / pathLength; i++)
+        for (var i = 0; i < TreeRules.MaxEphemeralPathBytesPerLease / pathLength; i++)
         {
             Assert.Equal(CommandStatus.Ok, _driver.CreateEphemeral(GetPath(i), lease));
         }

@@ -88,7 +88,7 @@ internal static class TreeErrors
             CommandStatus.TooManyEphemerals =>
                 $"The node {Quote(path)} cannot be created, because a lease can have at most "
                     + $"{TreeRules.MaxEphemeralsPerLease} ephemeral nodes, whose paths have at most "
-                    + $"{TreeRules.MaxEphemeralPathLengthPerLease} characters and "
+                    + $"{TreeRules.MaxEphemeralPathBytesPerLease} bytes and "
                     + $"{TreeRules.MaxAncestors} distinct ancestors in total. Delete some of them, or use "
                     + "another lease.",
             _ => throw new UnreachableException($"{status} is not an error of the tree."),

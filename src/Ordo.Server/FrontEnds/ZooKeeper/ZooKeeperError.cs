@@ -44,7 +44,8 @@ internal static class ZooKeeperErrors
         [CommandStatus.InvalidNodeLifetime] = ZooKeeperError.BadArguments,
         [CommandStatus.NodeDataTooLarge] = ZooKeeperError.BadArguments,
         [CommandStatus.NodeIsBuiltIn] = ZooKeeperError.BadArguments,
-        [CommandStatus.TooManyEphemerals] = ZooKeeperError.QuotaExceeded,
+        // Clients from before ZooKeeper 3.7 do not know QuotaExceeded, and would lose the session with all its nodes.
+        [CommandStatus.TooManyEphemerals] = ZooKeeperError.BadArguments,
         [CommandStatus.QuotaExceeded] = ZooKeeperError.QuotaExceeded,
     };
 

@@ -9,6 +9,6 @@ internal interface ILeaseObserver
     /// <summary>The lease was closed or has expired, so its owner no longer relies on it.</summary>
     void OnLeaseRemoved(ulong leaseId, CommandContext context);
 
-    /// <summary>Counts the records that end with the lease.</summary>
+    /// <summary>Counts the records that ending the lease would read or remove.</summary>
     int CountRecords(ulong leaseId);
 }

@@ -120,10 +120,7 @@ public readonly record struct AclEntry(NodePermissions Permissions, string Schem
             var granted = (NodePermissions)reader.ReadVarInt64();
             var scheme = reader.ReadLengthPrefixedBytes();
             var id = reader.ReadLengthPrefixedBytes();
-            if (
-                (granted & permissions) != NodePermissions.None
-                && Matches(scheme, idBuffer[..Encoding.UTF8.GetChars(id, idBuffer)], identity)
-            )
+            if ((granted & permissions) != NodePermissions.None && Matches(scheme, id, idBuffer, identity))
             {
                 return true;
             }
@@ -132,8 +129,20 @@ public readonly record struct AclEntry(NodePermissions Permissions, string Schem
         return false;
     }
 
-    private static bool Matches(ReadOnlySpan<byte> scheme, ReadOnlySpan<char> id, AclIdentity identity)
+    private static bool Matches(
+        ReadOnlySpan<byte> scheme,
+        ReadOnlySpan<byte> utf8Id,
+        Span<char> buffer,
+        AclIdentity identity
+    )
     {
+        // Decoding the ID is most of the work, and most checks are for a client without digest IDs.
+        if (identity.DigestIds.Count == 0 && Ascii.Equals(scheme, DigestScheme))
+        {
+            return false;
+        }
+
+        var id = buffer[..Encoding.UTF8.GetChars(utf8Id, buffer)];
         if (Ascii.Equals(scheme, IpScheme))
         {
             return identity.Ipv4Address is { } address

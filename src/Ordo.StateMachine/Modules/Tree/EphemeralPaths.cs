@@ -1,25 +1,34 @@
 using System;
 using System.Collections.Immutable;
+using System.Text;
 
 namespace Ordo.StateMachine;
 
 /// <summary>The paths of one lease's ephemeral nodes, with the totals that <see cref="TreeRules"/> limits.</summary>
-internal sealed record EphemeralPaths(ImmutableSortedSet<string> Paths, int TotalLength, int AncestorCount)
+internal sealed record EphemeralPaths(ImmutableSortedSet<string> Paths, int TotalBytes, int AncestorCount)
 {
     public static EphemeralPaths Empty { get; } = new(ImmutableSortedSet.Create<string>(StringComparer.Ordinal), 0, 0);
 
     public bool HasCapacityFor(string path) =>
         Paths.Count < TreeRules.MaxEphemeralsPerLease
-        && TotalLength + path.Length <= TreeRules.MaxEphemeralPathLengthPerLease
+        && TotalBytes + Encoding.UTF8.GetByteCount(path) <= TreeRules.MaxEphemeralPathBytesPerLease
         && AncestorCount + CountUnsharedAncestors(path, Paths) <= TreeRules.MaxAncestors;
 
     public EphemeralPaths Add(string path) =>
-        new(Paths.Add(path), TotalLength + path.Length, AncestorCount + CountUnsharedAncestors(path, Paths));
+        new(
+            Paths.Add(path),
+            TotalBytes + Encoding.UTF8.GetByteCount(path),
+            AncestorCount + CountUnsharedAncestors(path, Paths)
+        );
 
     public EphemeralPaths Remove(string path)
     {
         var others = Paths.Remove(path);
-        return new(others, TotalLength - path.Length, AncestorCount - CountUnsharedAncestors(path, others));
+        return new(
+            others,
+            TotalBytes - Encoding.UTF8.GetByteCount(path),
+            AncestorCount - CountUnsharedAncestors(path, others)
+        );
     }
 
     /// <param name="others">A set that does not contain the path.</param>

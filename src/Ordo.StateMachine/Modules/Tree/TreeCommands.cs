@@ -85,7 +85,7 @@ public sealed record UpdateTreeCommand(
         {
             // A change records the ACLs on its path.
             var levelCount = Operations.Sum(operation => Math.Min(operation.Path.Count('/'), TreePath.MaxDepth));
-            work += CommandWork.ForStoredData((long)TreeRules.MaxAclBytes * levelCount);
+            work += CommandWork.ForPayload((long)TreeRules.MaxAclBytes * levelCount);
         }
 
         return work;

@@ -68,7 +68,12 @@ internal sealed class TreeModule : StateModule, ITreeView, ILeaseObserver
         PublishDraft(context);
     }
 
-    public int CountRecords(ulong leaseId) => Current.GetEphemerals(leaseId).Count;
+    public int CountRecords(ulong leaseId)
+    {
+        // If any ACL restricts reading, a deletion also reads the ACLs of the node's ancestors.
+        var ephemerals = Current.GetEphemeralPaths(leaseId);
+        return ephemerals.Paths.Count + (Current.RestrictedNodeCount > 0 ? ephemerals.AncestorCount : 0);
+    }
 
     public override void CaptureSnapshot(ICollection<ISnapshotPart> parts) => parts.Add(new SnapshotPart(_committed));
 

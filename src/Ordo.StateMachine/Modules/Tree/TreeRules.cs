@@ -6,10 +6,10 @@ public static class TreeRules
     public const int MaxDataBytes = 1024 * 1024;
 
     /// <summary>The largest encoded ACL of a node.</summary>
-    public const int MaxAclBytes = 4096;
+    public const int MaxAclBytes = 1024;
 
     /// <summary>The most entries in an ACL. Each operation of a transaction may have to check all of them.</summary>
-    public const int MaxAclEntries = 80;
+    public const int MaxAclEntries = 20;
 
     /// <summary>The most operations in a transaction. A member applies all of them in one step.</summary>
     public const int MaxOperations = 2048;
@@ -29,8 +29,8 @@ public static class TreeRules
     /// <summary>The most ephemeral nodes of one lease. The command that ends the lease deletes all of them.</summary>
     public const int MaxEphemeralsPerLease = 2048;
 
-    /// <summary>The most characters in the paths of one lease's ephemeral nodes together.</summary>
-    public const int MaxEphemeralPathLengthPerLease = 2_000_000;
+    /// <summary>The most bytes of UTF-8 in the paths of one lease's ephemeral nodes together.</summary>
+    public const int MaxEphemeralPathBytesPerLease = 1_000_000;
 
     /// <summary>The longest TTL of a node, about 35 years. ZooKeeper has the same limit.</summary>
     public const long MaxTtlMs = (1L << 40) - 1;

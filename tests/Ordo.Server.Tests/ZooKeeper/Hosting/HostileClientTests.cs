@@ -105,7 +105,7 @@ public sealed class HostileClientTests : IAsyncLifetime
         Assert.Equal(2 * paths.Count, (await reader.ReceiveEventsAsync()).Length);
 
         static Acl[] CreateAcl(string name) =>
-            [new(Perms.Read, "digest", $"{name}:".PadRight(4000, 'x')), new(Perms.Read, "ip", "127.0.0.1")];
+            [new(Perms.Read, "digest", $"{name}:".PadRight(900, 'x')), new(Perms.Read, "ip", "127.0.0.1")];
     }
 
     [Fact]
@@ -143,6 +143,17 @@ public sealed class HostileClientTests : IAsyncLifetime
         );
         var client = await member.ConnectAsync();
         await client.FailsAsync(ZkError.BadArguments, SetData("/", new byte[12 << 20]));
+    }
+
+    [Fact]
+    public async Task Session_survives_exceeding_the_limits_on_operations_and_ephemeral_nodes()
+    {
+        var create = Create("/app/", mode: CreateMode.EphemeralSequential);
+
+        await _app.FailsAsync(ZkError.BadArguments, Multi(Enumerable.Repeat(create, 2049)));
+        await _app.SucceedsAsync(Multi(Enumerable.Repeat(create, 2048)));
+        await _app.FailsAsync(ZkError.BadArguments, create);
+        await _app.SucceedsAsync(Create("/app/persistent"));
     }
 
     [Fact]

@@ -50,7 +50,7 @@ internal sealed record Mutation(string Name)
         },
         Repeat("nested", 80) with
         {
-            InnerCount = 80,
+            InnerCount = 20,
         },
         Repeat("repeat-large", 1_000) with
         {
