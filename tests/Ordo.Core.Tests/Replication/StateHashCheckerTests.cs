@@ -19,7 +19,7 @@ public sealed class StateHashCheckerTests
         ReceivePeerStateHash(Member2Id, peerIndex: 1, MismatchingStateHash, appliedIndex: 1);
         ReceivePeerStateHash(Member3Id, peerIndex: 1, MismatchingStateHash, appliedIndex: 1);
         Assert.Contains(
-            "member 2 and 3.",
+            "member 2 and 3",
             Assert
                 .Throws<StateCorruptException>(() =>
                     ReceivePeerStateHash(Member3Id, peerIndex: 1, MismatchingStateHash, appliedIndex: 1)
