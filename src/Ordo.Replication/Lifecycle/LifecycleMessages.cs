@@ -51,8 +51,8 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
             // Initialization comes last, because it repeats the numbers of a cluster that existed before.
             DirectoryState.Uninitialized =>
                 $"This member is not initialized, because its data directory ({options.SettingPrefix}data) "
-                    + "holds no cluster. If it has run before, check the path and its volume. Only if this cluster "
-                    + "has never existed, run 'ordo cluster init'.",
+                    + "holds no cluster. If it has run before, check the path and its volume before you replace "
+                    + "it or restore a backup. Only if this cluster has never existed, run 'ordo cluster init'.",
             DirectoryState.DataLost => "The data directory of this member is empty, but the member joined cluster "
                 + $"{machine.Identity.DiscoveredClusterId} with a different directory, so the member "
                 + "does not vote. Put its original directory back and restart. If that directory is lost, run "
