@@ -11,6 +11,12 @@ internal sealed class CallMemory(Flow flow, FairPool.Reservation reservation, Ca
     /// <summary>A request or reply exists as received or sent bytes, as objects, and in the log or the state.</summary>
     public const int CopiesPerMessage = 3;
 
+    /// <summary>
+    /// The small objects of a parsed request are charged this many times their size. A command copies them, and garbage
+    /// collections take longer with each one. A pool full of them could pause a leader long enough for an election.
+    /// </summary>
+    public const int SmallObjectWeight = 8;
+
     /// <summary>A longer request is parsed in a turn of its own.</summary>
     public const int MaxSmallRequestBytes = 1024;
 

@@ -149,12 +149,18 @@ internal sealed class GrpcBodyReader(HttpContext context, bool isStream, TimePro
         return compression == 0 ? ReserveForParsing(message) : ReserveForDecompression(message);
     }
 
-    private OperationError? ReserveForParsing(in ReadOnlySequence<byte> message) =>
-        ParsedSize.Estimate(message, _type) is { } parsedBytes
-            ? Reserve(parsedBytes + ((CallMemory.CopiesPerMessage - 1) * message.Length))
-            : OperationError.Invalid(
+    private OperationError? ReserveForParsing(in ReadOnlySequence<byte> message)
+    {
+        if (ParsedSize.Estimate(message, _type) is not { } parsedBytes)
+        {
+            return OperationError.Invalid(
                 $"The message is not a valid {_type?.FullName ?? "request"}. It is malformed or has too many fields."
             );
+        }
+
+        var objectBytes = Math.Max(parsedBytes - message.Length, 0);
+        return Reserve((CallMemory.CopiesPerMessage * message.Length) + (CallMemory.SmallObjectWeight * objectBytes));
+    }
 
     /// <summary>Decompresses a message on trial, because it can expand to a thousand times its size.</summary>
     private OperationError? ReserveForDecompression(in ReadOnlySequence<byte> message)

@@ -29,7 +29,8 @@ internal sealed class JsonBinder
     {
         try
         {
-            RequestBody.Reserve(http, ((long)RequestBody.CopiesPerJsonBody * json.Length) + EstimateObjectBytes(json));
+            var objectBytes = CallMemory.SmallObjectWeight * EstimateObjectBytes(json);
+            RequestBody.Reserve(http, ((long)RequestBody.CopiesPerJsonBody * json.Length) + objectBytes);
             using var document = JsonDocument.Parse(json, new JsonDocumentOptions { AllowDuplicateProperties = false });
             var binder = new JsonBinder();
             if (document.RootElement.ValueKind != JsonValueKind.Null)
