@@ -7,7 +7,7 @@ using System.Text.Json.Serialization;
 
 namespace Ordo.Client;
 
-/// <summary>Tells <see cref="ObjectGraphComparer"/> where the instances of a type keep their data.</summary>
+/// <summary>Describes where the instances of a type keep their data.</summary>
 [RequiresUnreferencedCode(ReplicaFactory.ReflectionWarning)]
 [RequiresDynamicCode(ReplicaFactory.ReflectionWarning)]
 internal sealed class TypeShape

@@ -90,7 +90,7 @@ internal sealed class LogSpace
         }
     }
 
-    public bool HasRoomFor(CommandSource source, Command command)
+    public bool HasCapacityFor(CommandSource source, Command command)
     {
         if (!IsLimited || source.Class is not (CommandClass.Ordinary or CommandClass.Renewal))
         {

@@ -341,7 +341,7 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
     private void NumberNextCommand(SourceQueue queue, long work, long unixMs, IStateView state, MemberEffects effects)
     {
         var input = _unnumberedCommands.Dequeue(state);
-        if (!LogSpace.HasRoomFor(queue.Source, input.Command))
+        if (!LogSpace.HasCapacityFor(queue.Source, input.Command))
         {
             BusyRejectionCount += input.Command.RequestCount;
             effects.CommandFailures.Add((input.Callback, LogSpace.ShareUsedFailure));
