@@ -207,6 +207,10 @@ internal static class RestoreCommand
         {
             throw new CommandException($"The cluster was restored, but the report is incomplete: {failure.Message}");
         }
+        catch (IOException failure) when (failure is FileNotFoundException or DirectoryNotFoundException)
+        {
+            throw new CommandException($"Nothing was restored: {failure.Message} Check the path.");
+        }
         catch (Exception failure)
             when (failure
                     is IOException

@@ -217,7 +217,7 @@ internal sealed partial class LeaseRenewer(
         connections.LearnMembers(address, status);
 
         // A member without a quorum would let the keep-alive wait until it times out.
-        return status.Backend is { Healthy: false } ? throw new IOException($"{endPoint} has no quorum.") : network;
+        return status.Backend is { Healthy: false } ? throw new IOException($"{endPoint} is not healthy.") : network;
     }
 
     private void BackOffAfterFailures()
