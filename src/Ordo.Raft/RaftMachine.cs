@@ -378,17 +378,10 @@ public sealed partial class RaftMachine
             case VoteRequest:
                 Send(from, new VoteReply(Term, Granted: false));
                 break;
-            case AppendRequest request:
-                Send(from, new AppendRejected(Term, request.PrevLogIndex, default, default));
-                break;
-            case Heartbeat:
-                // Reply with round 0 instead of the stale heartbeat's round number. Round numbers restart in each term,
-                // and the sender may lead the new term too. If the reply repeated the old number, the sender could
-                // mistake the reply for the confirmation of a new read.
+            case AppendRequest or Heartbeat or SnapshotChunk:
+                // This reply carries nothing but the term. The sender may lead the new term too, and would then apply
+                // an old index, offset or round number to its current log, snapshot transfer or reads.
                 Send(from, new HeartbeatReply(Term, Round: 0, default, default));
-                break;
-            case SnapshotChunk chunk:
-                Send(from, new SnapshotProgress(Term, chunk.LastIncludedIndex, chunk.Offset));
                 break;
         }
     }
