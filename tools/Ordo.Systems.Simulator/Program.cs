@@ -1,17 +1,6 @@
 using System.Collections.Concurrent;
 using System.CommandLine;
-using Ordo.Systems.Simulator.Labs.Chord.Churn;
-using Ordo.Systems.Simulator.Labs.Chord.Experiments;
 using Ordo.Systems.Simulator.Shared;
-
-// Chord has a simulated network and options of its own.
-switch (args)
-{
-    case ["simulate", "chord", "experiments", .. var options]:
-        return ExperimentsCommand.Run(options);
-    case ["simulate", "chord", .. var options]:
-        return SimulateCommand.Run(options, Console.Out);
-}
 
 var system = new Argument<string>("system") { Description = "The system to simulate." };
 system.AcceptOnlyFromAmong([.. Scenario.All.Select(scenario => scenario.Name)]);

@@ -13,12 +13,11 @@ internal static class ChordDefinition
     private static IEnumerable<CliCommand> CreateCommands() =>
         [
             UpCommand.Create(),
-            ServerCommand.Create(),
-            ClientCommand.Create(),
-            RegistryCommand.Create(),
-            RingCommand.Create(),
-            KeyCommands.CreateGet(),
-            KeyCommands.CreatePut(),
-            KeyCommands.CreateRemove(),
+            ServerCommands.CreateNode(),
+            ClientCommands.CreateInteractive(),
+            ServerCommands.CreateRegistry(),
+            ClientCommands.CreateRing(),
+            ClientCommands.CreateGet(),
+            ClientCommands.CreatePut(),
         ];
 }

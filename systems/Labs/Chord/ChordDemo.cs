@@ -1,9 +1,7 @@
 using System.Collections.Concurrent;
 using Ordo.CommandLine;
 using Ordo.Systems.Labs.Chord.Client;
-using Ordo.Systems.Labs.Chord.Core.Registry;
-using Ordo.Systems.Labs.Chord.Node;
-using Ordo.Systems.Labs.Chord.Registry;
+using Ordo.Systems.Labs.Chord.Server;
 using Ordo.Systems.Shared.Demos;
 
 namespace Ordo.Systems.Labs.Chord;
@@ -29,8 +27,7 @@ internal sealed class ChordDemo(Demo demo) : IAsyncDisposable
 
     private readonly HostAndPort _registryAddress = new("127.0.0.1", demo.BasePort);
     private readonly ConcurrentQueue<string> _registryLines = new();
-    private readonly Dictionary<int, NodeServer> _nodesById = [];
-    private RegistryServer? _registry;
+    private readonly Stack<ChordServer> _servers = [];
 
     public static async Task RunAsync(Demo demo)
     {
@@ -43,10 +40,9 @@ internal sealed class ChordDemo(Demo demo) : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAll(_nodesById.Values.Select(node => node.DisposeAsync().AsTask()));
-        if (_registry is not null)
+        foreach (var server in _servers)
         {
-            await _registry.DisposeAsync();
+            await server.DisposeAsync();
         }
     }
 
@@ -59,13 +55,8 @@ internal sealed class ChordDemo(Demo demo) : IAsyncDisposable
         await firstNode.WaitForLineAsync("my id");
         foreach (var id in NodeIds.Skip(1))
         {
-            var options = new NodeServerOptions(GetAddress(id)) { RegistryAddress = _registryAddress };
-            _nodesById[id] = await NodeServer.StartAndJoinRingAsync(
-                options,
-                TextWriter.Null,
-                _ => { },
-                demo.Cancellation
-            );
+            _servers.Push(await ChordServer.StartNodeAsync(_registryAddress, GetAddress(id), webPort: null, _ => { }));
+            await _servers.Peek().WaitUntilJoinedAsync(demo.Cancellation);
         }
 
         foreach (var line in _registryLines)
@@ -80,11 +71,14 @@ internal sealed class ChordDemo(Demo demo) : IAsyncDisposable
     private async Task StartRegistryAsync()
     {
         // A node that is removed for being slow would get a new ID. This registry removes only nodes that have exited.
-        var options = new RegistryOptions(_registryAddress, IdBits, demo.DataDirectory)
-        {
-            FailureDetectorOptions = new FailureDetectorOptions { ResponseTimeout = DemoRunner.TimeLimit },
-        };
-        _registry = await RegistryServer.StartAsync(options, _registryLines.Enqueue, _ => { });
+        var registry = await ChordServer.StartRegistryAsync(
+            _registryAddress,
+            IdBits,
+            demo.DataDirectory,
+            failureTimeout: DemoRunner.TimeLimit,
+            _registryLines.Enqueue
+        );
+        _servers.Push(registry);
     }
 
     private async Task ShowRingAsync()
@@ -113,11 +107,7 @@ internal sealed class ChordDemo(Demo demo) : IAsyncDisposable
 
     private async Task KillOwnerAsync(DemoProcess owner)
     {
-        demo.BeginStep("Kill node 24 once its successor has a copy of the key. Then find the key again.");
-        var successor = _nodesById[25].NodeHost;
-        await demo.WaitUntilAsync(() =>
-            successor.InvokeOnEventLoopAsync((nodes, _) => nodes[0].Store.LiveKeyCount > 0, demo.Cancellation)
-        );
+        demo.BeginStep("Kill node 24, and find the key again.");
         await owner.KillAsync();
         demo.Check(await FindKeyAsync(ownerId: 25), "Node 25 has taken over, and the key is not lost.");
     }
@@ -152,15 +142,9 @@ internal sealed class ChordDemo(Demo demo) : IAsyncDisposable
 
     private async Task<string[]> RunClientAsync(HostAndPort server, string command)
     {
-        using var input = new StringReader(command);
-        await using var output = new StringWriter();
-        using var client = new InteractiveClient(input, output);
-        await client.RunAsync($"{server}", demo.Cancellation);
-        demo.Cancellation.ThrowIfCancellationRequested();
-
-        // The response is the text between the first two prompts.
-        var response = output.ToString().Split(InteractiveClient.Prompt)[1];
-        return response.Split(Environment.NewLine, StringSplitOptions.RemoveEmptyEntries);
+        using var client = new InteractiveClient();
+        await client.ExecuteAsync(new ReplCommand.Connect($"{server}"), demo.Cancellation);
+        return await client.ExecuteAsync(ReplCommandParser.Parse(command), demo.Cancellation);
     }
 
     private string[] FormatNodes(params int[] ids) => [.. ids.Select(id => $"{id}: {GetAddress(id)}")];

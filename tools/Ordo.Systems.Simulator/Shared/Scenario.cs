@@ -1,4 +1,5 @@
 using Ordo.Systems.Simulator.FileSystem;
+using Ordo.Systems.Simulator.Labs.Chord;
 using Ordo.Systems.Simulator.Labs.Raft;
 using Ordo.Systems.Simulator.PrimarySequencer;
 using Ordo.Systems.Simulator.Sequencer;
@@ -19,6 +20,7 @@ internal sealed record Scenario(string Name, Action<ulong, TextWriter?> Run)
         new("primary", PrimaryBackupScenario.RunPrimaryProtocol),
         new("multicast", PrimaryBackupScenario.RunMulticastProtocol),
         new("files", FilesScenario.Run),
+        new("chord", ChordScenario.Run),
         new("raft", RaftScenario.Run),
     ];
 }

@@ -65,6 +65,12 @@ internal sealed class SimulatedCluster<TMessage>(
     /// </summary>
     public Func<int, bool> CanLoseDisk { get; set; } = _ => false;
 
+    /// <summary>Decides whether a fault may crash a node now. By default, any node may crash at any time.</summary>
+    public Func<int, bool> CanCrash { get; set; } = _ => true;
+
+    /// <summary>Whether a node is told of a failed connection only if the peer is down.</summary>
+    public bool ReportsOnlyRefusedConnections { get; init; }
+
     /// <summary>Returns a running node, or null if it is down.</summary>
     public INode<TMessage>? GetNode(int number) => _hosts[number].Node;
 
@@ -232,7 +238,7 @@ internal sealed class SimulatedCluster<TMessage>(
 
     private void CrashNodeAndScheduleRestart(int number)
     {
-        if (_hosts[number].Node is null)
+        if (_hosts[number].Node is null || !CanCrash(number))
         {
             return;
         }
@@ -414,6 +420,11 @@ internal sealed class SimulatedCluster<TMessage>(
                 var node = _hosts[number].Node;
                 DeliverInputWhenUnpaused(number, node, effects =>
                 {
+                    if (ReportsOnlyRefusedConnections && GetNode(peer) is not null)
+                    {
+                        return;
+                    }
+
                     trace?.WriteLine($"{Now} {number} is disconnected from {peer}");
                     node!.OnDisconnected(Address.ForNode(peer), Now, effects);
                 });

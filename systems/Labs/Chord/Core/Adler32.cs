@@ -1,6 +1,6 @@
 namespace Ordo.Systems.Labs.Chord.Core;
 
-/// <summary>The Adler-32 checksum (RFC 1950, §8.2), which maps keys to IDs in a ring with a registry.</summary>
+/// <summary>The Adler-32 checksum (RFC 1950, §8.2), which maps keys to IDs.</summary>
 internal static class Adler32
 {
     private const uint Modulus = 65521;

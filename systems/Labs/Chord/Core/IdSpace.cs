@@ -1,88 +1,39 @@
-using System.Buffers.Binary;
-using System.Globalization;
-using System.Numerics;
-using System.Security.Cryptography;
 using System.Text;
 
 namespace Ordo.Systems.Labs.Chord.Core;
 
-/// <summary>The function that maps a key to an ID.</summary>
-internal enum KeyHashAlgorithm
+/// <summary>The circle of IDs from 0 to 2^m − 1, on which both nodes and keys are placed.</summary>
+/// <param name="Bits">The document's m, from 1 to <see cref="MaxBits"/>.</param>
+internal sealed record IdSpace(int Bits)
 {
-    /// <summary>The topmost bits of SHA-1 over the key in UTF-8 (Stoica et al. 2001, §4.1).</summary>
-    Sha1,
+    /// <summary>The document's protocol sends IDs as signed 32-bit numbers.</summary>
+    public const int MaxBits = 31;
 
-    /// <summary>Adler-32 over the key in UTF-8, modulo the size of the ring.</summary>
-    Adler32,
-}
+    public long Size => 1L << Bits;
 
-/// <summary>The set of IDs in a ring. It maps keys and addresses to IDs and formats IDs for display.</summary>
-/// <param name="Bits">
-/// The ID length m, from 1 to 160. The maximum is 31 with <see cref="KeyHashAlgorithm.Adler32"/>, because the
-/// document's protocol sends IDs as signed 32-bit integers.
-/// </param>
-/// <param name="HashAlgorithm">The function that maps a key to an ID.</param>
-internal sealed record IdSpace(int Bits, KeyHashAlgorithm HashAlgorithm)
-{
-    /// <summary>
-    /// The longest ID that fits into the signed 32-bit integers of the document's protocol.
-    /// </summary>
-    public const int MaxRegistryBits = 31;
+    public int GetKeyId(string key) => (int)(Adler32.Compute(Encoding.UTF8.GetBytes(key)) % Size);
 
-    /// <summary>IDs with more bits than this are displayed as a hexadecimal prefix.</summary>
-    private const int MaxDecimalFormatBits = 32;
+    public int Add(int id, int distance) => (int)((Size + id + distance) % Size);
 
-    public static IdSpace FullWidthSha1 { get; } = new(RingId.BitCount, KeyHashAlgorithm.Sha1);
+    /// <summary>Returns the clockwise distance between two IDs.</summary>
+    public int GetDistance(int from, int to) => Add(to, -from);
 
-    /// <summary>Returns a key's ID. The first node at or after that ID owns the key.</summary>
-    public RingId HashKey(string key) =>
-        HashAlgorithm == KeyHashAlgorithm.Adler32
-            ? NumberToId(Adler32.Compute(Encoding.UTF8.GetBytes(key)) & ((1L << Bits) - 1))
-            : ComputeSha1Id(Encoding.UTF8.GetBytes(key));
+    /// <summary>Returns whether an ID is in (after, upTo]. If both are equal, that is the whole circle.</summary>
+    public bool IsInRange(int id, int after, int upTo) =>
+        after == upTo || GetDistance(id, upTo) < GetDistance(after, upTo);
 
-    /// <summary>Derives the ID of a virtual node from its address and index, for a ring without a registry.</summary>
-    public RingId HashNodeAddress(string address, int virtualNodeIndex) =>
-        ComputeSha1Id(
-            Encoding.UTF8.GetBytes(
-                virtualNodeIndex == 0
-                    ? address
-                    : string.Create(CultureInfo.InvariantCulture, $"{address}#{virtualNodeIndex}")
-            )
-        );
-
-    /// <summary>Converts a number to an ID, modulo 2^m.</summary>
-    public RingId NumberToId(BigInteger number) => RingId.FromNumber(number << (RingId.BitCount - Bits));
-
-    /// <summary>Converts an ID to a number from 0 to 2^m − 1.</summary>
-    public BigInteger IdToNumber(RingId id) => id.ToNumber() >> (RingId.BitCount - Bits);
-
-    /// <summary>
-    /// Returns the node's ID plus 2^index. The finger with this index points to the owner of the returned ID. The index
-    /// ranges from 0 to m − 1.
-    /// </summary>
-    public RingId GetFingerStart(RingId node, int index) => node + RingId.PowerOfTwo(RingId.BitCount - Bits + index);
-
-    /// <summary>Formats a short ID in decimal, and a long ID as its first eight hexadecimal digits.</summary>
-    public string FormatId(RingId id) =>
-        Bits <= MaxDecimalFormatBits ? IdToNumber(id).ToString(CultureInfo.InvariantCulture) : id.ToString()[..8];
-
-    /// <summary>
-    /// Converts an ID for the document's protocol. A long ID is truncated to its
-    /// top 31 bits, which preserves the order.
-    /// </summary>
-    public int ToInt32(RingId id) =>
-        Bits <= MaxRegistryBits ? (int)IdToNumber(id) : (int)(id.HighBits >> (128 - MaxRegistryBits));
-
-    private RingId ComputeSha1Id(ReadOnlySpan<byte> bytes)
+    /// <summary>Returns the endless sequence from which the registry takes node IDs. IDs can repeat.</summary>
+    /// <remarks>Like Python's <c>randint</c> with seed 0, it draws m + 1 bits until the value is an ID.</remarks>
+    public IEnumerable<int> DrawNodeIds()
     {
-        // The Chord paper specifies SHA-1. It only distributes IDs and has no security purpose.
-#pragma warning disable CA5350
-        var hash = SHA1.HashData(bytes);
-#pragma warning restore CA5350
-        var id = new RingId(
-            BinaryPrimitives.ReadUInt128BigEndian(hash),
-            BinaryPrimitives.ReadUInt32BigEndian(hash.AsSpan(16))
-        );
-        return Bits == RingId.BitCount ? id : NumberToId(IdToNumber(id));
+        var random = new MersenneTwister(0);
+        while (true)
+        {
+            var value = random.Next() >> (32 - (Bits + 1));
+            if (value < Size)
+            {
+                yield return (int)value;
+            }
+        }
     }
 }

@@ -12,23 +12,12 @@ internal static class ProtocolStrings
     /// <summary>A node's response to <c>connection_type</c>.</summary>
     public const string NodePeerType = "Node";
 
-    /// <summary>The ID that <c>register</c> returns when the ring is full.</summary>
-    public const int NoNodeId = -1;
-
-    public const string RingFullMessage = "The chord is currently full";
-
     public const string KeyToRemoveNotFoundMessage = "the key you are trying to remove doesn't exists";
 
     /// <summary>The last line that a registry, node or interactive client prints.</summary>
     public const string ShuttingDownMessage = "Shutting down";
 
-    public static string FormatDeregistered(int id) => $"Node {id} was deleted successfully";
-
     public static string FormatNodeNotFound(int id) => $"The node {id} is not in the chord.";
-
-    /// <summary>Formats the line that a registry prints for each registration.</summary>
-    public static string FormatIdAssigned(int id, int successor, int predecessor) =>
-        $"assigned node_id={id}, successor_id={successor}, predecessor_id={predecessor}";
 
     public static string FormatKeyFound(string key, int id) => $"True, {key} is saved in node {id}";
 

@@ -1,127 +1,95 @@
-using System.Diagnostics;
 using Ordo.CommandLine;
-using Ordo.Systems.Labs.Chord.Protocol;
-using Ordo.TestKit;
+using Ordo.Systems.Labs.Chord.Core;
+using Ordo.Systems.Shared.Core;
 
 namespace Ordo.Benchmarks.Systems.Chord;
 
-/// <summary>Measures the document's ring of six processes through one connection to its first node.</summary>
+/// <summary>Counts the hops and messages of lookups among nodes that run in this process, without a network.</summary>
 internal static class ChordBench
 {
     public const string CommandName = "chord";
 
-    private const int NodeCount = 6;
-    private const int KeyCount = 1000;
-
-    private static readonly int[] CallerCounts = [1, 64];
-    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(15);
+    private const int IdBits = 20;
+    private const int LookupCount = 20_000;
 
     public static CliCommand CreateCommand()
     {
-        var rounds = CliOptions.IntegerOption("--rounds", "The number of measured rounds. Default 5.", 1, 100);
-        var seconds = CliOptions.SecondsOption("--seconds", "The duration of each round. Default 1.", 0.1, 60);
+        var charts = BarChart.CreateDirectoryOption();
         var command = new CliCommand(
             CommandName,
-            "Measures the median rates of find and save in a Chord ring.",
+            "Measures the hops of a lookup in simulated Chord rings of 2 to 1,024 nodes.",
             "dotnet run -c Release --project tools/Ordo.Benchmarks -- chord"
         )
         {
-            rounds,
-            seconds,
+            charts,
         };
-        command.SetAction(
-            (parsed, stop) =>
-                RunAsync((int)(parsed.GetValue(rounds) ?? 5), parsed.GetValue(seconds) ?? TimeSpan.FromSeconds(1), stop)
-        );
+        command.SetAction(parsed => Run(parsed.GetValue(charts)));
         return command;
     }
 
-    private static async Task RunAsync(int rounds, TimeSpan duration, CancellationToken stop)
+    private static void Run(string? chartDirectory)
     {
-        var directory = Directory.CreateTempSubdirectory("ordo-chord-");
-        var basePort = LocalPorts.FindFreePortRangeStart(NodeCount + 1);
-        List<ChildProcess> servers = [];
-        try
+        var table = new TextTable("nodes", "mean hops", "p99 hops", "½ log₂ N", "lookups through the busiest node");
+        List<ChartPoint> points = [];
+        for (var nodeCount = 2; nodeCount <= Ring.MaxMembers; nodeCount *= 2)
         {
-            await StartServerAsync("registry", $"{basePort}", "5", "--data", directory.FullName);
-            for (var node = 1; node <= NodeCount; node++)
-            {
-                await StartServerAsync("server", $"{basePort}", $"{basePort + node}");
-            }
+            var paths = LookUpRandomIds(nodeCount);
+            var hops = paths.Select(path => path.Count - 1).Order().ToList();
+            var p99 = hops[hops.Count * 99 / 100];
+            var claimed = Math.Log2(nodeCount) / 2;
+            var busiestVisits = paths.SelectMany(path => path).CountBy(id => id).Max(visits => visits.Value);
+            var busiestShare = (double)busiestVisits / LookupCount;
 
-            using var client = new DocumentProtocolClient(new HostAndPort("127.0.0.1", basePort + 1), CallTimeout);
-            await MeasureRingAsync(client, rounds, duration, stop);
-        }
-        finally
-        {
-            await Task.WhenAll(servers.Select(server => server.StopAsync()));
-            servers.ForEach(server => server.Dispose());
-            directory.Delete(recursive: true);
+            table.AddRow($"{nodeCount}", $"{hops.Average():F2}", $"{p99}", $"{claimed:F1}", $"{busiestShare:P1}");
+            points.Add(new ChartPoint("Hops to the owner", "Mean", nodeCount, hops.Average()));
+            points.Add(new ChartPoint("Hops to the owner", "99th percentile", nodeCount, p99));
+            points.Add(new ChartPoint("Hops to the owner", "½ log₂ N", nodeCount, claimed));
         }
 
-        async Task StartServerAsync(params string[] arguments)
-        {
-            servers.Add(
-                ChildProcess.Start(["systems", CommandName, .. arguments], executable: Repository.SystemsExecutablePath)
-            );
-            await servers[^1].FirstOutputLineTask.WaitAsync(stop);
-        }
-    }
-
-    private static async Task MeasureRingAsync(
-        DocumentProtocolClient client,
-        int rounds,
-        TimeSpan duration,
-        CancellationToken stop
-    )
-    {
-        await Parallel.ForAsync(0, KeyCount, stop, async (key, token) =>
-            await client.SaveAsync($"key {key}", "a text", token)
-        );
-        var table = new TextTable("operation", "callers", "median per second");
-        await AddRowsAsync("find", async () =>
-            (await client.FindAsync($"key {Random.Shared.Next(KeyCount)}", stop)).State
-        );
-        await AddRowsAsync("save", async () => (await client.SaveAsync($"{Guid.NewGuid()}", "a text", stop)).State);
         table.WriteToConsole();
-
-        async Task AddRowsAsync(string operation, Func<Task<bool>> call)
-        {
-            // An unmeasured run warms up the servers.
-            await MeasureRateAsync(CallerCounts[^1], duration * 3, call);
-            foreach (var callers in CallerCounts)
-            {
-                List<double> rates = [];
-                while (rates.Count < rounds)
-                {
-                    rates.Add(await MeasureRateAsync(callers, duration, call));
-                }
-
-                table.AddRow(operation, $"{callers}", $"{BenchmarkComparison.Median(rates):F0}");
-            }
-        }
+        LineChart.Write(chartDirectory, "chord.svg", "Hops of a Chord lookup", "Nodes", points, isXLogarithmic: true);
     }
 
-    private static async Task<double> MeasureRateAsync(int callers, TimeSpan duration, Func<Task<bool>> call)
+    /// <summary>Returns the IDs of the nodes that each lookup has visited.</summary>
+    private static List<IReadOnlyList<int>> LookUpRandomIds(int nodeCount)
     {
-        var stopwatch = Stopwatch.StartNew();
-        var counts = await Task.WhenAll(Enumerable.Range(0, callers).Select(_ => CountCallsAsync()));
-        return counts.Sum() / stopwatch.Elapsed.TotalSeconds;
-
-        async Task<int> CountCallsAsync()
+        var view = View.CreateEmpty(registryId: 1, IdBits);
+        for (var number = 1; number <= nodeCount; number++)
         {
-            var count = 0;
-            while (stopwatch.Elapsed < duration)
-            {
-                if (!await call())
-                {
-                    throw new CommandException("The ring did not find a saved key, or did not save a new key.");
-                }
-
-                count++;
-            }
-
-            return count;
+            view = view with { Ring = view.Ring.With(Address.ForNode(number), incarnation: number) };
         }
+
+        var nodes = view.Ring.Members.ToDictionary(member => member.Address, member => StartNode(member, view));
+        var random = new Random(1);
+        List<IReadOnlyList<int>> paths = [];
+        while (paths.Count < LookupCount)
+        {
+            var origin = Address.ForNode(1 + random.Next(nodeCount));
+            paths.Add(Route(nodes, new Lookup(paths.Count, origin, random.Next(1 << IdBits), Path: [])));
+        }
+
+        return paths;
+    }
+
+    private static ChordNode StartNode(Member member, View view)
+    {
+        var registry = Address.ForNode(0);
+        var node = new ChordNode(member.Address, member.Incarnation, registry);
+        node.Receive(registry, new Announcement(view), now: default, new Effects<ChordMessage>());
+        return node;
+    }
+
+    private static IReadOnlyList<int> Route(Dictionary<Address, ChordNode> nodes, Lookup lookup)
+    {
+        var receiver = lookup.Origin;
+        ChordMessage message = lookup;
+        while (message is Lookup)
+        {
+            var effects = new Effects<ChordMessage>();
+            nodes[receiver].Receive(lookup.Origin, message, now: default, effects);
+            (receiver, message) = effects.OutgoingMessages.Single();
+        }
+
+        return ((OwnerFound)message).Path;
     }
 }

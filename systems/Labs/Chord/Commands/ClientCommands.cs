@@ -1,0 +1,115 @@
+using System.CommandLine;
+using Grpc.Core;
+using Ordo.CommandLine;
+using Ordo.Systems.Labs.Chord.Client;
+using Ordo.Systems.Labs.Chord.Protocol;
+using Ordo.Systems.Shared;
+
+namespace Ordo.Systems.Labs.Chord.Commands;
+
+/// <summary>The document's interactive client, and commands for what that client cannot do.</summary>
+internal static class ClientCommands
+{
+    private static readonly HostAndPort DefaultNode = new("127.0.0.1", 5001);
+
+    public static CliCommand CreateInteractive()
+    {
+        var address = new Argument<string?>("ADDRESS")
+        {
+            Description = "The registry or node to connect to first, as IP:PORT.",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        var command = new CliCommand(
+            "client",
+            "Reads connect <ip>:<port>, get_info, save \"<key>\" <text>, find <key>, remove <key> and quit.",
+            "ordo systems chord client 127.0.0.1:5001"
+        )
+        {
+            address,
+        };
+        command.SetRunUntilShutdownAction(
+            async (parsed, stop) =>
+            {
+                using var client = new InteractiveClient();
+                await client.RunAsync(parsed.GetValue(address), StandardInput.Reader, Console.Out, stop);
+            }
+        );
+        return command;
+    }
+
+    public static CliCommand CreateGet()
+    {
+        var key = new Argument<string>("KEY") { Description = "The key to read." };
+        var command = new CliCommand("get", "Prints the value of a key.", "ordo systems chord get Kazan") { key };
+        return WithNodeAction(command, async (parsed, node, stop) =>
+        {
+            var request = new GetRequest { Key = parsed.GetRequiredValue(key) };
+            var response = await node.Extensions.GetAsync(request, ChordConnection.WithTimeout(stop));
+            if (!response.HasText)
+            {
+                throw new CommandException($"The key '{request.Key}' does not exist.");
+            }
+
+            Console.WriteLine(response.Text);
+        });
+    }
+
+    public static CliCommand CreatePut()
+    {
+        var key = new Argument<string>("KEY") { Description = "The key to write." };
+        var text = new Argument<string>("TEXT") { Description = "The new value." };
+        var command = new CliCommand("put", "Saves or replaces a value.", "ordo systems chord put Kazan 'A city'")
+        {
+            key,
+            text,
+        };
+        return WithNodeAction(command, async (parsed, node, stop) =>
+        {
+            var request = new PutRequest { Key = parsed.GetRequiredValue(key), Text = parsed.GetRequiredValue(text) };
+            var response = await node.Extensions.PutAsync(request, ChordConnection.WithTimeout(stop));
+            Console.WriteLine($"Saved in node {response.OwnerId}.");
+        });
+    }
+
+    public static CliCommand CreateRing()
+    {
+        var command = new CliCommand("ring", "Lists the nodes with their keys and fingers.", "ordo systems chord ring");
+        return WithNodeAction(command, async (_, server, stop) =>
+        {
+            var table = new TextTable("node", "address", "keys", "fingers");
+            foreach (var node in (await RingSurvey.CollectAsync(server, stop)).Nodes)
+            {
+                var keys = node.KeyCount is { } count ? $"{count}" : "no response";
+                table.AddRow($"{node.Id}", node.Address, keys, string.Join(", ", node.Fingers));
+            }
+
+            table.WriteToConsole();
+        });
+    }
+
+    private static CliCommand WithNodeAction(
+        CliCommand command,
+        Func<ParseResult, ChordConnection, CancellationToken, Task> run
+    )
+    {
+        var node = CliOptions.AddressOption("--node", $"The address of any node. Default {DefaultNode}.");
+        command.Add(node);
+        command.SetAction(
+            async (parsed, stop) =>
+            {
+                using var connection = new ChordConnection(parsed.GetValue(node) ?? DefaultNode);
+                try
+                {
+                    await run(parsed, connection, stop);
+                }
+                catch (RpcException error)
+                {
+                    var isNetworkError = error.Status.DebugException is not null;
+                    var remedy = isNetworkError ? " Choose a running node with --node." : "";
+                    throw new CommandException(connection.FormatError(error) + remedy);
+                }
+            }
+        );
+        return command;
+    }
+}

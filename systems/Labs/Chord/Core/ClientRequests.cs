@@ -1,0 +1,111 @@
+using Ordo.Primitives;
+using Ordo.Systems.Shared.Core;
+
+namespace Ordo.Systems.Labs.Chord.Core;
+
+/// <summary>The operations that a node carries out for its clients. It looks up the owner, and then calls it.</summary>
+/// <remarks>
+/// Lookups and reads are repeated until they succeed. A write is sent again only after the owner has declined it, so it
+/// takes effect at most once, and owners need not detect duplicates.
+/// </remarks>
+/// <param name="firstRequestId">A random number, so that a response to an earlier process matches no request.</param>
+internal sealed class ClientRequests(Address self, long firstRequestId)
+{
+    /// <summary>Leaves enough time for the registry to remove a silent node.</summary>
+    public static readonly TimeSpan Timeout = 2 * Registry.DefaultFailureTimeout;
+
+    public static readonly Result Unavailable = new(Outcome.Unavailable, Owner: null, Text: null, Path: []);
+
+    private const int MaxRequests = 1024;
+
+    private readonly Dictionary<long, Request> _requests = [];
+    private long _nextRequestId = firstRequestId;
+    private View? _view;
+
+    public bool IsEmpty => _requests.Count == 0;
+
+    public void Start(Address client, Operation operation, Instant now, Effects<ChordMessage> effects)
+    {
+        if (_requests.Count == MaxRequests)
+        {
+            effects.Send(client, Unavailable);
+            return;
+        }
+
+        var request = new Request(_nextRequestId++, client, operation, now);
+        _requests.Add(request.Id, request);
+        StartLookup(request, effects);
+    }
+
+    public void OnOwnerFound(OwnerFound found, Effects<ChordMessage> effects)
+    {
+        if (_requests.TryGetValue(found.RequestId, out var request) && !request.MayHaveWritten)
+        {
+            request.MayHaveWritten = request.Operation.Kind != OperationKind.Get;
+            request.Path = found.Path;
+            effects.Send(found.Owner.Address, new Execute(request.Id, request.Operation));
+        }
+    }
+
+    public void OnExecuted(Executed executed, Effects<ChordMessage> effects)
+    {
+        if (_requests.Remove(executed.RequestId, out var request))
+        {
+            effects.Send(request.Client, new Result(executed.Outcome, executed.Owner, executed.Text, request.Path));
+        }
+    }
+
+    public void OnNotExecuted(NotExecuted notExecuted)
+    {
+        if (_requests.TryGetValue(notExecuted.RequestId, out var request))
+        {
+            request.MayHaveWritten = false;
+        }
+    }
+
+    public void ChangeView(View view, Effects<ChordMessage> effects)
+    {
+        _view = view;
+        foreach (var request in _requests.Values)
+        {
+            StartLookup(request, effects);
+        }
+    }
+
+    public void Tick(Instant now, Effects<ChordMessage> effects)
+    {
+        foreach (var request in _requests.Values.ToList())
+        {
+            var age = now - request.StartedAt;
+            if (age >= Timeout)
+            {
+                var outcome = request.MayHaveWritten ? Outcome.Unknown : Outcome.Unavailable;
+                effects.Send(request.Client, new Result(outcome, Owner: null, Text: null, request.Path));
+                _requests.Remove(request.Id);
+            }
+            else if (age >= ChordNode.TickInterval)
+            {
+                StartLookup(request, effects);
+            }
+        }
+    }
+
+    private void StartLookup(Request request, Effects<ChordMessage> effects)
+    {
+        if (request.MayHaveWritten || _view is not { IsStable: true, Ring: { Members.Count: > 0 } ring })
+        {
+            return;
+        }
+
+        // A node that is joining or has just left has no finger table, so it starts at another node.
+        var first = ring.Members.FirstOrDefault(member => member.Address == self) ?? ring.Members[0];
+        effects.Send(first.Address, new Lookup(request.Id, self, ring.Ids.GetKeyId(request.Operation.Key), Path: []));
+    }
+
+    private sealed record Request(long Id, Address Client, Operation Operation, Instant StartedAt)
+    {
+        public bool MayHaveWritten { get; set; }
+
+        public IReadOnlyList<int> Path { get; set; } = [];
+    }
+}

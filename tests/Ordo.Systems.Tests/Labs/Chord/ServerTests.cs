@@ -1,0 +1,157 @@
+using Grpc.Core;
+using Ordo.CommandLine;
+using Ordo.Systems.Labs.Chord.Core;
+using Ordo.Systems.Labs.Chord.Protocol;
+using Ordo.Systems.Labs.Chord.Server;
+
+namespace Ordo.Systems.Tests.Labs.Chord;
+
+/// <summary>Tests rings whose servers communicate through gRPC.</summary>
+[Kind(TestKind.RealTime)]
+public sealed class ServerTests
+{
+    private static readonly string[] Keys = [.. Enumerable.Range(0, 64).Select(i => new string('a', i))];
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Every_key_survives_one_killed_node_after_another()
+    {
+        await using var ring = await InProcessRing.StartAsync(3);
+        await SaveKeysAsync(ring.Nodes[0]);
+
+        while (ring.Nodes.Count > 1)
+        {
+            await ring.KillAsync(ring.Nodes[0]);
+            await AssertHasKeysAsync(ring.Nodes[^1]);
+        }
+    }
+
+    [Fact]
+    public async Task A_node_that_restarts_unnoticed_is_not_mistaken_for_the_one_with_the_keys()
+    {
+        await using var ring = await InProcessRing.StartAsync(2);
+        var victim = ring.Nodes[0];
+        await SaveKeysAsync(victim);
+        await ring.StopRegistryAsync();
+        await AssertHasKeysAsync(victim);
+
+        await ring.KillAsync(victim);
+        var restart = ring.AddNodeAsync(victim.Address);
+        await ring.StartRegistryAsync();
+
+        await AssertHasKeysAsync(await restart);
+    }
+
+    [Fact]
+    [Tier(TestTier.Integration)]
+    public async Task A_new_node_receives_every_key_when_all_other_processes_stop_at_once()
+    {
+        using var folder = new TemporaryFolder();
+        await using var ring = await InProcessRing.StartAsync(0);
+        await using var first = await StartProcessAsync();
+        await using var second = await StartProcessAsync();
+        await using var third = await StartProcessAsync();
+        var survivor = await ring.AddNodeAsync();
+        await SaveKeysAsync(survivor);
+
+        var exitCodes = await Task.WhenAll(new[] { first, second, third }.Select(node => node.TerminateAndWaitAsync()));
+
+        Assert.Equal([0, 0, 0], exitCodes);
+        Assert.Equal("predecessor = 24, my id = 24, successor = 24", first.OutputLines[0]);
+        Assert.Equal("Shutting down", first.OutputLines[^1]);
+        await AssertHasKeysAsync(survivor);
+
+        async Task<TestChildProcess> StartProcessAsync()
+        {
+            var address = FreeAddress.Allocate();
+            var node = SystemsProcess.Start(folder.Path, "chord", "server", $"{ring.RegistryAddress}", $"{address}");
+            await node.WaitForOutputLineAsync(_ => true);
+            return node;
+        }
+    }
+
+    [Fact]
+    public async Task The_largest_entry_is_handed_over_and_a_larger_one_is_rejected()
+    {
+        await using var ring = await InProcessRing.StartAsync(1);
+
+        // JSON needs six bytes for this character.
+        var largest = new Operation(
+            OperationKind.Save,
+            new string('\u0001', ChordServer.MaxKeyBytes),
+            new string('\u0001', ChordServer.MaxTextBytes)
+        );
+        await ring.Nodes[0].ExecuteAsync(largest, Cancellation);
+        var successor = await ring.AddNodeAsync();
+        await ring.Nodes[0].LeaveAsync(Cancellation);
+
+        Assert.Equal(largest.Text, await GetAsync(successor, largest.Key));
+        var error = await Assert.ThrowsAsync<RpcException>(() =>
+            successor.ExecuteAsync(largest with { Text = largest.Text + "x" }, Cancellation)
+        );
+        Assert.Equal(StatusCode.InvalidArgument, error.StatusCode);
+    }
+
+    [Fact]
+    public async Task A_full_ring_rejects_a_node()
+    {
+        await using var ring = await InProcessRing.StartAsync(2, bits: 1);
+
+        var error = await Assert.ThrowsAsync<CommandException>(() => ring.AddNodeAsync());
+
+        Assert.Equal("The chord is currently full", error.Message);
+    }
+
+    [Fact]
+    public async Task The_IDs_start_again_after_all_servers_were_killed()
+    {
+        await using var ring = await InProcessRing.StartAsync(2);
+        await ring.StopRegistryAsync();
+        await ring.KillAsync(ring.Nodes[0]);
+        await ring.KillAsync(ring.Nodes[0]);
+
+        await ring.StartRegistryAsync();
+        var node = await ring.AddNodeAsync();
+
+        Assert.Equal(24, (await node.DescribeAsync(Cancellation)).Table!.Self.Id);
+    }
+
+    [Fact]
+    public async Task A_node_stops_if_the_registry_has_lost_its_directory()
+    {
+        await using var ring = await InProcessRing.StartAsync(1);
+        await ring.StopRegistryAsync();
+
+        await ring.StartRegistryAsync("empty");
+
+        await Assert.ThrowsAsync<CommandException>(() => ring.Nodes[0].Running);
+    }
+
+    [Fact]
+    public async Task The_registry_reports_fingers_but_rejects_an_original_node()
+    {
+        await using var ring = await InProcessRing.StartAsync(2);
+        using var registry = new ChordConnection(ring.RegistryAddress);
+        var call = ChordConnection.WithTimeout(Cancellation);
+
+        var table = await registry.Document.populate_finger_tableAsync(new pft_input { Id = 26 }, call);
+        var error = await Assert.ThrowsAsync<RpcException>(async () =>
+            await registry.Document.registerAsync(new register_input { Ipaddr = "127.0.0.1", Port = "5001" }, call)
+        );
+
+        Assert.Equal([$"(24, {ring.Nodes[0].Address})"], table.FingerTable);
+        Assert.Equal(StatusCode.FailedPrecondition, error.StatusCode);
+    }
+
+    private static async Task SaveKeysAsync(ChordServer node) =>
+        await Task.WhenAll(
+            Keys.Select(key => node.ExecuteAsync(new Operation(OperationKind.Save, key, key), Cancellation))
+        );
+
+    private static async Task AssertHasKeysAsync(ChordServer node) =>
+        Assert.Equal(Keys.AsEnumerable(), await Task.WhenAll(Keys.Select(key => GetAsync(node, key))));
+
+    private static async Task<string?> GetAsync(ChordServer node, string key) =>
+        (await node.ExecuteAsync(new Operation(OperationKind.Get, key), Cancellation)).Text;
+}
