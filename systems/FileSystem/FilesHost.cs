@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using System.Text;
 using Microsoft.AspNetCore.Connections;
 using Ordo.CommandLine;
@@ -23,7 +22,6 @@ internal sealed class FilesHost
     private FilesHost(
         FilesNode node,
         IReadOnlyList<FilesServerConfig> peers,
-        long token,
         Journal journal,
         HistoryFile historyFile,
         Action<string> print,
@@ -33,7 +31,7 @@ internal sealed class FilesHost
         _historyFile = historyFile;
         _loop = new NodeEventLoop<Message>(node, journal, RouteOutgoingMessage, print);
         _electionTransport = new ElectionTransport(peers, _loop, stop);
-        _zabTransport = new ZabTransport(peers, token, _loop, stop);
+        _zabTransport = new ZabTransport(peers, _loop, stop);
         _clientHandler = new ClientConnectionHandler(_loop, print, stop);
     }
 
@@ -50,14 +48,13 @@ internal sealed class FilesHost
     {
         var numbers = servers.Select(server => server.Number).Order().ToList();
         var firstId = Random.Shared.NextInt64(1, long.MaxValue / 2);
-        var token = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))) & (long.MaxValue / 2);
-        var options = new FilesNodeOptions(self.Number, numbers, firstId, token);
+        var options = new FilesNodeOptions(self.Number, numbers, firstId);
         using var journal = OpenJournalAndRestoreNode(GetServerDirectory(dataRoot, self.Number), options, out var node);
         LoadHistoryFileIfImportable(node, historyPath, print);
         using var historyFile = new HistoryFile(Path.Combine(dataRoot, $"server_{self.Number}.history"), print);
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(stop);
         var peers = servers.Where(server => server != self).ToList();
-        var host = new FilesHost(node, peers, token, journal, historyFile, print, stopping.Token);
+        var host = new FilesHost(node, peers, journal, historyFile, print, stopping.Token);
 
         // Each port has a listener of its own, so a flood on one cannot use up the connections of another.
         await using var electionListener = new KestrelHost(MaxPeerConnections);

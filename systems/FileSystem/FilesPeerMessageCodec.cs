@@ -17,11 +17,6 @@ internal static class FilesPeerMessageCodec
     /// </summary>
     public const int MaxLineBytes = 256 * 1024;
 
-    /// <summary>
-    /// The highest epoch or counter allowed in a message. It leaves room to increment without overflow.
-    /// </summary>
-    private const long MaxEpochOrCounter = long.MaxValue / 2;
-
     /// <summary>Returns the line for a message, including its line feed.</summary>
     public static string Format(Message message)
     {
@@ -30,13 +25,7 @@ internal static class FilesPeerMessageCodec
             ElectionRequest election => ["election", .. ToFields(election)],
             HigherRankResponse response => ["higher_id", .. ToFields(response)],
             LowerRankResponse response => ["lower_id", .. ToFields(response)],
-            CoordinatorMessage winner =>
-            [
-                "coordinator",
-                .. ToFields(winner),
-                winner.IsLeaderEstablished ? 1 : 0,
-                winner.LeaderToken,
-            ],
+            CoordinatorMessage winner => ["coordinator", .. ToFields(winner), winner.IsLeaderEstablished ? 1 : 0],
             FollowerInfo info =>
             [
                 "follower_info",
@@ -45,7 +34,6 @@ internal static class FilesPeerMessageCodec
                 info.AcceptedEpoch,
                 info.CommittedCount,
                 info.CommittedChecksum,
-                info.LeaderToken,
             ],
             LeaderInfo info => ["leader_info", info.SessionId],
             HistoryConflict => ["history_conflict"],
@@ -82,34 +70,28 @@ internal static class FilesPeerMessageCodec
             {
                 ClusterId = Parse<long>(cluster),
             },
-            ["coordinator", .. var rank, var cluster, var established, var token] => new CoordinatorMessage(
+            ["coordinator", .. var rank, var cluster, var established] => new CoordinatorMessage(
                 ParseRank(rank),
-                IsLeaderEstablished: established == "1",
-                Parse<long>(token)
+                IsLeaderEstablished: established == "1"
             )
             {
                 ClusterId = Parse<long>(cluster),
             },
-            ["follower_info", .. var rank, var session, var accepted, var committed, var checksum, var token] =>
-                new FollowerInfo(
-                    ParseRank(rank),
-                    Parse<long>(session),
-                    ParseEpochOrCounter(accepted),
-                    Parse<int>(committed),
-                    Parse<ulong>(checksum),
-                    Parse<long>(token)
-                ),
+            ["follower_info", .. var rank, var session, var accepted, var committed, var checksum] => new FollowerInfo(
+                ParseRank(rank),
+                Parse<long>(session),
+                Parse<long>(accepted),
+                Parse<int>(committed),
+                Parse<ulong>(checksum)
+            ),
             ["leader_info", var session] => new LeaderInfo(Parse<long>(session)),
             ["history_conflict"] => new HistoryConflict(),
-            ["new_epoch", var epoch] => new NewEpoch(ParseEpochOrCounter(epoch)),
+            ["new_epoch", var epoch] => new NewEpoch(Parse<long>(epoch)),
             ["epoch_acknowledge"] => new EpochAck(),
             ["history_replay", var prefixLength] => new HistoryReplay(Parse<int>(prefixLength)),
-            ["new_leader", var epoch, var committed] => new NewLeader(
-                ParseEpochOrCounter(epoch),
-                Parse<int>(committed)
-            ),
+            ["new_leader", var epoch, var committed] => new NewLeader(Parse<long>(epoch), Parse<int>(committed)),
             ["new_leader_acknowledge"] => new NewLeaderAck(),
-            ["new_leader_commit", var epoch] => new NewLeaderCommit(ParseEpochOrCounter(epoch)),
+            ["new_leader_commit", var epoch] => new NewLeaderCommit(Parse<long>(epoch)),
             ["transaction_request", var command, var request] => new TransactionRequest(
                 ParseWriteCommand(command),
                 Parse<long>(request)
@@ -145,20 +127,12 @@ internal static class FilesPeerMessageCodec
                 "A transaction must have four elements: the command, the epoch, the counter and the request ID."
             );
 
-    private static Zxid ParseZxid(string epoch, string counter) =>
-        new(ParseEpochOrCounter(epoch), ParseEpochOrCounter(counter));
+    private static Zxid ParseZxid(string epoch, string counter) => new(Parse<long>(epoch), Parse<long>(counter));
 
     private static FileCommand ParseWriteCommand(string text) =>
         FileCommand.TryParse(text, out var command) && command.IsWrite
             ? command
             : throw new FormatException("A transaction must contain a valid create, delete or append command.");
-
-    private static long ParseEpochOrCounter(string text) =>
-        Parse<long>(text) is <= MaxEpochOrCounter and var number
-            ? number
-            : throw new FormatException(
-                $"The epoch or counter {text} in a message from another server exceeds {MaxEpochOrCounter}."
-            );
 
     private static T Parse<T>(string text)
         where T : struct, IBinaryInteger<T> =>

@@ -13,11 +13,7 @@ internal sealed class HistoryFile(string path, Action<string> print) : IDisposab
 {
     private const int MaxLineLengthInError = 100;
 
-    /// <summary>
-    /// The highest epoch or counter allowed in a history file. Servers reject an epoch that is far ahead of their own.
-    /// Even a server at epoch 0 accepts a jump to this value, so an imported epoch is never rejected. See
-    /// <see cref="FilesNodeContext.EpochJumpLimiter"/>.
-    /// </summary>
+    /// <summary>The highest epoch or counter in an imported file. It leaves room for later epochs.</summary>
     private const long MaxEpochOrCounter = int.MaxValue;
 
     private StreamWriter? _writer;

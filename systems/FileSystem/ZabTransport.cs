@@ -15,7 +15,6 @@ namespace Ordo.Systems.FileSystem;
 /// </remarks>
 internal sealed class ZabTransport(
     IReadOnlyList<FilesServerConfig> peers,
-    long token,
     NodeEventLoop<Message> loop,
     CancellationToken stop
 )
@@ -51,16 +50,11 @@ internal sealed class ZabTransport(
     }
 
     /// <summary>Serves an incoming connection, which must start with <c>follower_info</c> from a peer.</summary>
-    /// <remarks>
-    /// The leader token is checked here as well as in the node. Without this check, a forged message would replace the
-    /// real follower's connection.
-    /// </remarks>
     public async Task ServeConnectionAsync(ConnectionContext incoming)
     {
         var (input, output) = (incoming.Transport.Input, incoming.Transport.Output);
         if (
             await PeerStream.ReadAsync(input, stop) is FollowerInfo info
-            && info.LeaderToken == token
             && _peerConfigs.ContainsKey(info.SenderRank.ServerNumber)
         )
         {

@@ -23,7 +23,7 @@ internal sealed class IdServer
     /// Each start of the server picks a random number below this bound, and request IDs count up from there. The bound
     /// is half of the highest valid request ID, which leaves room to count.
     /// </summary>
-    private const long MaxIncarnation = CounterJumpFilter.MaxCounterValue / 2;
+    private const long MaxIncarnation = long.MaxValue / 2;
 
     private readonly IdServerNodeSettings _settings;
     private readonly PrimaryBackupConfig _config;

@@ -80,11 +80,9 @@ internal static class PeerMessageCodec
         while (reader.RemainingBytes > 0)
         {
             var field = reader.ReadVarUInt64();
-            if (reader.HasFailed || field > CounterJumpFilter.MaxCounterValue || count == MaxFields)
+            if (reader.HasFailed || field > long.MaxValue || count == MaxFields)
             {
-                throw new FormatException(
-                    $"A message must have at most {MaxFields} fields from 0 to {CounterJumpFilter.MaxCounterValue}."
-                );
+                throw new FormatException($"A message must have at most {MaxFields} fields from 0 to {long.MaxValue}.");
             }
 
             fields[count++] = (long)field;

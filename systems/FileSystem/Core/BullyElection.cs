@@ -80,9 +80,6 @@ internal sealed class BullyElection(FilesNodeContext context, ZabHistory history
     /// <summary>The winner, or null during an election.</summary>
     public int? LeaderNumber => _coordinatorMessage?.SenderRank.ServerNumber;
 
-    /// <summary>The winner's announcement, or null during an election.</summary>
-    public CoordinatorMessage? CurrentCoordinatorMessage => _coordinatorMessage;
-
     public Instant NextTickAt { get; private set; } = Instant.DistantFuture;
 
     private ElectionRank OwnRank => new(context.OwnServerNumber, history.Position);
@@ -110,7 +107,7 @@ internal sealed class BullyElection(FilesNodeContext context, ZabHistory history
 
     /// <summary>Notifies another server that this server has won the election.</summary>
     public void SendCoordinatorMessage(int server) =>
-        Send(server, new CoordinatorMessage(OwnRank, IsLeaderEstablished, context.LeaderToken));
+        Send(server, new CoordinatorMessage(OwnRank, IsLeaderEstablished));
 
     public void Receive(ElectionMessage message)
     {
@@ -263,7 +260,7 @@ internal sealed class BullyElection(FilesNodeContext context, ZabHistory history
                 + "none reported a higher rank (higher_id). Servers are ranked by how recent their transaction "
                 + "history is, then by server number"
         );
-        AcceptCoordinator(new CoordinatorMessage(OwnRank, IsLeaderEstablished: false, context.LeaderToken));
+        AcceptCoordinator(new CoordinatorMessage(OwnRank, IsLeaderEstablished: false));
         foreach (var peer in context.PeerNumbers)
         {
             SendCoordinatorMessage(peer);

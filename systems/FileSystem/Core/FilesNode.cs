@@ -10,15 +10,10 @@ namespace Ordo.Systems.FileSystem.Core;
 /// A large random number that is chosen at every start. Request IDs and session IDs count up from this number. That
 /// keeps the IDs unique across servers and restarts, with no need to store a counter.
 /// </param>
-/// <param name="LeaderToken">
-/// The secret that followers must present when this server leads. The secret must not be derivable from other numbers
-/// that the server sends, such as request IDs.
-/// </param>
 internal sealed record FilesNodeOptions(
     int OwnServerNumber,
     IReadOnlyList<int> ServerNumbers,
-    long RequestAndSessionIdSeed,
-    long LeaderToken
+    long RequestAndSessionIdSeed
 )
 {
     /// <summary>
@@ -63,7 +58,7 @@ internal sealed class FilesNode : INode<Message>
     public FilesNode(FilesNodeOptions options, IReadOnlyList<byte[]> records)
     {
         _options = options;
-        _context = new FilesNodeContext(options.OwnServerNumber, options.ServerNumbers, options.LeaderToken);
+        _context = new FilesNodeContext(options.OwnServerNumber, options.ServerNumbers);
         _history = new ZabHistory(_context, records);
         _election = new BullyElection(_context, _history);
         _nextRequestOrSessionId = options.RequestAndSessionIdSeed + 1;
@@ -227,7 +222,7 @@ internal sealed class FilesNode : INode<Message>
             _election.LeaderNumber == _context.OwnServerNumber
                 ? new ZabLeader(_context, _history, _options.ReplayWindowBytes)
                 : null;
-        _followerRole = _election.CurrentCoordinatorMessage is { } winner
+        _followerRole = _election.LeaderNumber is { } winner
             ? new ZabFollower(_context, _history, winner, sessionId: _nextRequestOrSessionId++)
             : null;
         _followerRole?.SendFollowerInfo();

@@ -22,8 +22,7 @@ internal sealed record LowerRankResponse(ElectionRank SenderRank) : ElectionMess
 /// <summary>Announces that the sender has won.</summary>
 /// <param name="SenderRank">The winner.</param>
 /// <param name="IsLeaderEstablished">Whether a quorum already follows it.</param>
-/// <param name="LeaderToken">The winner's <see cref="FilesNodeContext.LeaderToken"/>.</param>
-internal sealed record CoordinatorMessage(ElectionRank SenderRank, bool IsLeaderEstablished, long LeaderToken)
+internal sealed record CoordinatorMessage(ElectionRank SenderRank, bool IsLeaderEstablished)
     : ElectionMessage(SenderRank);
 
 /// <summary>
@@ -37,14 +36,12 @@ internal abstract record FollowerMessage : Message;
 /// <param name="AcceptedEpoch">The last epoch that the follower has accepted, or 0.</param>
 /// <param name="CommittedCount">The number of transactions that the follower has committed.</param>
 /// <param name="CommittedChecksum">The checksum of those transactions.</param>
-/// <param name="LeaderToken">The token from the leader's <see cref="CoordinatorMessage"/> message.</param>
 internal sealed record FollowerInfo(
     ElectionRank SenderRank,
     long SessionId,
     long AcceptedEpoch,
     int CommittedCount,
-    ulong CommittedChecksum,
-    long LeaderToken
+    ulong CommittedChecksum
 ) : FollowerMessage;
 
 /// <summary>Promises to accept nothing from an earlier epoch. This is ACK-E in the paper.</summary>

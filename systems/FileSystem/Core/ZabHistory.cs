@@ -133,34 +133,6 @@ internal sealed class ZabHistory
         PersistAndApplyRecord(RecordKind.AppendToReplay, transaction);
 
     /// <summary>
-    /// Returns whether the new history is valid for <paramref name="epoch"/>. The new history consists of the
-    /// transactions that this server keeps, followed by those that the leader sent.
-    /// </summary>
-    /// <remarks>
-    /// The zxids must increase, and none may be from a later epoch. The counters of each epoch start at 0 and have no
-    /// gaps, except in an imported file. <see cref="Position"/> and the choice of the next epoch rely on that.
-    /// </remarks>
-    public bool IsReplayValid(long epoch, int committedCount)
-    {
-        var previous = new Zxid(Epoch: 0, Counter: -1);
-        foreach (var transaction in _transactions.Take(_prefixLengthKeptByReplay).Concat(_replayedTransactions))
-        {
-            var zxid = transaction.Zxid;
-            var mayBeImported = transaction.RequestId == 0 && zxid.Epoch < epoch;
-            var nextCounter = zxid.Epoch == previous.Epoch ? previous.Counter + 1 : 0;
-            var isInOrder = zxid > previous && (mayBeImported || zxid.Counter == nextCounter);
-            if (!isInOrder || zxid.Epoch > epoch)
-            {
-                return false;
-            }
-
-            previous = zxid;
-        }
-
-        return epoch > 0 && committedCount <= _prefixLengthKeptByReplay + _replayedTransactions.Count;
-    }
-
-    /// <summary>
     /// Switches to the history and epoch received from the leader. The switch is stored as one small journal record, so
     /// it is atomic even for a long history. A server that crashes earlier recovers its old history.
     /// </summary>

@@ -9,12 +9,8 @@ internal static class IdServerNodeFactory
         OrderingProtocol protocol,
         IdServerNodeSettings settings,
         PersistedServerState? storedState
-    )
-    {
-        INode<Message> node =
-            protocol == OrderingProtocol.Primary
-                ? new PrimaryBackupNode(settings, storedState)
-                : new MulticastNode(settings, storedState);
-        return new CounterJumpFilter(node, settings.ServerNumber, storedState);
-    }
+    ) =>
+        protocol == OrderingProtocol.Primary
+            ? new PrimaryBackupNode(settings, storedState)
+            : new MulticastNode(settings, storedState);
 }

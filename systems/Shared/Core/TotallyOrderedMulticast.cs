@@ -74,7 +74,6 @@ internal sealed class TotallyOrderedMulticast<T>
     }
 
     /// <summary>Queues another member's message, unless it was received before.</summary>
-    /// <remarks>The caller checks that the sender is or was a member, and that the time is plausible.</remarks>
     /// <returns>The acknowledgment to send to every other member.</returns>
     public MulticastAck ReceiveMessage(MulticastMessage<T> message)
     {
@@ -88,9 +87,6 @@ internal sealed class TotallyOrderedMulticast<T>
     }
 
     /// <summary>Records another member's acknowledgment, which may arrive before the message itself.</summary>
-    /// <remarks>
-    /// The caller must check that the acknowledgment names only group members, and that its Lamport clock is plausible.
-    /// </remarks>
     public void ReceiveAck(MulticastAck ack)
     {
         if (ack.Member != _selfId && !HasAcknowledged(ack.Member, ack.MessageTimestamp))

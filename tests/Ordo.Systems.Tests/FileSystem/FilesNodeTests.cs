@@ -20,15 +20,7 @@ public sealed class FilesNodeTests
         Assert.Contains((2, 0, new HigherRankResponse(new ElectionRank(2, default))), _cluster.SentMessages);
         Assert.Contains((0, 2, new LowerRankResponse(new ElectionRank(0, default))), _cluster.SentMessages);
         Assert.Contains(
-            (
-                2,
-                0,
-                new CoordinatorMessage(
-                    new ElectionRank(2, default),
-                    IsLeaderEstablished: false,
-                    _cluster.GetLastAnnouncedLeaderToken(2)
-                )
-            ),
+            (2, 0, new CoordinatorMessage(new ElectionRank(2, default), IsLeaderEstablished: false)),
             _cluster.SentMessages
         );
     }
@@ -71,18 +63,35 @@ public sealed class FilesNodeTests
     public void Leader_steps_down_if_a_follower_has_a_more_recent_history()
     {
         _cluster.StartServersAndSettle(2);
-        var token = _cluster.GetLastAnnouncedLeaderToken(2);
         _cluster.SentMessages.Clear();
 
-        _cluster.DeliverMessage(
-            0,
-            2,
-            new FollowerInfo(new ElectionRank(0, new Zxid(1, 5)), 1, AcceptedEpoch: 1, 0, 0, token)
-        );
+        _cluster.DeliverMessage(0, 2, new FollowerInfo(new ElectionRank(0, new Zxid(1, 5)), 1, AcceptedEpoch: 1, 0, 0));
         _cluster.RunForSeconds(seconds: 0.1);
 
         Assert.DoesNotContain(_cluster.SentMessages, sent => sent.Message is NewEpoch);
         Assert.Contains(_cluster.SentMessages, sent => sent.Message is ElectionRequest);
+    }
+
+    [Fact]
+    public void Follower_rejects_a_replay_that_replaces_committed_transactions()
+    {
+        _cluster.StartServersAndSettle(0, 1, 2);
+        _cluster.ExecuteClientCommand(0, "create a");
+        _cluster.KillServer(0);
+
+        _cluster.MessageRewriter = message =>
+            message switch
+            {
+                HistoryReplay => new HistoryReplay(KeptPrefixLength: 0),
+                NewLeader proposal => proposal with { CommittedCount = 0 },
+                _ => message,
+            };
+        _cluster.StartServersAndSettle(0);
+
+        Assert.Contains(_cluster.PrintedLines, printed =>
+            printed.Line.Contains("unexpected HistoryReplay", StringComparison.Ordinal)
+        );
+        Assert.Contains("READING", _cluster.ExecuteClientCommand(0, "read a"));
     }
 
     [Fact]
@@ -154,12 +163,11 @@ public sealed class FilesNodeTests
     {
         _cluster.StartServersAndSettle(0, 1, 2);
         _cluster.DropMessagePredicate = (from, to, _) => from == 2 || to == 2;
-        var token = _cluster.GetLastAnnouncedLeaderToken(2);
         _cluster.SentMessages.Clear();
 
         // The isolated server 2 still acts as the leader. It must not send its history to server 1, because server 1
         // may have helped to elect another leader in the meantime.
-        _cluster.DeliverMessage(1, 2, new FollowerInfo(new ElectionRank(1, default), 1, AcceptedEpoch: 0, 0, 0, token));
+        _cluster.DeliverMessage(1, 2, new FollowerInfo(new ElectionRank(1, default), 1, AcceptedEpoch: 0, 0, 0));
         _cluster.DeliverMessage(1, 2, new HeartbeatAck(1));
         _cluster.RunForSeconds(seconds: 2);
 

@@ -19,10 +19,10 @@ public sealed class FilesPeerMessageCodecTests
             new ElectionRequest(rank),
             new HigherRankResponse(rank),
             new LowerRankResponse(rank),
-            new CoordinatorMessage(rank, IsLeaderEstablished: true, LeaderToken: 4),
+            new CoordinatorMessage(rank, IsLeaderEstablished: true),
             new ElectionRequest(rank) { ClusterId = long.MaxValue },
-            new CoordinatorMessage(rank, IsLeaderEstablished: false, LeaderToken: 4) { ClusterId = 1 },
-            new FollowerInfo(rank, 4, 5, 6, ulong.MaxValue, 7),
+            new CoordinatorMessage(rank, IsLeaderEstablished: false) { ClusterId = 1 },
+            new FollowerInfo(rank, 4, 5, 6, ulong.MaxValue),
             new LeaderInfo(1),
             new HistoryConflict(),
             new NewEpoch(2),
@@ -52,7 +52,7 @@ public sealed class FilesPeerMessageCodecTests
     [InlineData("election|1|-1|0|0")]
     [InlineData("election|1|0|0|5|6")]
     [InlineData("coordinator|1|0|0")]
-    [InlineData("new_epoch|9223372036854775807")]
+    [InlineData("new_epoch|9223372036854775808")]
     [InlineData("history_replay|4294967296")]
     [InlineData("transaction_proposal|read a|1|0|0")]
     public void Rejects_an_invalid_message(string elements) =>

@@ -46,18 +46,6 @@ internal sealed class SimulatedFilesCluster
     public static FileCommand ParseCommand(string line) =>
         FileCommand.TryParse(line, out var command) ? command : throw new ArgumentException(line);
 
-    /// <summary>
-    /// Returns the token that the server announced when it last won an election. Followers must present this token to
-    /// the leader.
-    /// </summary>
-    public long GetLastAnnouncedLeaderToken(int server) =>
-        SentMessages
-            .Where(sent => sent.From == server)
-            .Select(sent => sent.Message)
-            .OfType<CoordinatorMessage>()
-            .Last()
-            .LeaderToken;
-
     public void StartServersAndSettle(params int[] servers)
     {
         foreach (var server in servers)
@@ -149,12 +137,7 @@ internal sealed class SimulatedFilesCluster
 
     private void StartNode(int server, Transaction[]? importedHistory)
     {
-        var options = new FilesNodeOptions(
-            server,
-            ServerIds,
-            RequestAndSessionIdSeed: ++_lastClientOrStartupId << 32,
-            LeaderToken: 1000 + _lastClientOrStartupId
-        )
+        var options = new FilesNodeOptions(server, ServerIds, RequestAndSessionIdSeed: ++_lastClientOrStartupId << 32)
         {
             ReplayWindowBytes = 100,
         };

@@ -13,7 +13,7 @@ public sealed class PeerProtocolTests
     public void Every_message_round_trips_when_its_bytes_arrive_one_at_a_time()
     {
         var epoch = new MulticastEpoch(Number: 5, BaseId: 400);
-        var requests = Enumerable.Repeat(CounterJumpFilter.MaxCounterValue, RoundRobinRequestQueue.MaxBatchSize);
+        var requests = Enumerable.Repeat(long.MaxValue, RoundRobinRequestQueue.MaxBatchSize);
         Message[] messages =
         [
             new InsertIntoQueueMessage(1, 2),
@@ -45,7 +45,6 @@ public sealed class PeerProtocolTests
     [InlineData("010003")] // A field is missing.
     [InlineData("02000380")] // A field is truncated.
     [InlineData("02000300")] // There is no view 0.
-    [InlineData("0A0003FFFFFFFFFFFFFFFF7F")] // The view is too high.
     [InlineData("05000101010400")] // There is no server 4.
     public void Invalid_frame_is_rejected(string hex) =>
         Assert.Throws<FormatException>(() => Read(Convert.FromHexString(hex)));

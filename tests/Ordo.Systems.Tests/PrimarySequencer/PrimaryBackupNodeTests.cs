@@ -134,20 +134,15 @@ public sealed class PrimaryBackupNodeTests
     }
 
     [Fact]
-    public void Server_of_a_new_cluster_joins_no_view_until_a_status_reports_one()
+    public void Initialized_server_of_a_new_cluster_joins_the_first_view_at_once()
     {
         StartNode(
             number: 2,
             serverCount: 3,
             new PersistedServerState(OrderingProtocol.Primary, ServerCount: 3, View: 0, LastIssuedId: 0)
         );
-        Assert.Empty(DeliverAndDrainMessages(1, new Prepare(View: 1)));
 
-        // The server under test still has its stored state, so it does not have to wait for a response from server 3.
-        DeliverAndDrainMessages(
-            1,
-            new StatusResponse(NodeIncarnationNumber, HasStoredState: true, HasPrimary: true, View: 1, LastStoredId: 0)
-        );
+        // The server still has its stored state, so it does not have to wait for the status of the other servers.
         Assert.Equal([(1, new Promise(View: 1, LastStoredId: 0))], DeliverAndDrainMessages(1, new Prepare(View: 1)));
     }
 

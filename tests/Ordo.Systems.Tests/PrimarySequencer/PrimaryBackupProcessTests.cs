@@ -187,7 +187,7 @@ public sealed class PrimaryBackupProcessTests : IAsyncDisposable
         var crossOrigin = await SendHttpRequestAsync(_cluster.GetClientPort(1), call, "https://example.com");
         Assert.Equal(HttpStatusCode.Forbidden, crossOrigin.Status);
 
-        using var forger = await SendAsServer1Async(OrderingProtocol.Primary, new Prepare(long.MaxValue));
+        using var peer = await SendAsServer1Async(OrderingProtocol.Primary, new Prepare(View: 0));
         await controller.WaitForOutputLineAsync(line =>
             line.Contains("Server 2 received an invalid message", StringComparison.Ordinal)
         );
@@ -196,25 +196,7 @@ public sealed class PrimaryBackupProcessTests : IAsyncDisposable
         idleClients.ForEach(client => client.Dispose());
     }
 
-    [Theory]
-    [InlineData("primary")]
-    [InlineData("multicast")]
-    public async Task Message_with_the_highest_valid_number_has_no_effect(string protocol)
-    {
-        const long Max = CounterJumpFilter.MaxCounterValue;
-        Message message =
-            protocol == "primary"
-                ? new Prepare(Max)
-                : new JoinEpochMessage(new MulticastEpoch(Max, Max), IsResponse: false);
-        var controller = await _cluster.StartControllerAndServersAsync(["--protocol", protocol, .. ExactIdArguments]);
-        using var forger = await SendAsServer1Async(Enum.Parse<OrderingProtocol>(protocol, ignoreCase: true), message);
-        await controller.WaitForOutputLineAsync(line =>
-            line.Contains("Server 2 dropped a message", StringComparison.Ordinal)
-        );
-        Assert.Equal([1, 2, 3], await _cluster.RunPythonClientsAsync(calls: 1, 1, 2, 3));
-    }
-
-    /// <summary>Sends a forged message to server 2, and returns the open connection.</summary>
+    /// <summary>Sends a message to server 2, and returns the open connection.</summary>
     private async Task<TcpClient> SendAsServer1Async(OrderingProtocol protocol, Message message)
     {
         var bytes = new ByteWriter();

@@ -123,21 +123,6 @@ public sealed class PrimaryBackupSimulationTests
             }
         );
 
-    [Fact]
-    public void Detects_adopting_arbitrarily_high_numbers()
-    {
-        AssertBugDetected(
-            PrimaryBackupInvariantChecker.NoNumberExhaustionInvariant,
-            OrderingProtocol.Primary,
-            (settings, state) => new PrimaryBackupNode(settings, state)
-        );
-        AssertBugDetected(
-            PrimaryBackupInvariantChecker.NoNumberExhaustionInvariant,
-            OrderingProtocol.Multicast,
-            (settings, state) => new MulticastNode(settings, state)
-        );
-    }
-
     private static void RunScenarioForAllSeeds(OrderingProtocol protocol) =>
         Assert.All(Enumerable.Range(1, SeedCount), seed => new PrimaryBackupScenario((ulong)seed, protocol).Run());
 

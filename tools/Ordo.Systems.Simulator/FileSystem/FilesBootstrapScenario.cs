@@ -35,12 +35,7 @@ internal sealed class FilesBootstrapScenario
 
         INode<Message> CreateNode(int server, IReadOnlyList<byte[]> records) =>
             createNode(
-                new(
-                    server,
-                    _serverNumbers,
-                    RequestAndSessionIdSeed: _random.NextInRange(1, long.MaxValue / 2),
-                    LeaderToken: _random.NextInRange(1, long.MaxValue / 2)
-                ),
+                new(server, _serverNumbers, RequestAndSessionIdSeed: _random.NextInRange(1, long.MaxValue / 2)),
                 records
             );
     }

@@ -53,11 +53,7 @@ internal sealed class FilesScenario
         INode<Message> CreateNode(int server, IReadOnlyList<byte[]> records)
         {
             var firstId = _random.NextInRange(1, long.MaxValue / 2);
-            var token = _random.NextInRange(1, long.MaxValue / 2);
-            return createNode(
-                new(server, _serverNumbers, firstId, token) { ReplayWindowBytes = replayWindowBytes },
-                records
-            );
+            return createNode(new(server, _serverNumbers, firstId) { ReplayWindowBytes = replayWindowBytes }, records);
         }
     }
 

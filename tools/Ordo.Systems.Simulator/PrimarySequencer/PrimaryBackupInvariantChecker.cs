@@ -14,7 +14,6 @@ internal sealed class PrimaryBackupInvariantChecker(OrderingProtocol protocol, i
     public const string TotalOrderInvariant = "All servers apply updates in the same order";
     public const string DurabilityInvariant = "No acknowledged ID is lost";
     public const string OnePrimaryPerViewInvariant = "At most one primary commits in a view";
-    public const string NoNumberExhaustionInvariant = "Views, epochs, IDs and clocks are not exhausted";
     public const string ProgressInvariant = "Progress";
 
     private readonly HashSet<long> _idsReceivedByClients = [];
@@ -30,12 +29,6 @@ internal sealed class PrimaryBackupInvariantChecker(OrderingProtocol protocol, i
 
     /// <summary>The highest ID that a client has received so far.</summary>
     public long HighestIdReceivedByClients { get; private set; }
-
-    /// <summary>
-    /// The highest view that any server has stored so far. A view is like a Raft term. The multicast protocol calls it
-    /// an epoch.
-    /// </summary>
-    public long HighestStoredView { get; private set; }
 
     public void OnServerStarted(int server) =>
         _startCountByServer[server] = _startCountByServer.GetValueOrDefault(server) + 1;
@@ -63,7 +56,6 @@ internal sealed class PrimaryBackupInvariantChecker(OrderingProtocol protocol, i
         if (PersistedServerState.DecodeLatest(effects.RecordsToPersist) is { } state)
         {
             _storedStates[server] = state;
-            HighestStoredView = Math.Max(HighestStoredView, state.View);
             _highestStoredIdByServer[server] = Math.Max(
                 _highestStoredIdByServer.GetValueOrDefault(server),
                 state.LastIssuedId
@@ -73,11 +65,6 @@ internal sealed class PrimaryBackupInvariantChecker(OrderingProtocol protocol, i
         CheckApplyOrder(server, effects.ConsoleLines);
         foreach (var (_, message) in effects.OutgoingMessages)
         {
-            if (CounterJumpFilter.GetHighestCounter(message) >= CounterJumpFilter.MaxCounterValue)
-            {
-                throw new InvariantViolationException(NoNumberExhaustionInvariant, $"Server {server} sent {message}.");
-            }
-
             if (message is IdIssuedResponse issued)
             {
                 CheckIdIsDurable(issued.Id);

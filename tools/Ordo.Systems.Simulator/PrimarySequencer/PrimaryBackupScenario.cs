@@ -8,24 +8,14 @@ namespace Ordo.Systems.Simulator.PrimarySequencer;
 /// <summary>
 /// Simulates clients that request IDs from servers that run the primary-backup or the multicast protocol.
 /// </summary>
-/// <remarks>
-/// Some runs forge messages with a very high ID or view number. A view is like a Raft term. Servers must ignore a
-/// message with the maximum value. They cannot tell a moderately high value from a real one, so their own numbers jump
-/// ahead. A server that was down or lost its disk must then catch up, although <see cref="CounterJumpFilter"/> limits
-/// how fast its numbers can rise.
-/// </remarks>
 internal sealed class PrimaryBackupScenario
 {
-    private const double RunWithForgeriesProbability = 0.3;
-    private const int ForgedMessagesPerRun = 12;
-
     private static readonly int[] ClusterSizes = [1, 2, 3, 3, 3, 3, 4, 5, 5];
     private static readonly TimeSpan FaultPhaseDuration = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan RecoveryPhaseDuration = TimeSpan.FromSeconds(7);
     private static readonly TimeSpan FinalResponseWaitTime = TimeSpan.FromSeconds(1);
 
     private readonly SeededRandom _random;
-    private readonly OrderingProtocol _protocol;
     private readonly int[] _serverNumbers;
     private readonly SimulatedCluster<Message> _cluster;
     private readonly PrimaryBackupInvariantChecker _checker;
@@ -44,7 +34,6 @@ internal sealed class PrimaryBackupScenario
     )
     {
         _random = new SeededRandom(seed);
-        _protocol = protocol;
         _serverNumbers = [.. Enumerable.Range(1, ClusterSizes[_random.Next(ClusterSizes.Length)])];
         _checker = new PrimaryBackupInvariantChecker(protocol, _serverNumbers.Length);
 
@@ -91,17 +80,6 @@ internal sealed class PrimaryBackupScenario
             }
         }
 
-        if (_serverNumbers.Length > 1 && _random.NextBool(RunWithForgeriesProbability))
-        {
-            for (var count = 0; count < ForgedMessagesPerRun; count++)
-            {
-                _cluster.ScheduleAfter(
-                    _random.NextInRange(TimeSpan.Zero, FaultPhaseDuration),
-                    SendForgedHighCounterMessage
-                );
-            }
-        }
-
         _cluster.StartNodesAndRunWithFaults(FaultPhaseDuration);
         _cluster.HealAndRunWithoutFaults(RecoveryPhaseDuration);
         var ids = RequestIdsFromAllServers(requestsPerServer: 1);
@@ -145,28 +123,6 @@ internal sealed class PrimaryBackupScenario
                 ids.Add(issued.Id);
             }
         });
-    }
-
-    /// <summary>
-    /// Sends a server a forged message with a very high ID or view number. Commits and acknowledgments are never
-    /// forged, because the protocols are not designed to survive that.
-    /// </summary>
-    private void SendForgedHighCounterMessage()
-    {
-        var number = _random.NextBool(0.3)
-            ? CounterJumpFilter.MaxCounterValue
-            : _checker.HighestIdReceivedByClients + CounterJumpFilter.MaxCounterJumpPerTick;
-        var (view, id) = _random.NextBool(0.3) ? (number, 0L) : (_checker.HighestStoredView + 1, number);
-        var sender = (int)((view - 1) % _serverNumbers.Length) + 1;
-        var receivers = _serverNumbers.Where(server => server != sender).ToList();
-        Message message = _protocol switch
-        {
-            OrderingProtocol.Multicast => new JoinEpochMessage(new MulticastEpoch(view, id), IsResponse: false),
-            _ when id == 0 => new Prepare(view),
-            _ => new UpdateIdMessage(view, id, sender, RequestIds: [], IsCommitted: false),
-        };
-
-        _cluster.SendForgedMessage(sender, receivers[_random.Next(receivers.Count)], message);
     }
 
     private TimeSpan RandomMilliseconds(double min, double max) =>

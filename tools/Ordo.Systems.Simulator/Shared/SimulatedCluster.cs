@@ -118,17 +118,6 @@ internal sealed class SimulatedCluster<TMessage>(
         });
     }
 
-    /// <summary>Delivers a message with a forged sender.</summary>
-    public void SendForgedMessage(int sender, int receiver, TMessage message)
-    {
-        var node = _hosts[receiver].Node;
-        ScheduleInput(receiver, node, Now, effects =>
-        {
-            trace?.WriteLine($"{Now} {receiver} <- {sender} (forged): {message}");
-            node!.Receive(Address.ForNode(sender), message, Now, effects);
-        });
-    }
-
     /// <summary>Crashes a node now, and starts it again after the downtime.</summary>
     public void RestartNode(int number, TimeSpan downtime, bool losesDisk)
     {

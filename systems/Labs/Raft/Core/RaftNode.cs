@@ -21,7 +21,6 @@ internal sealed class RaftNode(int id, IReadOnlyList<int> serverIds, SeededRando
     private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly HashSet<Address> _votesReceived = [];
-    private readonly RateLimitedCeiling _termCeiling = new(step: 1_000_000_000, TimeSpan.FromSeconds(1));
     private TimeSpan _electionTimeout;
     private Instant _suspendedUntil = Instant.DistantPast;
     private (RaftState State, long Term)? _lastPrinted;
@@ -79,7 +78,7 @@ internal sealed class RaftNode(int id, IReadOnlyList<int> serverIds, SeededRando
             return;
         }
 
-        if (message is ServerMessage serverMessage && ShouldAdoptTerm(serverMessage.Term, now))
+        if (message is ServerMessage serverMessage && serverMessage.Term > Term)
         {
             EnterTerm(serverMessage.Term);
             BecomeFollower(now, effects);
@@ -113,10 +112,6 @@ internal sealed class RaftNode(int id, IReadOnlyList<int> serverIds, SeededRando
     {
         // The election timer is the only failure detector.
     }
-
-    /// <remarks>Without the ceiling, a forged term near the largest number would leave none for elections.</remarks>
-    private bool ShouldAdoptTerm(long term, Instant now) =>
-        term > Term && _termCeiling.TryRaiseToAllow(term, Term, now);
 
     private RequestVoteResult HandleRequestVote(RequestVote request, Effects<RaftMessage> effects)
     {

@@ -24,13 +24,6 @@ public sealed class RaftNodeTests
     public void Starts_as_a_follower_in_term_0() => AssertPrinted("I am a follower. Term: 0");
 
     [Fact]
-    public void A_forged_term_cannot_use_up_the_terms()
-    {
-        Assert.Equal(new AppendEntriesResult(0, Success: false), Call(new AppendEntries(long.MaxValue, 1)));
-        Assert.Equal(new RequestVoteResult(0, VoteGranted: false), Call(new RequestVote(long.MaxValue, 1)));
-    }
-
-    [Fact]
     public void Timeouts_range_from_150_to_300_ms()
     {
         List<double> timeouts = [];
