@@ -1,39 +1,17 @@
+using System.Net;
 using System.Text;
-using Microsoft.AspNetCore.Connections;
 using Ordo.CommandLine;
 using Ordo.Systems.FileSystem.Core;
 using Ordo.Systems.Shared.Core;
 using Ordo.Systems.Shared.Hosting;
+using Ordo.Systems.Shared.Peers;
 
 namespace Ordo.Systems.FileSystem;
 
 /// <summary>Connects a <see cref="FilesNode"/> to its journal, its history file and its three ports.</summary>
-internal sealed class FilesHost
+internal static class FilesHost
 {
-    private const int MaxPeerConnections = 1024;
     private const int MaxClientConnections = 10_000;
-
-    private readonly HistoryFile _historyFile;
-    private readonly NodeEventLoop<Message> _loop;
-    private readonly ElectionTransport _electionTransport;
-    private readonly ZabTransport _zabTransport;
-    private readonly ClientConnectionHandler _clientHandler;
-
-    private FilesHost(
-        FilesNode node,
-        IReadOnlyList<FilesServerConfig> peers,
-        Journal journal,
-        HistoryFile historyFile,
-        Action<string> print,
-        CancellationToken stop
-    )
-    {
-        _historyFile = historyFile;
-        _loop = new NodeEventLoop<Message>(node, journal, RouteOutgoingMessage, print);
-        _electionTransport = new ElectionTransport(peers, _loop, stop);
-        _zabTransport = new ZabTransport(peers, _loop, stop);
-        _clientHandler = new ClientConnectionHandler(_loop, print, stop);
-    }
 
     /// <summary>Runs one server until the caller stops it.</summary>
     /// <exception cref="CommandException">A port, the data directory or the history file cannot be used.</exception>
@@ -52,75 +30,87 @@ internal sealed class FilesHost
         using var journal = OpenJournalAndRestoreNode(GetServerDirectory(dataRoot, self.Number), options, out var node);
         LoadHistoryFileIfImportable(node, historyPath, print);
         using var historyFile = new HistoryFile(Path.Combine(dataRoot, $"server_{self.Number}.history"), print);
-        using var stopping = CancellationTokenSource.CreateLinkedTokenSource(stop);
         var peers = servers.Where(server => server != self).ToList();
-        var host = new FilesHost(node, peers, journal, historyFile, print, stopping.Token);
-
-        // Each port has a listener of its own, so a flood on one cannot use up the connections of another.
-        await using var electionListener = new KestrelHost(MaxPeerConnections);
-        await using var leaderListener = new KestrelHost(MaxPeerConnections);
-        await using var clientListener = new KestrelHost(MaxClientConnections);
-        try
-        {
-            await ListenAsync(clientListener, self.ClientPort, host._clientHandler.ServeAsync);
-            await ListenForPeersAsync(leaderListener, self.LeaderPort, host._zabTransport.ServeConnectionAsync);
-            await ListenForPeersAsync(
-                electionListener,
-                self.ElectionPort,
-                host._electionTransport.ServeConnectionAsync
-            );
-            print($"CLIENT_LISTENER: LISTENING ON host={self.Host} port={self.ClientPort}");
-            host._electionTransport.StartSending();
-            await host._loop.RunAsync(stopping.Token);
-        }
-        finally
-        {
-            await stopping.CancelAsync();
-        }
-
-        Task ListenAsync(KestrelHost listener, int port, ConnectionDelegate serve)
-        {
-            listener.ListenTcp(KestrelHost.ResolveEndPoint(new HostAndPort(self.Host, port)), serve);
-            return listener.StartAsync(stop);
-        }
-
-        Task ListenForPeersAsync(KestrelHost listener, int port, ConnectionDelegate serve) =>
-            ListenAsync(listener, port, connection => ServePeerAsync(connection, serve, print, stopping.Token));
+        await ServeAsync(self, peers, node, journal, historyFile, print, stop);
     }
 
     public static string GetServerDirectory(string dataRoot, int server) => Path.Combine(dataRoot, $"server-{server}");
 
-    /// <summary>Serves a connection to the election port or the leader port, if it starts with the handshake.</summary>
-    private static async Task ServePeerAsync(
-        ConnectionContext connection,
-        ConnectionDelegate serve,
+    private static async Task ServeAsync(
+        FilesServerConfig self,
+        List<FilesServerConfig> peers,
+        FilesNode node,
+        Journal journal,
+        HistoryFile historyFile,
         Action<string> print,
         CancellationToken stop
     )
     {
-        try
-        {
-            if (await PeerStream.ReadHandshakeAsync(connection.Transport.Input, stop))
-            {
-                await serve(connection);
-            }
-            else
-            {
-                print(
-                    $"SERVER: ERROR: Rejected a connection from {connection.RemoteEndPoint} to "
-                        + $"{connection.LocalEndPoint}, because the sender is not an Ordo file server. The original "
-                        + "servers cannot join this cluster. Start every server with 'ordo systems files server', and "
-                        + "connect clients to the client port."
-                );
-            }
-        }
-        catch (Exception error) when (PeerStream.IsConnectionError(error))
-        {
-            // The peer opens a new connection when it needs one.
-        }
+        var peerNumbers = peers.ConvertAll(peer => peer.Number);
+        var electionOptions = CreatePeerOptions("files election", self.Number, print);
+        using var electionPort = new PeerListener<Message>(electionOptions, Resolve(self.ElectionPort), peerNumbers);
+        var electionDialers = new PeerDialers<Message>(
+            electionOptions,
+            peers.Select(peer => (peer.Number, new HostAndPort(peer.Host, peer.ElectionPort)))
+        );
 
-        connection.Abort(); // A graceful close would wait for a peer that may never read.
+        var zabOptions = CreatePeerOptions("files zab", self.Number, print);
+        using var leaderPort = new PeerListener<Message>(zabOptions, Resolve(self.LeaderPort), peerNumbers);
+        var leaderDialers = new PeerDialers<Message>(
+            zabOptions,
+            peers.Select(peer => (peer.Number, new HostAndPort(peer.Host, peer.LeaderPort)))
+        );
+
+        var loop = new NodeEventLoop<Message>(node, journal, Route, print);
+        await using var clientPort = new KestrelHost(MaxClientConnections);
+        var clientHandler = new ClientConnectionHandler(loop, print, clientPort.StoppingToken);
+        clientPort.ListenTcp(Resolve(self.ClientPort), clientHandler.ServeAsync);
+        await clientPort.StartAsync(stop);
+        print($"CLIENT_LISTENER: LISTENING ON host={self.Host} port={self.ClientPort}");
+
+        await TaskGroup.RunUntilAnyEndsAsync(
+            [
+                token => electionPort.RunAsync(loop, token),
+                token => leaderPort.RunAsync(loop, token),
+                .. electionDialers.GetLoops(loop),
+                .. leaderDialers.GetLoops(loop),
+                loop.RunAsync,
+            ],
+            stop
+        );
+
+        IPEndPoint Resolve(int port) => KestrelHost.ResolveEndPoint(new HostAndPort(self.Host, port));
+
+        void Route(Address to, Message message)
+        {
+            switch (message)
+            {
+                case ElectionMessage:
+                    electionDialers.Send(to, message);
+                    break;
+                case FollowerMessage:
+                    leaderDialers.Send(to, message);
+                    break;
+                case LeaderMessage:
+                    leaderPort.Reply(to, message);
+                    break;
+                default:
+                    historyFile.AppendOrReplace((TransactionsApplied)message);
+                    break;
+            }
+        }
     }
+
+    private static PeerOptions<Message> CreatePeerOptions(string protocolName, int ownNumber, Action<string> print) =>
+        new(
+            protocolName,
+            ownNumber,
+            Encode: message => Encoding.ASCII.GetBytes(FilesPeerMessageCodec.Format(message)),
+            Decode: body => FilesPeerMessageCodec.Parse(Encoding.ASCII.GetString(body)),
+            ReportError: error => print($"SERVER: ERROR: {error}"),
+            ForeignPeerAdvice: "The original servers cannot join this cluster. Start every server with "
+                + "'ordo systems files server', and connect clients to the client port."
+        );
 
     /// <summary>
     /// Opens the journal and restores the node. The journal's first record lists the servers of the cluster, and must
@@ -176,22 +166,6 @@ internal sealed class FilesHost
         else
         {
             print("SERVER: The given history file is not used, because this server has already joined a cluster.");
-        }
-    }
-
-    private void RouteOutgoingMessage(Address to, Message message)
-    {
-        switch (message)
-        {
-            case TransactionsApplied applied:
-                _historyFile.AppendOrReplace(applied);
-                break;
-            case ElectionMessage election:
-                _electionTransport.EnqueueForPeer((int)to.Number, election);
-                break;
-            default:
-                _zabTransport.Send((int)to.Number, message);
-                break;
         }
     }
 }

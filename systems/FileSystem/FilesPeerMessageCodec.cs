@@ -11,13 +11,7 @@ namespace Ordo.Systems.FileSystem;
 /// </summary>
 internal static class FilesPeerMessageCodec
 {
-    /// <summary>
-    /// The maximum size of an encoded message. The longest command fits in base64, even if each of its characters takes
-    /// three bytes in UTF-8.
-    /// </summary>
-    public const int MaxLineBytes = 256 * 1024;
-
-    /// <summary>Returns the line for a message, including its line feed.</summary>
+    /// <summary>Returns the line for a message, without a line feed.</summary>
     public static string Format(Message message)
     {
         object[] elements = message switch
@@ -51,7 +45,7 @@ internal static class FilesPeerMessageCodec
             HeartbeatAck acknowledge => ["heartbeat_acknowledge", acknowledge.Number],
             _ => throw new UnreachableException($"{message.GetType().Name} is not sent between servers."),
         };
-        return Base64StringListCodec.Encode(elements.Select(element => $"{element}")) + '\n';
+        return Base64StringListCodec.Encode(elements.Select(element => $"{element}"));
     }
 
     /// <exception cref="FormatException">The line is not a valid message.</exception>

@@ -1,8 +1,9 @@
 using System.Net;
+using System.Text;
 using Ordo.CommandLine;
 using Ordo.Systems.PrimarySequencer.Core;
-using Ordo.Systems.Shared.Core;
 using Ordo.Systems.Shared.Hosting;
+using Ordo.Systems.Shared.Peers;
 
 namespace Ordo.Systems.PrimarySequencer;
 
@@ -28,8 +29,8 @@ internal sealed class IdServer
     private readonly IdServerNodeSettings _settings;
     private readonly PrimaryBackupConfig _config;
     private readonly ServerLogger _logger;
-    private readonly PeerListener _peerListener;
-    private readonly Dictionary<int, PeerLink> _peerLinks;
+    private readonly PeerOptions<Message> _peerOptions;
+    private readonly PeerDialers<Message> _peers;
     private readonly NodeEventLoop<Message> _loop;
 
     private IdServer(
@@ -44,18 +45,24 @@ internal sealed class IdServer
         _logger = log;
         var incarnation = Random.Shared.NextInt64(MaxIncarnation);
         _settings = new IdServerNodeSettings(number, _config.ServerCount, options.FailureTimeout, incarnation);
-        var handshake = new PeerHandshake(options.Protocol, _settings);
-        _peerLinks = _settings.PeerNumbers.ToDictionary(
-            peer => peer,
-            peer => new PeerLink(peer, _config.GetPeerEndPoint(peer), handshake, _settings, log)
+        _peerOptions = new PeerOptions<Message>(
+            ProtocolName: $"primary servers={_config.ServerCount} protocol={options.Protocol}",
+            number,
+            PeerMessageCodec.Encode,
+            body => PeerMessageCodec.Decode(body, _config.ServerCount),
+            ReportError: error => log.Error($"Server {number}: {error}"),
+            ForeignPeerAdvice: "The original servers cannot join this cluster. Use 'ordo systems primary server'."
+        );
+        _peers = new PeerDialers<Message>(
+            _peerOptions,
+            _settings.PeerNumbers.Select(peer => (peer, _config.GetPeerAddress(peer)))
         );
         _loop = new NodeEventLoop<Message>(
             IdServerNodeFactory.Create(options.Protocol, _settings, state),
             journal,
-            SendToPeer,
+            _peers.Send,
             log.Info
         );
-        _peerListener = new PeerListener(number, _config, handshake, _loop, log);
     }
 
     /// <summary>Runs a server until the caller stops it.</summary>
@@ -83,17 +90,29 @@ internal sealed class IdServer
     {
         var number = _settings.ServerNumber;
         var clientAddress = new IPEndPoint(_config.ListenAddress, _config.GetClientPort(number));
-        await using var peerPort = await _peerListener.ListenAsync(stop);
+        var peerAddress = new IPEndPoint(_config.ListenAddress, _config.GetPeerPort(number));
+        using var peerPort = new PeerListener<Message>(_peerOptions, peerAddress, _settings.PeerNumbers)
+        {
+            ForeignCallerResponse = CreateWrongPortResponse(clientAddress.Port),
+        };
         await using var clientPort = await XmlRpcServer.ListenAsync(clientAddress, OnClientCallAsync, stop);
         _logger.Info($"SERVER {number} CAN HANDLE CLIENT REQUESTS ON {_config.Host}:{clientAddress.Port}");
 
-        List<Func<CancellationToken, Task>> loops = [_loop.RunAsync];
-        foreach (var link in _peerLinks.Values)
-        {
-            loops.Add(cancellation => link.RunAsync(_loop, cancellation));
-        }
+        await TaskGroup.RunUntilAnyEndsAsync(
+            [_loop.RunAsync, .. _peers.GetLoops(_loop), token => peerPort.RunAsync(_loop, token)],
+            stop
+        );
+    }
 
-        await TaskGroup.RunUntilAnyEndsAsync(loops, stop);
+    /// <summary>Returns an XML-RPC fault, which an original server or a misdirected client can display.</summary>
+    private static byte[] CreateWrongPortResponse(int clientPort)
+    {
+        var reason =
+            "This port accepts only Ordo servers. Servers of the original project cannot join the cluster. "
+            + $"To request an ID, use port {clientPort}.";
+        var body = XmlRpc.WriteFault(new XmlRpcFaultException(reason));
+        var header = $"HTTP/1.0 200 OK\r\nContent-Type: {XmlRpc.ContentType}\r\nContent-Length: {body.Length}\r\n\r\n";
+        return [.. Encoding.ASCII.GetBytes(header), .. body];
     }
 
     private async Task<object?> OnClientCallAsync(XmlRpcCall call, CancellationToken cancellation)
@@ -108,6 +127,4 @@ internal sealed class IdServer
             ? issued.Id
             : throw new XmlRpcFaultException(((UnavailableResponse)response).Reason);
     }
-
-    private void SendToPeer(Address to, Message message) => _peerLinks[(int)to.Number].Send(message);
 }

@@ -1,22 +1,14 @@
-using System.Buffers;
-using System.Buffers.Binary;
 using Ordo.Primitives;
 using Ordo.Systems.PrimarySequencer.Core;
 
 namespace Ordo.Systems.PrimarySequencer;
 
 /// <summary>Encodes the messages between servers.</summary>
-/// <remarks>
-/// A frame is a 16-bit little-endian length and a body. The body is one byte for the kind of message, followed by the
-/// message's fields as unsigned LEB128 numbers.
-/// </remarks>
+/// <remarks>A message is one byte for its kind, followed by its fields as unsigned LEB128 numbers.</remarks>
 internal static class PeerMessageCodec
 {
     /// <summary>The longest message is an update, which has four fields and its request IDs.</summary>
     private const int MaxFields = 4 + RoundRobinRequestQueue.MaxBatchSize;
-
-    private const int MaxFieldBytes = 10;
-    private const int MaxBodyBytes = 1 + (MaxFields * MaxFieldBytes);
 
     private enum Kind : byte
     {
@@ -32,46 +24,21 @@ internal static class PeerMessageCodec
         MulticastAck,
     }
 
-    public static void WriteFrame(ByteWriter writer, Message message)
+    public static byte[] Encode(Message message)
     {
         var (kind, fields) = ToFields(message);
-        var frameStart = writer.Length;
-        writer.AppendSpan(sizeof(short));
+        var writer = new ByteWriter();
         writer.WriteByte((byte)kind);
         foreach (var field in fields)
         {
             writer.WriteVarUInt64((ulong)field);
         }
 
-        var bodyLength = (short)(writer.Length - frameStart - sizeof(short));
-        BinaryPrimitives.WriteInt16LittleEndian(writer.GetWrittenSlice(frameStart, sizeof(short)), bodyLength);
+        return writer.ToArray();
     }
 
-    /// <summary>Removes the first frame from a buffer. Returns null if that frame is still incomplete.</summary>
-    /// <exception cref="FormatException">The frame is invalid.</exception>
-    public static Message? ReadFrame(ref ReadOnlySequence<byte> buffer, int serverCount)
-    {
-        var reader = new SequenceReader<byte>(buffer);
-        if (!reader.TryReadLittleEndian(out short bodyLength))
-        {
-            return null;
-        }
-
-        if (bodyLength is < 1 or > MaxBodyBytes)
-        {
-            throw new FormatException($"The length of a frame must be 1 to {MaxBodyBytes} bytes.");
-        }
-
-        if (!reader.TryReadExact(bodyLength, out var body))
-        {
-            return null;
-        }
-
-        buffer = reader.UnreadSequence;
-        return ReadBody(body.IsSingleSegment ? body.FirstSpan : body.ToArray(), serverCount);
-    }
-
-    private static Message ReadBody(ReadOnlySpan<byte> body, int serverCount)
+    /// <exception cref="FormatException">The message is invalid.</exception>
+    public static Message Decode(ReadOnlySpan<byte> body, int serverCount)
     {
         var reader = new ByteReader(body);
         var kind = (Kind)reader.ReadByte();

@@ -38,10 +38,11 @@ internal sealed record PrimaryBackupConfig
     public int GetClientPort(int server) => GetPeerPort(server) + ClientPortOffset;
 
     /// <summary>Returns the address at which a server accepts connections from the other servers.</summary>
-    public IPEndPoint GetPeerEndPoint(int server)
+    public HostAndPort GetPeerAddress(int server)
     {
         var isWildcardAddress = ListenAddress.Equals(IPAddress.Any) || ListenAddress.Equals(IPAddress.IPv6Any);
-        return new IPEndPoint(isWildcardAddress ? IPAddress.Loopback : ListenAddress, GetPeerPort(server));
+        var host = isWildcardAddress ? IPAddress.Loopback : ListenAddress;
+        return new HostAndPort($"{host}", GetPeerPort(server));
     }
 
     /// <summary>

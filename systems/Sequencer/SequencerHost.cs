@@ -4,8 +4,8 @@ using System.Net.Sockets;
 using System.Text;
 using Ordo.CommandLine;
 using Ordo.Systems.Sequencer.Core;
-using Ordo.Systems.Shared.Core;
 using Ordo.Systems.Shared.Hosting;
+using Ordo.Systems.Shared.Peers;
 
 namespace Ordo.Systems.Sequencer;
 
@@ -13,6 +13,9 @@ namespace Ordo.Systems.Sequencer;
 internal sealed class SequencerHost
 {
     public const string ResponseLine = "And back to client";
+
+    /// <summary>The sequencer's number in a handshake. A server's number is its port.</summary>
+    public const int NodeNumber = 0;
 
     private const int InputBufferBytes = 256;
 
@@ -28,16 +31,21 @@ internal sealed class SequencerHost
     private static readonly TimeSpan ClientCloseTimeout = TimeSpan.FromSeconds(1);
 
     private readonly NodeEventLoop<SequencerMessage> _loop;
-    private readonly Dictionary<long, ServerLink> _linksByServerPort;
+    private readonly PeerDialers<SequencerMessage> _servers;
     private readonly Action<string> _print;
 
     public SequencerHost(SequencerNode node, Journal journal, IEnumerable<IPEndPoint> servers, Action<string> print)
     {
-        _loop = new NodeEventLoop<SequencerMessage>(node, journal, SendToServer, print);
-        _linksByServerPort = servers.ToDictionary(
-            server => (long)server.Port,
-            server => new ServerLink(server, _loop, print)
+        var peerOptions = SequencerWireFormat.CreatePeerOptions(
+            NodeNumber,
+            print,
+            "The original server is not supported. Use 'ordo systems sequencer server'."
         );
+        _servers = new PeerDialers<SequencerMessage>(
+            peerOptions,
+            servers.Select(server => (server.Port, new HostAndPort($"{server.Address}", server.Port)))
+        );
+        _loop = new NodeEventLoop<SequencerMessage>(node, journal, _servers.Send, print);
         _print = print;
     }
 
@@ -47,14 +55,11 @@ internal sealed class SequencerHost
         new(address, MaxClients, maxHandlers: MaxClients);
 
     /// <summary>Accepts clients and sends the issued IDs to the servers, until canceled.</summary>
-    public Task RunAsync(SocketListener clients, CancellationToken stop)
-    {
-        var links = _linksByServerPort.Values.Select(link => (Func<CancellationToken, Task>)link.RunAsync);
-        return TaskGroup.RunUntilAnyEndsAsync(
-            [_loop.RunAsync, .. links, token => clients.RunAsync(ServeClientAsync, token)],
+    public Task RunAsync(SocketListener clients, CancellationToken stop) =>
+        TaskGroup.RunUntilAnyEndsAsync(
+            [_loop.RunAsync, .. _servers.GetLoops(_loop), token => clients.RunAsync(ServeClientAsync, token)],
             stop
         );
-    }
 
     /// <summary>Discards the client's input. Closing with unread input would reset the connection.</summary>
     private static async Task DiscardClientInputAsync(Socket client)
@@ -93,6 +98,4 @@ internal sealed class SequencerHost
         _print(ResponseLine);
         await DiscardClientInputAsync(client);
     }
-
-    private void SendToServer(Address to, SequencerMessage message) => _linksByServerPort[to.Number].Send(message);
 }

@@ -1,20 +1,28 @@
 using System.Buffers.Binary;
 using Ordo.Systems.Sequencer.Core;
+using Ordo.Systems.Shared.Peers;
 
 namespace Ordo.Systems.Sequencer;
 
 /// <summary>The frames between the sequencer and a server. Each has a kind, a first ID and a last ID.</summary>
 internal static class SequencerWireFormat
 {
-    public const int FrameBytes = LastIdOffset + sizeof(long);
+    private const int FrameBytes = LastIdOffset + sizeof(long);
 
     /// <summary>The limit keeps arithmetic on received IDs from overflowing.</summary>
     private const long MaxId = long.MaxValue / 2;
     private const int FirstIdOffset = 1;
     private const int LastIdOffset = FirstIdOffset + sizeof(long);
 
-    /// <summary>The first bytes in each direction. The sequencer sends them first.</summary>
-    public static ReadOnlyMemory<byte> Handshake { get; } = "ordo-sequencer/1\n"u8.ToArray();
+    public static PeerOptions<SequencerMessage> CreatePeerOptions(int ownNumber, Action<string> print, string advice) =>
+        new(
+            ProtocolName: "sequencer",
+            ownNumber,
+            Encode,
+            frame => Decode(frame) ?? throw new FormatException("Its length, kind or range of IDs is invalid."),
+            ReportError: print,
+            ForeignPeerAdvice: advice
+        );
 
     public static byte[] Encode(SequencerMessage message)
     {

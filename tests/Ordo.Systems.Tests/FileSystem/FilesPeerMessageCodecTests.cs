@@ -1,5 +1,6 @@
 using Ordo.Systems.FileSystem;
 using Ordo.Systems.FileSystem.Core;
+using Ordo.Systems.Shared.Peers;
 
 namespace Ordo.Systems.Tests.FileSystem;
 
@@ -41,7 +42,7 @@ public sealed class FilesPeerMessageCodecTests
 
         Assert.Equal(messages, messages.Select(FilesPeerMessageCodec.Format).Select(FilesPeerMessageCodec.Parse));
         Assert.All(messages, message =>
-            Assert.True(FilesPeerMessageCodec.Format(message).Length <= FilesPeerMessageCodec.MaxLineBytes)
+            Assert.True(FilesPeerMessageCodec.Format(message).Length <= PeerConnection<Message>.MaxMessageBytes)
         );
     }
 

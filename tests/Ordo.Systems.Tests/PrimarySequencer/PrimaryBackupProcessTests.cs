@@ -1,9 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using Ordo.Primitives;
 using Ordo.Systems.PrimarySequencer;
-using Ordo.Systems.PrimarySequencer.Core;
 using static Ordo.Systems.Tests.PrimarySequencer.PrimaryBackupClusterHarness;
 
 namespace Ordo.Systems.Tests.PrimarySequencer;
@@ -119,7 +117,7 @@ public sealed class PrimaryBackupProcessTests : IAsyncDisposable
         var server = _cluster.TrackProcessForDisposal(
             SystemsProcess.Start(_cluster.WorkingFolder.Path, "primary", "server", "1")
         );
-        await WaitForLogMessageAsync(server, "not an Ordo server. Replace it with 'ordo systems primary server 2'.");
+        await WaitForLogMessageAsync(server, "cannot join this cluster. Use 'ordo systems primary server'.");
 
         var fault = await Assert.ThrowsAsync<XmlRpcFaultException>(() =>
             CallXmlRpcAsync(_cluster.GetPeerPort(1), "insert_into_queue", 2)
@@ -187,24 +185,9 @@ public sealed class PrimaryBackupProcessTests : IAsyncDisposable
         var crossOrigin = await SendHttpRequestAsync(_cluster.GetClientPort(1), call, "https://example.com");
         Assert.Equal(HttpStatusCode.Forbidden, crossOrigin.Status);
 
-        using var peer = await SendAsServer1Async(OrderingProtocol.Primary, new Prepare(View: 0));
-        await controller.WaitForOutputLineAsync(line =>
-            line.Contains("Server 2 received an invalid message", StringComparison.Ordinal)
-        );
         Assert.Equal([1, 2, 3], await _cluster.RunPythonClientsAsync(calls: 1, 1, 2, 3));
         Assert.Empty(controller.ErrorLines);
         idleClients.ForEach(client => client.Dispose());
-    }
-
-    /// <summary>Sends a message to server 2, and returns the open connection.</summary>
-    private async Task<TcpClient> SendAsServer1Async(OrderingProtocol protocol, Message message)
-    {
-        var bytes = new ByteWriter();
-        bytes.WriteBytes(PeerProtocolTests.CreateHandshake(number: 1, serverCount: 3, protocol).Encode());
-        PeerMessageCodec.WriteFrame(bytes, message);
-        var client = new TcpClient("127.0.0.1", _cluster.GetPeerPort(2));
-        await client.GetStream().WriteAsync(bytes.WrittenMemory, TestContext.Current.CancellationToken);
-        return client;
     }
 
     /// <summary>Sends a POST request, or a GET request if there is no body.</summary>

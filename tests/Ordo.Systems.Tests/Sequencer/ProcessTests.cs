@@ -3,8 +3,8 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.RegularExpressions;
-using Ordo.Systems.Sequencer;
 using Ordo.Systems.Sequencer.Core;
+using Ordo.Systems.Shared.Peers;
 
 namespace Ordo.Systems.Tests.Sequencer;
 
@@ -170,17 +170,13 @@ public sealed partial class ProcessTests : IDisposable
     public async Task Garbage_and_floods_do_not_affect_clients()
     {
         await using var sequencer = await StartSequencerAsync(servers: 1);
-        var handshake = Encoding.ASCII.GetString(SequencerWireFormat.Handshake.Span);
-        using var garbage = await ConnectAndSendAsync(
-            GetServerPort(0),
-            handshake + new string('x', SequencerWireFormat.FrameBytes)
-        );
-        Assert.Equal(handshake, await ReadToEndAsync(garbage));
+        using var garbage = await ConnectAndSendAsync(GetServerPort(0), new string('x', 10_000));
+        Assert.Equal("", await ReadToEndAsync(garbage));
 
         List<Socket> flood = [];
         try
         {
-            for (var count = 0; count < 2 * DeliveryServerHost.MaxConnections; count++)
+            for (var count = 0; count < 2 * PeerListener<SequencerMessage>.MaxConnections; count++)
             {
                 flood.Add(await ConnectAndSendAsync(GetServerPort(0), ""));
             }

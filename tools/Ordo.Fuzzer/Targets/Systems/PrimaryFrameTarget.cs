@@ -1,11 +1,9 @@
-using System.Buffers;
-using Ordo.Primitives;
 using Ordo.Systems.PrimarySequencer;
 using Ordo.Systems.PrimarySequencer.Core;
 
 namespace Ordo.Fuzzer.Targets.Systems;
 
-/// <summary>Reads a frame as a server of Primary does on its peer port.</summary>
+/// <summary>Reads the body of a frame as a server of Primary does on its peer port.</summary>
 internal sealed class PrimaryFrameTarget : FuzzTarget
 {
     public override IEnumerable<byte[]> CreateSeeds() =>
@@ -30,19 +28,13 @@ internal sealed class PrimaryFrameTarget : FuzzTarget
         return true;
     }
 
-    private static byte[] Encode(Message message)
-    {
-        var writer = new ByteWriter();
-        PeerMessageCodec.WriteFrame(writer, message);
-        return writer.ToArray();
-    }
+    private static byte[] Encode(Message message) => PeerMessageCodec.Encode(message);
 
     private static Message? Decode(byte[] frame)
     {
-        var buffer = new ReadOnlySequence<byte>(frame);
         try
         {
-            return PeerMessageCodec.ReadFrame(ref buffer, serverCount: 3);
+            return PeerMessageCodec.Decode(frame, serverCount: 3);
         }
         catch (FormatException)
         {

@@ -1,9 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
 using Ordo.CommandLine;
-using Ordo.Systems.Shared.Hosting;
 
-namespace Ordo.Systems.Sequencer;
+namespace Ordo.Systems.Shared.Hosting;
 
 /// <summary>A TCP port that starts a handler for each connection.</summary>
 /// <remarks>
@@ -33,6 +32,11 @@ internal sealed class SocketListener : IDisposable
         _socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
         {
+            if (address.Address.Equals(IPAddress.IPv6Any))
+            {
+                _socket.DualMode = true;
+            }
+
             // .NET sets SO_REUSEADDR on Unix, so connections in TIME_WAIT do not prevent a restart.
             _socket.Bind(address);
             _socket.Listen();
@@ -94,7 +98,7 @@ internal sealed class SocketListener : IDisposable
                 await handle(connection, entry, connectionCancellation.Token);
             }
             catch (Exception error)
-                when (error is SocketException or ObjectDisposedException or OperationCanceledException)
+                when (error is IOException or SocketException or ObjectDisposedException or OperationCanceledException)
             {
                 // The peer has left or is too slow, the connection was closed to admit another, or the server is
                 // stopping. In each case, only the cleanup below is needed.
