@@ -143,7 +143,7 @@ internal sealed class ZabLeader
 
     private void OnFollowerInfo(int server, FollowerInfo info)
     {
-        OnDisconnected(server); // A new connection ends the previous session.
+        OnDisconnected(server); // A new session ends the previous one.
         var session = new FollowerSession(server, info, _state.HeartbeatNumber) { LastSeenAt = _context.Now };
         _state.Sessions[server] = session;
         _context.Send(server, new LeaderInfo(info.SessionId));
