@@ -28,7 +28,7 @@ internal sealed record TargetDefinition(string Name, string[] Namespaces, Func<F
             new TargetGroup(new MemberFileTarget(), new SnapshotFileTarget(), new BackupFileTarget())
         ),
         new("zookeeper", ["Ordo.StateMachine", "Ordo.Server.ZooKeeper"], () => new ZooKeeperTarget()),
-        new("systems-binary", ["Ordo.Primitives", "Ordo.Systems"], () => new TargetGroup(new PrimaryFrameTarget())),
+        new("systems-binary", ["Ordo.Primitives", "Ordo.Systems"], () => new PrimaryFrameTarget()),
         new("systems-text", ["Ordo.CommandLine", "Ordo.Systems"], () =>
             new TargetGroup(
                 new FilesMessageTarget(),

@@ -82,7 +82,7 @@ internal sealed class InteractiveClient : IDisposable
         Disconnect();
         if (!HostAndPort.TryParse(addressText, out var address))
         {
-            return NoServerMessage;
+            return $"{NoServerMessage}. Use: connect <ip>:<port>";
         }
 
         _connection = new ChordConnection(address);

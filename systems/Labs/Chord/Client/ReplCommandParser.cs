@@ -60,11 +60,9 @@ internal static class ReplCommandParser
     /// </summary>
     private static int FindClosingQuote(string rest)
     {
-        var (straight, typographic) = (rest.IndexOf('"', 1), rest.AsSpan(1).IndexOfAny('\u201D', '\u201C') + 1);
-        return rest[0] == '"'
-            ? (straight > 0 ? straight : PositiveIndexOrMinusOne(typographic))
-            : (typographic > 0 ? typographic : straight);
+        var straight = rest.IndexOf('"', 1);
+        var typographic = rest.IndexOfAny(['\u201D', '\u201C'], 1);
+        var (preferred, other) = rest[0] == '"' ? (straight, typographic) : (typographic, straight);
+        return preferred >= 0 ? preferred : other;
     }
-
-    private static int PositiveIndexOrMinusOne(int position) => position > 0 ? position : -1;
 }

@@ -107,7 +107,10 @@ internal static class ServerCommands
         using var timeout = new CancellationTokenSource(LeaveTimeout);
         try
         {
-            await node.LeaveAsync(timeout.Token);
+            if (await node.LeaveAsync(timeout.Token) is { WasLast: true })
+            {
+                StandardError.WriteLine("This was the last node of the ring, so its keys are discarded.");
+            }
         }
         catch (OperationCanceledException)
         {

@@ -56,10 +56,11 @@ internal static class UpCommand
             Registry.DefaultFailureTimeout,
             Console.WriteLine
         );
+        Console.WriteLine($"The registry is listening on {address}.");
         List<ChildProcess> nodes = [];
         try
         {
-            var table = new TextTable("address", "diagram", "process");
+            var table = new TextTable("node", "address", "diagram", "process");
             foreach (var port in Enumerable.Range(address.Port + 1, nodeCount))
             {
                 var web = address with { Port = port + nodeCount };
@@ -73,10 +74,11 @@ internal static class UpCommand
                     $"{web.Port}",
                 ]);
                 nodes.Add(node);
-                table.AddRow($"{address with { Port = port }}", $"{web.ToUri()}", $"{node.ProcessId}");
 
                 // A node prints its first line when it has joined. Waiting for it gives the document's order of IDs.
                 await node.FirstOutputLineTask.WaitAsync(stop);
+                var joined = (await registry.DescribeAsync(stop)).View!.Ring.Members[^1];
+                table.AddRow($"{joined.Id}", $"{address with { Port = port }}", $"{web.ToUri()}", $"{node.ProcessId}");
             }
 
             table.WriteToConsole();

@@ -5,8 +5,8 @@ namespace Ordo.Systems.Labs.Chord.Core;
 
 /// <summary>The operations that a node carries out for its clients. It looks up the owner, and then calls it.</summary>
 /// <remarks>
-/// Lookups and reads are repeated until they succeed. A write is sent again only after the owner has declined it, so it
-/// takes effect at most once, and owners need not detect duplicates.
+/// Lookups are repeated until they succeed. A write is sent again only after the owner has declined it, so it takes
+/// effect at most once, and owners need not detect duplicates. A read is also sent again after the ring has changed.
 /// </remarks>
 /// <param name="firstRequestId">A random number, so that a response to an earlier process matches no request.</param>
 internal sealed class ClientRequests(Address self, long firstRequestId)
@@ -39,9 +39,9 @@ internal sealed class ClientRequests(Address self, long firstRequestId)
 
     public void OnOwnerFound(OwnerFound found, Effects<ChordMessage> effects)
     {
-        if (_requests.TryGetValue(found.RequestId, out var request) && !request.MayHaveWritten)
+        if (_requests.TryGetValue(found.RequestId, out var request) && !request.IsSent)
         {
-            request.MayHaveWritten = request.Operation.Kind != OperationKind.Get;
+            request.IsSent = true;
             request.Path = found.Path;
             effects.Send(found.Owner.Address, new Execute(request.Id, request.Operation));
         }
@@ -59,15 +59,16 @@ internal sealed class ClientRequests(Address self, long firstRequestId)
     {
         if (_requests.TryGetValue(notExecuted.RequestId, out var request))
         {
-            request.MayHaveWritten = false;
+            request.IsSent = false;
         }
     }
 
     public void ChangeView(View view, Effects<ChordMessage> effects)
     {
         _view = view;
-        foreach (var request in _requests.Values)
+        foreach (var request in _requests.Values.Where(request => !request.MayHaveWritten))
         {
+            request.IsSent = false;
             StartLookup(request, effects);
         }
     }
@@ -92,7 +93,7 @@ internal sealed class ClientRequests(Address self, long firstRequestId)
 
     private void StartLookup(Request request, Effects<ChordMessage> effects)
     {
-        if (request.MayHaveWritten || _view is not { IsStable: true, Ring: { Members.Count: > 0 } ring })
+        if (request.IsSent || _view is not { IsStable: true, Ring: { Members.Count: > 0 } ring })
         {
             return;
         }
@@ -104,7 +105,9 @@ internal sealed class ClientRequests(Address self, long firstRequestId)
 
     private sealed record Request(long Id, Address Client, Operation Operation, Instant StartedAt)
     {
-        public bool MayHaveWritten { get; set; }
+        public bool IsSent { get; set; }
+
+        public bool MayHaveWritten => IsSent && Operation.Kind != OperationKind.Get;
 
         public IReadOnlyList<int> Path { get; set; } = [];
     }

@@ -12,7 +12,8 @@ internal sealed class FailureDetector(TimeSpan timeout)
             member => _healthByMember.GetValueOrDefault(member) ?? new Health()
         );
 
-    public void OnHeartbeat(Member member) => _healthByMember[member] = new Health();
+    public void OnHeartbeat(Member member, bool isLeaving) =>
+        _healthByMember[member] = new Health { IsLeaving = isLeaving };
 
     public void OnExited(Member member) => _healthByMember[member].HasExited = true;
 
@@ -20,23 +21,27 @@ internal sealed class FailureDetector(TimeSpan timeout)
     {
         foreach (var health in _healthByMember.Values)
         {
-            health.Silence += ChordNode.TickInterval;
+            health.TicksSinceHeartbeat++;
         }
     }
 
-    public bool IsOverdue(Member member) => _healthByMember[member].Silence > ChordNode.TickInterval;
+    public bool IsOverdue(Member member) => _healthByMember[member].Silence >= ChordNode.TickInterval;
 
     public bool HasFailed(Member member) => HasExited(member) || _healthByMember[member].Silence > timeout;
 
     /// <summary>Returns all members that have exited, and the silent ones whose keys have another replica.</summary>
-    /// <remarks>A silent node may be paused or cut off. If it has the last copy of a key, the ring waits.</remarks>
+    /// <remarks>
+    /// A silent node may be paused or cut off. The ring waits for it if it has the last copy of a key, or if all nodes
+    /// that could take its keys are leaving.
+    /// </remarks>
     public HashSet<Member> ChooseMembersToRemove(Ring ring)
     {
         var removed = ring.Members.Where(HasExited).ToHashSet();
+        var hasSurvivor = ring.Members.Any(member => !HasFailed(member) && !_healthByMember[member].IsLeaving);
         foreach (var member in ring.Members.Where(HasFailed))
         {
             Member[] neighbors = [ring.GetPredecessor(member), ring.GetSuccessor(member)];
-            if (ring.Members.Count > 1 && !removed.Overlaps(neighbors))
+            if (hasSurvivor && !removed.Overlaps(neighbors))
             {
                 removed.Add(member);
             }
@@ -49,7 +54,12 @@ internal sealed class FailureDetector(TimeSpan timeout)
 
     private sealed class Health
     {
-        public TimeSpan Silence { get; set; }
+        public long TicksSinceHeartbeat { get; set; }
+
+        /// <summary>The first tick does not count, because it may have come right after the heartbeat.</summary>
+        public TimeSpan Silence => (TicksSinceHeartbeat - 1) * ChordNode.TickInterval;
+
+        public bool IsLeaving { get; init; }
 
         public bool HasExited { get; set; }
     }

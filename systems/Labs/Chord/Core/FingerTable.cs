@@ -36,6 +36,7 @@ internal sealed class FingerTable
         _ids.IsInRange(id, after: Self.Id, upTo: Successor.Id) ? Successor : ClosestPrecedingFinger(id);
 
     /// <summary>Returns the farthest finger that does not pass the ID.</summary>
+    /// <remarks>Unlike in the paper, that finger may have exactly this ID, and is then the owner.</remarks>
     private Member ClosestPrecedingFinger(int id) =>
         Fingers.Last(finger => _ids.IsInRange(finger.Id, after: Self.Id, upTo: id));
 }

@@ -99,7 +99,7 @@ internal sealed class Registry(View initialView, TimeSpan failureTimeout) : INod
         }
         else if (member.Incarnation == heartbeat.Incarnation)
         {
-            _failureDetector.OnHeartbeat(member);
+            _failureDetector.OnHeartbeat(member, heartbeat.IsLeaving);
             if (_view.IsStable && heartbeat.IsLeaving && _view.Ring.Members.Count > 1)
             {
                 Propose(_view.Ring.Without(member), failed: [], effects);
@@ -163,10 +163,11 @@ internal sealed class Registry(View initialView, TimeSpan failureTimeout) : INod
             );
         }
 
-        foreach (var member in _view.Failed)
+        foreach (var member in _view.Ring.Members.Except(next.Members))
         {
+            var reason = _view.Failed.Contains(member) ? "does not respond" : "has left";
             var loss = _view.GetSource(member.Id) is null ? " No copy of its keys remains." : "";
-            effects.Print($"Removed node {member.Id}, which does not respond.{loss}");
+            effects.Print($"Removed node {member.Id}, which {reason}.{loss}");
         }
     }
 

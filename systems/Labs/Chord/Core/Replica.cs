@@ -41,8 +41,9 @@ internal sealed class Replica(long incarnation)
             return;
         }
 
-        if (operation.Text is not null)
+        if (operation.Kind is OperationKind.Save or OperationKind.Put)
         {
+            // The original prints this line for every request to save.
             effects.Print($"Save id {LineSanitizer.Sanitize(operation.Key)}");
         }
 
@@ -102,23 +103,11 @@ internal sealed class Replica(long incarnation)
     }
 
     /// <summary>Moves to a later view. This node may have missed the views in between.</summary>
-    /// <remarks>
-    /// The registry commits a ring only after all its members were ready for it. So if the ring has changed, either it
-    /// is the proposal of this node's previous view, or this node is not in it.
-    /// </remarks>
     public void ChangeView(View view, Effects<ChordMessage> effects)
     {
-        if (_self is not null && view.Ring.Version == _view?.Next?.Version)
-        {
-            // The handover included the unconfirmed operations, so they have now reached their replicas.
-            Store(_staged);
-            Confirm(_unconfirmed.Count, effects);
-        }
-
         if (view.Ring.Version != _view?.Ring.Version)
         {
-            _unconfirmed.Clear();
-            RemoveKeysOfOtherNodes(view.Ring);
+            CommitRing(view.Ring, effects);
         }
 
         _view = view;
@@ -130,6 +119,23 @@ internal sealed class Replica(long incarnation)
         {
             HandOver(view, view.Next, effects);
         }
+    }
+
+    private void CommitRing(Ring ring, Effects<ChordMessage> effects)
+    {
+        if (_self is not null && ring.Version == _view?.Next?.Version)
+        {
+            // The handover included the unconfirmed operations, so they have now reached their replicas.
+            Store(_staged);
+            Confirm(_unconfirmed.Count, effects);
+        }
+        else if (ring.Members.Any(IsSelf))
+        {
+            throw new InvalidOperationException($"Ring {ring.Version} was committed before this node was ready.");
+        }
+
+        _unconfirmed.Clear();
+        RemoveKeysOfOtherNodes(ring);
     }
 
     /// <summary>Copies each key for which this node is the source to the future replicas that lack it.</summary>

@@ -92,8 +92,12 @@ internal sealed class ChordServer : IAsyncDisposable
         Task.WhenAny(_joined.Task, Running).Unwrap().WaitAsync(cancellation);
 
     /// <summary>Waits until other nodes have this node's keys, or until it is the last node.</summary>
-    public Task LeaveAsync(CancellationToken cancellation) =>
-        Task.WhenAny(Loop.SubmitRequestAsync(new Leave(), cancellation), Running).Unwrap();
+    public async Task<Left> LeaveAsync(CancellationToken cancellation)
+    {
+        var response = Loop.SubmitRequestAsync(new Leave(), cancellation);
+        await Task.WhenAny(response, Running).Unwrap();
+        return (Left)await response;
+    }
 
     public async Task<Description> DescribeAsync(CancellationToken cancellation) =>
         (Description)await Loop.SubmitRequestAsync(new Describe(), cancellation);
@@ -120,11 +124,12 @@ internal sealed class ChordServer : IAsyncDisposable
             ),
             Outcome.Unavailable => throw CreateError(
                 StatusCode.Unavailable,
-                "The ring is changing or overloaded, so nothing was done. Try again."
+                "Nothing was done, because a node is down, leaving or overloaded. Check that the registry is running, "
+                    + "and try again."
             ),
             Outcome.Unknown => throw CreateError(
                 StatusCode.DeadlineExceeded,
-                "The key's owner did not respond, so the write may have taken effect. Read the key to find out."
+                "The key's owner did not respond, so the write may have taken effect, or may still do so."
             ),
             _ => result,
         };

@@ -75,7 +75,14 @@ internal static class ChordBench
     {
         var registry = Address.ForNode(0);
         var node = new ChordNode(member.Address, member.Incarnation, registry);
-        node.Receive(registry, new Announcement(view), now: default, new Effects<ChordMessage>());
+        var proposal = view with
+        {
+            Ring = view.Ring with { Members = [] },
+            Next = view.Ring with { Version = view.Version },
+        };
+        var commit = view with { Version = view.Version + 1, Ring = proposal.Next };
+        node.Receive(registry, new Announcement(proposal), now: default, new Effects<ChordMessage>());
+        node.Receive(registry, new Announcement(commit), now: default, new Effects<ChordMessage>());
         return node;
     }
 
