@@ -35,8 +35,7 @@ internal sealed class IdClusterDataDirectory(string path)
     }
 
     /// <summary>
-    /// Copies the highest stored ID to the journals of all servers. Also gives all servers a new view number, which is
-    /// like a Raft term.
+    /// Copies the highest stored ID to the journals of all servers. Also gives all servers a new view number.
     /// </summary>
     /// <remarks>
     /// The controller is the process that starts the servers. It calls this method before every run, because the number

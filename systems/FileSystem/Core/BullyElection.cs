@@ -36,8 +36,9 @@ internal readonly record struct ElectionRank(int ServerNumber, Zxid HistoryPosit
 /// <para>
 /// This class adds three rules to the algorithm. First, a server that already has a leader answers a candidate without
 /// starting its own election, and the leader sends <c>coordinator</c> to that candidate. A restarted server thus
-/// rejoins without interrupting the service. Second, a winner that has no quorum yet resigns if it learns of a more
-/// recent history. Third, servers of different clusters ignore each other, because their ranks cannot be compared.
+/// rejoins without interrupting the service. Second, a server rejects a winner whose history is older than its own, and
+/// answers <c>higher_id</c>. That winner resigns if it has no quorum yet. Third, servers of different clusters ignore
+/// each other, because their ranks cannot be compared.
 /// </para>
 /// </remarks>
 internal sealed class BullyElection(FilesNodeContext context, ZabHistory history)
@@ -87,7 +88,7 @@ internal sealed class BullyElection(FilesNodeContext context, ZabHistory history
     private bool IsLeaderEstablished => _coordinatorMessage is { IsLeaderEstablished: true };
 
     /// <summary>Gives up the current leader, if there is one, and schedules an election.</summary>
-    public void ClearLeaderAndScheduleElection()
+    public void ScheduleElection()
     {
         _coordinatorMessage = null;
         TransitionTo(State.Scheduled, Instant.Max(context.Now, _lastElectionAt + MinElectionInterval));
@@ -141,7 +142,7 @@ internal sealed class BullyElection(FilesNodeContext context, ZabHistory history
                 context.Print(
                     $"LEADER: Resigning, because server {sender.ServerNumber} has a more recent history of transactions"
                 );
-                ClearLeaderAndScheduleElection();
+                ScheduleElection();
                 break;
             case LowerRankResponse when _state == State.AwaitingResponses && _awaitedPeers.Remove(sender.ServerNumber):
                 _lowerRankResponseCount++;
@@ -162,7 +163,7 @@ internal sealed class BullyElection(FilesNodeContext context, ZabHistory history
         if (server == LeaderNumber)
         {
             context.Print($"FOLLOWER: Lost connection to leader {server}");
-            ClearLeaderAndScheduleElection();
+            ScheduleElection();
         }
         else if (_state == State.AwaitingResponses && _awaitedPeers.Remove(server))
         {
@@ -217,7 +218,7 @@ internal sealed class BullyElection(FilesNodeContext context, ZabHistory history
         var hasLeaderResigned = candidate.ServerNumber == LeaderNumber;
         if (hasLeaderResigned || (isHigher && _state == State.AwaitingCoordinator))
         {
-            ClearLeaderAndScheduleElection();
+            ScheduleElection();
         }
     }
 

@@ -95,7 +95,7 @@ internal sealed class FilesNode : INode<Message>
             ImportHistory(imported);
         }
 
-        _election.ClearLeaderAndScheduleElection();
+        _election.ScheduleElection();
         EndStep();
     }
 
@@ -204,12 +204,12 @@ internal sealed class FilesNode : INode<Message>
         if (_leaderRole?.ResignationReason is { } resignation)
         {
             _context.Print($"LEADER: Resigning, because {resignation}");
-            _election.ClearLeaderAndScheduleElection();
+            _election.ScheduleElection();
         }
         else if (_followerRole?.FailureReason is { } failure)
         {
             _context.Print($"FOLLOWER: Leaving leader {_followerRole.LeaderNumber}, because {failure}");
-            _election.ClearLeaderAndScheduleElection();
+            _election.ScheduleElection();
         }
 
         if (_election.LeaderNumber == _followerRole?.LeaderNumber)
@@ -277,7 +277,7 @@ internal sealed class FilesNode : INode<Message>
     private static void ForwardRequest(ZabFollower follower, PendingClientWrite request)
     {
         request.WasForwardedToLeader = true;
-        follower.ForwardWriteToLeader(request.Command, request.Id);
+        follower.Forward(request.Command, request.Id);
     }
 
     private void FailExpiredRequests()

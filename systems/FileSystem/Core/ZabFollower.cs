@@ -56,7 +56,7 @@ internal sealed class ZabFollower(FilesNodeContext context, ZabHistory history, 
         SendToLeader(new FollowerInfo(rank, sessionId, history.AcceptedEpoch, history.CommittedCount, checksum));
     }
 
-    public void ForwardWriteToLeader(FileCommand command, long requestId) => _broadcast.Forward(command, requestId);
+    public void Forward(FileCommand command, long requestId) => _broadcast.Forward(command, requestId);
 
     public void Receive(LeaderMessage message)
     {

@@ -11,6 +11,8 @@ namespace Ordo.Systems.FileSystem.Core;
 //   2. Synchronization.  A quorum adopts the leader's history. The leader is then established.
 //   3. Broadcast.        The leader proposes transactions, and commits each one when a quorum has logged it.
 //
+// Discovery begins once a quorum of followers has connected. Until then, the leader is in LeaderPhase.AwaitingQuorum.
+//
 // A committed transaction is on the disks of a quorum. That quorum overlaps the quorum of every later discovery, so the
 // most recent history in a discovery contains the transaction. In the paper, the leader fetches that history. Here, as
 // in ZooKeeper, the election picks the server that has it, and a leader that finds a more recent history resigns.

@@ -131,6 +131,7 @@ internal sealed class Failover(
             );
             if (broadcast.Pending is { Update: var update })
             {
+                // Repeat the pending update, but do not reveal its IDs to the requesting server ahead of its turn.
                 var mustWait = backup == update.RequestingServerNumber && !broadcast.Pending.WasSentToRequester;
                 heartbeat = mustWait ? heartbeat with { LastAssignedId = update.FirstIssuedId - 1 } : update;
             }

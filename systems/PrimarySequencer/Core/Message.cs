@@ -18,10 +18,10 @@ internal sealed record UnavailableResponse(string Reason) : Message;
 internal sealed record InsertIntoQueueMessage(long View, long RequestId) : Message;
 
 /// <summary>
-/// Carries the primary's new counter value, which is the last assigned ID, to a backup. A message that lists no
-/// requests is a heartbeat.
+/// Carries the primary's new counter value, which is the last assigned ID, to a backup. The message also serves as
+/// the heartbeat. If it lists no requests, it assigns no new ID.
 /// </summary>
-/// <param name="View">The number of the primary's view. A view is a period with one primary, like a Raft term.</param>
+/// <param name="View">The number of the primary's view.</param>
 /// <param name="LastAssignedId">The new value, which is the ID of the last request.</param>
 /// <param name="RequestingServerNumber">The server that received the requests from the clients.</param>
 /// <param name="RequestIds">The requests that get the consecutive IDs up to <paramref name="LastAssignedId"/>.</param>
@@ -50,8 +50,8 @@ internal sealed record UpdateIdMessage(
 internal sealed record UpdateAck(long View, long AcknowledgedId, long LastStoredId) : Message;
 
 /// <summary>
-/// Sent by a server that wants to become the primary of a view (like a Raft term). It asks the other servers to reject
-/// updates from all older views.
+/// Sent by a server that wants to become the primary of a view. It asks the other servers to reject updates from all
+/// older views.
 /// </summary>
 internal sealed record Prepare(long View) : Message;
 

@@ -68,7 +68,7 @@ internal sealed class MulticastNode(IdServerNodeSettings settings, PersistedServ
     {
         NextTickAt = now + IdServerNodeSettings.TickInterval;
         StartEpochAfter(storedState?.View ?? 0, effects);
-        DeliverAndMulticastRequests(now, effects);
+        ProcessRequests(now, effects);
     }
 
     public void Receive(Address from, Message message, Instant now, Effects<Message> effects)
@@ -82,7 +82,7 @@ internal sealed class MulticastNode(IdServerNodeSettings settings, PersistedServ
             OnEpochMessage((int)from.Number, epochMessage, effects);
         }
 
-        DeliverAndMulticastRequests(now, effects);
+        ProcessRequests(now, effects);
     }
 
     public void OnDisconnected(Address peer, Instant now, Effects<Message> effects)
@@ -190,7 +190,7 @@ internal sealed class MulticastNode(IdServerNodeSettings settings, PersistedServ
         }
     }
 
-    private void DeliverAndMulticastRequests(Instant now, Effects<Message> effects)
+    private void ProcessRequests(Instant now, Effects<Message> effects)
     {
         do
         {
@@ -241,7 +241,7 @@ internal sealed class MulticastNode(IdServerNodeSettings settings, PersistedServ
             if (message.Timestamp.Sender == OwnServerNumber)
             {
                 _ownUndeliveredRequestCount--;
-                _pendingRequests.RemoveAndRespond(message.Payload, new IdIssuedResponse(_lastDeliveredId), effects);
+                _pendingRequests.Respond(message.Payload, new IdIssuedResponse(_lastDeliveredId), effects);
             }
         }
     }
@@ -320,13 +320,17 @@ internal sealed class MulticastNode(IdServerNodeSettings settings, PersistedServ
         _lastDeliveredId = _epoch.BaseId;
     }
 
+    /// <summary>
+    /// Stores the state in the record that both protocols use. The epoch takes the place of the view. Every reserved ID
+    /// counts as issued, because another server may already have delivered its request.
+    /// </summary>
     private void PersistState(Effects<Message> effects) =>
         effects.PersistSnapshot(
             new PersistedServerState(
                 OrderingProtocol.Multicast,
                 settings.ServerCount,
-                _epoch.Number,
-                HighestReservedId
+                View: _epoch.Number,
+                LastIssuedId: HighestReservedId
             ).Encode()
         );
 

@@ -24,6 +24,7 @@ internal sealed class PeerTable(IdServerNodeSettings settings)
         MarkLive(backup);
         if (_connectedBackups.Add(backup))
         {
+            // "an connection" matches the original program's output.
             effects.Print($"Primary Server created an connection to server {backup}");
         }
 

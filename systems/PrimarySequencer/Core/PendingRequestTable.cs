@@ -39,7 +39,7 @@ internal sealed class PendingRequestTable(IdServerNodeSettings settings)
     }
 
     /// <summary>Responds to a request, unless it has been answered or has expired.</summary>
-    public void RemoveAndRespond(long requestId, Message response, Effects<Message> effects)
+    public void Respond(long requestId, Message response, Effects<Message> effects)
     {
         if (_requests.Remove(requestId, out var request))
         {
@@ -56,7 +56,7 @@ internal sealed class PendingRequestTable(IdServerNodeSettings settings)
             var reason =
                 $"Server {settings.ServerNumber} could not obtain an ID for this request within "
                 + $"{_requestTimeout.TotalSeconds} seconds. {hint}";
-            RemoveAndRespond(request.Id, new UnavailableResponse(reason), effects);
+            Respond(request.Id, new UnavailableResponse(reason), effects);
         }
     }
 

@@ -12,11 +12,10 @@ internal enum OrderingProtocol
 /// <summary>Everything that a server stores. It is one record, which replaces the previous one.</summary>
 /// <param name="Protocol">The protocol that the server runs.</param>
 /// <param name="ServerCount">The number of configured servers, which determines what a quorum is.</param>
-/// <param name="View">
-/// The highest view (a period with one primary, like a Raft term) that the server has joined. The multicast protocol
-/// stores its epoch number here instead.
+/// <param name="View">The highest view that the server has joined. For multicast, it is the epoch number.</param>
+/// <param name="LastIssuedId">
+/// The highest ID that the server has stored. It never decreases. For multicast, it is the highest reserved ID.
 /// </param>
-/// <param name="LastIssuedId">The highest ID that the server has stored. It never decreases.</param>
 internal sealed record PersistedServerState(OrderingProtocol Protocol, int ServerCount, long View, long LastIssuedId)
 {
     private const string FormatId = "ordo systems primary 1";

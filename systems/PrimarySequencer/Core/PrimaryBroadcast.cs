@@ -46,12 +46,16 @@ internal sealed class PrimaryBroadcast(
 
     // Step 3: the primary queues the requests. For one batch at a time, it increments its ID and broadcasts the result.
     // It updates the requesting server last, so the other live servers have an ID before a client gets it.
+    //
+    // Failover needs one rule that the document lacks: a quorum must store an ID before a client gets it. If the other
+    // servers are too few for a quorum, TryCommit takes an extra round trip to the requesting server.
 
     public void InsertIntoQueue(int requester, long requestId, Instant now, Effects<Message> effects)
     {
         var isInBroadcast = Pending is not null && Pending.Contains(requester, requestId);
         if (!isInBroadcast && _queue.TryEnqueue(requester, requestId))
         {
+            // "an message" matches the original program's output.
             effects.Print($"Primary server received an message from server {requester}");
             RunBroadcasts(now, effects);
         }
@@ -157,7 +161,7 @@ internal sealed class PrimaryBroadcast(
     {
         foreach (var (index, requestId) in update.RequestIds.Index())
         {
-            pendingRequests.RemoveAndRespond(requestId, new IdIssuedResponse(update.FirstIssuedId + index), effects);
+            pendingRequests.Respond(requestId, new IdIssuedResponse(update.FirstIssuedId + index), effects);
         }
     }
 

@@ -120,6 +120,7 @@ internal sealed class RaftNode(int id, IReadOnlyList<int> serverIds, SeededRando
             return new RequestVoteResult(Term, VoteGranted: false);
         }
 
+        // In the paper, granting a vote also resets the election timer. The lab has no such rule.
         VoteFor(request.CandidateId, effects);
         return new RequestVoteResult(Term, VoteGranted: true);
     }
@@ -131,6 +132,7 @@ internal sealed class RaftNode(int id, IReadOnlyList<int> serverIds, SeededRando
             return new AppendEntriesResult(Term, Success: false);
         }
 
+        // In the paper, a candidate becomes a follower here. In the lab, its election continues.
         LeaderId = heartbeat.LeaderId;
         if (State == RaftState.Follower)
         {
