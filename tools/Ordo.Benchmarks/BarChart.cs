@@ -1,7 +1,6 @@
 using System.CommandLine;
 using OxyPlot;
 using OxyPlot.Axes;
-using OxyPlot.Legends;
 using OxyPlot.Series;
 
 namespace Ordo.Benchmarks;
@@ -12,22 +11,8 @@ internal sealed record Bar(string Group, string Series, double Value);
 /// <summary>Draws the charts of the benchmark page.</summary>
 internal static class BarChart
 {
-    private const int Width = 820;
     private const int MarginHeight = 110;
     private const int BarHeight = 17;
-
-    /// <summary>Okabe and Ito's palette, which readers with color blindness can distinguish.</summary>
-    private static readonly string[] Colors =
-    [
-        "#0072B2",
-        "#56B4E9",
-        "#009E73",
-        "#E69F00",
-        "#CC79A7",
-        "#D55E00",
-        "#F0E442",
-        "#000000",
-    ];
 
     public static Option<string> CreateDirectoryOption() =>
         new("--charts") { Description = "Write SVG charts to this directory.", HelpName = "DIR" };
@@ -41,43 +26,26 @@ internal static class BarChart
         }
 
         var groups = bars.Select(bar => bar.Group).Distinct().ToList();
-        var model = new PlotModel
-        {
-            Title = title,
-            TitleFontSize = 15,
-            Background = OxyColors.White,
-            DefaultFont = "Helvetica",
-            Padding = new OxyThickness(30, 8, 30, 8), // OxyPlot can only estimate the width of the labels.
-            DefaultColors = [.. Colors.Select(OxyColor.Parse)],
-            PlotAreaBorderThickness = new OxyThickness(1, 0, 0, 0),
-            Legends =
+        var model = ChartStyle.CreateModel(title);
+        model.Axes.Add(
+            new CategoryAxis
             {
-                new Legend
-                {
-                    LegendPlacement = LegendPlacement.Outside,
-                    LegendPosition = LegendPosition.BottomCenter,
-                    LegendOrientation = LegendOrientation.Horizontal,
-                },
-            },
-            Axes =
+                Position = AxisPosition.Left,
+                ItemsSource = groups,
+                StartPosition = 1,
+                EndPosition = 0,
+                GapWidth = 0.25,
+            }
+        );
+        model.Axes.Add(
+            new LinearAxis
             {
-                new CategoryAxis
-                {
-                    Position = AxisPosition.Left,
-                    ItemsSource = groups,
-                    StartPosition = 1,
-                    EndPosition = 0,
-                    GapWidth = 0.25,
-                },
-                new LinearAxis
-                {
-                    Position = AxisPosition.Bottom,
-                    Minimum = 0,
-                    MaximumPadding = 0.1,
-                    IsAxisVisible = false,
-                },
-            },
-        };
+                Position = AxisPosition.Bottom,
+                Minimum = 0,
+                MaximumPadding = 0.1,
+                IsAxisVisible = false,
+            }
+        );
         foreach (var barsOfSeries in bars.GroupBy(bar => bar.Series))
         {
             var series = new BarSeries
@@ -94,7 +62,7 @@ internal static class BarChart
         Directory.CreateDirectory(directory);
         File.WriteAllText(
             Path.Combine(directory, fileName),
-            SvgExporter.ExportToString(model, Width, height, isDocument: false) + "\n"
+            SvgExporter.ExportToString(model, ChartStyle.Width, height, isDocument: false) + "\n"
         );
     }
 }
