@@ -123,6 +123,43 @@ public sealed partial class DocumentedCommandsTests
         Assert.Contains(benchmark.OutputLines, line => line.Contains(expectedText, StringComparison.Ordinal));
     }
 
+    /// <param name="expectedRow">
+    /// Matches a row for one client. For each ID, the sequencer exchanges two messages with the client, and two with
+    /// each of its three servers.
+    /// </param>
+    [Theory]
+    [Part(TestPart.Benchmarks)]
+    [Kind(TestKind.Exclusive)]
+    [InlineData("Sequencer", "sequencer", @"^1 +sequencer +3 .* sequencer .* 8\.\d\d \(")]
+    [InlineData("PrimarySequencer", "primary", "^1 +multicast +3 ")]
+    [InlineData("Olympics", "olympics", "^1 +no raffle +3 ")]
+    public async Task Documented_measurements_of_reference_systems_write_a_table_and_a_chart(
+        string system,
+        string name,
+        string expectedRow
+    )
+    {
+        var documented = $"{name} --charts docs/reference/charts";
+        Assert.Contains(
+            $"{BenchmarksCommandPrefix} {documented}",
+            await File.ReadAllLinesAsync(
+                Repository.GetFullPath($"systems/{system}/README.md"),
+                TestContext.Current.CancellationToken
+            )
+        );
+        using var folder = new TemporaryFolder();
+        await using var benchmark = TestChildProcess.Start(
+            folder.Path,
+            Repository.GetExecutablePath("Ordo.Benchmarks", "Ordo.Benchmarks"),
+            $"{documented} --size 3 --warm-up-rounds 1 --rounds 3 --seconds 0.2 --data .".Split(' ')
+        );
+
+        var exitCode = await benchmark.ExitCodeTask.WaitAsync(TestContext.Current.CancellationToken);
+        Assert.True(exitCode == 0, string.Join('\n', benchmark.ErrorLines));
+        Assert.Matches($"(?m){expectedRow}", string.Join('\n', benchmark.OutputLines));
+        Assert.True(File.Exists(folder[$"docs/reference/charts/{name}.svg"]));
+    }
+
     [Fact]
     [Kind(TestKind.Deterministic)]
     public async Task Documented_scripts_exist_and_accept_their_arguments()

@@ -14,9 +14,17 @@ using Ordo.Benchmarks.Systems.Sequencer;
 using Ordo.Benchmarks.Systems.Transfer;
 using Ordo.Benchmarks.Tree;
 using Ordo.Cli;
+using Ordo.CommandLine;
+using Ordo.Systems;
 using Ordo.TestKit;
 
-HeapProbe.ListenIfEnabled();
+ProcessProbe.ListenIfEnabled();
+
+// This tool also hosts the servers of reference systems, so that they answer its probes.
+if (args is ["systems", ..])
+{
+    return CommandRunner.ReportFailures(() => CommandRunner.Invoke(SystemsProgram.Parse(args)));
+}
 
 try
 {

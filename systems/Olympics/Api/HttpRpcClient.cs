@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Ordo.Systems.Shared.Hosting;
 
 namespace Ordo.Systems.Olympics.Api;
 
@@ -56,7 +57,9 @@ internal sealed class HttpRpcClient(double timeoutSeconds = 1) : IDisposable
     {
         try
         {
+            MessageCounter.Increment();
             using var response = await _http.SendAsync(message, stop);
+            MessageCounter.Increment();
             return await response.Content.ReadAsStringAsync(stop);
         }
         catch (Exception failure)

@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Http;
 using Ordo.Client;
 using Ordo.Systems.Olympics.Core;
+using Ordo.Systems.Shared.Hosting;
 
 namespace Ordo.Systems.Olympics.Api;
 
@@ -45,6 +46,7 @@ internal sealed class RpcRouter(IReadOnlyDictionary<(string Name, int ArgumentCo
 
     public async Task HandleAsync(HttpContext context)
     {
+        MessageCounter.Increment();
         context.Response.Headers.XContentTypeOptions = "nosniff";
         // Allow cross-origin reads. When a front end fails, the web pages that it served switch to another front end,
         // which is a different origin.
@@ -55,6 +57,7 @@ internal sealed class RpcRouter(IReadOnlyDictionary<(string Name, int ArgumentCo
             RelaxedJsonOptions
         );
         context.Response.ContentLength = response.Length; // This is cheaper than chunked encoding.
+        MessageCounter.Increment();
         await context.Response.BodyWriter.WriteAsync(response, context.RequestAborted);
     }
 

@@ -97,6 +97,10 @@ internal sealed class OlympicsCliOptions
         "--is_clock_sync",
         "Whether the leader synchronizes the clocks."
     );
+    private readonly Option<bool> _enableTotalOrderOption = CreateBooleanOption(
+        "--is_total_order",
+        "Whether the front ends agree on the order of all reads. Without that order, the raffle has no entries."
+    );
     private readonly Option<bool> _enableRaffleOption = CreateBooleanOption(
         "--is_raffle",
         "Whether the dispatcher periodically draws a raffle winner from the client requests."
@@ -112,6 +116,7 @@ internal sealed class OlympicsCliOptions
             _frontEndCountOption,
             _enableElectionsOption,
             _enableClockSyncOption,
+            _enableTotalOrderOption,
             _enableRaffleOption,
             _electionPeriodOption,
             _maxClockSkewOption,
@@ -165,6 +170,7 @@ internal sealed class OlympicsCliOptions
             FrontEndCount = parseResult.GetValue(_frontEndCountOption),
             HoldsElections = parseResult.GetValue(_enableElectionsOption),
             SynchronizesClocks = parseResult.GetValue(_enableClockSyncOption),
+            OrdersRequests = parseResult.GetValue(_enableTotalOrderOption),
             HoldsRaffle = parseResult.GetValue(_enableRaffleOption),
             RafflePeriod = parseResult.GetValue(_rafflePeriodOption) ?? TimeSpan.FromSeconds(5),
             Ring = GetElectionAndClockSettings(parseResult),

@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Threading.Channels;
 using Ordo.Systems.Olympics.Core;
+using Ordo.Systems.Shared.Hosting;
 
 namespace Ordo.Systems.Olympics.Multicast;
 
@@ -77,6 +78,7 @@ internal sealed class WebSocketMulticastLink : IDisposable
             buffer.Write(chunk, 0, received.Count);
             if (received.EndOfMessage)
             {
+                MessageCounter.Increment();
                 yield return JsonSerializer.Deserialize<List<MulticastFrame>>(
                     buffer.GetBuffer().AsSpan(0, (int)buffer.Length)
                 ) ?? [];
@@ -112,6 +114,7 @@ internal sealed class WebSocketMulticastLink : IDisposable
     {
         await foreach (var frame in _sendQueue.Reader.ReadAllAsync(stop))
         {
+            MessageCounter.Increment();
             await socket.SendAsync(frame.AsMemory(), WebSocketMessageType.Text, endOfMessage: true, stop);
         }
     }

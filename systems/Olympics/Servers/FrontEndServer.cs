@@ -28,7 +28,10 @@ internal sealed class FrontEndServer(ServerSettings settings, int number, IPEndP
         var scores = new ScoreService(store, settings.Secret, TimeProvider.System);
         var registry = server.Registry;
         var multicast = new MulticastLoop(number, registry.SelfAddress, registry);
-        server.AddLoop(multicast.JoinGroupAndRunAsync);
+        if (settings.OrdersRequests)
+        {
+            server.AddLoop(multicast.JoinGroupAndRunAsync);
+        }
 
         var methods = TierEndpoints.ForFrontEnd(scores, server.Clock, registry, multicast);
         server.JoinRing(methods, () =>

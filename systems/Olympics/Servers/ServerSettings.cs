@@ -12,6 +12,7 @@ internal sealed record ServerSettings
     public required int FrontEndCount { get; init; }
     public required bool HoldsElections { get; init; }
     public required bool SynchronizesClocks { get; init; }
+    public required bool OrdersRequests { get; init; }
     public required bool HoldsRaffle { get; init; }
     public required TimeSpan RafflePeriod { get; init; }
     public required ElectionAndClockSettings Ring { get; init; }

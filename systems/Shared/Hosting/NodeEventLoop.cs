@@ -47,8 +47,11 @@ internal sealed class NodeEventLoop<TMessage>(
     private Instant Now => default(Instant) + Stopwatch.GetElapsedTime(_startTimestamp);
 
     /// <summary>Posts a message to the node. It waits while the queue is full.</summary>
-    public ValueTask PostMessageAsync(Address from, TMessage message, CancellationToken cancellation) =>
-        _inputs.Writer.WriteAsync(now => node.Receive(from, message, now, _effects), cancellation);
+    public ValueTask PostMessageAsync(Address from, TMessage message, CancellationToken cancellation)
+    {
+        MessageCounter.Increment();
+        return _inputs.Writer.WriteAsync(now => node.Receive(from, message, now, _effects), cancellation);
+    }
 
     /// <summary>Posts a client's request to the node, and returns the node's response.</summary>
     /// <remarks>Cancellation only ends the wait. The request may still take effect.</remarks>
@@ -120,6 +123,11 @@ internal sealed class NodeEventLoop<TMessage>(
 
         foreach (var (to, message) in _effects.OutgoingMessages)
         {
+            if (to != Address.HostProcess)
+            {
+                MessageCounter.Increment();
+            }
+
             if (!to.IsClient || to == Address.HostProcess)
             {
                 send(to, message);

@@ -52,6 +52,29 @@ public sealed class ServerOptionTests
     }
 
     [Fact]
+    public async Task Without_the_total_order_no_read_enters_the_raffle()
+    {
+        await using var olympics = new OlympicsClusterFixture { FrontEndCount = 1 };
+        await using var up = olympics.StartServerProcess(
+            "up",
+            ["--is_total_order", "False", "--raffle_period", "0.05"]
+        );
+        await up.WaitForOutputLineAsync(line => line == "Press CTRL+C to exit");
+
+        var earlierDrawCount = GetDraws().Count;
+        await Eventually.TrueAsync("the dispatcher has drawn ten more times", async () =>
+        {
+            await olympics.SendReadsAsync(olympics.FrontEndAddresses[0]);
+            return GetDraws().Count >= earlierDrawCount + 10;
+        });
+
+        Assert.All(GetDraws(), line => Assert.Equal("Winner of Raffle is No Winner Yet", line));
+
+        List<string> GetDraws() =>
+            [.. up.OutputLines.Where(line => line.StartsWith("Winner", StringComparison.Ordinal))];
+    }
+
+    [Fact]
     public async Task A_front_end_on_another_address_joins_a_running_server()
     {
         await using var olympics = new OlympicsClusterFixture { FrontEndCount = 1 };

@@ -120,7 +120,12 @@ internal sealed class LeaseScaleBench(LockCluster cluster, int leaseCount, TimeS
         {
             // Read the resident memory first, because the probe's garbage collection can reduce it.
             using var process = Process.GetProcessById(member.ProcessId!.Value);
-            results.Add(new MemoryUse(process.WorkingSet64, await HeapProbe.MeasureLiveBytesAsync(process.Id, stop)));
+            results.Add(
+                new MemoryUse(
+                    process.WorkingSet64,
+                    await ProcessProbe.ReadAsync(process.Id, ProcessMetric.LiveBytes, stop)
+                )
+            );
         }
 
         return results;

@@ -27,7 +27,7 @@ internal sealed record LockCluster(TemporaryCluster Processes, string Directory)
             BenchCommand.RunUntilDoneOrInterruptedAsync(async stop =>
             {
                 using var directory = TemporaryDirectory.Create(parsed.GetValue(data), requireDisk: true);
-                HeapProbe.EnableInChildProcesses(directory.Path);
+                ProcessProbe.EnableInChildProcesses(directory.Path);
                 await using var processes = await TemporaryCluster.StartAsync(
                     Path.Combine(directory.Path, "ordo"),
                     MemberCount,

@@ -21,7 +21,7 @@ internal sealed class OrdoEnsemble(TemporaryCluster cluster) : Ensemble
 
     public static async Task<OrdoEnsemble> StartAsync(string directory, CancellationToken stop)
     {
-        HeapProbe.EnableInChildProcesses(directory);
+        ProcessProbe.EnableInChildProcesses(directory);
         var path = Path.Combine(directory, SystemName);
         var ensemble = new OrdoEnsemble(
             await TemporaryCluster.StartAsync(path, MemberCount, stop, executable: Executable)
@@ -31,7 +31,7 @@ internal sealed class OrdoEnsemble(TemporaryCluster cluster) : Ensemble
     }
 
     public override async Task<long?> MeasureLiveHeapAsync(int processId, CancellationToken stop) =>
-        Executable is null ? await HeapProbe.MeasureLiveBytesAsync(processId, stop) : null;
+        Executable is null ? await ProcessProbe.ReadAsync(processId, ProcessMetric.LiveBytes, stop) : null;
 
     public override ValueTask DisposeAsync() => cluster.DisposeAsync();
 }

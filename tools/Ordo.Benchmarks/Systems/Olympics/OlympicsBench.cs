@@ -1,148 +1,80 @@
-using System.Diagnostics;
 using Ordo.CommandLine;
 using Ordo.Systems.Olympics.Api;
-using Ordo.Systems.Olympics.Clients;
-using Ordo.Systems.Olympics.Commands;
 using Ordo.Systems.Olympics.Servers;
-using Ordo.TestKit;
+using static Ordo.Benchmarks.Systems.Experiment;
 
 namespace Ordo.Benchmarks.Systems.Olympics;
 
-/// <summary>Starts a replicated system, kills each server in turn, and measures how long updates pause.</summary>
-internal sealed class OlympicsBench : IAsyncDisposable
+/// <summary>Measures whether the database limits reads, and whether the raffle delays them.</summary>
+internal sealed class OlympicsBench(string variant, int frontEnds, string[] variantOptions)
+    : Deployment(variant, frontEnds)
 {
     public const string CommandName = "olympics";
 
-    private const int ClientCount = 4;
-    private const int DefaultRoundCount = 3;
+    private const string Database = "database";
 
-    private static readonly string[] ServerCommands = ["dispatcher", "database", "frontend 0", "frontend 1"];
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan MaxRecoveryTime = TimeSpan.FromSeconds(60);
+    private readonly HttpRpcClient _client = new(timeoutSeconds: 60);
+    private int _firstFrontEndPort;
 
-    private readonly TemporaryFolder _folder = new();
-    private readonly int _basePort = LocalPorts.FindFreePortRangeStart(
-        BackingCluster.ApiPortOffset + ServerCommands.Length
-    );
-    private readonly Dictionary<string, ChildProcess> _servers = [];
-
-    public static CliCommand CreateCommand()
-    {
-        var rounds = CliOptions.IntegerOption(
-            "--rounds",
-            $"How often each server is killed. Default {DefaultRoundCount}.",
-            1,
-            100
-        );
-        var command = new CliCommand(
-            CommandName,
-            "Measure the failover time of Olympics with --replicated.",
-            $"{BenchmarkCommands.CommandLinePrefix} {CommandName}"
-        )
+    public static CliCommand CreateCommand() =>
+        new Experiment
         {
-            rounds,
-        };
-        command.SetAction(
-            async (parseResult, stop) =>
-            {
-                await using var bench = new OlympicsBench();
-                await bench.RunAsync(
-                    parseResult.GetValue(rounds) ?? DefaultRoundCount,
-                    parseResult.InvocationConfiguration.Output,
-                    stop
-                );
-                return 0;
-            }
-        );
-        return command;
+            Name = CommandName,
+            Title = "Reads of the Olympics service by its number of front ends",
+            SizeTitle = "front ends",
+            Sizes = [2, 4, 8],
+            CreateGroups = sizes => sizes.Select(CreateVariants),
+            Panels =
+            [
+                new("Reads per second", ManyClients, result => result.RequestsPerSecond),
+                new("Database: % of all CPU time", ManyClients, result =>
+                    result.GetCpuPercent(result.GetProcess(Database))
+                ),
+                new("Busiest process: messages per read", ManyClients, result => result.Busiest.Messages),
+                new("Busiest process: CPU µs per read", ManyClients, result => result.Busiest.CpuMicroseconds),
+                new("Median latency in ms", OneClient, result => result.P50Ms),
+                new("99th percentile in ms", OneClient, result => result.P99Ms),
+            ],
+        }.CreateCommand("Measures the database and the raffle of 'ordo systems olympics' with 2 to 8 front ends.");
+
+    public override async Task StartAsync(string directory, CancellationToken stop)
+    {
+        var port = LocalPorts.FindFreePortRangeStart(BackingCluster.ApiPortOffset + 2 + Size);
+        _firstFrontEndPort = port + 2;
+        string[] ports = ["--disp_port", $"{port}", "--db_port", $"{port + 1}", "--fes_port", $"{_firstFrontEndPort}"];
+
+        // With the default period of the raffle, most runs would contain no draw.
+        string[] options = ["--n_servers", $"{Size}", "--data", directory, "--raffle_period", "0.5", .. variantOptions];
+
+        // With --replicated, the first three form the cluster. The retries of waiting servers would slow them down.
+        var frontEndRoles = Enumerable.Range(0, Size).Select(id => $"frontend {id}").ToList();
+        await Task.WhenAll(frontEndRoles[..BackingCluster.MemberFrontEndCount].Append(Database).Select(StartRoleAsync));
+        await StartRoleAsync("dispatcher");
+        await Task.WhenAll(frontEndRoles[BackingCluster.MemberFrontEndCount..].Select(StartRoleAsync));
+
+        Task StartRoleAsync(string role) =>
+            StartServerAsync(role, [CommandName, .. role.Split(' '), .. ports, .. options], "Running", stop);
     }
 
-    public async ValueTask DisposeAsync()
+    public override ValueTask DisposeAsync()
     {
-        foreach (var server in _servers.Values)
-        {
-            await server.KillAsync();
-            server.Dispose();
-        }
-
-        _folder.Dispose();
+        _client.Dispose();
+        return base.DisposeAsync();
     }
 
-    private static async Task AddMedalAsync(OlympicsClient client, CancellationToken stop)
+    protected override async Task<long?> SendAsync(long requestNumber, CancellationToken stop)
     {
-        while (
-            !HttpRpcClient.IsSuccessResponse(
-                await client.AddMedalAsync("Gaul", "Gold", OlympicsCliOptions.ScoreUpdateSecret, stop)
-            )
-        )
-        {
-            await Task.Delay(RetryDelay, stop);
-        }
+        var frontEnd = $"127.0.0.1:{_firstFrontEndPort + (requestNumber % Size)}";
+        var response = await _client.CallAsync(frontEnd, "getMedalTally/Gaul", stop);
+        return HttpRpcClient.IsSuccessResponse(response)
+            ? null
+            : throw new CommandException($"A read from the front end at {frontEnd} failed. {response?["message"]}");
     }
 
-    private async Task RunAsync(long rounds, TextWriter output, CancellationToken stop)
-    {
-        await Task.WhenAll(ServerCommands.Select(server => StartServerAsync(server, stop)));
-        var pauses = ServerCommands.ToDictionary(server => server, _ => new List<double>());
-        for (var round = 0; round < rounds; round++)
-        {
-            foreach (var server in ServerCommands)
-            {
-                pauses[server].Add((await MeasureFailoverAsync(server, stop)).TotalMilliseconds);
-            }
-        }
-
-        await output.WriteLineAsync($"Time from the kill until each of {ClientCount} clients has added a medal:");
-        foreach (var (server, times) in pauses)
-        {
-            await output.WriteLineAsync(
-                $"{server, -12} median {BenchmarkComparison.Median(times):N0} ms, maximum {times.Max():N0} ms"
-            );
-        }
-    }
-
-    private async Task<TimeSpan> MeasureFailoverAsync(string server, CancellationToken stop)
-    {
-        var clients = Enumerable
-            .Range(0, ClientCount)
-            .Select(_ => new OlympicsClient($"127.0.0.1:{_basePort}", _ => { }))
-            .ToList();
-        try
-        {
-            await AddMedalsAsync();
-            var startedAt = Stopwatch.GetTimestamp();
-            await _servers[server].KillAsync();
-            await AddMedalsAsync();
-            var pause = Stopwatch.GetElapsedTime(startedAt);
-            await StartServerAsync(server, stop);
-            return pause;
-        }
-        finally
-        {
-            await Task.WhenAll(clients.Select(client => client.DisposeAsync().AsTask()));
-        }
-
-        Task AddMedalsAsync() =>
-            Task.WhenAll(clients.Select(client => AddMedalAsync(client, stop))).WaitAsync(MaxRecoveryTime, stop);
-    }
-
-    private async Task StartServerAsync(string server, CancellationToken stop)
-    {
-        string[] ports =
+    private static Deployment[] CreateVariants(int size) =>
         [
-            "--disp_port",
-            $"{_basePort}",
-            "--db_port",
-            $"{_basePort + 1}",
-            "--fes_port",
-            $"{_basePort + 2}",
+            new OlympicsBench("default", size, []),
+            new OlympicsBench("replicated", size, ["--replicated"]),
+            new OlympicsBench("no raffle", size, ["--is_raffle", "False", "--is_total_order", "False"]),
         ];
-        _servers.GetValueOrDefault(server)?.Dispose();
-        _servers[server] = ChildProcess.Start(
-            ["systems", CommandName, .. server.Split(' '), .. ports, "--replicated", "--data", _folder.Path],
-            _ => { },
-            executable: Repository.SystemsExecutablePath
-        );
-        await _servers[server].FirstOutputLineTask.WaitAsync(MaxRecoveryTime, stop);
-    }
 }

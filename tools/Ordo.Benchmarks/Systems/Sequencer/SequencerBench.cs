@@ -1,72 +1,74 @@
-using System.CommandLine;
+using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
 using Ordo.CommandLine;
+using Ordo.Systems.Sequencer;
+using Ordo.Systems.Sequencer.Core;
+using static Ordo.Benchmarks.Systems.Experiment;
 
 namespace Ordo.Benchmarks.Systems.Sequencer;
 
-/// <summary>Measures the throughput of the fixed sequencer.</summary>
-internal static class SequencerBench
+/// <summary>Measures how the number of servers affects the fixed sequencer.</summary>
+internal sealed class SequencerBench(int servers) : Deployment("sequencer", servers)
 {
     public const string CommandName = "sequencer";
 
-    public static CliCommand CreateCommand()
-    {
-        var servers = CliOptions.IntegerOption("--servers", "The number of servers. Default 5.", 1, 1000);
-        var processes = new Option<bool>("--processes") { Description = "Run each server in its own process." };
-        var callers = CliOptions.IntegerOption("--callers", "The number of concurrent clients. Default 64.", 1, 10_000);
-        var seconds = CliOptions.SecondsOption("--seconds", "The duration of a round. Default 4.", 0.1, 3600);
-        var rounds = CliOptions.IntegerOption("--rounds", "The number of rounds after the warm-up. Default 5.", 1, 100);
-        var command = new CliCommand(
-            CommandName,
-            "Measures the throughput of the fixed sequencer, and checks that no ID is repeated within a round.",
-            $"{BenchmarkCommands.CommandLinePrefix} {CommandName} --servers 48"
-        )
+    private int _port;
+
+    public static CliCommand CreateCommand() =>
+        new Experiment
         {
-            servers,
-            processes,
-            callers,
-            seconds,
-            rounds,
-        };
-        command.SetAction(
-            async (parsed, stop) =>
-            {
-                var settings = new Settings(
-                    (int)(parsed.GetValue(servers) ?? 5),
-                    parsed.GetValue(processes),
-                    (int)(parsed.GetValue(callers) ?? 64),
-                    parsed.GetValue(seconds) ?? TimeSpan.FromSeconds(4),
-                    (int)(parsed.GetValue(rounds) ?? 5)
-                );
-                await RunAsync(settings, stop);
-                return 0;
-            }
+            Name = CommandName,
+            Title = "The fixed sequencer by its number of servers",
+            SizeTitle = "servers",
+            Sizes = [3, 6, 12, 24, 48],
+            // Idle servers have no timers, so all sizes can run at the same time.
+            CreateGroups = sizes =>
+                [
+                    [.. sizes.Select(size => new SequencerBench(size))],
+                ],
+            Panels =
+            [
+                new("Median latency in ms", OneClient, result => result.P50Ms),
+                new("IDs per second", ManyClients, result => result.RequestsPerSecond),
+                new("Busiest process: messages per ID", OneClient, result => result.Busiest.Messages),
+                new("Busiest process: messages per ID", ManyClients, result => result.Busiest.Messages),
+                new("Busiest process: CPU µs per ID", OneClient, result => result.Busiest.CpuMicroseconds),
+                new("Busiest process: CPU µs per ID", ManyClients, result => result.Busiest.CpuMicroseconds),
+            ],
+        }.CreateCommand("Measures 'ordo systems sequencer' with 3 to 48 servers.");
+
+    public override async Task StartAsync(string directory, CancellationToken stop)
+    {
+        _port = LocalPorts.FindFreePortRangeStart(Size + 1);
+        var config = new SequencerConfig(IPAddress.Loopback, _port, _port + 1, Size);
+        var configPath = Path.Combine(directory, "config.py");
+        await File.WriteAllTextAsync(configPath, config.Format(), stop);
+        await Task.WhenAll(
+            from address in config.ServerAddresses
+            let arguments = new[] { CommandName, "server", $"{address}", "--data", directory }
+            select StartServerAsync($"server {address.Port}", arguments, "Listenning on server", stop)
         );
-        return command;
+        string[] sequencer = [CommandName, "up", "--external-servers", "--config", configPath, "--data", directory];
+        await StartServerAsync("sequencer", sequencer, SequencerNode.ReadyLine, stop);
     }
 
-    private static async Task RunAsync(Settings settings, CancellationToken stop)
+    protected override async Task<long?> SendAsync(long requestNumber, CancellationToken stop)
     {
-        await using var sequencer = new SequencerProcess(settings.Servers, settings.UseProcesses);
-        var startupTime = await sequencer.WaitUntilReadyAsync(stop);
-        await MeasureAsync(); // The warm-up does not count.
-        List<double> rates = [];
-        for (var round = 0; round < settings.Rounds; round++)
+        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        await socket.ConnectAsync(IPAddress.Loopback, _port, stop);
+        await socket.SendAsync("get"u8.ToArray(), stop);
+        var response = new byte[32];
+        var length = await socket.ReceiveAsync(response, stop);
+        return long.Parse(response.AsSpan(0, length), CultureInfo.InvariantCulture);
+    }
+
+    /// <summary>Shows when the sequencer stops waiting for a server, which distorts a round.</summary>
+    protected override void OnOutputLine(string line)
+    {
+        if (line.Contains("is not live", StringComparison.Ordinal))
         {
-            rates.Add(await MeasureAsync());
+            StandardError.WriteLine(line);
         }
-
-        var table = new TextTable("median IDs/s", "range", "ready after", "servers skipped");
-        table.AddRow(
-            $"{BenchmarkComparison.Median(rates):F0}",
-            $"{rates.Min():F0} to {rates.Max():F0}",
-            $"{startupTime.TotalSeconds:F1} s",
-            $"{sequencer.SkippedServerCount}"
-        );
-        table.WriteToConsole();
-
-        Task<double> MeasureAsync() =>
-            SequencerLoad.MeasureIdsPerSecondAsync(sequencer.Address, settings.Callers, settings.RoundDuration, stop);
     }
-
-    private sealed record Settings(int Servers, bool UseProcesses, int Callers, TimeSpan RoundDuration, int Rounds);
 }
