@@ -1,4 +1,3 @@
-using Ordo.Benchmarks.Locks;
 using Ordo.Cli.Local;
 
 namespace Ordo.Benchmarks.Tree;
