@@ -6,7 +6,7 @@ namespace Ordo.Systems.Shared.Peers;
 /// <param name="Encode">Converts a message to bytes.</param>
 /// <param name="Decode">Converts bytes to a message, or throws a <see cref="FormatException"/>.</param>
 /// <param name="ReportError">Prints why a peer or a message was rejected.</param>
-/// <param name="ForeignPeerAdvice">Tells the user what to do if the other end is not an Ordo server.</param>
+/// <param name="ForeignPeerAdvice">The remedy to print if the other end is not an Ordo server.</param>
 internal sealed record PeerOptions<TMessage>(
     string ProtocolName,
     int OwnNumber,

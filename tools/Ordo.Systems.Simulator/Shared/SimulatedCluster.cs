@@ -68,7 +68,7 @@ internal sealed class SimulatedCluster<TMessage>(
     /// <summary>Decides whether a fault may crash a node now. By default, any node may crash at any time.</summary>
     public Func<int, bool> CanCrash { get; set; } = _ => true;
 
-    /// <summary>Whether a node is told of a failed connection only if the peer is down.</summary>
+    /// <summary>Whether a node is notified of a failed connection only if the peer is down.</summary>
     public bool ReportsOnlyRefusedConnections { get; init; }
 
     /// <summary>Returns a running node, or null if it is down.</summary>
