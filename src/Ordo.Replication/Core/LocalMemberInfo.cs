@@ -16,6 +16,9 @@ public readonly record struct StepTime(Instant Now, long WallClockUnixMs)
     public Instant ClusterClockInstant { get; init; } = Now;
 }
 
+/// <summary>How much of a peer's snapshot a member has. Both values are 0 until a peer has offered one.</summary>
+public sealed record SnapshotTransferProgress(long ReceivedBytes, long TotalBytes);
+
 /// <summary>An immutable copy of a member's status after a step.</summary>
 public sealed record LocalMemberInfo
 {
@@ -29,6 +32,9 @@ public sealed record LocalMemberInfo
 
     /// <summary>The moving average of the duration of log flushes, or zero if there has been no flush.</summary>
     public TimeSpan FlushTime { get; init; }
+
+    /// <summary>The progress of the snapshot that the member needs to catch up, or null if it needs none.</summary>
+    public SnapshotTransferProgress? SnapshotTransfer { get; init; }
 
     /// <summary>The latest cluster configuration that this member has applied.</summary>
     public required ClusterConfiguration Configuration { get; init; }

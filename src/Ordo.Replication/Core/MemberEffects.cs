@@ -151,7 +151,14 @@ public sealed record MemberStatus(
     StateHash StateHash,
     long MaxBudgetBytes = 0,
     TimeSpan FlushTime = default
-) : PeerMessage;
+) : PeerMessage
+{
+    /// <summary>The last applied entry that is on the member's own disk. Peers retain the log after it.</summary>
+    public LogIndex StoredIndex { get; init; }
+
+    /// <inheritdoc cref="LocalMemberInfo.SnapshotTransfer"/>
+    public SnapshotTransferProgress? SnapshotTransfer { get; init; }
+}
 
 /// <summary>
 /// Commands that a member forwards to the leader, numbered consecutively from <paramref name="FirstCommandNumber"/>.

@@ -113,6 +113,10 @@ internal static class ProtobufMapper
             ResultChainHash = status.StateHash.ResultChainHash,
             MaxBudgetBytes = status.MaxBudgetBytes,
             FlushTimeMicroseconds = uint.CreateSaturating(status.FlushTime.TotalMicroseconds),
+            StoredIndex = status.StoredIndex.Value,
+            SnapshotTransfer = status.SnapshotTransfer is var (received, total)
+                ? new SnapshotTransferMessage { ReceivedBytes = received, TotalBytes = total }
+                : null,
         };
 
     public static MemberStatus? ToStatus(StatusMessage? message)
@@ -122,7 +126,9 @@ internal static class ProtobufMapper
             return null;
         }
 
-        if (!MemoryBudget.IsValid(message.MaxBudgetBytes))
+        var transfer = message.SnapshotTransfer;
+        var isTransferInvalid = transfer?.ReceivedBytes < 0 || transfer?.ReceivedBytes > transfer?.TotalBytes;
+        if (!MemoryBudget.IsValid(message.MaxBudgetBytes) || message.StoredIndex < 0 || isTransferInvalid)
         {
             return null;
         }
@@ -135,7 +141,11 @@ internal static class ProtobufMapper
             new StateHash(message.ContentHash, message.ResultChainHash),
             message.MaxBudgetBytes,
             TimeSpan.FromMicroseconds(message.FlushTimeMicroseconds)
-        );
+        )
+        {
+            StoredIndex = new LogIndex(message.StoredIndex),
+            SnapshotTransfer = transfer is null ? null : new(transfer.ReceivedBytes, transfer.TotalBytes),
+        };
     }
 
     public static MembershipRequestMessage ToMessage(ForwardedMembershipRequest forwarded) =>
