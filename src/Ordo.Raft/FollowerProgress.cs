@@ -15,7 +15,10 @@ internal enum ReplicationMode
     /// <summary>The leader sends messages without waiting for replies, up to the in-flight limit.</summary>
     Pipeline,
 
-    /// <summary>The leader sends a snapshot, because the entries that the follower needs were compacted.</summary>
+    /// <summary>
+    /// The follower may need compacted entries. The leader probes with <see cref="LogCompacted"/> until the follower
+    /// acknowledges an index from which the leader's log continues, if necessary after installing a snapshot.
+    /// </summary>
     Snapshot,
 }
 
@@ -25,7 +28,6 @@ internal enum ReplicationMode
 internal sealed class FollowerProgress(MemberId member)
 {
     private readonly Queue<(LogIndex LastIndex, long Bytes)> _inflightAppends = new();
-    private bool _wasActiveInPreviousQuorumCheck;
 
     public MemberId Member { get; } = member;
 
@@ -38,7 +40,7 @@ internal sealed class FollowerProgress(MemberId member)
     public LogIndex NextIndex { get; private set; }
 
     /// <summary>
-    /// Whether the leader awaits the reply to a probe. A probe is an append message that tests where the logs match.
+    /// Whether the leader awaits the reply to a probe. A probe is a message that tests where the logs match.
     /// </summary>
     public bool IsProbeInFlight { get; set; }
 
@@ -47,13 +49,6 @@ internal sealed class FollowerProgress(MemberId member)
 
     /// <summary>Whether the follower has replied since the last quorum check.</summary>
     public bool IsRecentlyActive { get; set; }
-
-    /// <summary>
-    /// Whether the follower has replied since the second-to-last quorum check. Each check resets
-    /// <see cref="IsRecentlyActive"/>. If only that flag counted, the leader would abandon a snapshot transfer right
-    /// after every check.
-    /// </summary>
-    public bool WasActiveInLastTwoQuorumChecks => IsRecentlyActive || _wasActiveInPreviousQuorumCheck;
 
     /// <summary>
     /// The latest heartbeat round that the follower has acknowledged. The leader numbers its heartbeat broadcasts, and
@@ -79,30 +74,14 @@ internal sealed class FollowerProgress(MemberId member)
     /// </summary>
     public LogIndex CommitIndexAwaitedByClients { get; set; }
 
-    /// <summary>The number of snapshot bytes that the follower has written to disk.</summary>
-    public long SnapshotAckedOffset { get; set; }
-
-    /// <summary>The number of snapshot bytes that are acknowledged or in flight.</summary>
-    public long SnapshotSentOffset { get; set; }
-
-    public bool IsSnapshotSendPaused { get; set; }
-
-    /// <summary>The snapshot part that was last read from disk for this follower.</summary>
-    public SnapshotPart? BufferedSnapshotPart { get; set; }
-
-    public bool IsSnapshotReadPending { get; set; }
+    /// <summary>The first entry of the latest read from the disk for this follower, or 0.</summary>
+    public LogIndex IndexRequestedFromDisk { get; set; }
 
     /// <summary>
-    /// Whether the leader waits for a reply after each snapshot chunk. The leader slows down like this when chunks were
-    /// lost or the follower ignored them.
+    /// The heartbeat round in which the last probe was sent. If the follower answers a later heartbeat before it
+    /// answers that probe, the leader assumes that the probe was lost.
     /// </summary>
-    public bool IsSendingOneChunkAtATime { get; set; }
-
-    /// <summary>
-    /// The heartbeat round in which the last probe or snapshot chunk was sent. If the follower answers a later
-    /// heartbeat before it answers that probe or chunk, the leader assumes that the probe or chunk was lost.
-    /// </summary>
-    public long HeartbeatRoundAtLastProbeOrChunk { get; set; }
+    public long HeartbeatRoundAtLastProbe { get; private set; }
 
     public int InflightAppendCount => _inflightAppends.Count;
 
@@ -115,7 +94,6 @@ internal sealed class FollowerProgress(MemberId member)
         MatchIndex = default;
         AckedHeartbeatRound = 0;
         IsRecentlyActive = true;
-        _wasActiveInPreviousQuorumCheck = false;
         SentCommitIndex = default;
         CommitIndexAwaitedByClients = default;
         LastIndexSentBeforeHeartbeat = default;
@@ -123,10 +101,10 @@ internal sealed class FollowerProgress(MemberId member)
         BecomeProbe(lastIndex + 1);
     }
 
-    public void StartNewQuorumCheckPeriod()
+    public void OnProbeSent(long heartbeatRound)
     {
-        _wasActiveInPreviousQuorumCheck = IsRecentlyActive;
-        IsRecentlyActive = false;
+        IsProbeInFlight = true;
+        HeartbeatRoundAtLastProbe = heartbeatRound;
     }
 
     /// <summary>
@@ -150,18 +128,13 @@ internal sealed class FollowerProgress(MemberId member)
         NextIndex = LogIndex.Max(nextIndex, MatchIndex + 1);
         IsProbeInFlight = false;
         ProbeLastIndex = default;
-        ClearSnapshotBuffer();
         ClearInflightAppends();
     }
 
     public void BecomeSnapshot()
     {
         Mode = ReplicationMode.Snapshot;
-        SnapshotAckedOffset = 0;
-        SnapshotSentOffset = 0;
-        IsSnapshotSendPaused = false;
-        IsSendingOneChunkAtATime = false;
-        ClearSnapshotBuffer();
+        IsProbeInFlight = false;
         ClearInflightAppends();
     }
 
@@ -199,7 +172,6 @@ internal sealed class FollowerProgress(MemberId member)
     {
         Mode = ReplicationMode.Pipeline;
         NextIndex = LogIndex.Max(MatchIndex, receivedIndex) + 1;
-        ClearSnapshotBuffer();
         ClearInflightAppends();
     }
 
@@ -207,11 +179,6 @@ internal sealed class FollowerProgress(MemberId member)
     {
         _inflightAppends.Clear();
         InflightBytes = 0;
-    }
-
-    private void ClearSnapshotBuffer()
-    {
-        BufferedSnapshotPart = null;
-        IsSnapshotReadPending = false;
+        IndexRequestedFromDisk = default;
     }
 }

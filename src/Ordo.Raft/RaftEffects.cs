@@ -31,19 +31,11 @@ public sealed class RaftEffects
     /// <summary>Read barriers that failed, usually because the leader changed. They are safe to retry.</summary>
     public List<long> FailedReadBarriers { get; } = [];
 
-    /// <summary>Whether the caller must open the newest snapshot, because a lagging follower needs a copy.</summary>
-    public bool ShouldOpenOutgoingSnapshot { get; set; }
-
-    /// <summary>The parts of the open snapshot to read, each with its recipient and byte offset.</summary>
-    public List<(MemberId To, long Offset)> SnapshotPartsToRead { get; } = [];
-
-    /// <summary>Whether the open snapshot is no longer needed.</summary>
-    public bool ShouldCloseOutgoingSnapshot { get; set; }
-
     /// <summary>
-    /// Parts of the leader's snapshot. The caller writes them in order, and installs the snapshot after the last one.
+    /// Entries to read from the disk and pass to <see cref="RaftMachine.OnEntriesRead"/>. If they cannot be read, the
+    /// caller must save a snapshot and call <see cref="RaftMachine.CompactLog"/> instead.
     /// </summary>
-    public List<SnapshotPart> ReceivedSnapshotParts { get; } = [];
+    public List<EntriesToRead> EntriesToRead { get; } = [];
 
     public void Clear()
     {
@@ -52,10 +44,7 @@ public sealed class RaftEffects
         CommittedEntries.Clear();
         CompletedReadBarriers.Clear();
         FailedReadBarriers.Clear();
-        ShouldOpenOutgoingSnapshot = false;
-        SnapshotPartsToRead.Clear();
-        ShouldCloseOutgoingSnapshot = false;
-        ReceivedSnapshotParts.Clear();
+        EntriesToRead.Clear();
     }
 }
 
@@ -83,13 +72,5 @@ public sealed record PersistBatch(
     LogIndex CommitIndex
 );
 
-/// <summary>A byte range of the snapshot that includes all entries up to <paramref name="Index"/>.</summary>
-/// <remarks>A received part at offset 0 starts a new transfer, so the caller must discard earlier parts.</remarks>
-/// <param name="TotalBytes">The size of the whole snapshot, or 0 to abort the transfer.</param>
-public sealed record SnapshotPart(LogIndex Index, Term Term, long Offset, long TotalBytes, ReadOnlyMemory<byte> Bytes)
-{
-    /// <summary>The exclusive end of the range.</summary>
-    public long EndOffset => Offset + Bytes.Length;
-
-    public bool IsLast => TotalBytes > 0 && EndOffset == TotalBytes;
-}
+/// <summary>Committed entries that a follower needs and that are no longer in memory, including both ends.</summary>
+public sealed record EntriesToRead(MemberId To, LogIndex First, LogIndex Last);

@@ -102,16 +102,15 @@ public sealed class RaftLog
 
     /// <summary>
     /// Returns the index up to which the caller can compact the log. The result keeps the newest entries up to
-    /// <paramref name="from"/>. <paramref name="maxEntries"/> limits their count, and <paramref name="maxBytes"/>
-    /// limits their total size.
+    /// <paramref name="from"/> that fit in <paramref name="retainedBytes"/>.
     /// </summary>
-    public LogIndex FindCompactionIndex(LogIndex from, int maxEntries, long maxBytes)
+    public LogIndex FindCompactionIndex(LogIndex from, long retainedBytes)
     {
         var index = from;
-        for (; index > LastCompactedIndex && from - index < maxEntries; index -= 1)
+        for (; index > LastCompactedIndex; index -= 1)
         {
-            maxBytes -= this[index].EstimatedBytes;
-            if (maxBytes < 0)
+            retainedBytes -= this[index].EstimatedBytes;
+            if (retainedBytes < 0)
             {
                 break;
             }

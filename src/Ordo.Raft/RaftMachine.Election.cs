@@ -212,7 +212,6 @@ public sealed partial class RaftMachine
     private void ClearOwnLeadershipState()
     {
         AbandonLeaderReads();
-        CloseOutgoingSnapshot();
         _leadershipTransferTarget = MemberId.None;
         _lastIndexMatchingLeader = default;
         _leaderCommitIndex = default;
@@ -246,7 +245,7 @@ public sealed partial class RaftMachine
     private bool CheckQuorum()
     {
         var activeVoters = CountVotersWhere(voter => voter.IsRecentlyActive);
-        Array.ForEach(_peerProgress, progress => progress.StartNewQuorumCheckPeriod());
+        Array.ForEach(_peerProgress, progress => progress.IsRecentlyActive = false);
 
         _quorumCheckDeadline = _now + _options.ElectionTimeoutMin;
         return activeVoters >= _voters.QuorumSize;
@@ -276,7 +275,7 @@ public sealed partial class RaftMachine
         _leaderCommitIndex = default;
         _lastIndexAckedToLeader = default;
         _isAppendAckDue = false;
-        AbortIncomingSnapshot();
+        _leaderLog = null;
         SetHardState(term, vote);
     }
 

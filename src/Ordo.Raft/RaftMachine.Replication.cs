@@ -106,60 +106,65 @@ public sealed partial class RaftMachine
 
     private void ReplicateToFollowers()
     {
-        UpdateReplicatedIndex();
         foreach (var progress in _peerProgress)
         {
-            SendEntriesOrSnapshot(progress);
+            SendEntries(progress);
             SendCommitNotice(progress);
         }
 
         SendTimeoutNowIfTargetCaughtUp();
-        if (_outgoingSnapshot is not null && !IsSendingSnapshot())
-        {
-            CloseOutgoingSnapshot();
-        }
     }
 
-    private void SendEntriesOrSnapshot(FollowerProgress follower)
+    private void SendEntries(FollowerProgress follower)
     {
-        if (follower.Mode != ReplicationMode.Snapshot && follower.NextIndex <= _log.LastCompactedIndex)
+        // Entries on the disk are read only for a follower whose log is known to match, and never for a probe.
+        var lastUnavailable = follower.Mode == ReplicationMode.Probe ? _log.LastCompactedIndex : _logStartIndex;
+        if (follower.Mode != ReplicationMode.Snapshot && follower.NextIndex <= lastUnavailable)
         {
             follower.BecomeSnapshot();
         }
 
         switch (follower.Mode)
         {
-            case ReplicationMode.Snapshot:
-                SendSnapshotChunks(follower);
+            case ReplicationMode.Snapshot when !follower.IsProbeInFlight:
+                Send(follower.Member, new LogCompacted(Term, _logStartIndex, CommitIndex));
+                follower.OnProbeSent(_heartbeatRound);
                 break;
             case ReplicationMode.Probe when !follower.IsProbeInFlight:
-                follower.ProbeLastIndex = SendAppendEntries(follower);
-                follower.IsProbeInFlight = true;
-                follower.HeartbeatRoundAtLastProbeOrChunk = _heartbeatRound;
+                follower.ProbeLastIndex = SendAppendEntries(follower, _log);
+                follower.OnProbeSent(_heartbeatRound);
+                break;
+            case ReplicationMode.Pipeline when follower.NextIndex <= _log.LastCompactedIndex:
+                RequestEntriesFromDisk(follower);
                 break;
             case ReplicationMode.Pipeline:
-                while (
-                    follower.NextIndex <= _log.LastIndex
-                    && follower.InflightAppendCount < _options.MaxInflightAppends
-                    && follower.InflightBytes < _options.MaxInflightBytes
-                )
+                while (follower.NextIndex <= _log.LastIndex && HasCapacityToSend(follower))
                 {
-                    var last = SendAppendEntries(follower);
-                    follower.OnEntriesSent(last, _log.MeasureEntries(follower.NextIndex, last));
+                    SendNextEntries(follower, _log);
                 }
 
                 break;
         }
     }
 
-    private LogIndex SendAppendEntries(FollowerProgress follower)
+    private bool HasCapacityToSend(FollowerProgress follower) =>
+        follower.InflightAppendCount < _options.MaxInflightAppends
+        && follower.InflightBytes < _options.MaxInflightBytes;
+
+    private void SendNextEntries(FollowerProgress follower, RaftLog log)
+    {
+        var last = SendAppendEntries(follower, log);
+        follower.OnEntriesSent(last, log.MeasureEntries(follower.NextIndex, last));
+    }
+
+    private LogIndex SendAppendEntries(FollowerProgress follower, RaftLog log)
     {
         var previous = follower.NextIndex - 1;
-        var previousTerm = _log.TermAt(previous) ?? throw new RaftInvariantException($"Entry {previous} is compacted.");
-        var entries = _log.Slice(follower.NextIndex, _options.MaxAppendBytes);
+        var previousTerm = log.TermAt(previous) ?? throw new RaftInvariantException($"Entry {previous} is compacted.");
+        var entries = log.Slice(follower.NextIndex, _options.MaxAppendBytes);
         var last = previous + entries.Length;
         follower.SentCommitIndex = LogIndex.Max(follower.SentCommitIndex, LogIndex.Min(CommitIndex, last));
-        Send(follower.Member, new AppendRequest(Term, previous, previousTerm, CommitIndex, entries, _replicatedIndex));
+        Send(follower.Member, new AppendRequest(Term, previous, previousTerm, CommitIndex, entries));
         return last;
     }
 
@@ -184,7 +189,6 @@ public sealed partial class RaftMachine
     private void HandleAppendEntries(MemberId from, AppendRequest request)
     {
         OnLeaderContact(from);
-        _replicatedIndex = request.ReplicatedIndex;
         var previous = request.PrevLogIndex;
         var entries = request.Entries.Span;
         if (previous <= CommitIndex)
@@ -275,7 +279,7 @@ public sealed partial class RaftMachine
     /// </summary>
     private void AcknowledgeFlushedEntries()
     {
-        var flushed = LogIndex.Min(_lastIndexMatchingLeader, _log.FlushedIndex);
+        var flushed = GetIndexToAcknowledge();
         if (
             Leader.IsNone
             || (
@@ -290,6 +294,15 @@ public sealed partial class RaftMachine
         _lastIndexAckedToLeader = flushed;
         _isAppendAckDue = false;
         Send(Leader, new AppendAccepted(Term, flushed));
+    }
+
+    private LogIndex GetIndexToAcknowledge()
+    {
+        var index = LogIndex.Min(_lastIndexMatchingLeader, _log.FlushedIndex);
+
+        // No commit waits for entries that are already committed, so those are acknowledged only once they are applied.
+        // A follower that catches up would otherwise receive a long log faster than it can remove it from memory.
+        return index > CommitIndex ? index : LogIndex.Max(_lastIndexAckedToLeader, LogIndex.Min(index, _lastApplied));
     }
 
     private void HandleAppendAccepted(MemberId from, AppendAccepted reply)
@@ -323,7 +336,7 @@ public sealed partial class RaftMachine
         var logsMatch = follower.Mode switch
         {
             ReplicationMode.Probe => receivedIndex >= follower.NextIndex - 1 || advanced,
-            ReplicationMode.Snapshot => follower.MatchIndex >= _log.LastCompactedIndex,
+            ReplicationMode.Snapshot => follower.MatchIndex >= _logStartIndex,
             _ => false,
         };
         if (logsMatch)
@@ -361,15 +374,7 @@ public sealed partial class RaftMachine
     {
         OnLeaderContact(from);
         AdvanceCommit(heartbeat.LeaderCommit);
-        Send(
-            from,
-            new HeartbeatReply(
-                Term,
-                heartbeat.Round,
-                _lastIndexMatchingLeader,
-                LogIndex.Min(_lastIndexMatchingLeader, _log.FlushedIndex)
-            )
-        );
+        Send(from, new HeartbeatReply(Term, heartbeat.Round, _lastIndexMatchingLeader, GetIndexToAcknowledge()));
     }
 
     private void HandleCommitNotice(MemberId from, CommitNotice notice)
@@ -392,7 +397,7 @@ public sealed partial class RaftMachine
             progress.Mode == ReplicationMode.Pipeline
                 ? reply.Round >= progress.LossDetectionHeartbeatRound
                     && reply.ReceivedIndex < progress.LastIndexSentBeforeHeartbeat
-                : reply.Round > progress.HeartbeatRoundAtLastProbeOrChunk;
+                : reply.Round > progress.HeartbeatRoundAtLastProbe;
         if (lost)
         {
             ResendUnacknowledgedData(progress); // Data sent before the acknowledged heartbeat was lost.
@@ -406,12 +411,7 @@ public sealed partial class RaftMachine
     {
         switch (progress.Mode)
         {
-            case ReplicationMode.Snapshot:
-                progress.SnapshotSentOffset = progress.SnapshotAckedOffset;
-                progress.IsSnapshotSendPaused = false;
-                progress.IsSendingOneChunkAtATime = true;
-                break;
-            case ReplicationMode.Probe:
+            case ReplicationMode.Snapshot or ReplicationMode.Probe:
                 progress.IsProbeInFlight = false;
                 break;
             case ReplicationMode.Pipeline:

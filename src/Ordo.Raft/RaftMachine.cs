@@ -101,7 +101,7 @@ public sealed partial class RaftMachine
 
         CommitIndex = LogIndex.Max(recovery.SnapshotIndex, LogIndex.Min(recovery.CommitIndex, _log.LastIndex));
         _lastApplied = recovery.SnapshotIndex;
-        _latestSnapshotIndex = recovery.SnapshotIndex;
+        _logStartIndex = recovery.SnapshotIndex;
         ResetElectionTimer();
         if (_voters.Count == 1 && IsVoter)
         {
@@ -258,7 +258,7 @@ public sealed partial class RaftMachine
 
     /// <summary>Records whether the disk has free space.</summary>
     /// <remarks>
-    /// On a full disk, a follower ignores new entries and snapshots, and a leader tries to transfer leadership.
+    /// On a full disk, a follower ignores new entries, and a leader tries to transfer leadership.
     /// </remarks>
     public void OnFreeSpaceChanged(bool hasFreeSpace, Instant now)
     {
@@ -283,6 +283,8 @@ public sealed partial class RaftMachine
             AdvanceCommitIndexByQuorum();
         }
 
+        EvictAppliedEntries();
+        EmitCommittedEntries();
         if (Role == RaftRole.Leader)
         {
             AdvanceReadIndexRounds();
@@ -293,7 +295,6 @@ public sealed partial class RaftMachine
             AcknowledgeFlushedEntries();
         }
 
-        EmitCommittedEntries();
         if (diskIdle && !_isPersistInFlight)
         {
             EmitPersistBatchIfNeeded();
@@ -352,11 +353,8 @@ public sealed partial class RaftMachine
             case ReadIndexReply reply:
                 HandleReadIndexReply(reply);
                 break;
-            case SnapshotChunk chunk:
-                HandleSnapshotChunk(from, chunk);
-                break;
-            case SnapshotProgress progress:
-                HandleSnapshotProgress(from, progress);
+            case LogCompacted log:
+                HandleLogCompacted(from, log);
                 break;
             case TimeoutNow:
                 HandleTimeoutNow(from);
@@ -378,9 +376,9 @@ public sealed partial class RaftMachine
             case VoteRequest:
                 Send(from, new VoteReply(Term, Granted: false));
                 break;
-            case AppendRequest or Heartbeat or SnapshotChunk:
+            case AppendRequest or Heartbeat or LogCompacted:
                 // This reply carries nothing but the term. The sender may lead the new term too, and would then apply
-                // an old index, offset or round number to its current log, snapshot transfer or reads.
+                // an old index or round number to its current log or reads.
                 Send(from, new HeartbeatReply(Term, Round: 0, default, default));
                 break;
         }
@@ -488,11 +486,6 @@ public sealed partial class RaftMachine
             _lastApplied += 1;
             _effects.CommittedEntries.Add(_log[_lastApplied]);
             bytes += _log[_lastApplied].Command.Length;
-        }
-
-        if (_incomingSnapshotIndex <= _lastApplied)
-        {
-            AbortIncomingSnapshot(); // This member has caught up from the log and needs no snapshot.
         }
     }
 }

@@ -26,14 +26,12 @@ public sealed record VoteRequest(Term Term, LogIndex LastLogIndex, Term LastLogT
 public sealed record VoteReply(Term Term, bool Granted) : RaftMessage(Term);
 
 /// <summary>AppendEntries (paper figure 2). Unlike in the paper, heartbeats are a separate message.</summary>
-/// <param name="ReplicatedIndex">An index up to which every member has flushed the log, or 0.</param>
 public sealed record AppendRequest(
     Term Term,
     LogIndex PrevLogIndex,
     Term PrevLogTerm,
     LogIndex LeaderCommit,
-    ReadOnlyMemory<RaftEntry> Entries,
-    LogIndex ReplicatedIndex = default
+    ReadOnlyMemory<RaftEntry> Entries
 ) : RaftMessage(Term);
 
 /// <summary>Confirms that the follower has flushed the leader's entries up to <paramref name="MatchIndex"/>.</summary>
@@ -68,18 +66,11 @@ public sealed record ReadIndexRequest(Term Term, long RequestId) : RaftMessage(T
 /// <summary>Carries the read index, after a quorum has confirmed that the sender is still the leader.</summary>
 public sealed record ReadIndexReply(Term Term, long RequestId, LogIndex ReadIndex) : RaftMessage(Term);
 
-/// <summary>One piece of a snapshot (paper §7, figure 13).</summary>
-public sealed record SnapshotChunk(
-    Term Term,
-    LogIndex LastIncludedIndex,
-    Term LastIncludedTerm,
-    long Offset,
-    long TotalBytes,
-    ReadOnlyMemory<byte> Bytes
-) : RaftMessage(Term);
-
-/// <summary>The follower's disk has the snapshot up to <paramref name="NextOffset"/>.</summary>
-public sealed record SnapshotProgress(Term Term, LogIndex LastIncludedIndex, long NextOffset) : RaftMessage(Term);
+/// <summary>
+/// Reports that the leader has only the entries after <paramref name="StartIndex"/>. It takes the place of
+/// InstallSnapshot (paper §7). A follower that lacks earlier entries fetches a snapshot itself.
+/// </summary>
+public sealed record LogCompacted(Term Term, LogIndex StartIndex, LogIndex LeaderCommit) : RaftMessage(Term);
 
 /// <summary>Asks the target of a leadership transfer to start an election immediately (thesis §3.10).</summary>
 public sealed record TimeoutNow(Term Term) : RaftMessage(Term);

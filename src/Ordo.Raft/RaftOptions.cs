@@ -82,19 +82,9 @@ public sealed record RaftOptions
     /// <summary>A step emits no further committed entries once it has emitted this many bytes.</summary>
     public int MaxAppliedBytesPerStep { get; init; } = 128 * 1024;
 
-    /// <summary>How long a follower ignores snapshot chunks after a transfer failed on a full disk.</summary>
-    public TimeSpan SnapshotDiskFullRetryDelay { get; init; } = TimeSpan.FromSeconds(5);
-
-    /// <summary>The size of a snapshot chunk in a message. The default is 64 KiB, and the maximum is 1 MiB.</summary>
-    public int SnapshotChunkBytes { get; init; } = 64 * 1024;
-
     /// <summary>
-    /// About how many bytes of applied entries may stay in memory for followers that lag behind or are receiving a
-    /// snapshot. A follower that needs older entries gets a new snapshot. If the last snapshot that this member sent
-    /// was larger, its size is the limit instead. The default is 1 GiB.
+    /// About how many bytes of applied entries stay in memory for followers that lag behind. Older entries are read
+    /// from the disk.
     /// </summary>
-    public long MaxRetainedLogBytes { get; init; } = 1024L * 1024 * 1024;
-
-    /// <summary>The maximum number of unacknowledged snapshot chunks per follower.</summary>
-    public int MaxInflightSnapshotChunks { get; init; } = 32;
+    public long MaxCachedLogBytes { get; init; } = 8 * 1024 * 1024;
 }

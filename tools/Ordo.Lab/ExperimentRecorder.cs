@@ -194,7 +194,7 @@ internal sealed class ExperimentRecorder
             PreVoteRequest or VoteRequest or TimeoutNow => "vote",
             PreVoteReply or VoteReply => "voted",
             ForwardedCommands or ForwardRejected => "command",
-            SnapshotChunk or SnapshotProgress => "snapshot",
+            SnapshotRequest or SnapshotReply => "snapshot",
             _ => "heartbeat",
         };
 

@@ -37,8 +37,8 @@ public interface ILogBackend
     /// </summary>
     bool ShouldExpireLeases { get; }
 
-    /// <summary>Whether another member cannot catch up until this member saves a snapshot.</summary>
-    bool NeedsNewSnapshot => false;
+    /// <summary>The snapshots with which this member can catch up, or null if the log is sufficient.</summary>
+    SnapshotRange? NeededSnapshot { get; }
 
     /// <summary>
     /// Whether the member should call <see cref="PublishStatus"/> now instead of at the next interval.
@@ -83,7 +83,7 @@ public interface ILogBackend
     /// </summary>
     void PersistCommitIndex();
 
-    /// <summary>Reports confirmed read barriers to the read queue, and adds the snapshot I/O to the effects.</summary>
+    /// <summary>Reports confirmed read barriers to the read queue, and adds reads of the log to the effects.</summary>
     /// <param name="appliedCount">
     /// How many of the <see cref="CommittedEntries"/> the member has applied. The backend must offer the others again,
     /// and request the next step at once.
@@ -91,10 +91,11 @@ public interface ILogBackend
     /// <param name="effects">The effects of this step.</param>
     void EndStep(int appliedCount, MemberEffects effects);
 
-    /// <summary>Reports a durable snapshot. The backend may discard the entries that it covers.</summary>
-    /// <param name="index">The last entry that the snapshot covers.</param>
-    /// <param name="isRepair">Whether the snapshot replaces one that may be corrupt.</param>
-    void OnSnapshotSaved(LogIndex index, bool isRepair);
+    /// <summary>Reports a durable snapshot that ends at the index.</summary>
+    void OnSnapshotSaved(LogIndex index);
+
+    /// <summary>Lets the backend discard the entries up to an index. A durable snapshot includes them.</summary>
+    void ReleaseEntries(LogIndex index);
 
     /// <summary>Continues the log after a snapshot that came from another member and is now durable.</summary>
     /// <returns>

@@ -89,7 +89,8 @@ internal sealed class RaftLogBackend : ILogBackend
 
     public bool ShouldExpireLeases => IsReadyLeader;
 
-    public bool NeedsNewSnapshot => Raft.NeedsNewSnapshot;
+    public SnapshotRange? NeededSnapshot =>
+        Raft.NeededSnapshot is var (min, max) ? new SnapshotRange(min, max, MinTerm: default) : null;
 
     /// <summary>True after a leader change, and when a new leader has determined the cluster time.</summary>
     public bool ShouldPublishStatus { get; private set; }
@@ -164,17 +165,8 @@ internal sealed class RaftLogBackend : ILogBackend
             case PeerDisconnectedInput connection:
                 Raft.OnPeerDisconnected(connection.Peer, Now);
                 break;
-            case SnapshotOpenedInput opened:
-                Raft.OnOutgoingSnapshotOpened(opened.Snapshot);
-                break;
-            case SnapshotPartReadInput read:
-                Raft.OnSnapshotPartRead(read.To, read.Part);
-                break;
-            case SnapshotPartWrittenInput written:
-                Raft.OnSnapshotPartWritten(written.Index, written.EndOffset);
-                break;
-            case SnapshotInstallFailedInput failed:
-                Raft.OnIncomingSnapshotWriteFailed(failed.Index, Now);
+            case EntriesReadInput read:
+                Raft.OnEntriesRead(read.To, read.Entries);
                 break;
             default:
                 throw new MemberInvariantException($"The Raft backend cannot handle {input.GetType().Name}.");
@@ -183,12 +175,6 @@ internal sealed class RaftLogBackend : ILogBackend
 
     public void DispatchRequests(OrdoState state, MemberEffects effects)
     {
-        if (state.Quotas.TotalUsedBytes >= _options.MinStateBytesToDiscardEntries)
-        {
-            Raft.DiscardReplicatedEntries();
-        }
-
-        Raft.DiscardEntriesOverLimit();
         UpdateClusterTime(state);
         HoldOrProposeForwardedCommands(effects);
         ProposeOrForwardLocalCommands(state, effects);
@@ -256,22 +242,13 @@ internal sealed class RaftLogBackend : ILogBackend
             _reads.OnBarrierFailed(barrierId);
         }
 
-        effects.ShouldOpenSnapshot = _raftEffects.ShouldOpenOutgoingSnapshot;
-        effects.SnapshotPartsToRead.AddRange(_raftEffects.SnapshotPartsToRead);
-        effects.ShouldCloseSnapshot = _raftEffects.ShouldCloseOutgoingSnapshot;
-        effects.SnapshotPartsToWrite.AddRange(_raftEffects.ReceivedSnapshotParts);
+        effects.EntriesToRead.AddRange(_raftEffects.EntriesToRead);
         Raft.ClearEffects();
     }
 
-    public void OnSnapshotSaved(LogIndex index, bool isRepair)
-    {
-        if (isRepair)
-        {
-            Raft.OnOutgoingSnapshotReplaced();
-        }
+    public void OnSnapshotSaved(LogIndex index) { }
 
-        Raft.CompactLog(index, _options.MaxEntriesRetainedAfterSnapshot, _options.MaxBytesRetainedAfterSnapshot);
-    }
+    public void ReleaseEntries(LogIndex index) => Raft.CompactLog(index);
 
     public bool TryInstallSnapshot(LogIndex index, Term term, ClusterConfiguration configuration) =>
         Raft.TryInstallSnapshot(index, term, configuration.Membership);

@@ -21,6 +21,9 @@ public sealed class Member
     /// </summary>
     private static readonly TimeSpan ScrubInterval = TimeSpan.FromSeconds(2);
 
+    /// <summary>After this long without a status from the sender of a snapshot, another peer is asked.</summary>
+    private static readonly TimeSpan SilentSenderTimeout = TimeSpan.FromSeconds(10);
+
     internal const string DiskFullMessage =
         "The disk of this member is full. Free some disk space, or send the request to another member.";
 
@@ -35,6 +38,8 @@ public sealed class Member
     private readonly MemoryBudgetProposer _budgetProposer;
     private readonly LeaseExpirer _leaseExpirer;
     private readonly SnapshotSchedule _snapshotSchedule;
+    private readonly SnapshotFetcher _snapshotFetcher;
+    private readonly LogRetention _logRetention;
     private readonly MemberEffects _effects = new();
     private readonly SortedDictionary<MemberId, (MemberStatus Status, Instant ReceivedAt)> _peerStatuses = new(
         Comparer<MemberId>.Create((a, b) => a.Value.CompareTo(b.Value))
@@ -46,7 +51,7 @@ public sealed class Member
     private Term _appliedTerm;
     private int _proposedFeatureLevel;
     private bool _isSavingSnapshot;
-    private Instant _snapshotRetryAt = Instant.DistantPast;
+    private bool _hasCorruptFile;
 
     /// <summary>
     /// The log index that an extra snapshot must include, or null if no such snapshot is due. An extra snapshot is due
@@ -82,6 +87,8 @@ public sealed class Member
             recovered.StateMachineState.Modules.MaxFeatureLevel
         );
         _snapshotSchedule = new SnapshotSchedule(options.RaftOptions.Self, options.SnapshotIntervalBytes);
+        _snapshotFetcher = new SnapshotFetcher(options);
+        _logRetention = new LogRetention(recovered.RaftState.SnapshotIndex);
         _budgetProposer = new MemoryBudgetProposer(options.MaxBudgetBytes);
         _stateHashChecker = new StateHashChecker { ParticipatingMemberCount = HashCheckMemberCount };
         Incarnation = recovered.IncarnationRecord.Incarnation;
@@ -162,6 +169,7 @@ public sealed class Member
             _membershipManager.OnLeaderChanged(_effects);
         }
 
+        FetchSnapshotIfNeeded();
         RunPeriodicTasks();
         var metadata = Metadata;
         LogBackend.CollectEffects(_effects, ref metadata);
@@ -257,6 +265,7 @@ public sealed class Member
             BackendHealth = LogBackend.Health,
             AppliedIndex = AppliedIndex,
             FlushTime = _flushTime,
+            SnapshotTransfer = _snapshotFetcher.Progress,
             Configuration = Configuration,
             PeerStatuses = new Dictionary<MemberId, (MemberStatus, Instant)>(_peerStatuses),
             AppliedIndexAtPeerStatus = new Dictionary<MemberId, LogIndex>(_appliedIndexAtPeerStatus),
@@ -359,9 +368,23 @@ public sealed class Member
                 HandleSnapshotSaved(saved);
                 break;
             case DiskCorruptionFoundInput or SnapshotDueInput:
+                _hasCorruptFile |= input is DiskCorruptionFoundInput;
                 _pendingRepairUpToIndex = LogBackend.Status.LastIndex;
                 break;
+            case SnapshotRequestInput request:
+                _effects.SnapshotRequestsToServe.Add(request);
+                break;
+            case SnapshotReplyInput reply:
+                _snapshotFetcher.OnReply(reply.Call, reply.Reply, Now, _effects);
+                break;
+            case SnapshotReplyStoredInput stored:
+                _snapshotFetcher.OnStored(stored);
+                break;
+            case SnapshotDiscardedInput:
+                _snapshotFetcher.OnEnded(retryAt: Now + _options.StatusBroadcastInterval);
+                break;
             case SnapshotInstalledInput installed:
+                _snapshotFetcher.OnEnded(retryAt: Now);
                 HandleSnapshotInstalled(installed);
                 break;
             case TransferLeadershipInput transfer:
@@ -552,6 +575,7 @@ public sealed class Member
         AppliedIndex = entry.Index;
         _appliedTerm = entry.Term;
         _snapshotSchedule.OnApplied(entry.EstimatedBytes);
+        _logRetention.OnApplied(entry.EstimatedBytes);
         _stateHashChecker.OnApplied(AppliedIndex, State);
     }
 
@@ -607,8 +631,7 @@ public sealed class Member
 
     /// <remarks>
     /// Apart from its schedule, a snapshot is saved as soon as the feature level rises. An older version of Ordo cannot
-    /// load that snapshot, so an unsafe downgrade stops at startup, before it writes anything. The log backend can also
-    /// request a snapshot for a member that needs one to catch up.
+    /// load that snapshot, so an unsafe downgrade stops at startup, before it writes anything.
     /// </remarks>
     private void SaveSnapshotIfDue()
     {
@@ -617,7 +640,6 @@ public sealed class Member
             isRepair
             || _snapshotSchedule.IsDue(_options.ScaleSnapshotIntervalWithStateSize ? State.Quotas.TotalUsedBytes : 0)
             || _proposals.LogSpace.ShouldSaveSnapshot(_snapshotSchedule.AppliedBytes)
-            || (LogBackend.NeedsNewSnapshot && Now >= _snapshotRetryAt)
             || State.ClusterFeatureLevel > _snapshotFeatureLevel;
         if (_isSavingSnapshot || !isDue)
         {
@@ -640,24 +662,70 @@ public sealed class Member
     private void HandleSnapshotSaved(SnapshotSavedInput saved)
     {
         _isSavingSnapshot = false;
-        _snapshotRetryAt = saved.Succeeded ? Now : Now + _options.RaftOptions.SnapshotDiskFullRetryDelay;
         var isRepair = SnapshotCoversCorruption(saved.Index);
-        if (isRepair)
-        {
-            // If the snapshot failed, the background file verification reports the corruption again.
-            _pendingRepairUpToIndex = null;
-        }
-
         if (saved.Succeeded)
         {
             _savedSnapshotIndex = LogIndex.Max(_savedSnapshotIndex, saved.Index);
-            LogBackend.OnSnapshotSaved(saved.Index, isRepair);
+            _logRetention.OnSnapshotSaved(saved.Index);
+            LogBackend.OnSnapshotSaved(saved.Index);
         }
         else if (saved.Index >= _finalSnapshotIndex)
         {
             _hasFinalSnapshotFailed = true; // The next start catches up from the previous snapshot, as after a crash.
         }
+
+        // Retain nothing for peers if the disk is full or the log may be corrupt.
+        ReleaseLog(canRetain: saved.Succeeded && !_hasCorruptFile);
+        if (isRepair)
+        {
+            // If the snapshot failed, the background file verification reports the corruption again.
+            _pendingRepairUpToIndex = null;
+            _hasCorruptFile = false;
+        }
     }
+
+    private void ReleaseLog(bool canRetain)
+    {
+        if (!_logRetention.HasRetainedEntries)
+        {
+            return;
+        }
+
+        var storedIndex = GetRunningPeers(LogRetention.PeerTimeout)
+            .Select(peer => _peerStatuses[peer].Status.StoredIndex)
+            .Append(_savedSnapshotIndex)
+            .Min();
+        var limitBytes = Math.Min(
+            LogRetention.GetLimit(State.Quotas.TotalUsedBytes, _options.SnapshotIntervalBytes),
+            Math.Min(_options.MaxRetainedLogBytes, _proposals.LogSpace.MaxRetainedBytes)
+        );
+        if (_logRetention.Release(storedIndex, canRetain && _hasFreeDiskSpace ? limitBytes : 0))
+        {
+            LogBackend.ReleaseEntries(_logRetention.StartIndex);
+            _effects.LogToRelease = _logRetention.StartIndex;
+        }
+    }
+
+    /// <remarks>A leader always has a snapshot that fits its log. Without one, any peer may have it.</remarks>
+    private void FetchSnapshotIfNeeded()
+    {
+        if (LogBackend.NeededSnapshot is not { } needed)
+        {
+            _snapshotFetcher.Stop();
+            return;
+        }
+
+        var leader = LogBackend.Status.Leader;
+        _snapshotFetcher.Fetch(
+            needed,
+            leader.IsNone ? [.. GetRunningPeers(SilentSenderTimeout)] : [leader],
+            Now,
+            _effects
+        );
+    }
+
+    private IEnumerable<MemberId> GetRunningPeers(TimeSpan timeout) =>
+        _peerStatuses.Where(peer => Now - peer.Value.ReceivedAt < timeout).Select(peer => peer.Key);
 
     private void HandleSnapshotInstalled(SnapshotInstalledInput installed)
     {
@@ -680,6 +748,8 @@ public sealed class Member
         AppliedIndex = installed.Index;
         _appliedTerm = installed.Term;
         _snapshotSchedule.Reset();
+        _logRetention.OnSnapshotSaved(installed.Index);
+        ReleaseLog(canRetain: false); // The older entries do not lead up to the snapshot.
         UpdateClusterConfiguration();
     }
 
@@ -703,6 +773,7 @@ public sealed class Member
             LogBackend.TransferLeadership();
         }
 
+        ReleaseLog(canRetain: true);
         _membershipManager.ProposeAutomaticChange(LogBackend, State.ClusterFeatureLevel, Now);
         var status = new MemberStatus(
             Role,
@@ -712,7 +783,11 @@ public sealed class Member
             State.Hash,
             _options.MaxBudgetBytes,
             _flushTime
-        );
+        )
+        {
+            StoredIndex = _options.LogBackend.StoresLogLocally ? AppliedIndex : _savedSnapshotIndex,
+            SnapshotTransfer = _snapshotFetcher.Progress,
+        };
         LogBackend.PublishStatus(status, _effects);
     }
 

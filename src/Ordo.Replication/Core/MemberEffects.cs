@@ -47,21 +47,22 @@ public sealed class MemberEffects
     /// </summary>
     public bool ShouldScrub { get; set; }
 
-    /// <summary>Whether to open the latest snapshot. Report it with <see cref="SnapshotOpenedInput"/>.</summary>
-    public bool ShouldOpenSnapshot { get; set; }
+    /// <summary>The index up to which the log on the disk may be deleted.</summary>
+    public LogIndex? LogToRelease { get; set; }
+
+    /// <summary>The entries to read for followers. Report them with <see cref="EntriesReadInput"/>.</summary>
+    public List<EntriesToRead> EntriesToRead { get; } = [];
+
+    public List<SnapshotRequestInput> SnapshotRequestsToServe { get; } = [];
+
+    /// <summary>A call that replaces any pending one. Report its end with <see cref="SnapshotReplyInput"/>.</summary>
+    public SnapshotCall? SnapshotCallToSend { get; set; }
 
     /// <summary>
-    /// The parts to read from the open snapshot. Report each with <see cref="SnapshotPartReadInput"/>.
+    /// A manifest or a chunk to write. Report the result with <see cref="SnapshotReplyStoredInput"/>,
+    /// <see cref="SnapshotInstalledInput"/> or <see cref="SnapshotDiscardedInput"/>.
     /// </summary>
-    public List<(MemberId To, long Offset)> SnapshotPartsToRead { get; } = [];
-
-    public bool ShouldCloseSnapshot { get; set; }
-
-    /// <summary>
-    /// The received snapshot parts to write and load. Report each with <see cref="SnapshotPartWrittenInput"/>, and then
-    /// the complete snapshot with <see cref="SnapshotInstalledInput"/>.
-    /// </summary>
-    public List<SnapshotPart> SnapshotPartsToWrite { get; } = [];
+    public SnapshotReply? SnapshotReplyToStore { get; set; }
 
     /// <summary>A newly applied configuration. The host must connect to its members and disconnect others.</summary>
     public ClusterConfiguration? NewConfiguration { get; set; }
@@ -123,10 +124,11 @@ public sealed class MemberEffects
         ReadFailures.Clear();
         SnapshotToSave = null;
         ShouldScrub = false;
-        ShouldOpenSnapshot = false;
-        SnapshotPartsToRead.Clear();
-        ShouldCloseSnapshot = false;
-        SnapshotPartsToWrite.Clear();
+        LogToRelease = null;
+        EntriesToRead.Clear();
+        SnapshotRequestsToServe.Clear();
+        SnapshotCallToSend = null;
+        SnapshotReplyToStore = null;
         NewConfiguration = null;
     }
 }

@@ -1,6 +1,7 @@
 using Ordo.Primitives;
 using Ordo.Raft;
 using Ordo.StateMachine;
+using Ordo.Storage;
 
 namespace Ordo.Replication;
 
@@ -75,24 +76,28 @@ public sealed record DiskCorruptionFoundInput(string Summary) : MemberInput;
 /// <summary>Requests a snapshot that covers at least all entries that have been applied.</summary>
 public sealed record SnapshotDueInput : MemberInput;
 
-/// <summary>
-/// The latest snapshot has been opened for a transfer. <paramref name="Snapshot"/> holds only its metadata.
-/// </summary>
-public sealed record SnapshotOpenedInput(SnapshotPart Snapshot) : MemberInput;
+/// <summary>Entries have been read from the disk for a follower.</summary>
+public sealed record EntriesReadInput(MemberId To, RaftLog Entries) : MemberInput;
 
-/// <summary>A part of the open snapshot, read for a follower.</summary>
-public sealed record SnapshotPartReadInput(MemberId To, SnapshotPart Part) : MemberInput;
+/// <summary>A peer fetches a snapshot from this member. It may get no reply if this member stops.</summary>
+public sealed record SnapshotRequestInput(SnapshotRequest Request, Action<SnapshotReply> Respond) : MemberInput;
 
-/// <summary>The incoming snapshot has been written up to <paramref name="EndOffset"/>.</summary>
-public sealed record SnapshotPartWrittenInput(LogIndex Index, long EndOffset) : MemberInput;
+/// <summary>A call has ended. A failed connection counts as <see cref="SnapshotUnavailable"/>.</summary>
+public sealed record SnapshotReplyInput(SnapshotCall Call, SnapshotReply Reply) : MemberInput;
 
-/// <summary>
-/// A snapshot from the leader is now durable on this member. The input carries the state loaded from the snapshot.
-/// </summary>
+/// <summary>A manifest or a chunk is on the disk, and the snapshot is still incomplete.</summary>
+/// <param name="IsRestart">Whether the manifest has replaced that of a partly received snapshot.</param>
+public sealed record SnapshotReplyStoredInput(
+    SnapshotChunk MissingChunk,
+    SnapshotTransferProgress Progress,
+    bool IsRestart
+) : MemberInput;
+
+/// <summary>A peer's snapshot is now durable on this member. The input carries the state loaded from it.</summary>
 public sealed record SnapshotInstalledInput(LogIndex Index, Term Term, OrdoState State) : MemberInput;
 
-/// <summary>The incoming snapshot did not fit on the disk. The leader sends it again later.</summary>
-public sealed record SnapshotInstallFailedInput(LogIndex Index) : MemberInput;
+/// <summary>The incoming snapshot is obsolete, or does not fit on the disk.</summary>
+public sealed record SnapshotDiscardedInput(bool IsDiskFull) : MemberInput;
 
 /// <summary>Asks a leader to transfer leadership to the given member, or by default to the best candidate.</summary>
 public sealed record TransferLeadershipInput(MemberId To = default) : MemberInput;

@@ -46,7 +46,7 @@ public sealed record MemberOptions
 
     /// <summary>
     /// How many bytes of log entries the member applies between snapshots. With the default, replaying these entries at
-    /// startup takes less than a second. The log on disk can be twice this size.
+    /// startup takes less than a second.
     /// </summary>
     public long SnapshotIntervalBytes { get; init; } = 16L * 1024 * 1024;
 
@@ -57,31 +57,24 @@ public sealed record MemberOptions
     public bool ScaleSnapshotIntervalWithStateSize { get; init; } = true;
 
     /// <summary>
-    /// From this size of the state, log entries leave memory as soon as all members have them. Snapshots of a large
-    /// state are rare, so keeping the entries until the next one would double the member's memory.
-    /// </summary>
-    public long MinStateBytesToDiscardEntries { get; init; } = 16L * 1024 * 1024;
-
-    /// <summary>
     /// The largest budget that this member has enough memory for. The cluster uses the lowest value among all its
     /// members.
     /// </summary>
     public long MaxBudgetBytes { get; init; } = MemoryBudget.DefaultBytes;
 
     /// <summary>
-    /// How many log entries stay in memory after they are included in a snapshot. They let a slightly lagging follower
-    /// catch up without the snapshot.
+    /// The most log that is retained for peers that lag behind, however large the state is. See
+    /// <see cref="LogRetention"/>.
     /// </summary>
-    public int MaxEntriesRetainedAfterSnapshot { get; init; } = 10_000;
+    public long MaxRetainedLogBytes { get; init; } = 8L << 30;
 
     /// <summary>
-    /// The maximum total size of the entries that stay in memory after a snapshot. The default holds 16 commands of the
-    /// largest size.
+    /// How long a member waits for a chunk of a snapshot. The default allows for a link of 0.5 Mbit/s.
     /// </summary>
-    public long MaxBytesRetainedAfterSnapshot { get; init; } = 16L * 1024 * 1024;
+    public TimeSpan SnapshotCallTimeout { get; init; } = TimeSpan.FromSeconds(20);
 
     /// <summary>
-    /// How long a member waits for progress before it resends a command or a ReadIndex request.
+    /// How long a member waits for progress before it resends a command or a request to a peer.
     /// </summary>
     public TimeSpan ResendTimeout { get; init; } = TimeSpan.FromMilliseconds(250);
 

@@ -38,6 +38,9 @@ public sealed record Handshake(
 
     /// <summary>The proposal that the sender of a probe asks the receiver to accept, or null.</summary>
     public ClusterProposal? OfferedProposal { get; init; }
+
+    /// <summary>Whether the sender opens this connection to fetch a snapshot.</summary>
+    public bool IsSnapshotTransfer { get; init; }
 }
 
 /// <summary>The reason why a peer connection must be closed after the handshake.</summary>

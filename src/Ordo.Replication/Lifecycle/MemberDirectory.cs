@@ -211,10 +211,7 @@ public sealed class MemberDirectory : IDisposable
         }
 
         var identity = LoadIdentity(disk);
-        if (
-            identity is null
-            && (WriteAheadLog.Exists(disk) || names.Any(name => name.EndsWith(".snap", StringComparison.Ordinal)))
-        )
+        if (identity is null && (WriteAheadLog.Exists(disk) || names.Any(IDisk.IsSnapshotFile)))
         {
             throw new MemberInvariantException(
                 $"{path} contains a log or a snapshot, but the file '{IdentityFileName}' is missing. "

@@ -1,10 +1,12 @@
+using System.Runtime.InteropServices;
 using Ordo.Primitives;
 using Ordo.Raft;
 using Ordo.StateMachine;
+using Ordo.Storage;
 
 namespace Ordo.Replication;
 
-/// <summary>Rebuilds the Raft log from the records of the write-ahead log at startup.</summary>
+/// <summary>Rebuilds the Raft log or a part of it from the records of the write-ahead log.</summary>
 internal sealed class LogReplay
 {
     private readonly List<RaftEntry> _entries = [];
@@ -46,7 +48,7 @@ internal sealed class LogReplay
     /// <param name="random">Random bits that distinguish starts from different copies of one directory.</param>
     /// <param name="baseIncarnation">An exclusive lower bound for the new incarnation.</param>
     public RecoveredState BuildRecoveredState(
-        SnapshotPart? snapshot,
+        SnapshotManifest? snapshot,
         OrdoState state,
         MemberId member,
         ulong firstRecord,
@@ -62,10 +64,10 @@ internal sealed class LogReplay
     }
 
     /// <summary>Combines the log with the latest snapshot.</summary>
-    public RaftRecoveredState BuildRaftState(SnapshotPart? snapshot, MemberId member)
+    public RaftRecoveredState BuildRaftState(SnapshotManifest? snapshot, MemberId member)
     {
-        var index = snapshot?.Index ?? default;
-        var term = snapshot?.Term ?? default;
+        var index = new LogIndex(snapshot?.LastIncludedIndex ?? 0);
+        var term = new Term(snapshot?.LastIncludedTerm ?? 0);
         if (_baseIndex > index)
         {
             throw new MemberInvariantException(
@@ -76,6 +78,14 @@ internal sealed class LogReplay
         }
 
         return new RaftRecoveredState(_term, _votedFor, index, term, GetEntriesAfter(index, term), _commitIndex);
+    }
+
+    /// <summary>Returns the replayed entries in a range that includes both ends.</summary>
+    public RaftLog GetEntries(LogIndex first, LogIndex last)
+    {
+        var previousTerm = GetTerm(first - 1) ?? throw new MemberInvariantException($"The log lacks entry {first}.");
+        var entries = CollectionsMarshal.AsSpan(_entries)[(int)(first - _baseIndex - 1)..(int)(last - _baseIndex)];
+        return new RaftLog(first - 1, previousTerm, entries);
     }
 
     /// <summary>

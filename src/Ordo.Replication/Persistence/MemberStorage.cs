@@ -13,11 +13,6 @@ namespace Ordo.Replication;
 public sealed class MemberStorage : IDisposable
 {
     /// <summary>
-    /// The maximum size of one part of a snapshot transfer. Parts are smaller if the log segments are small.
-    /// </summary>
-    private const int MaxSnapshotPartBytes = 1024 * 1024;
-
-    /// <summary>
     /// The number of bytes that the background file verification (scrub) reads in one batch. With one batch every two
     /// seconds, it reads 1 MiB per second.
     /// </summary>
@@ -29,17 +24,14 @@ public sealed class MemberStorage : IDisposable
     private readonly IDisk _disk;
     private readonly ModuleSet _modules;
     private readonly WriteAheadLog _wal;
-    private readonly SnapshotStore _snapshotStore;
+    private readonly SparseLogIndex _logIndex = new();
     private readonly int _maxRecordPayloadBytes;
-    private readonly int _snapshotPartBytes;
     private readonly ByteWriter _recordBuffer = new(64 * 1024);
     private readonly Queue<(ulong SegmentGeneration, LogIndex LastIndex)> _closedSegmentBounds = new();
     private (ulong SegmentGeneration, LogIndex LastIndex) _currentSegmentBounds;
     private RecoveredState? _recoveredState;
     private LogRecord? _lastRecord;
     private bool _isDiskFull;
-    private IncomingSnapshot? _incomingSnapshot;
-    private SnapshotReader? _openSnapshotReader;
     private IEnumerator<int>? _scrubEnumerator;
     private byte[]? _scrubBuffer;
 
@@ -56,26 +48,31 @@ public sealed class MemberStorage : IDisposable
         _modules = modules;
         _disk = disk;
         _maxRecordPayloadBytes = options.MaxPayloadBytes;
-        _snapshotPartBytes = Math.Min(MaxSnapshotPartBytes, options.SegmentBytes);
         var replay = new LogReplay();
-        _snapshotStore = SnapshotStore.Open(disk, identity);
-        using var snapshot = _snapshotStore.TryOpenLatest();
-        var state = LoadState(snapshot, modules, adminTokenHash, _snapshotPartBytes);
-        _wal = WriteAheadLog.Open(disk, identity, options, (number, segmentGeneration, payload) =>
+
+        // The simulator has tiny segments. It thus gets tiny chunks too, and its transfers take many steps.
+        Snapshots = SnapshotStore.Open(disk, identity, Math.Min(SnapshotChunk.MaxLength, options.SegmentBytes));
+        var state = LoadLatestState(Snapshots, modules, adminTokenHash);
+        _wal = WriteAheadLog.Open(disk, identity, options, scanned =>
         {
-            var record = DecodeRecord(number, payload);
+            var record = DecodeRecord(scanned.RecordNumber, scanned.Payload);
             replay.ReplayRecord(record);
-            TrackRecord(segmentGeneration, record);
+            TrackRecord(scanned.Position, record);
         });
         _recoveredState = replay.BuildRecoveredState(
-            _snapshotStore.Latest is { } newest ? CreateSnapshotPart(newest, offset: 0, default) : null,
+            Snapshots.Latest,
             state,
             identity.Member,
             _wal.LastRecordNumber + 1,
             random,
             baseIncarnation
         );
+
+        // Only now is it certain that the manifest fits the log, and that the files which it does not list are unused.
+        Snapshots.Recover();
     }
+
+    public SnapshotStore Snapshots { get; }
 
     /// <summary>
     /// The state that was recovered at startup. It includes the ID of this process start. That ID is already flushed to
@@ -153,16 +150,15 @@ public sealed class MemberStorage : IDisposable
         string adminTokenHash
     )
     {
-        using var snapshot = SnapshotStore.TryReadLatest(disk, identity);
-        var state = LoadState(snapshot, OrdoModules.Default, adminTokenHash, MaxSnapshotPartBytes);
+        var snapshots = SnapshotStore.Open(disk, identity);
+        var state = LoadLatestState(snapshots, OrdoModules.Default, adminTokenHash);
         var replay = new LogReplay();
         foreach (var record in WriteAheadLog.ReadRecords(disk, identity))
         {
             replay.ReplayRecord(DecodeRecord(record.RecordNumber, record.Payload));
         }
 
-        var position = snapshot is null ? null : CreateSnapshotPart(snapshot.Info, offset: 0, default);
-        return (state, replay.BuildRaftState(position, identity.Member).Entries);
+        return (state, replay.BuildRaftState(snapshots.Latest, identity.Member).Entries);
     }
 
     /// <summary>
@@ -183,7 +179,7 @@ public sealed class MemberStorage : IDisposable
             return false;
         }
 
-        TrackRecord(_wal.Write(_recordBuffer).SegmentGeneration, record);
+        TrackRecord(_wal.Write(_recordBuffer), record);
         return true;
     }
 
@@ -225,11 +221,11 @@ public sealed class MemberStorage : IDisposable
             _closedSegmentBounds.Dequeue();
         }
 
-        _wal.ReleaseSegmentsBefore(
-            _closedSegmentBounds.TryPeek(out var first)
-                ? first.SegmentGeneration
-                : _currentSegmentBounds.SegmentGeneration
-        );
+        var oldestGeneration = _closedSegmentBounds.TryPeek(out var first)
+            ? first.SegmentGeneration
+            : _currentSegmentBounds.SegmentGeneration;
+        _logIndex.RemoveSegmentsBefore(oldestGeneration);
+        _wal.ReleaseSegmentsBefore(oldestGeneration);
         return IsOldestObsolete();
 
         bool IsOldestObsolete() => _closedSegmentBounds.TryPeek(out var oldest) && oldest.LastIndex <= snapshotIndex;
@@ -239,9 +235,8 @@ public sealed class MemberStorage : IDisposable
     /// <exception cref="CorruptFileException">A file is corrupt. The state in memory is not affected.</exception>
     public void ScrubNextBatch()
     {
-        _scrubBuffer ??= new byte[Math.Min(ScrubBufferBytes, _snapshotPartBytes)];
-        var progress = _scrubEnumerator
-            ?? _snapshotStore.Scrub(_scrubBuffer).Concat(_wal.Scrub(_scrubBuffer)).GetEnumerator();
+        _scrubBuffer ??= new byte[Math.Min(ScrubBufferBytes, _maxRecordPayloadBytes)];
+        var progress = _scrubEnumerator ?? Snapshots.Scrub().Concat(_wal.Scrub(_scrubBuffer)).GetEnumerator();
         // After a complete pass or an error, the next call starts again with the snapshot.
         _scrubEnumerator = null;
         try
@@ -277,131 +272,70 @@ public sealed class MemberStorage : IDisposable
     {
         if (IsCoveredBySnapshot(snapshot.IsRepair ? snapshot.Index + 1 : snapshot.Index))
         {
-            // A snapshot from the leader was installed while this job was queued. That snapshot is at least as new.
+            // A peer's snapshot was installed while this job was queued. That snapshot is at least as new.
             snapshot.StateSnapshot.VerifyContentHash();
             return;
         }
 
-        if (_incomingSnapshot?.LastIncludedIndex <= (ulong)snapshot.Index.Value)
-        {
-            // The snapshot being received is no longer needed, because the local snapshot is at least as new.
-            DiscardIncomingSnapshot();
-        }
-
-        _snapshotStore.Save((ulong)snapshot.Index.Value, (ulong)snapshot.Term.Value, writer =>
-            snapshot.StateSnapshot.WriteTo(chunk =>
+        Snapshots.Save(snapshot.Index.Value, snapshot.Term.Value, writer => snapshot.StateSnapshot.WriteTo(chunk =>
             {
                 stop.ThrowIfCancellationRequested();
                 writer.Write(chunk);
-            })
-        );
+            }));
     }
 
-    /// <summary>Opens the latest snapshot for <see cref="ReadSnapshotPart"/>, and returns its metadata.</summary>
-    public SnapshotPart OpenLatestSnapshot()
+    /// <summary>Loads a snapshot that has been received completely, and makes it the latest one.</summary>
+    public OrdoState InstallIncomingSnapshot(CancellationToken stop = default)
     {
-        CloseSnapshot();
-        _openSnapshotReader = _snapshotStore.TryOpenLatest()
-            ?? throw new MemberInvariantException("Cannot open the latest snapshot, because no snapshot exists.");
-        return CreateSnapshotPart(_openSnapshotReader.Info, offset: 0, default);
+        // Load it first, so that a snapshot which this version cannot read never replaces a valid one.
+        var state = LoadState(Snapshots, Snapshots.Incoming!.StateFile, _modules, stop);
+        Snapshots.CompleteReceive();
+        return state;
     }
 
-    /// <summary>Reads a part of the open snapshot.</summary>
-    public SnapshotPart ReadSnapshotPart(long offset)
+    /// <summary>
+    /// Reads the committed entry <paramref name="first"/>, and some of its successors up to <paramref name="last"/>. It
+    /// may run concurrently with writes.
+    /// </summary>
+    /// <returns>Null if the first entry has been released.</returns>
+    /// <exception cref="CorruptLogException">The log is damaged.</exception>
+    public RaftLog? TryReadEntries(LogIndex first, LogIndex last)
     {
-        var reader = _openSnapshotReader
-            ?? throw new MemberInvariantException("Cannot read a snapshot part, because no snapshot is open.");
-        var bytes = new byte[Math.Min(_snapshotPartBytes, reader.Info.StateSizeBytes - offset)];
-        reader.Read(offset, bytes);
-        return CreateSnapshotPart(reader.Info, offset, bytes);
-    }
+        if (_logIndex.Find(first) is not { } extent)
+        {
+            return null;
+        }
 
-    public void CloseSnapshot()
-    {
-        _openSnapshotReader?.Dispose();
-        _openSnapshotReader = null;
-    }
-
-    /// <summary>Reads the newest snapshot from its beginning to its end.</summary>
-    public IEnumerable<SnapshotPart> ReadLatestSnapshotParts()
-    {
-        var next = OpenLatestSnapshot();
+        var replay = new LogReplay();
+        last = LogIndex.Min(last, extent.LastIndex);
         try
         {
-            while (next.EndOffset < next.TotalBytes)
+            // This process has written or replayed these records, so it can decode them.
+            var records = _wal.ReadPayloads(extent.First, extent.EndOffset)
+                .Select(payload => LogRecord.TryRead(payload)!);
+            foreach (var record in records.TakeWhile(record => record.PersistBatch.PrevLogIndex < last))
             {
-                next = ReadSnapshotPart(next.EndOffset);
-                yield return next;
+                replay.ReplayRecord(record);
             }
         }
-        finally
+        catch (CorruptLogException) when (_logIndex.Find(first) is null)
         {
-            CloseSnapshot();
+            return null; // The segment was released during the read.
         }
-    }
-
-    /// <summary>Writes the next part of an incoming snapshot. The last part makes the snapshot durable.</summary>
-    /// <param name="state">
-    /// The state loaded from the snapshot if this was the last part, or null for any other part.
-    /// </param>
-    /// <returns>False if the part is out of order or its snapshot is obsolete.</returns>
-    public bool TryWriteIncomingSnapshotPart(SnapshotPart part, out OrdoState? state, CancellationToken stop = default)
-    {
-        stop.ThrowIfCancellationRequested();
-        state = null;
-        if (part.Offset == 0 || IsCoveredBySnapshot(part.Index))
+        catch (CorruptLogException exception)
         {
-            DiscardIncomingSnapshot();
-        }
-
-        if (
-            part.TotalBytes == 0
-            || IsCoveredBySnapshot(part.Index)
-            || (part.Offset > 0 && _incomingSnapshot?.NextOffset != part.Offset)
-        )
-        {
-            return false;
-        }
-
-        try
-        {
-            _incomingSnapshot ??= new IncomingSnapshot(
-                _snapshotStore.CreateWriter((ulong)part.Index.Value, (ulong)part.Term.Value),
-                _modules
-            );
-            state = _incomingSnapshot.AcceptPart(part);
-            _incomingSnapshot = state is null ? _incomingSnapshot : null;
-            return true;
-        }
-        catch
-        {
-            DiscardIncomingSnapshot();
+            _wal.MarkSegmentCorrupt(exception.FileName);
             throw;
         }
+
+        return replay.GetEntries(first, last);
     }
 
     public void Dispose()
     {
-        DiscardIncomingSnapshot();
-        CloseSnapshot();
         _scrubEnumerator?.Dispose();
         _wal.Dispose();
     }
-
-    private void DiscardIncomingSnapshot()
-    {
-        _incomingSnapshot?.Dispose();
-        _incomingSnapshot = null;
-    }
-
-    private static SnapshotPart CreateSnapshotPart(SnapshotInfo snapshot, long offset, ReadOnlyMemory<byte> bytes) =>
-        new(
-            new LogIndex((long)snapshot.LastIncludedIndex),
-            new Term((long)snapshot.LastIncludedTerm),
-            offset,
-            snapshot.StateSizeBytes,
-            bytes
-        );
 
     private static LogRecord DecodeRecord(ulong number, ReadOnlyMemory<byte> payload) =>
         LogRecord.TryRead(payload.ToArray())
@@ -410,36 +344,41 @@ public sealed class MemberStorage : IDisposable
                 + "Run the version that wrote it."
         );
 
-    /// <summary>Loads a snapshot, or returns the initial state if no snapshot exists.</summary>
-    private static OrdoState LoadState(
-        SnapshotReader? reader,
-        ModuleSet modules,
-        string adminTokenHash,
-        int bufferBytes
-    )
+    /// <summary>Loads the latest snapshot, or returns the initial state if no snapshot exists.</summary>
+    private static OrdoState LoadLatestState(SnapshotStore snapshots, ModuleSet modules, string adminTokenHash)
     {
-        if (reader is null)
+        if (snapshots.Latest is not { StateFile: var file })
         {
             return OrdoState.CreateInitial(modules, adminTokenHash);
         }
 
+        snapshots.Verify(file);
+        return LoadState(snapshots, file, modules, CancellationToken.None);
+    }
+
+    private static OrdoState LoadState(
+        SnapshotStore snapshots,
+        SnapshotFile file,
+        ModuleSet modules,
+        CancellationToken stop
+    )
+    {
         var loader = new StateSnapshotLoader(modules);
-        var bytes = new byte[bufferBytes];
-        for (var offset = 0L; offset < reader.Info.StateSizeBytes; )
+        foreach (var bytes in snapshots.Read(file))
         {
-            var count = reader.Read(offset, bytes);
-            loader.LoadChunk(bytes.AsSpan(0, count));
-            offset += count;
+            stop.ThrowIfCancellationRequested();
+            loader.LoadChunk(bytes.Span);
         }
 
         return loader.Complete();
     }
 
-    private bool IsCoveredBySnapshot(LogIndex index) =>
-        _snapshotStore.Latest is { } newest && newest.LastIncludedIndex >= (ulong)index.Value;
+    private bool IsCoveredBySnapshot(LogIndex index) => Snapshots.Latest?.LastIncludedIndex >= index.Value;
 
-    private void TrackRecord(ulong segmentGeneration, LogRecord record)
+    private void TrackRecord(WalPosition position, LogRecord record)
     {
+        _logIndex.Add(record.PersistBatch, position);
+        var segmentGeneration = position.SegmentGeneration;
         var last = record.PersistBatch.PrevLogIndex + record.PersistBatch.Entries.Length;
         if (
             _currentSegmentBounds.SegmentGeneration != 0

@@ -5,7 +5,7 @@ using Ordo.Storage;
 namespace Ordo.Replication;
 
 /// <summary>
-/// Creates the jobs that handle snapshots and verify files. The jobs run outside the event loop and the log thread.
+/// Creates the jobs that handle snapshots and read the log. The jobs run outside the event loop and the log thread.
 /// </summary>
 /// <param name="stop">Cancels a running job. A partly written snapshot is discarded.</param>
 public sealed class SnapshotJobFactory(
@@ -20,14 +20,23 @@ public sealed class SnapshotJobFactory(
     /// <summary>Returns the jobs that write snapshots. They must run one at a time and in order.</summary>
     public IEnumerable<Action> GetWriteJobs(MemberEffects effects)
     {
+        if (effects.LogToRelease is { } index)
+        {
+            yield return () =>
+            {
+                releaseLog(index);
+                storage.Snapshots.UnpinBefore(index.Value); // A snapshot is of no use without the entries after it.
+            };
+        }
+
         if (effects.SnapshotToSave is { } snapshot)
         {
             yield return () => SaveSnapshot(snapshot);
         }
 
-        foreach (var part in effects.SnapshotPartsToWrite)
+        if (effects.SnapshotReplyToStore is { } reply)
         {
-            yield return () => WriteIncomingSnapshotPart(part);
+            yield return () => report(Store(reply));
         }
     }
 
@@ -48,27 +57,25 @@ public sealed class SnapshotJobFactory(
             };
         }
 
-        foreach (var (to, offset) in effects.SnapshotPartsToRead)
+        foreach (var entries in effects.EntriesToRead)
         {
-            yield return () =>
-                ReadOrReportCorruption(() => report(new SnapshotPartReadInput(to, storage.ReadSnapshotPart(offset))));
+            yield return () => ReadOrReportCorruption(() => ReadEntries(entries));
         }
 
-        if (effects.ShouldCloseSnapshot)
-        {
-            yield return storage.CloseSnapshot;
-        }
-
-        if (effects.ShouldOpenSnapshot)
+        foreach (var (request, respond) in effects.SnapshotRequestsToServe)
         {
             yield return () =>
-                ReadOrReportCorruption(() => report(new SnapshotOpenedInput(storage.OpenLatestSnapshot())));
+            {
+                SnapshotReply? reply = null;
+                ReadOrReportCorruption(() => reply = Serve(request));
+                respond(reply ?? new SnapshotUnavailable());
+            };
         }
     }
 
     /// <summary>
-    /// Reads from a snapshot file, and notifies the member if the file is corrupt. The member then saves a new snapshot
-    /// from memory, and sends it to any follower that was waiting for the corrupt one.
+    /// Reads from a file, and notifies the member if the file is corrupt. The member then saves a new snapshot from
+    /// memory, which any peer that was waiting for the file fetches instead.
     /// </summary>
     private void ReadOrReportCorruption(Action read)
     {
@@ -95,32 +102,69 @@ public sealed class SnapshotJobFactory(
             return;
         }
 
-        releaseLog(snapshot.Index);
         report(new SnapshotSavedInput(snapshot.Index, Succeeded: true));
     }
 
-    private void WriteIncomingSnapshotPart(SnapshotPart part)
+    private void ReadEntries(EntriesToRead request)
     {
-        OrdoState? state;
+        if (storage.TryReadEntries(request.First, request.Last) is { } entries)
+        {
+            report(new EntriesReadInput(request.To, entries));
+        }
+    }
+
+    private SnapshotReply? Serve(SnapshotRequest request) =>
+        request switch
+        {
+            ManifestRequest { Range: var range } when storage.Snapshots.TryPin(range.Contains) is { } manifest =>
+                new ManifestReply(manifest),
+            ChunkRequest { Chunk: var chunk } when storage.Snapshots.TryReadChunk(chunk) is { } bytes => new ChunkReply(
+                chunk,
+                bytes
+            ),
+            _ => null,
+        };
+
+    private MemberInput Store(SnapshotReply reply)
+    {
+        var snapshots = storage.Snapshots;
+        var previous = snapshots.Incoming;
         try
         {
-            if (!storage.TryWriteIncomingSnapshotPart(part, out state, stop))
+            switch (reply)
             {
-                return;
+                case ManifestReply { Manifest: var manifest }
+                    when manifest.LastIncludedIndex > (snapshots.Latest?.LastIncludedIndex ?? 0):
+                    snapshots.BeginReceive(manifest);
+                    return ContinueOrInstall(isRestart: previous?.Files.SequenceEqual(manifest.Files) == false);
+                case ChunkReply data when previous is not null:
+                    snapshots.WriteChunk(data.Chunk, data.Bytes.Span);
+                    return ContinueOrInstall(isRestart: false);
+                default:
+                    // A snapshot of this member has overtaken the incoming one, or has needed its space.
+                    return new SnapshotDiscardedInput(IsDiskFull: false);
             }
         }
         catch (DiskFullException)
         {
-            // The log is kept, and the leader sends the snapshot again later.
-            report(new SnapshotInstallFailedInput(part.Index));
-            return;
+            snapshots.DiscardUnfinishedSnapshots();
+            return new SnapshotDiscardedInput(IsDiskFull: true);
+        }
+    }
+
+    private MemberInput ContinueOrInstall(bool isRestart)
+    {
+        var manifest = storage.Snapshots.Incoming!;
+        if (storage.Snapshots.FindMissingChunk() is { } missing)
+        {
+            var progress = new SnapshotTransferProgress(storage.Snapshots.ReceivedBytes, manifest.TotalBytes);
+            return new SnapshotReplyStoredInput(missing, progress, isRestart);
         }
 
-        report(new SnapshotPartWrittenInput(part.Index, part.EndOffset));
-        if (state is not null)
-        {
-            releaseLog(part.Index);
-            report(new SnapshotInstalledInput(part.Index, part.Term, state));
-        }
+        return new SnapshotInstalledInput(
+            new LogIndex(manifest.LastIncludedIndex),
+            new Term(manifest.LastIncludedTerm),
+            storage.InstallIncomingSnapshot(stop)
+        );
     }
 }

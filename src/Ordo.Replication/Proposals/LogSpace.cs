@@ -55,6 +55,22 @@ internal sealed class LogSpace
     public bool ShouldSaveSnapshot(long bytesSinceSnapshot) =>
         IsLimited && _usedBytesByLatestReport > _capacityBytes / 2 && bytesSinceSnapshot > _capacityBytes / 8;
 
+    /// <summary>
+    /// How much of the log may be retained for members that lag behind. Nothing is, once users could be refused.
+    /// </summary>
+    public long MaxRetainedBytes
+    {
+        get
+        {
+            if (!IsLimited)
+            {
+                return long.MaxValue;
+            }
+
+            return GetFreeBytes(after: 0) > _capacityBytes * ScarceFraction ? _capacityBytes / 2 : 0;
+        }
+    }
+
     private bool IsLimited => _capacityBytes > 0;
 
     /// <summary>Records the size of the log, which a backend should measure once a second.</summary>

@@ -1,6 +1,7 @@
 using Ordo.Primitives;
 using Ordo.Raft;
 using Ordo.Replication.Wire.Protobuf;
+using Ordo.Storage;
 
 namespace Ordo.Replication.Wire;
 
@@ -8,8 +9,8 @@ namespace Ordo.Replication.Wire;
 /// Encodes peer messages as one byte for the kind, followed by the fields. See <c>docs/internals/formats.md</c>.
 /// </summary>
 /// <remarks>
-/// Raft messages and forwarded commands have a hand-written encoding, so that the commands in them are slices of the
-/// frame and are not copied. The other messages are protobuf. Reading never throws on invalid bytes.
+/// Raft messages, forwarded commands and snapshot transfers have a hand-written encoding, so that the data in them is a
+/// slice of the frame and is not copied. The other messages are protobuf. Reading never throws on invalid bytes.
 /// </remarks>
 public static class PeerMessageCodec
 {
@@ -30,14 +31,18 @@ public static class PeerMessageCodec
         CommitNotice = 10,
         ReadIndexRequest = 11,
         ReadIndexReply = 12,
-        SnapshotChunk = 13,
-        SnapshotProgress = 14,
+        LogCompacted = 13,
         TimeoutNow = 15,
         ForwardedCommands = 32,
         ForwardRejected = 33,
         MemberStatus = 34,
         MembershipRequest = 35,
         MembershipReply = 36,
+        ManifestRequest = 48,
+        ManifestReply = 49,
+        ChunkRequest = 50,
+        ChunkReply = 51,
+        SnapshotUnavailable = 52,
     }
 
     public static void Write(ByteWriter writer, PeerMessage message)
@@ -46,6 +51,9 @@ public static class PeerMessageCodec
         {
             case RaftMessage m:
                 WriteRaftMessage(writer, m);
+                break;
+            case SnapshotRequest or SnapshotReply:
+                WriteSnapshotMessage(writer, message);
                 break;
             case ForwardedCommands m:
                 writer.WriteByte((byte)MessageKind.ForwardedCommands);
@@ -93,10 +101,12 @@ public static class PeerMessageCodec
                 var reply = ProtobufMapper.TryParse(MembershipReplyMessage.Parser, payload.Span[1..]);
                 return ProtobufMapper.ToMembershipReply(reply);
             default:
-                var message =
-                    kind == MessageKind.ForwardedCommands
-                        ? ReadForwardedCommands(ref reader, payload)
-                        : ReadRaftMessage(kind, ref reader, payload);
+                var message = kind switch
+                {
+                    MessageKind.ForwardedCommands => ReadForwardedCommands(ref reader, payload),
+                    >= MessageKind.ManifestRequest => ReadSnapshotMessage(kind, ref reader, payload),
+                    _ => ReadRaftMessage(kind, ref reader, payload),
+                };
                 return reader.IsFullyConsumed ? message : null;
         }
     }
@@ -127,8 +137,7 @@ public static class PeerMessageCodec
                     m,
                     m.PrevLogIndex.Value,
                     m.PrevLogTerm.Value,
-                    m.LeaderCommit.Value,
-                    m.ReplicatedIndex.Value
+                    m.LeaderCommit.Value
                 );
                 RaftEntryCodec.Write(writer, m.Entries.Span);
                 break;
@@ -167,20 +176,8 @@ public static class PeerMessageCodec
             case ReadIndexReply m:
                 WriteRaftHeader(writer, MessageKind.ReadIndexReply, m, m.RequestId, m.ReadIndex.Value);
                 break;
-            case SnapshotChunk m:
-                WriteRaftHeader(
-                    writer,
-                    MessageKind.SnapshotChunk,
-                    m,
-                    m.LastIncludedIndex.Value,
-                    m.LastIncludedTerm.Value,
-                    m.Offset,
-                    m.TotalBytes
-                );
-                writer.WriteLengthPrefixedBytes(m.Bytes.Span);
-                break;
-            case SnapshotProgress m:
-                WriteRaftHeader(writer, MessageKind.SnapshotProgress, m, m.LastIncludedIndex.Value, m.NextOffset);
+            case LogCompacted m:
+                WriteRaftHeader(writer, MessageKind.LogCompacted, m, m.StartIndex.Value, m.LeaderCommit.Value);
                 break;
             case TimeoutNow m:
                 WriteRaftHeader(writer, MessageKind.TimeoutNow, m);
@@ -222,15 +219,7 @@ public static class PeerMessageCodec
             MessageKind.CommitNotice => new CommitNotice(term, ReadLogIndex(ref reader)),
             MessageKind.ReadIndexRequest => new ReadIndexRequest(term, reader.ReadVarInt64()),
             MessageKind.ReadIndexReply => new ReadIndexReply(term, reader.ReadVarInt64(), ReadLogIndex(ref reader)),
-            MessageKind.SnapshotChunk => new SnapshotChunk(
-                term,
-                ReadLogIndex(ref reader),
-                ReadTerm(ref reader),
-                reader.ReadVarInt64(),
-                reader.ReadVarInt64(),
-                ReadLengthPrefixedSlice(ref reader, payload)
-            ),
-            MessageKind.SnapshotProgress => new SnapshotProgress(term, ReadLogIndex(ref reader), reader.ReadVarInt64()),
+            MessageKind.LogCompacted => new LogCompacted(term, ReadLogIndex(ref reader), ReadLogIndex(ref reader)),
             MessageKind.TimeoutNow => new TimeoutNow(term),
             _ => null,
         };
@@ -241,15 +230,90 @@ public static class PeerMessageCodec
         var prevLogIndex = ReadLogIndex(ref reader);
         var prevLogTerm = ReadTerm(ref reader);
         var leaderCommit = ReadLogIndex(ref reader);
-        var replicatedIndex = ReadLogIndex(ref reader);
         return new AppendRequest(
             term,
             prevLogIndex,
             prevLogTerm,
             leaderCommit,
-            RaftEntryCodec.Read(ref reader, payload, prevLogIndex),
-            replicatedIndex
+            RaftEntryCodec.Read(ref reader, payload, prevLogIndex)
         );
+    }
+
+    private static void WriteSnapshotMessage(ByteWriter writer, PeerMessage message)
+    {
+        switch (message)
+        {
+            case ManifestRequest m:
+                writer.WriteByte((byte)MessageKind.ManifestRequest);
+                writer.WriteVarInt64(m.Range.MinIndex.Value);
+                writer.WriteVarInt64(m.Range.MaxIndex.Value);
+                writer.WriteVarInt64(m.Range.MinTerm.Value);
+                break;
+            case ManifestReply m:
+                writer.WriteByte((byte)MessageKind.ManifestReply);
+                m.Manifest.Write(writer);
+                break;
+            case ChunkRequest m:
+                writer.WriteByte((byte)MessageKind.ChunkRequest);
+                WriteChunk(writer, m.Chunk);
+                break;
+            case ChunkReply m:
+                writer.WriteByte((byte)MessageKind.ChunkReply);
+                WriteChunk(writer, m.Chunk);
+                writer.WriteBytes(m.Bytes.Span);
+                break;
+            case SnapshotUnavailable:
+                writer.WriteByte((byte)MessageKind.SnapshotUnavailable);
+                break;
+            default:
+                throw CreateUnsupportedMessageException(message);
+        }
+    }
+
+    private static PeerMessage? ReadSnapshotMessage(
+        MessageKind kind,
+        ref ByteReader reader,
+        ReadOnlyMemory<byte> payload
+    )
+    {
+        switch (kind)
+        {
+            case MessageKind.ManifestRequest:
+                var minIndex = new LogIndex(reader.ReadVarInt64());
+                var maxIndex = new LogIndex(reader.ReadVarInt64());
+                return new ManifestRequest(new SnapshotRange(minIndex, maxIndex, new Term(reader.ReadVarInt64())));
+            case MessageKind.ManifestReply:
+                return new ManifestReply(SnapshotManifest.Read(ref reader));
+            case MessageKind.ChunkRequest:
+                return new ChunkRequest(ReadChunk(ref reader));
+            case MessageKind.ChunkReply:
+                var chunk = ReadChunk(ref reader);
+                return new ChunkReply(chunk, payload[^reader.ReadBytes(chunk.Length).Length..]);
+            case MessageKind.SnapshotUnavailable:
+                return new SnapshotUnavailable();
+            default:
+                return null;
+        }
+    }
+
+    private static void WriteChunk(ByteWriter writer, SnapshotChunk chunk)
+    {
+        chunk.File.Write(writer);
+        writer.WriteVarInt64(chunk.Offset);
+        writer.WriteVarUInt64((ulong)chunk.Length);
+    }
+
+    private static SnapshotChunk ReadChunk(ref ByteReader reader)
+    {
+        var file = SnapshotFile.Read(ref reader);
+        var offset = reader.ReadVarInt64();
+        var length = reader.ReadBoundedVarInt32(SnapshotChunk.MaxLength);
+        if (offset < 0 || offset >= file.SizeBytes || length > file.SizeBytes - offset)
+        {
+            reader.MarkFailed();
+        }
+
+        return new SnapshotChunk(file, offset, length);
     }
 
     private static void WriteForwardedCommands(ByteWriter writer, ForwardedCommands message)

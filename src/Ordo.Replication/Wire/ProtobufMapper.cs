@@ -53,6 +53,7 @@ internal static class ProtobufMapper
             ServerVersion = handshake.ServerVersion,
             InitializationReport = handshake.InitializationReport is { } report ? ToMessage(report) : null,
             OfferedProposal = ToBytes(handshake.OfferedProposal),
+            IsSnapshotTransfer = handshake.IsSnapshotTransfer,
         };
     }
 
@@ -98,6 +99,7 @@ internal static class ProtobufMapper
             ServerVersion = message.ServerVersion,
             InitializationReport = report,
             OfferedProposal = offered,
+            IsSnapshotTransfer = message.IsSnapshotTransfer,
         };
     }
 

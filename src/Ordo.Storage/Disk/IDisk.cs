@@ -1,6 +1,6 @@
 namespace Ordo.Storage;
 
-/// <summary>Abstracts a member's data directory as a flat set of named files.</summary>
+/// <summary>Abstracts a member's data directory and its snapshot directory as one set of named files.</summary>
 /// <remarks>
 /// <para>
 /// Every failure is an <see cref="IOException"/>. Never retry a failed write or flush, because the content on disk is
@@ -14,6 +14,11 @@ namespace Ordo.Storage;
 /// </remarks>
 public interface IDisk
 {
+    /// <summary>Starts the name of each file in the snapshot directory, which is created with its first file.</summary>
+    const string SnapshotPrefix = "snapshot/";
+
+    static bool IsSnapshotFile(string name) => name.StartsWith(SnapshotPrefix, StringComparison.Ordinal);
+
     /// <summary>
     /// The free disk space in bytes, as the operating system reports it. Another process may fill that space at any
     /// time.

@@ -42,7 +42,12 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
     {
         lock (_lock)
         {
-            return [.. _files.Keys.Where(name => !name.Contains('/', StringComparison.Ordinal))];
+            return
+            [
+                .. _files.Keys.Where(name =>
+                    !name.Contains('/', StringComparison.Ordinal) || IDisk.IsSnapshotFile(name)
+                ),
+            ];
         }
     }
 

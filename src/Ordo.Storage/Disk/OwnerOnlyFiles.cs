@@ -11,7 +11,7 @@ public static class OwnerOnlyFiles
     private const UnixFileMode OwnerReadWriteExecuteMode = OwnerReadWriteMode | UnixFileMode.UserExecute;
 
     /// <summary>
-    /// The name patterns of the files that a member creates in its data directory. See
+    /// The name patterns of what a member creates in its data directory. See
     /// <c>docs/internals/formats.md</c>.
     /// </summary>
     private static readonly string[] DataFilePatterns =
@@ -20,7 +20,7 @@ public static class OwnerOnlyFiles
         StorageLock.FileName,
         "wal-*",
         "spare-*",
-        "snapshot-*",
+        "snapshot",
     ];
 
     /// <summary>Creates a file with mode 600 and opens it for reading and writing.</summary>
@@ -65,7 +65,11 @@ public static class OwnerOnlyFiles
         }
 
         var options = new EnumerationOptions { IgnoreInaccessible = true };
-        foreach (var file in DataFilePatterns.SelectMany(pattern => Directory.GetFiles(directory, pattern, options)))
+        foreach (
+            var file in DataFilePatterns.SelectMany(pattern =>
+                Directory.GetFileSystemEntries(directory, pattern, options)
+            )
+        )
         {
             try
             {

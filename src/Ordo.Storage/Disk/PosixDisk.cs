@@ -24,6 +24,8 @@ public sealed class PosixDisk : IDisk
 
     public long FreeBytes => new DriveInfo(_directoryPath).AvailableFreeSpace;
 
+    private string SnapshotDirectoryPath => Path.Combine(_directoryPath, IDisk.SnapshotPrefix.TrimEnd('/'));
+
     /// <summary>Opens a directory, and durably creates it and its parents if they are missing.</summary>
     /// <param name="directory">The path of the directory.</param>
     /// <param name="ownerOnly">Whether a new directory gets mode 700. Its parents always get the default mode.</param>
@@ -36,9 +38,12 @@ public sealed class PosixDisk : IDisk
 
     public IReadOnlyList<string> ListFiles()
     {
-        var names = RunMappingAccessDeniedToIOException(_directoryPath, path =>
-            new DirectoryInfo(path).EnumerateFiles().Select(file => file.Name).ToList()
-        );
+        var names = ListFiles(_directoryPath);
+        if (Directory.Exists(SnapshotDirectoryPath))
+        {
+            names.AddRange(ListFiles(SnapshotDirectoryPath).Select(name => IDisk.SnapshotPrefix + name));
+        }
+
         names.RemoveAll(name => name.EndsWith(DeletedSuffix, StringComparison.Ordinal));
         names.Sort(StringComparer.Ordinal);
         return names;
@@ -50,6 +55,11 @@ public sealed class PosixDisk : IDisk
     /// </summary>
     public IDiskFile CreateFile(string name)
     {
+        if (IDisk.IsSnapshotFile(name))
+        {
+            CreateDirectoryDurably(SnapshotDirectoryPath, ownerOnly: true);
+        }
+
         // File.OpenHandle cannot set the mode of a new file.
         RunMappingAccessDeniedToIOException(GetPath(name), static path => OwnerOnlyFiles.CreateFile(path)).Dispose();
         return OpenFile(name);
@@ -88,23 +98,37 @@ public sealed class PosixDisk : IDisk
                 path = deleted;
             }
 
-            File.Delete(path);
+            // File.Delete ignores a missing file, but not a missing directory.
+            if (!IDisk.IsSnapshotFile(name) || Directory.Exists(SnapshotDirectoryPath))
+            {
+                File.Delete(path);
+            }
+
             return true;
         });
 
     public void QuarantineFile(string name, string folder)
     {
-        var target = Path.Combine(_directoryPath, folder);
-        CreateDirectoryDurably(target, ownerOnly: true);
+        var target = Path.Combine(_directoryPath, folder, name);
+        var targetDirectory = Path.GetDirectoryName(target)!;
+        CreateDirectoryDurably(Path.Combine(_directoryPath, folder), ownerOnly: true);
+        CreateDirectoryDurably(targetDirectory, ownerOnly: true);
         RunMappingAccessDeniedToIOException(GetPath(name), path =>
         {
-            File.Move(path, UnusedFileName.Find(Path.Combine(target, name), File.Exists));
+            File.Move(path, UnusedFileName.Find(target, File.Exists));
             return true;
         });
-        FileFlush.FlushDirectory(target);
+        FileFlush.FlushDirectory(targetDirectory);
     }
 
-    public void FlushDirectory() => FileFlush.FlushDirectory(_directoryPath);
+    public void FlushDirectory()
+    {
+        FileFlush.FlushDirectory(_directoryPath);
+        if (Directory.Exists(SnapshotDirectoryPath))
+        {
+            FileFlush.FlushDirectory(SnapshotDirectoryPath);
+        }
+    }
 
     public IDisposable? TryLockFile(string name)
     {
@@ -124,6 +148,11 @@ public sealed class PosixDisk : IDisk
     }
 
     public override string ToString() => _directoryPath;
+
+    private static List<string> ListFiles(string directory) =>
+        RunMappingAccessDeniedToIOException(directory, path =>
+            new DirectoryInfo(path).EnumerateFiles().Select(file => file.Name).ToList()
+        );
 
     private static void CreateDirectoryDurably(string directory, bool ownerOnly)
     {
@@ -178,7 +207,7 @@ public sealed class PosixDisk : IDisk
     private string CreateDeletedPath() => GetPath($"{Guid.NewGuid():N}{DeletedSuffix}");
 
     private string GetPath(string name) =>
-        Path.GetFileName(name) == name && name.Length > 0
+        Path.GetFileName(name) is { Length: > 0 } file && (name == file || name == IDisk.SnapshotPrefix + file)
             ? Path.Combine(_directoryPath, name)
             : throw new ArgumentException(
                 $"'{name}' is not a valid file name. Specify a name without a directory.",

@@ -4,8 +4,8 @@ using Ordo.Primitives;
 namespace Ordo.Storage;
 
 /// <summary>
-/// The first 16 bytes of every data file. This layout must never change, so that an older version can distinguish a
-/// newer file from a damaged one.
+/// The first 16 bytes of a log segment or an atomic file. This layout must never change, so that an older version can
+/// distinguish a newer file from a damaged one.
 /// </summary>
 internal sealed record FileFormatHeader(ulong Magic, uint Version)
 {
@@ -13,15 +13,11 @@ internal sealed record FileFormatHeader(ulong Magic, uint Version)
 
     public static readonly FileFormatHeader WalSegmentFormat = new(
         BinaryPrimitives.ReadUInt64LittleEndian("ORDO-WAL"u8),
-        12
-    );
-    public static readonly FileFormatHeader SnapshotFormat = new(
-        BinaryPrimitives.ReadUInt64LittleEndian("ORDOSNAP"u8),
-        3
+        13
     );
     public static readonly FileFormatHeader AtomicFileFormat = new(
         BinaryPrimitives.ReadUInt64LittleEndian("ORDOFILE"u8),
-        5
+        6
     );
 
     public void Write(Span<byte> header)

@@ -24,8 +24,8 @@ public static class AtomicFile
         content.CopyTo(bytes.AsSpan(HeaderSize));
         BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(FileFormatHeader.Size + 4), ComputeChecksum(bytes));
 
-        var temporary = TemporaryFileName.GetName(name);
-        disk.DeleteFile(temporary);
+        var temporary = $"{name}.tmp";
+        disk.DeleteFile(temporary); // An interrupted save can leave it behind.
         using (var file = disk.CreateFile(temporary))
         {
             file.Write(0, bytes);
@@ -73,18 +73,4 @@ public static class AtomicFile
 
     private static uint ComputeChecksum(ReadOnlySpan<byte> file) =>
         Crc32C.Compute(file[HeaderSize..], Crc32C.Compute(file.Slice(FileFormatHeader.Size, 4)));
-}
-
-/// <summary>
-/// Creates the temporary names of files that are still being written. An interrupted write can leave such a file
-/// behind. <see cref="SnapshotStore"/> deletes its leftover files at startup, and <see cref="AtomicFile"/> does so on
-/// the next save.
-/// </summary>
-internal static class TemporaryFileName
-{
-    private const string Suffix = ".tmp";
-
-    public static string GetName(string name) => name + Suffix;
-
-    public static bool IsTemporary(string name) => name.EndsWith(Suffix, StringComparison.Ordinal);
 }

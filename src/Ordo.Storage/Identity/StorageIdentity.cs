@@ -3,7 +3,7 @@ using Ordo.Primitives;
 
 namespace Ordo.Storage;
 
-/// <summary>The cluster and member that own a file. Every log segment and snapshot stores this identity.</summary>
+/// <summary>The cluster and member that own a file. Every log segment and manifest stores this identity.</summary>
 public readonly record struct StorageIdentity(Guid ClusterId, MemberId Member)
 {
     /// <summary>

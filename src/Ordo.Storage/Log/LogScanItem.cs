@@ -20,7 +20,16 @@ public sealed record ScannedRecord(
     ulong RecordNumber,
     ulong LastFlushedRecordNumber,
     ReadOnlyMemory<byte> Payload
-) : LogScanItem(FileName, Offset);
+) : LogScanItem(FileName, Offset)
+{
+    public WalPosition Position =>
+        new(
+            RecordNumber,
+            SegmentGeneration,
+            (int)Offset,
+            (int)Offset + RecordHeader.GetTotalRecordLength(Payload.Length)
+        );
+}
 
 /// <summary>The log ends here, and the next record will be written here.</summary>
 /// <param name="TornTailBytes">

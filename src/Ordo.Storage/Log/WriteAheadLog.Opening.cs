@@ -12,8 +12,7 @@ public sealed partial class WriteAheadLog
     }
 
     /// <summary>
-    /// Opens or creates the log, and calls <paramref name="onRecord"/> with the record number, segment number and
-    /// payload of each nonempty record.
+    /// Opens or creates the log, and calls <paramref name="onRecord"/> with each nonempty record.
     /// </summary>
     /// <remarks>
     /// A payload is valid only during the callback. All reported records are durable when this method returns. They may
@@ -26,7 +25,7 @@ public sealed partial class WriteAheadLog
         IDisk disk,
         StorageIdentity identity,
         WalOptions options,
-        Action<ulong, ulong, ReadOnlyMemory<byte>> onRecord
+        Action<ScannedRecord> onRecord
     )
     {
         ArgumentNullException.ThrowIfNull(disk);
@@ -48,7 +47,7 @@ public sealed partial class WriteAheadLog
                 lastRecord = record;
                 if (!record.Payload.IsEmpty)
                 {
-                    onRecord(record.RecordNumber, record.SegmentGeneration, record.Payload);
+                    onRecord(record);
                 }
             }
 

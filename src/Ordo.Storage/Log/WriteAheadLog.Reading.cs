@@ -1,8 +1,8 @@
 namespace Ordo.Storage;
 
 /// <content>
-/// Verifies the log files in the background (scrubbing), to find damage while the member can still repair it from its
-/// in-memory state.
+/// Reads the log while it is being written. This includes verifying the files in the background (scrubbing), to find
+/// damage while the member can still repair it from its in-memory state.
 /// </content>
 public sealed partial class WriteAheadLog
 {
@@ -41,6 +41,45 @@ public sealed partial class WriteAheadLog
                 yield return count;
             }
         }
+    }
+
+    /// <summary>
+    /// Returns the nonempty payloads of adjacent records in one segment. It may run concurrently with the writer.
+    /// </summary>
+    /// <exception cref="CorruptLogException">The segment is damaged, or has been released.</exception>
+    public List<ReadOnlyMemory<byte>> ReadPayloads(WalPosition first, int endOffset)
+    {
+        var name = SegmentFileName.ForSegment(first.SegmentGeneration);
+        var bytes = new byte[endOffset - first.Offset];
+        uint seed;
+        try
+        {
+            seed = (ReadSegmentHeader(name) with { Generation = first.SegmentGeneration }).RecordChecksumSeed;
+            using var file = _disk.OpenFile(name, FileAccess.Read);
+            ReadOrThrowCorrupt(file, name, first.Offset, bytes);
+        }
+        catch (FileNotFoundException)
+        {
+            throw new CorruptLogException(name, 0, "the file is missing");
+        }
+
+        List<ReadOnlyMemory<byte>> payloads = [];
+        for (var rest = bytes.AsMemory(); !rest.IsEmpty; )
+        {
+            var offset = endOffset - rest.Length;
+            if (
+                !RecordHeader.TryRead(rest.Span, offset, rest.Length, seed, out var header)
+                || !header.IsPayloadValid(rest.Span, 0)
+            )
+            {
+                throw new CorruptLogException(name, offset, "a record does not match its checksum");
+            }
+
+            payloads.Add(rest.Slice(RecordHeader.Size, header.PayloadLength));
+            rest = rest[header.TotalRecordLength..];
+        }
+
+        return payloads.FindAll(payload => !payload.IsEmpty);
     }
 
     /// <summary>Marks a segment as damaged, so that the log stops writing to it and does not recycle it.</summary>

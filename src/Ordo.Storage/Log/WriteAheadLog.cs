@@ -111,6 +111,7 @@ public sealed partial class WriteAheadLog : IDisposable
             RotateSegment();
         }
 
+        var offset = ActiveSegment.WriteOffset;
         try
         {
             ActiveSegment.Append(record, LastRecordNumber + 1, FlushedRecordNumber);
@@ -123,7 +124,7 @@ public sealed partial class WriteAheadLog : IDisposable
         LastRecordNumber++;
         _isLastRecordEmpty = payloadBytes == 0;
         _lastRecordBytes = RecordHeader.GetTotalRecordLength(payloadBytes);
-        return new WalPosition(LastRecordNumber, ActiveSegmentGeneration);
+        return new WalPosition(LastRecordNumber, ActiveSegmentGeneration, offset, offset + _lastRecordBytes);
     }
 
     /// <summary>
@@ -323,7 +324,7 @@ public sealed partial class WriteAheadLog : IDisposable
 
         public long RemainingBytes => Header.SegmentSizeBytes - WriteOffset;
 
-        private int WriteOffset { get; set; } = writeOffset;
+        public int WriteOffset { get; private set; } = writeOffset;
 
         /// <summary>Fills in a record's header and padding, and appends the record.</summary>
         public void Append(ByteWriter record, ulong number, ulong lastFlushedRecordNumber)
@@ -343,10 +344,10 @@ public sealed partial class WriteAheadLog : IDisposable
 }
 
 /// <summary>
-/// Identifies a written record by its record number and its segment number. The segment number is also called the
-/// generation.
+/// Identifies a written record by its record number, its segment number and its range of bytes in that segment. The
+/// segment number is also called the generation.
 /// </summary>
-public readonly record struct WalPosition(ulong RecordNumber, ulong SegmentGeneration);
+public readonly record struct WalPosition(ulong RecordNumber, ulong SegmentGeneration, int Offset, int EndOffset);
 
 /// <summary>A write or flush of the log failed. The content on disk is unknown, so the member must stop.</summary>
 public sealed class WalFailedException(IOException cause)

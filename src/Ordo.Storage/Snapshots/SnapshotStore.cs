@@ -1,176 +1,207 @@
+using System.IO.Hashing;
+using Ordo.Primitives;
+
 namespace Ordo.Storage;
 
-/// <summary>Stores a member's snapshots. The caller must hold the directory's <see cref="StorageLock"/>.</summary>
+/// <summary>The snapshot directory of a member. The caller must hold the <see cref="StorageLock"/>.</summary>
 /// <remarks>
-/// A snapshot is written to a temporary file, flushed and renamed before its predecessor is deleted. Several writers
-/// may be open, but only one thread may write at a time. Readers may run concurrently.
+/// <para>
+/// Files are named after their content, so those of several snapshots can share the directory. A snapshot becomes the
+/// latest one in a single step, when its manifest is renamed. All of its files are durable by then.
+/// </para>
+/// <para>Only one thread may change the directory. Another thread may read, scrub and send at the same time.</para>
 /// </remarks>
-public sealed class SnapshotStore
+public sealed partial class SnapshotStore
 {
+    public const string ManifestPath = IDisk.SnapshotPrefix + "manifest";
+
+    private const string NewManifestPath = IDisk.SnapshotPrefix + "manifest.new";
+    private const string NewStatePath = IDisk.SnapshotPrefix + "state.new";
+
+    /// <summary>Reads are small, so that they do not delay a flush of the log for long.</summary>
+    private const int ReadBufferBytes = 64 * 1024;
+
     private readonly IDisk _disk;
     private readonly StorageIdentity _identity;
-    private readonly int _retainCount;
-    private volatile SnapshotInfo? _latest;
+    private readonly int _chunkBytes;
+    private volatile SnapshotManifest? _latest;
 
-    private SnapshotStore(IDisk disk, StorageIdentity identity, int retainCount)
+    private SnapshotStore(IDisk disk, StorageIdentity identity, int chunkBytes)
     {
         _disk = disk;
         _identity = identity;
-        _retainCount = retainCount;
-        if (disk.ListFiles().LastOrDefault(SnapshotInfo.IsSnapshotFileName) is { } latest)
-        {
-            _latest = ReadHeader(latest);
-        }
+        _chunkBytes = chunkBytes;
+        _latest = LoadManifest(ManifestPath);
     }
 
-    /// <summary>The newest snapshot; null when there is none yet.</summary>
-    public SnapshotInfo? Latest => _latest;
+    /// <summary>The newest snapshot, or null if there is none yet.</summary>
+    public SnapshotManifest? Latest => _latest;
 
-    /// <summary>Opens the snapshots of a directory, and deletes the temporary files of interrupted writes.</summary>
-    /// <param name="retainCount">
-    /// The number of snapshots to keep. Recovery uses only the latest one.
-    /// </param>
-    /// <exception cref="CorruptSnapshotException">
-    /// The latest snapshot is damaged. An older one cannot be used, because the log after it has been compacted.
-    /// </exception>
-    public static SnapshotStore Open(IDisk disk, StorageIdentity identity, int retainCount = 1)
+    /// <summary>Reads the manifest without changing the directory.</summary>
+    /// <param name="chunkBytes">How many bytes this member requests at once when it receives a snapshot.</param>
+    /// <exception cref="CorruptFileException">The manifest is damaged.</exception>
+    public static SnapshotStore Open(IDisk disk, StorageIdentity identity, int chunkBytes = SnapshotChunk.MaxLength) =>
+        new(disk, identity, chunkBytes);
+
+    /// <summary>Deletes what interrupted writes have left behind, except for a partly received snapshot.</summary>
+    public void Recover()
     {
-        ArgumentNullException.ThrowIfNull(disk);
-        ArgumentOutOfRangeException.ThrowIfLessThan(retainCount, 1);
-        var store = new SnapshotStore(disk, identity, retainCount);
-        foreach (var unfinished in disk.ListFiles().Where(IsTemporarySnapshotFile))
-        {
-            disk.DeleteFile(unfinished);
-        }
-
-        store.DeleteOldSnapshots();
-        return store;
+        RecoverIncomingSnapshot();
+        DeleteUnusedFiles();
     }
 
-    /// <summary>Opens the newest snapshot without changing the directory. Returns null if there is none.</summary>
-    /// <exception cref="CorruptSnapshotException">The snapshot is damaged.</exception>
-    public static SnapshotReader? TryReadLatest(IDisk disk, StorageIdentity identity) =>
-        new SnapshotStore(disk, identity, retainCount: 1).TryOpenLatest();
-
-    /// <summary>Starts a snapshot that the caller writes incrementally.</summary>
-    public SnapshotWriter CreateWriter(ulong index, ulong term)
-    {
-        ArgumentOutOfRangeException.ThrowIfLessThan(index, Latest?.LastIncludedIndex ?? 0);
-        return new SnapshotWriter(this, _disk, _identity, index, term);
-    }
-
-    /// <summary>Creates a snapshot, calls <paramref name="writeState"/> to fill it, and commits it.</summary>
-    public SnapshotInfo Save(ulong index, ulong term, Action<SnapshotWriter> writeState)
-    {
-        ArgumentNullException.ThrowIfNull(writeState);
-        using var writer = CreateWriter(index, term);
-        writeState(writer);
-        return writer.Commit();
-    }
-
-    /// <summary>Opens the newest snapshot. Returns null if there is no snapshot yet.</summary>
-    public SnapshotReader? TryOpenLatest()
-    {
-        while (Latest is { } info)
-        {
-            try
-            {
-                return OpenReader(info);
-            }
-            catch (FileNotFoundException) when (Latest != info)
-            {
-                // A newer snapshot replaced the file before it was opened. Retry with that snapshot.
-            }
-        }
-
-        return null;
-    }
-
-    /// <summary>
-    /// Verifies the latest snapshot, one chunk per iteration. It may run concurrently with other methods.
-    /// </summary>
-    /// <exception cref="CorruptSnapshotException">The snapshot is damaged or unreadable.</exception>
-    public IEnumerable<int> Scrub(byte[] buffer)
-    {
-        using var reader = TryOpenLatest();
-        if (reader is null)
-        {
-            yield break;
-        }
-
-        ReadHeader(reader.Info.FileName);
-        // Stop if the snapshot is replaced, because a deleted file occupies disk space while it is open.
-        for (var offset = 0L; offset < reader.Info.StateSizeBytes && Latest == reader.Info; offset += buffer.Length)
-        {
-            yield return ReadOrThrowCorrupt(reader, offset, buffer);
-        }
-
-        reader.DropPageCache();
-    }
-
-    /// <summary>Publishes a durable snapshot as the latest one, and deletes old snapshots.</summary>
-    internal void OnSnapshotCommitted(SnapshotInfo info)
-    {
-        _latest = info;
-        DeleteOldSnapshots();
-    }
-
-    private static bool IsTemporarySnapshotFile(string name) =>
-        TemporaryFileName.IsTemporary(name) && SnapshotInfo.IsSnapshotFileName(name[..name.LastIndexOf('.')]);
-
-    private static int ReadOrThrowCorrupt(SnapshotReader reader, long offset, byte[] buffer)
+    /// <summary>Writes a snapshot, and makes it the latest one.</summary>
+    /// <exception cref="DiskFullException">The previous snapshot remains the latest one.</exception>
+    public SnapshotManifest Save(long index, long term, Action<SnapshotWriter> writeState)
     {
         try
         {
-            return reader.Read(offset, buffer);
+            var state = WriteStateFile(writeState);
+            _disk.RenameFile(NewStatePath, state.Path);
+            var manifest = new SnapshotManifest(index, term, [state]);
+            SaveManifest(NewManifestPath, manifest);
+            Publish(NewManifestPath, manifest);
+            return manifest;
+        }
+        catch (DiskFullException)
+        {
+            DiscardUnfinishedSnapshots();
+            throw;
+        }
+    }
+
+    /// <summary>Reads a file. Each result is valid until the next one is read.</summary>
+    /// <exception cref="CorruptSnapshotException">
+    /// The file is damaged. This is known only at its end, so call <see cref="Verify"/> before parsing a file.
+    /// </exception>
+    public IEnumerable<ReadOnlyMemory<byte>> Read(SnapshotFile file)
+    {
+        using var handle = OpenToRead(file);
+        var hash = new XxHash128();
+        var buffer = new byte[Math.Min(ReadBufferBytes, file.SizeBytes)];
+        for (var offset = 0L; offset < file.SizeBytes; offset += buffer.Length)
+        {
+            var bytes = buffer.AsMemory(0, ReadAt(file, handle, offset, buffer));
+            hash.Append(bytes.Span);
+            yield return bytes;
+        }
+
+        if (handle.Length != file.SizeBytes || hash.GetCurrentHashAsUInt128() != file.Checksum)
+        {
+            throw new CorruptSnapshotException(file.Path, 0, "the file does not match its size and checksum");
+        }
+    }
+
+    /// <exception cref="CorruptSnapshotException">The file is damaged or missing.</exception>
+    public void Verify(SnapshotFile file) => _ = Read(file).Count();
+
+    /// <summary>Verifies the latest snapshot. Each iteration does one read, and returns its size.</summary>
+    /// <exception cref="CorruptFileException">The snapshot is damaged or unreadable.</exception>
+    public IEnumerable<int> Scrub()
+    {
+        var manifest = Latest;
+        LoadManifest(ManifestPath);
+        foreach (var file in manifest?.Files ?? [])
+        {
+            // Stop if the snapshot is replaced, because a deleted file occupies disk space while it is open.
+            foreach (var bytes in Read(file).TakeWhile(_ => Latest == manifest))
+            {
+                yield return bytes.Length;
+            }
+
+            // Make the next scrub read from the disk.
+            using var handle = OpenToRead(file);
+            handle.DropPageCache(0, file.SizeBytes);
+        }
+    }
+
+    private static int ReadAt(SnapshotFile file, IDiskFile handle, long offset, byte[] buffer)
+    {
+        try
+        {
+            return handle.Read(offset, buffer);
         }
         catch (IOException failure)
         {
-            throw new CorruptSnapshotException(reader.Info.FileName, offset, $"it cannot be read ({failure.Message})");
+            throw new CorruptSnapshotException(file.Path, offset, $"it cannot be read ({failure.Message})");
         }
     }
 
-    private SnapshotReader OpenReader(SnapshotInfo info)
+    private IDiskFile OpenToRead(SnapshotFile file)
     {
-        var file = _disk.OpenFile(info.FileName, FileAccess.Read);
-        var expected = new SnapshotHeader(_identity, info).ExpectedFileLength;
-        if (file.Length == expected)
+        try
         {
-            return new SnapshotReader(file, _identity, info);
+            return _disk.OpenFile(file.Path, FileAccess.Read);
         }
-
-        var exception = new CorruptSnapshotException(
-            info.FileName,
-            Math.Min(file.Length, expected),
-            $"the file has {file.Length} bytes instead of {expected}"
-        );
-        file.Dispose();
-        throw exception;
-    }
-
-    private void DeleteOldSnapshots()
-    {
-        foreach (var old in _disk.ListFiles().Where(SnapshotInfo.IsSnapshotFileName).SkipLast(_retainCount))
+        catch (FileNotFoundException)
         {
-            _disk.DeleteFile(old);
+            throw new CorruptSnapshotException(file.Path, 0, "the file is missing");
         }
     }
 
-    private SnapshotInfo ReadHeader(string name)
+    private SnapshotFile WriteStateFile(Action<SnapshotWriter> writeState)
     {
-        var bytes = new byte[SnapshotHeader.Size];
-        using var file = _disk.OpenFile(name, FileAccess.Read);
-        bytes = bytes[..file.Read(0, bytes)];
-        if (!SnapshotHeader.TryRead(bytes, name, out var header))
+        using var file = _disk.CreateFile(NewStatePath);
+        var writer = new SnapshotWriter(file);
+        writeState(writer);
+        return writer.Complete(SnapshotFile.StateName);
+    }
+
+    private void Publish(string path, SnapshotManifest manifest)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(manifest.LastIncludedIndex, Latest?.LastIncludedIndex ?? 0);
+        _disk.RenameFile(path, ManifestPath);
+        _latest = manifest;
+        DeleteUnusedFiles();
+    }
+
+    private void DeleteUnusedFiles()
+    {
+        // The latest manifest must be durable before the files of its predecessor disappear.
+        _disk.FlushDirectory();
+        if (Incoming?.LastIncludedIndex <= Latest?.LastIncludedIndex)
         {
-            throw new CorruptSnapshotException(name, 0, "the snapshot header is invalid");
+            Incoming = null;
         }
 
-        if (header.Identity != _identity)
+        SnapshotManifest?[] manifests = [Latest, Incoming, GetPinned()];
+        var used = manifests.SelectMany(manifest => manifest?.Files ?? []).Select(file => file.Path).ToHashSet();
+        used.Add(ManifestPath);
+        if (Incoming is not null)
         {
-            throw new IdentityMismatchException(name, header.Identity, _identity);
+            used.Add(IncomingManifestPath);
         }
 
-        return header.Info;
+        foreach (var path in _disk.ListFiles().Where(IDisk.IsSnapshotFile).Except(used))
+        {
+            _disk.DeleteFile(path);
+        }
+    }
+
+    private void SaveManifest(string path, SnapshotManifest manifest)
+    {
+        var writer = new ByteWriter();
+        _identity.Write(writer.AppendSpan(StorageIdentity.Size));
+        manifest.Write(writer);
+        AtomicFile.Save(_disk, path, writer.WrittenSpan);
+    }
+
+    private SnapshotManifest? LoadManifest(string path)
+    {
+        if (AtomicFile.TryLoad(_disk, path) is not { } bytes)
+        {
+            return null;
+        }
+
+        var reader = new ByteReader(bytes);
+        var identityBytes = reader.ReadBytes(StorageIdentity.Size);
+        var manifest = SnapshotManifest.Read(ref reader);
+        if (!reader.IsFullyConsumed)
+        {
+            throw new CorruptSnapshotException(path, 0, "the manifest is invalid");
+        }
+
+        var identity = StorageIdentity.Read(identityBytes);
+        return identity == _identity ? manifest : throw new IdentityMismatchException(path, identity, _identity);
     }
 }

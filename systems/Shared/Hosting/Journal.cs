@@ -70,8 +70,8 @@ internal sealed class Journal : IDisposable
             List<byte[]> recovered = [];
             ByteWriter? batch = null;
             var identity = new StorageIdentity(Guid.Empty, new MemberId(1));
-            var log = WriteAheadLog.Open(disk, identity, WriteAheadLogOptions, (_, _, chunk) =>
-                ReplayChunk(chunk.Span, ref batch, recovered)
+            var log = WriteAheadLog.Open(disk, identity, WriteAheadLogOptions, chunk =>
+                ReplayChunk(chunk.Payload.Span, ref batch, recovered)
             );
             records = recovered;
             return new Journal(directoryLock, log);

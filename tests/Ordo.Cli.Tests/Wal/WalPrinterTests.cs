@@ -101,7 +101,7 @@ public sealed class WalPrinterTests
             disk,
             SampleStorageIdentity,
             new WalOptions { SegmentBytes = 9 * 1024 * 1024 },
-            (_, _, _) => { }
+            _ => { }
         );
         var encoded = EncodeCommand(1, session: null, command);
         WriteAndFlushRecord(
@@ -142,7 +142,7 @@ public sealed class WalPrinterTests
             disk,
             SampleStorageIdentity,
             new WalOptions { SegmentBytes = 9 * 1024 * 1024 },
-            (_, _, _) => { }
+            _ => { }
         );
         var next = EncodeCommand(
             1,

@@ -1,4 +1,5 @@
-using System.Globalization;
+using Ordo.Replication;
+using Ordo.Storage;
 
 namespace Ordo.EndToEnd.Tests.CrashPoints;
 
@@ -58,13 +59,13 @@ internal static class CrashTesting
     }
 
     /// <summary>Returns the last log index in a member's newest snapshot, or 0 if it has none.</summary>
-    public static long GetSnapshotIndex(this OrdoServeCluster cluster, int member) =>
-        Directory
-            .GetFiles(cluster.GetDataDirectory(member), "*.snap")
-            .Select(path => Path.GetFileNameWithoutExtension(path).Split('-')[1])
-            .Select(index => long.Parse(index, NumberStyles.HexNumber, CultureInfo.InvariantCulture))
-            .DefaultIfEmpty()
-            .Max();
+    public static long GetSnapshotIndex(this OrdoServeCluster cluster, int member)
+    {
+        var disk = new PosixDisk(cluster.GetDataDirectory(member));
+        var directory = MemberDirectory.LoadIdentity(disk)!;
+        var identity = new StorageIdentity(directory.Configuration!.ClusterId, directory.Member);
+        return SnapshotStore.Open(disk, identity).Latest?.LastIncludedIndex ?? 0;
+    }
 
     /// <summary>Stops a member and moves its directory away, so that each run can start with a copy.</summary>
     public static async Task SaveAsTemplateAsync(this OrdoServeCluster cluster, int member)
@@ -76,10 +77,11 @@ internal static class CrashTesting
     /// <summary>Creates a directory with the files that <see cref="SaveAsTemplateAsync"/> has saved.</summary>
     public static void CopyTemplateTo(this OrdoServeCluster cluster, string directory)
     {
-        Directory.CreateDirectory(directory);
-        foreach (var file in Directory.GetFiles(cluster.GetPath("template")))
+        var template = cluster.GetPath("template");
+        Directory.CreateDirectory(Path.Combine(directory, IDisk.SnapshotPrefix));
+        foreach (var name in new PosixDisk(template).ListFiles())
         {
-            File.Copy(file, Path.Combine(directory, Path.GetFileName(file)));
+            File.Copy(Path.Combine(template, name), Path.Combine(directory, name));
         }
     }
 

@@ -93,7 +93,7 @@ public sealed class RestoreCrashTests
         await cluster.KillAndDeleteMemberAsync(2);
         var newMember = cluster.GetMemberClient(2);
         var restored = await PopulateAndBackUpAsync(cluster);
-        await CrashPointExplorer.ExploreAsync("transfer-etcd", ".snap.tmp", async run =>
+        await CrashPointExplorer.ExploreAsync("transfer-etcd", "manifest.incoming", async run =>
         {
             var workload = restored with { };
             etcd.ConfigureAsOrdoBackend(cluster, ("prefix", $"{Guid.NewGuid()}/"));

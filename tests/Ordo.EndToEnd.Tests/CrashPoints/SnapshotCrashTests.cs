@@ -21,7 +21,7 @@ public sealed class SnapshotCrashTests
         }
 
         await cluster.SaveAsTemplateAsync(1);
-        await CrashPointExplorer.ExploreAsync("snapshot-raft", ".snap.tmp", async run =>
+        await CrashPointExplorer.ExploreAsync("snapshot-raft", "state.new", async run =>
         {
             var workload = original with { };
             cluster.CopyTemplateTo(cluster.GetDataDirectory(1));
@@ -49,7 +49,7 @@ public sealed class SnapshotCrashTests
         await using var etcd = await EtcdTestCluster.StartAsync();
         await using var cluster = await StartClusterAsync(1, etcd);
         var workload = await Workload.PopulateAsync(cluster.GetMemberClient(1));
-        await CrashPointExplorer.ExploreAsync("snapshot-etcd", ".snap.tmp", async run =>
+        await CrashPointExplorer.ExploreAsync("snapshot-etcd", "state.new", async run =>
         {
             await cluster.GetMemberProcess(1).TerminateAndWaitAsync();
             await run.CrashMemberAsync(cluster, 1, async exited =>
@@ -75,7 +75,7 @@ public sealed class SnapshotCrashTests
         });
 
         var hasSeenTransfer = false;
-        await CrashPointExplorer.ExploreAsync("transfer-raft", ".snap.tmp", async run =>
+        await CrashPointExplorer.ExploreAsync("transfer-raft", "manifest.incoming", async run =>
         {
             await cluster.KillMemberAsync(3);
             await CompactLogOfFirstTwoMembersAsync(cluster, workload);
@@ -109,7 +109,7 @@ public sealed class SnapshotCrashTests
     /// <summary>Writes until neither member has the log entries that follow the current end of the log.</summary>
     private static async Task CompactLogOfFirstTwoMembersAsync(OrdoServeCluster cluster, Workload workload)
     {
-        // A member keeps the last 16 MiB of the entries in its snapshot for followers that lag.
+        // A member retains twice the snapshot interval and the state for followers that lag.
         var member = cluster.GetMemberClient(1);
         await workload.IssueNextIdAsync(member);
         for (var mebibytes = 0; mebibytes < 18; mebibytes++)

@@ -19,7 +19,7 @@ public sealed class EtcdRecoveryTests
         await cluster.GetMemberClient(3).SendAsync(HttpMethod.Get, $"v1/sequences/{SequenceName}");
         await cluster.GetMemberProcess(3).TerminateAndWaitAsync();
         // The member has no local log, so it writes a snapshot at shutdown.
-        Assert.NotEmpty(Directory.GetFiles(cluster.GetDataDirectory(3), "*.snap"));
+        Assert.NotEmpty(Directory.GetFiles(cluster.GetDataDirectory(3), "*.snap", SearchOption.AllDirectories));
         await etcd.RestartFromSnapshotAsync("old");
         Assert.Equal(1, await cluster.GetMemberProcess(1).WaitForExitAsync());
         Assert.Contains("etcd has lost commands", cluster.GetMemberStderrLines(1)[^1], StringComparison.Ordinal);

@@ -3,9 +3,7 @@ using Ordo.Replication;
 
 namespace Ordo.Server.Tests.Runtime;
 
-/// <summary>
-/// Records the inputs that are posted to a member's event loop. Ignores <see cref="SnapshotPartWrittenInput"/>.
-/// </summary>
+/// <summary>Records the inputs that are posted to a member's event loop.</summary>
 internal sealed class MemberInputRecorder
 {
     /// <summary>A timeout that is far longer than any expected event takes.</summary>
@@ -13,13 +11,7 @@ internal sealed class MemberInputRecorder
 
     private readonly Channel<MemberInput> _recordedInputChannel = Channel.CreateUnbounded<MemberInput>();
 
-    public void Record(MemberInput input)
-    {
-        if (input is not SnapshotPartWrittenInput)
-        {
-            _recordedInputChannel.Writer.TryWrite(input);
-        }
-    }
+    public void Record(MemberInput input) => _recordedInputChannel.Writer.TryWrite(input);
 
     /// <summary>Waits for the next input and asserts its type.</summary>
     public async Task<T> ExpectNextInputAsync<T>()

@@ -7,10 +7,7 @@ using Ordo.Storage;
 
 namespace Ordo.Server.Tests.Runtime;
 
-/// <summary>
-/// Tests background snapshot jobs. After saving a snapshot, the member compacts its log up to the snapshot's index. A
-/// full disk must not stop the member.
-/// </summary>
+/// <summary>Tests background snapshot jobs. A full disk must not stop the member.</summary>
 public sealed class SnapshotJobRunnerTests : IDisposable
 {
     private readonly MemoryDisk _disk = new();
@@ -18,7 +15,6 @@ public sealed class SnapshotJobRunnerTests : IDisposable
     private readonly RecordingLogger _logger = new();
     private readonly MemberMetrics _metrics = new();
     private readonly List<Exception> _reportedExceptions = [];
-    private readonly List<LogIndex> _compactedLogIndexes = [];
     private readonly CancellationTokenSource _shutdownTokenSource = new();
     private readonly MemberStorage _storage;
     private readonly SnapshotJobRunner _runner;
@@ -28,7 +24,7 @@ public sealed class SnapshotJobRunnerTests : IDisposable
         _storage = TestStorage.OpenMemberStorage(_disk);
         _runner = new SnapshotJobRunner(
             _storage,
-            _compactedLogIndexes.Add,
+            releaseLog: _ => { },
             _metrics,
             _inputRecorder.Record,
             _reportedExceptions.Add,
@@ -38,48 +34,19 @@ public sealed class SnapshotJobRunnerTests : IDisposable
     }
 
     [Fact]
-    public async Task Installing_a_snapshot_compacts_the_log()
+    public async Task Transfer_logs_its_progress_and_warns_only_if_it_restarts()
     {
-        var last = TestStorage.AppendUntilSegmentCount(_storage, 4);
-        using (
-            var log = new StorageThread(_storage, _metrics, new TestClock(), "test", _ => { }, _reportedExceptions.Add)
-        )
-        {
-            var runner = new SnapshotJobRunner(
-                _storage,
-                log.EnqueueLogCompaction,
-                _metrics,
-                _inputRecorder.Record,
-                _reportedExceptions.Add,
-                _logger,
-                _shutdownTokenSource.Token
-            );
-            runner.ScheduleJobs(TestStorage.CreateInstallSnapshotEffects(last));
-            Assert.Equal(
-                new LogIndex(last),
-                (await _inputRecorder.ExpectNextInputAsync<SnapshotInstalledInput>()).Index
-            );
-            await runner.WhenIdle;
-        }
+        var abandoned = new ManifestReply(new SnapshotManifest(4, 1, [new SnapshotFile("state", 5000, 1)]));
+        await StoreAsync<SnapshotReplyStoredInput>(abandoned);
+        await StoreAsync<SnapshotReplyStoredInput>(abandoned);
+        Assert.Equal(["Receiving a snapshot: 0% of 5,000 bytes."], _logger.GetMessages(LogLevel.Information));
 
-        Assert.Equal(1, _storage.LogSegmentCount);
-        Assert.Empty(_reportedExceptions);
-    }
+        var (manifest, chunk) = CreateTransfer(5);
+        await StoreAsync<SnapshotReplyStoredInput>(manifest);
+        await StoreAsync<SnapshotInstalledInput>(chunk);
 
-    [Fact]
-    public async Task Snapshot_install_fails_on_a_full_disk_and_can_be_retried()
-    {
-        _disk.CapacityBytes = 0;
-        _runner.ScheduleJobs(TestStorage.CreateInstallSnapshotEffects(5));
-        Assert.Equal(
-            new SnapshotInstallFailedInput(new LogIndex(5)),
-            await _inputRecorder.ExpectNextInputAsync<SnapshotInstallFailedInput>()
-        );
-        _disk.CapacityBytes = long.MaxValue;
-        _runner.ScheduleJobs(TestStorage.CreateInstallSnapshotEffects(5));
-        await _inputRecorder.ExpectNextInputAsync<SnapshotInstalledInput>();
-        Assert.Equal([new LogIndex(5)], _compactedLogIndexes);
-        Assert.Empty(_reportedExceptions);
+        Assert.StartsWith("Restarting", Assert.Single(_logger.GetMessages(LogLevel.Warning)), StringComparison.Ordinal);
+        Assert.Equal("Received the snapshot at index 5.", _logger.GetMessages(LogLevel.Information)[^1]);
     }
 
     [Fact]
@@ -92,7 +59,6 @@ public sealed class SnapshotJobRunnerTests : IDisposable
             Assert.False((await _inputRecorder.ExpectNextInputAsync<SnapshotSavedInput>()).Succeeded);
         }
 
-        Assert.Empty(_compactedLogIndexes);
         Assert.Equal(3, _metrics.SnapshotDiskFullCount);
         Assert.Single(_logger.GetMessages(LogLevel.Warning));
 
@@ -109,7 +75,7 @@ public sealed class SnapshotJobRunnerTests : IDisposable
     {
         var snapshot = CreateSaveSnapshotEffects(5).SnapshotToSave!;
         _storage.SaveSnapshot(snapshot, _shutdownTokenSource.Token);
-        _disk.FlipBits(_disk.ListFiles().Single(name => name.StartsWith("snapshot-", StringComparison.Ordinal)), 70, 1);
+        _disk.FlipBits(_storage.Snapshots.Latest!.StateFile.Path, 6, 1);
         _runner.ScheduleJobs(new MemberEffects { ShouldScrub = true });
         var corruption = await _inputRecorder.ExpectNextInputAsync<DiskCorruptionFoundInput>();
         await _runner.WhenIdle;
@@ -129,37 +95,32 @@ public sealed class SnapshotJobRunnerTests : IDisposable
     }
 
     [Fact]
-    public void Local_snapshot_aborts_an_incoming_one_only_if_it_covers_it()
+    public async Task Local_snapshot_aborts_an_incoming_one_only_if_it_covers_it()
     {
-        var parts = TestStorage.CreateSnapshotParts(5);
-        Assert.True(_storage.TryWriteIncomingSnapshotPart(parts[0], out _, _shutdownTokenSource.Token));
-        _storage.SaveSnapshot(CreateSaveSnapshotEffects(4).SnapshotToSave!, _shutdownTokenSource.Token);
-        Assert.True(_storage.TryWriteIncomingSnapshotPart(parts[1], out var state, _shutdownTokenSource.Token));
-        Assert.NotNull(state);
+        var (manifest, chunk) = CreateTransfer(5);
+        await StoreAsync<SnapshotReplyStoredInput>(manifest);
 
-        parts = TestStorage.CreateSnapshotParts(7);
-        Assert.True(_storage.TryWriteIncomingSnapshotPart(parts[0], out _, _shutdownTokenSource.Token));
-        _storage.SaveSnapshot(CreateSaveSnapshotEffects(7).SnapshotToSave!, _shutdownTokenSource.Token);
-        Assert.False(_storage.TryWriteIncomingSnapshotPart(parts[1], out state, _shutdownTokenSource.Token));
-        Assert.Null(state);
-        // The partial snapshot has been deleted.
-        Assert.Single(_disk.ListFiles(), name => name.StartsWith("snapshot-", StringComparison.Ordinal));
+        _storage.SaveSnapshot(CreateSaveSnapshotEffects(4).SnapshotToSave!, _shutdownTokenSource.Token);
+        Assert.NotNull(_storage.Snapshots.Incoming);
+
+        _storage.SaveSnapshot(CreateSaveSnapshotEffects(5).SnapshotToSave!, _shutdownTokenSource.Token);
+        Assert.False((await StoreAsync<SnapshotDiscardedInput>(chunk)).IsDiskFull);
+        Assert.False((await StoreAsync<SnapshotDiscardedInput>(manifest)).IsDiskFull);
     }
 
     [Fact]
-    public async Task Full_disk_during_a_transfer_deletes_the_partial_snapshot()
+    public async Task Full_disk_deletes_the_partial_snapshot_and_the_transfer_can_be_retried()
     {
-        var parts = TestStorage.CreateSnapshotParts(5);
-        var fileCountBefore = _disk.ListFiles().Count;
-        _storage.TryWriteIncomingSnapshotPart(parts[0], out _, _shutdownTokenSource.Token);
+        var (manifest, chunk) = CreateTransfer(5);
+        await StoreAsync<SnapshotReplyStoredInput>(manifest);
         _disk.CapacityBytes = 0;
-        var effects = new MemberEffects();
-        effects.SnapshotPartsToWrite.Add(parts[1]);
-        _runner.ScheduleJobs(effects);
-        await _inputRecorder.ExpectNextInputAsync<SnapshotInstallFailedInput>();
-        Assert.Equal(fileCountBefore, _disk.ListFiles().Count);
-        // The transfer must restart from the first part.
-        Assert.False(_storage.TryWriteIncomingSnapshotPart(parts[1], out _, _shutdownTokenSource.Token));
+
+        Assert.True((await StoreAsync<SnapshotDiscardedInput>(chunk)).IsDiskFull);
+        Assert.DoesNotContain(_disk.ListFiles(), IDisk.IsSnapshotFile);
+
+        _disk.CapacityBytes = long.MaxValue;
+        await StoreAsync<SnapshotReplyStoredInput>(manifest);
+        await StoreAsync<SnapshotInstalledInput>(chunk);
     }
 
     [Fact]
@@ -171,14 +132,7 @@ public sealed class SnapshotJobRunnerTests : IDisposable
         Assert.Throws<OperationCanceledException>(() =>
             _storage.SaveSnapshot(CreateSaveSnapshotEffects(1).SnapshotToSave!, _shutdownTokenSource.Token)
         );
-        Assert.Throws<OperationCanceledException>(() =>
-            _storage.TryWriteIncomingSnapshotPart(
-                TestStorage.CreateSnapshotParts(1)[0],
-                out _,
-                _shutdownTokenSource.Token
-            )
-        );
-        Assert.Throws<MemberInvariantException>(_storage.OpenLatestSnapshot); // No snapshot was saved.
+        Assert.Null(_storage.Snapshots.Latest);
         Assert.Empty(_inputRecorder.Drain());
         Assert.Empty(_reportedExceptions);
     }
@@ -187,6 +141,26 @@ public sealed class SnapshotJobRunnerTests : IDisposable
     {
         _storage.Dispose();
         _shutdownTokenSource.Dispose();
+    }
+
+    private Task<T> StoreAsync<T>(SnapshotReply reply)
+        where T : MemberInput
+    {
+        _runner.ScheduleJobs(new MemberEffects { SnapshotReplyToStore = reply });
+        return _inputRecorder.ExpectNextInputAsync<T>();
+    }
+
+    private static (ManifestReply Manifest, ChunkReply Chunk) CreateTransfer(long index)
+    {
+        var disk = new MemoryDisk();
+        var manifest = SnapshotStore
+            .Open(disk, default)
+            .Save(index, term: 1, writer => new OrdoState().CreateSnapshot().WriteTo(writer.Write));
+        var bytes = disk.ReadAllBytes(manifest.StateFile.Path);
+        return (
+            new ManifestReply(manifest),
+            new ChunkReply(new SnapshotChunk(manifest.StateFile, 0, bytes.Length), bytes)
+        );
     }
 
     private static MemberEffects CreateSaveSnapshotEffects(long index) =>

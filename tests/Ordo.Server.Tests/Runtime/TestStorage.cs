@@ -1,12 +1,11 @@
 using Ordo.Primitives;
 using Ordo.Raft;
 using Ordo.Replication;
-using Ordo.StateMachine;
 using Ordo.Storage;
 
 namespace Ordo.Server.Tests.Runtime;
 
-/// <summary>Creates storage with small log segments, and sample records and snapshots.</summary>
+/// <summary>Creates storage with small log segments, and sample records.</summary>
 internal static class TestStorage
 {
     public const int LogSegmentSizeInBytes = 4096;
@@ -47,34 +46,6 @@ internal static class TestStorage
             Incarnation: 1,
             MemberMetadata.Empty
         );
-
-    /// <summary>Creates a snapshot of an empty state, split into two parts for a transfer.</summary>
-    public static SnapshotPart[] CreateSnapshotParts(long index)
-    {
-        var snapshotBytes = new List<byte>();
-        new OrdoState().CreateSnapshot().WriteTo(chunk => snapshotBytes.AddRange(chunk));
-        var bytes = snapshotBytes.ToArray();
-        return
-        [
-            .. new[] { ..10, 10.. }.Select(range => new SnapshotPart(
-                new LogIndex(index),
-                new Term(1),
-                range.Start.Value,
-                bytes.Length,
-                bytes[range]
-            )),
-        ];
-    }
-
-    /// <summary>
-    /// Creates the disk writes that a member requests after it receives a complete snapshot from the leader.
-    /// </summary>
-    public static MemberEffects CreateInstallSnapshotEffects(long index)
-    {
-        var effects = new MemberEffects();
-        effects.SnapshotPartsToWrite.AddRange(CreateSnapshotParts(index));
-        return effects;
-    }
 
     /// <summary>
     /// Appends and flushes records until the log has the given number of segments. Returns the last index.

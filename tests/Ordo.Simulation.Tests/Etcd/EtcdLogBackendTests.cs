@@ -26,15 +26,16 @@ public sealed class EtcdLogBackendTests
     [Fact]
     public void The_next_step_is_due_at_once() => Assert.Equal(default, _backend.NextStepAt);
 
-    [Theory]
-    [InlineData(1, false, 2)]
-    [InlineData(2, true, 1)]
-    [InlineData(4, true, 0)]
-    public void A_snapshot_replaces_only_the_entries_that_it_covers(int index, bool isInstalled, int remainingCount)
+    [Fact]
+    public void A_snapshot_is_needed_until_one_reaches_the_start_of_the_log()
     {
-        Assert.Equal(isInstalled, _backend.TryInstallSnapshot(new LogIndex(index), default, configuration: null!));
+        _backend.HandleInput(new EtcdInput.LogTrimmed(new Term(20)));
 
-        Assert.Equal(remainingCount, _backend.CommittedEntries.Count);
-        Assert.Equal(index + remainingCount, _backend.Status.LastIndex.Value);
+        _backend.TryInstallSnapshot(new LogIndex(4), new Term(19), configuration: null!);
+        Assert.Empty(_backend.CommittedEntries);
+        Assert.Equal(new LogIndex(5), _backend.NeededSnapshot?.MinIndex);
+
+        _backend.TryInstallSnapshot(new LogIndex(5), new Term(20), configuration: null!);
+        Assert.Null(_backend.NeededSnapshot);
     }
 }

@@ -1,3 +1,4 @@
+using System.Text;
 using Ordo.Primitives;
 using Ordo.Replication;
 using Ordo.Simulation;
@@ -20,6 +21,7 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
     private MemberBackendConnection? _leaseHolderConnection;
     private Instant _leaseExpiresAt;
     private long _clusterTimeMs;
+    private long _logStartRevision;
     private Instant _unavailableUntil = new(0);
 
     public SimulatedEtcd(ulong seed, SimulationProfile profile)
@@ -44,7 +46,7 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
     public ILogBackendFactory Factory { get; } = new EtcdLogBackendFactory();
 
     /// <summary>
-    /// The number of log keys that were deleted because every member's snapshot already contains their commands.
+    /// The number of log keys that were deleted because two members' snapshots contain their commands.
     /// </summary>
     public long TrimmedKeyCount { get; private set; }
 
@@ -96,6 +98,7 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
         new(
             Revision,
             [
+                new EtcdKeyValue("floor", 0, 0, Encoding.UTF8.GetBytes($"{_logStartRevision}")),
                 .. _keyValuesByKey.Values.Where(key =>
                     ranges.Exists(range =>
                         string.CompareOrdinal(range.Start, key.RelativeKey) <= 0
@@ -106,16 +109,17 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
         );
 
     /// <summary>
-    /// Deletes a log key once every member has a snapshot that includes the key's commands. A delayed put can create a
+    /// Deletes a log key once two members have a snapshot that includes the key's commands. A delayed put can create a
     /// deleted key again.
     /// </summary>
     private void TrimKeysCoveredBySnapshots()
     {
-        var minSnapshotRevision = _world.MemberIds.Min(member => _snapshotRevisionByMember.GetValueOrDefault(member));
+        var revisions = _world.MemberIds.Select(member => _snapshotRevisionByMember.GetValueOrDefault(member));
+        _logStartRevision = Math.Max(_logStartRevision, EtcdLogTrimmer.ChooseLogStart(revisions));
         TrimmedKeyCount += _putHistory
-            .Where(put => put.CreateRevision < minSnapshotRevision)
+            .Where(put => put.CreateRevision < _logStartRevision)
             .Count(put => _keyValuesByKey.Remove(put.RelativeKey));
-        _putHistory.RemoveAll(put => put.CreateRevision < minSnapshotRevision);
+        _putHistory.RemoveAll(put => put.CreateRevision < _logStartRevision);
     }
 
     /// <summary>Connects one process to etcd, as <see cref="EtcdDriver"/> does in production.</summary>
@@ -164,7 +168,7 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
 
         /// <summary>
         /// Registers a starting member. The member resumes from the last command batch in its snapshot. This method
-        /// protects that batch from deletion and checks that etcd has it.
+        /// checks that etcd has that batch, unless it has been trimmed.
         /// </summary>
         private Action RegisterMember()
         {
@@ -174,7 +178,8 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
                     ? _etcd._clusterTimeMs
                     : _memberProcess.Host.Clock.GetWallClockMs(_etcd._world.EventQueue.Now);
             if (
-                !_sequencer.MatchesLastBatch(
+                _sequencer.LastBatchRevision >= _etcd._logStartRevision
+                && !_sequencer.MatchesLastBatch(
                     _etcd._putHistory.Find(put => put.CreateRevision >= _sequencer.LastBatchRevision)
                 )
             )
@@ -198,6 +203,14 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
         /// </summary>
         private void PollWatch()
         {
+            _sequencer.OnLogStartRead(_etcd._logStartRevision);
+            if (_sequencer.NeedsSnapshot)
+            {
+                PostInputsToMember();
+                _memberProcess.ScheduleAction(HealthCheckInterval, PollWatch);
+                return;
+            }
+
             var maxEvents = _etcd._random.NextBool(0.5) ? int.MaxValue : _etcd._random.Next(5);
             var events = _etcd
                 ._putHistory.Skip(_etcd._putHistory.FindLastIndex(put => put.ModRevision <= _lastWatchedRevision) + 1)
@@ -274,7 +287,7 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
                 var (clusterTimeMs, requestedAt) = (_etcd._clusterTimeMs, _memberProcess.LocalMonotonicNow);
                 _etcd._snapshotRevisionByMember[_memberProcess.MemberId] = Math.Max(
                     _etcd._snapshotRevisionByMember[_memberProcess.MemberId],
-                    _sequencer.SnapshotRevision
+                    _sequencer.RetainedRevision
                 );
                 _etcd.TrimKeysCoveredBySnapshots();
                 return () =>
@@ -319,6 +332,11 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
                     )
                     {
                         _memberProcess.PostInput(new HandshakeReceivedInput(handshake));
+                    }
+
+                    if (_sequencer.ShouldSaveSnapshot(_etcd._logStartRevision))
+                    {
+                        _memberProcess.PostInput(new SnapshotDueInput());
                     }
 
                     WriteNextBatch();

@@ -133,7 +133,9 @@ internal sealed class CapacityCluster : IAsyncDisposable
         {
             await KillAsync(index);
             var directory = new DirectoryInfo(_cluster.GetDataDirectory(member));
-            var snapshotBytes = directory.EnumerateFiles("snapshot-*.snap").Sum(file => file.Length);
+            var snapshotBytes = directory
+                .EnumerateFiles("*.snap", SearchOption.AllDirectories)
+                .Sum(file => file.Length);
             var logBytes = directory.EnumerateFiles("wal-*.log").Sum(file => file.Length);
             var clock = Stopwatch.StartNew();
             await RestartAsync(index, stop);

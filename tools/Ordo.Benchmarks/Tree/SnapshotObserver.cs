@@ -16,7 +16,7 @@ internal sealed class SnapshotObserver : IDisposable
 
     public SnapshotObserver(string dataDirectory, Stopwatch clock)
     {
-        _watcher = new FileSystemWatcher(dataDirectory, "snapshot-*")
+        _watcher = new FileSystemWatcher(dataDirectory, "state.new")
         {
             NotifyFilter = NotifyFilters.FileName,
             IncludeSubdirectories = true,

@@ -26,7 +26,7 @@ internal static class FileDamage
         await ProcessFaults.KillAsync(context, member.Host, async () =>
         {
             var files = Directory
-                .GetFiles(member.Host.Disk.DataDirectory)
+                .GetFiles(member.Host.Disk.DataDirectory, "*", SearchOption.AllDirectories)
                 .Where(HoldsData)
                 .Order(StringComparer.Ordinal)
                 .ToList();
@@ -101,5 +101,6 @@ internal static class FileDamage
 
     private static bool HoldsData(string path) =>
         new FileInfo(path) is { Length: > 0, Extension: not ".tmp", Name: not "lock" } file
-        && !file.Name.StartsWith("spare-", StringComparison.Ordinal);
+        && !file.Name.StartsWith("spare-", StringComparison.Ordinal)
+        && !path.Contains("/quarantine-", StringComparison.Ordinal);
 }

@@ -138,6 +138,9 @@ internal sealed class PeerConnectionTarget : AsyncFuzzTarget
             return rejection?.Reason;
         }
 
+        public Task<SnapshotReply> HandleSnapshotRequestAsync(SnapshotRequest request) =>
+            Task.FromResult<SnapshotReply>(new SnapshotUnavailable());
+
         public ValueTask HandleMessageAsync(MemberId from, PeerMessage message)
         {
             Check(IsAccepted, "A message was delivered without an accepted handshake.");

@@ -157,7 +157,7 @@ internal sealed class MembershipFaults(SimulationWorld world)
                         (
                             host.Disk != disk
                             || !disk.ListFiles().Contains(file)
-                            || disk.ReadAllBytes(file)[offset] != corruptByte
+                            || !disk.ReadAllBytes(file).Skip((int)offset).Take(1).Contains(corruptByte)
                         ) && leader.Configuration.FindByDirectoryId(process.Identity.DirectoryId) is { IsVoter: true }
                     )
                     : null,
@@ -177,9 +177,10 @@ internal sealed class MembershipFaults(SimulationWorld world)
     {
         var log = LogInspector.Read(disk).ToList();
         var records = log.OfType<ScannedRecord>().SkipLast(2).ToList();
-        var snapshot = disk.ListFiles().LastOrDefault(name => name.EndsWith(".snap", StringComparison.Ordinal));
-        if (snapshot is not null && context.Random.NextBool(0.3))
+        var manifest = SnapshotStore.Open(disk, ((ScannedSegment)log[0]).Identity).Latest;
+        if (manifest is not null && context.Random.NextBool(0.3))
         {
+            var snapshot = context.Random.NextBool(0.2) ? SnapshotStore.ManifestPath : manifest.StateFile.Path;
             return (snapshot, context.Random.Next(disk.ReadAllBytes(snapshot).Length));
         }
 

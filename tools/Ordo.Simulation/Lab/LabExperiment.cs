@@ -93,7 +93,7 @@ internal sealed class LabExperiment
             WaitsForPeersAtStart = false, // A member appears as soon as it has read its disk.
             SegmentBytes = 64 * 1024,
             SnapshotIntervalBytes = 12_000,
-            SnapshotCatchUpEntries = 50,
+            MaxRetainedLogBytes = 5_000,
             MaxAppendBytes = 20_000,
             MinElectionTimeout = TimeSpan.FromMilliseconds(300),
             UsePreVote = true,

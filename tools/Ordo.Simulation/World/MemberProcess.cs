@@ -574,6 +574,11 @@ internal sealed class MemberProcess
         _world.Observer.OnStepCompleted(this, member, effects, _entriesAppliedInStep);
         effects.InvokeCallbacks(member.State, Watches);
         _snapshotWorker!.EnqueueJobs(effects);
+        if (effects.SnapshotCallToSend is { } call)
+        {
+            _world.Network[MemberId, call.To.WithoutGeneration].Call(this, call);
+        }
+
         if (effects.NewConfiguration is { } configuration)
         {
             ScheduleAction(_random.NextInRange(TimeSpan.Zero, TimeSpan.FromMilliseconds(5)), () =>

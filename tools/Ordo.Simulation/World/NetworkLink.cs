@@ -78,6 +78,27 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
             sender.ScheduleAction(PickDelay(), () => sender.OnProbeCompleted(probe, isReplyLost ? null : reply));
         });
 
+    /// <summary>Sends a call of a snapshot transfer on a connection of its own, which sometimes breaks.</summary>
+    public void Call(MemberProcess caller, SnapshotCall call)
+    {
+        Carry(call.Request, request =>
+        {
+            var sender = world.GetHost(TargetMemberId).Process;
+            if (sender?.MemberIdWithGeneration != call.To || _random.NextBool(0.01))
+            {
+                Respond(new SnapshotUnavailable());
+            }
+            else
+            {
+                sender.PostInput(new SnapshotRequestInput(request, Respond));
+            }
+        });
+
+        void Respond(SnapshotReply reply) =>
+            network[TargetMemberId, SourceMemberId]
+                .Carry(reply, read => caller.PostInput(new SnapshotReplyInput(call, read)));
+    }
+
     /// <summary>
     /// Resets the connection, as a firewall might. Both ends notice, and messages in flight are lost.
     /// </summary>
@@ -144,9 +165,7 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
             return;
         }
 
-        _frameWriter.Clear();
-        PeerFrameCodec.Write(_frameWriter, message);
-        var frame = _frameWriter.ToArray();
+        var frame = Encode(message);
         world.Counters.PeerMessagesSent++;
         var profile = network.CurrentProfile;
         if (_random.NextBool(profile.LossChance))
@@ -209,6 +228,39 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
             return;
         }
 
+        var message = Decode(frame);
+        world.Trace.WriteLine($"M{TargetMemberId} <- M{SourceMemberId} {message}");
+        connection.AcceptingProcess.PostInput(
+            new PeerMessageInput(connection.DialingProcess.MemberIdWithGeneration, message)
+        );
+    }
+
+    /// <summary>Carries one message of a snapshot transfer, unless the link is cut when it would arrive.</summary>
+    private void Carry<T>(T message, Action<T> receive)
+        where T : PeerMessage
+    {
+        var frame = Encode(message);
+        var arrival = world.EventQueue.Now + PickDelay();
+        world.Observer.PeerMessageSent?.Invoke(this, message, arrival);
+        world.EventQueue.ScheduleAt(arrival, () =>
+        {
+            if (!IsCut)
+            {
+                world.Trace.WriteLine($"M{TargetMemberId} <- M{SourceMemberId} {message}");
+                receive((T)Decode(frame));
+            }
+        });
+    }
+
+    private byte[] Encode(PeerMessage message)
+    {
+        _frameWriter.Clear();
+        PeerFrameCodec.Write(_frameWriter, message);
+        return _frameWriter.ToArray();
+    }
+
+    private PeerMessage Decode(byte[] frame)
+    {
         var received = new ReadOnlySequence<byte>(frame);
         if (
             PeerFrameCodec.TryRead(ref received, out var payload) != FrameReadStatus.Complete
@@ -222,15 +274,7 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
             );
         }
 
-        if (message is SnapshotChunk)
-        {
-            world.LastSnapshotChunkAt = world.EventQueue.Now;
-        }
-
-        world.Trace.WriteLine($"M{TargetMemberId} <- M{SourceMemberId} {message}");
-        connection.AcceptingProcess.PostInput(
-            new PeerMessageInput(connection.DialingProcess.MemberIdWithGeneration, message)
-        );
+        return message;
     }
 
     private void Dial(MemberProcess dialer, TimeSpan redialDelay)

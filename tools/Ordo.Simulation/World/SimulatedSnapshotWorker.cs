@@ -15,6 +15,7 @@ internal sealed class SimulatedSnapshotWorker
     private readonly SnapshotJobFactory _snapshotJobFactory;
     private readonly Queue<Action> _jobQueue = new();
     private bool _isBusy;
+    private bool _hasReceived;
 
     public SimulatedSnapshotWorker(
         SimulationWorld world,
@@ -82,16 +83,22 @@ internal sealed class SimulatedSnapshotWorker
                     "NoUnexpectedStop",
                     $"M{_memberProcess.MemberId} reported corruption on an intact disk: {corruption.Summary}"
                 );
-            case SnapshotOpenedInput:
-                counters.SnapshotsSent++;
+            case EntriesReadInput:
+                counters.LogReadsForFollowers++;
                 break;
-            case SnapshotInstallFailedInput:
+            case SnapshotReplyStoredInput stored:
+                counters.SnapshotTransfersRestarted += stored.IsRestart ? 1 : 0;
+                counters.SnapshotTransfersResumed += !_hasReceived && stored.Progress.ReceivedBytes > 0 ? 1 : 0;
+                _hasReceived = true;
+                _world.LastSnapshotChunkAt = _world.EventQueue.Now;
+                break;
+            case SnapshotDiscardedInput:
                 counters.SnapshotInstallFailures++;
                 break;
             case SnapshotInstalledInput installed:
                 counters.SnapshotsInstalled++;
                 counters.SnapshotsInstalledDuringPurge += installed.State.Registers.HasEntriesToPurge ? 1 : 0;
-                _world.Trace.WriteLine($"M{_memberProcess.MemberId} has the leader's snapshot at {installed.Index}");
+                _world.Trace.WriteLine($"M{_memberProcess.MemberId} has a peer's snapshot at {installed.Index}");
                 _world.Observer.OnSnapshotInstalled(_memberProcess, installed.Index);
                 break;
         }

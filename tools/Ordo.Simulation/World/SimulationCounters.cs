@@ -27,7 +27,9 @@ internal sealed class SimulationCounters
     public long WritesBlockedOnFullDisk;
     public long SnapshotsSaved;
     public long SnapshotSaveFailures;
-    public long SnapshotsSent;
+    public long LogReadsForFollowers;
+    public long SnapshotTransfersRestarted;
+    public long SnapshotTransfersResumed;
     public long SnapshotsInstalled;
     public long SnapshotInstallFailures;
     public long SegmentsReleased;

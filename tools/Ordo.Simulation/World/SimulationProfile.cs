@@ -33,11 +33,8 @@ internal sealed record SimulationProfile
     /// <summary>A member takes a snapshot each time it has applied this many bytes of log entries.</summary>
     public required long SnapshotIntervalBytes { get; init; }
 
-    /// <summary>
-    /// How many log entries a member keeps in memory after including them in a snapshot. Lagging followers can catch up
-    /// from these entries.
-    /// </summary>
-    public required int SnapshotCatchUpEntries { get; init; }
+    /// <summary>The limit of the log that is retained for lagging members. A low one causes many transfers.</summary>
+    public required long MaxRetainedLogBytes { get; init; }
 
     /// <summary>
     /// The maximum total size in bytes of the entries in one append message. With a value of 1, the leader sends each
@@ -84,7 +81,7 @@ internal sealed record SimulationProfile
     public long MaxWorkInFlight { get; init; } = MemberOptions.DefaultMaxWorkInFlight;
 
     /// <summary>The limit of the log in memory. In some seeds, lagging followers exceed it.</summary>
-    public long MaxRetainedLogBytes { get; init; } = long.MaxValue;
+    public long MaxCachedLogBytes { get; init; } = long.MaxValue;
 
     public required int MaxAppliedEntriesPerStep { get; init; }
 
@@ -166,10 +163,8 @@ internal sealed record SimulationProfile
                 theme.StressesSnapshots ? random.NextInRange(500, 4_000)
                 : random.NextBool(0.75) ? random.NextInRange(1_000, 40_000)
                 : 1_000_000,
-            SnapshotCatchUpEntries =
-                theme.StressesSnapshots || random.NextBool(0.4) ? (int)random.NextInRange(0, 3)
-                : random.NextBool(0.4) ? 40
-                : 1000,
+            MaxRetainedLogBytes =
+                theme.StressesSnapshots || random.NextBool(0.6) ? random.NextInRange(15_000, 40_000) : long.MaxValue,
             MaxAppendBytes = theme.StressesElections || random.NextBool(0.2) ? 1 : (int)random.NextInRange(200, 20_000),
             MinElectionTimeout = theme.ElectionTimeoutOverride
                 ?? random.NextInRange(TimeSpan.FromMilliseconds(120), TimeSpan.FromMilliseconds(300)),
@@ -197,7 +192,7 @@ internal sealed record SimulationProfile
             MaxWorkInFlight = random.NextBool(0.3)
                 ? random.NextInRange(10, 100) * CommandWork.PerItem
                 : MemberOptions.DefaultMaxWorkInFlight,
-            MaxRetainedLogBytes = random.NextBool(0.3) ? random.NextInRange(10_000, 40_000) : long.MaxValue,
+            MaxCachedLogBytes = random.NextBool(0.6) ? random.NextInRange(1_000, 20_000) : long.MaxValue,
             HasBatches = random.NextBool(0.5),
         };
     }
@@ -208,10 +203,8 @@ internal sealed record SimulationProfile
             InitialConfiguration = identity.Configuration!,
             SnapshotIntervalBytes = SnapshotIntervalBytes,
             ScaleSnapshotIntervalWithStateSize = false,
-
-            // The runs that keep the fewest entries after a snapshot also discard entries before it.
-            MinStateBytesToDiscardEntries = SnapshotCatchUpEntries == 0 ? 0 : long.MaxValue,
-            MaxEntriesRetainedAfterSnapshot = SnapshotCatchUpEntries,
+            MaxRetainedLogBytes = MaxRetainedLogBytes,
+            SnapshotCallTimeout = 4 * MinElectionTimeout,
             MaxPendingCommands = MaxPendingCommands,
             MaxWorkPerStep = MaxWorkPerStep,
             MaxWorkInFlight = MaxWorkInFlight,
@@ -232,11 +225,9 @@ internal sealed record SimulationProfile
                     : TimeSpan.Zero,
                 MaxAppendBytes = MaxAppendBytes,
                 MaxInflightAppends = MaxAppendBytes == 1 ? 256 : 16,
-                MaxRetainedLogBytes = MaxRetainedLogBytes,
+                MaxCachedLogBytes = MaxCachedLogBytes,
                 MaxPersistBatchBytes = SegmentBytes / 4,
-                SnapshotChunkBytes = Math.Max(256, SegmentBytes / 8),
                 MaxAppliedEntriesPerStep = MaxAppliedEntriesPerStep,
-                SnapshotDiskFullRetryDelay = 2 * MinElectionTimeout,
             },
         };
 

@@ -23,6 +23,7 @@ internal sealed class RunTotals
         nameof(SimulationCounters.LocalReads),
         nameof(SimulationCounters.ResultsReplayed),
         nameof(SimulationCounters.SnapshotsInstalled),
+        nameof(SimulationCounters.LogReadsForFollowers),
         nameof(SimulationCounters.SegmentsReleased),
         nameof(SimulationCounters.CommandsUnavailable),
         nameof(SimulationCounters.CommandsWithUnknownOutcome),

@@ -71,8 +71,6 @@ internal interface ILogBackendDriver : IAsyncDisposable
 /// <param name="LocalHandshake">The handshake message that identifies this member to other members.</param>
 /// <param name="StorageThread">Writes the member's write-ahead log.</param>
 /// <param name="PeerLinks">Sends messages to other members.</param>
-/// <param name="ReadSnapshot">Reads the member's newest snapshot.</param>
-/// <param name="ReportCorruption">Logs and counts a corrupt snapshot, and has the member replace it.</param>
 /// <param name="Disk">The data directory, in which a driver may keep a small file of its own.</param>
 /// <param name="PostInput">Queues an input for the member. It can be called from any thread.</param>
 /// <param name="FailMember">Stops the member because of a failure.</param>
@@ -82,8 +80,6 @@ internal sealed record LogBackendContext(
     Handshake LocalHandshake,
     StorageThread StorageThread,
     PeerLinks PeerLinks,
-    Func<IEnumerable<SnapshotPart>> ReadSnapshot,
-    Action<string> ReportCorruption,
     IDisk Disk,
     Action<MemberInput> PostInput,
     Action<Exception> FailMember,

@@ -14,6 +14,7 @@ internal sealed class MemberEventLoop(
     MemberInbox inbox,
     ILogBackendDriver backendDriver,
     SnapshotJobRunner snapshots,
+    SnapshotClient snapshotClient,
     MemberSupervisor supervisor,
     MemberServices services
 )
@@ -126,6 +127,11 @@ internal sealed class MemberEventLoop(
         services.Reads.RunReads(member.State);
         FailWaitingReadsIfIsolated(time.Now);
         snapshots.ScheduleJobs(effects);
+        if (effects.SnapshotCallToSend is { } call)
+        {
+            snapshotClient.Send(call);
+        }
+
         if (effects.NewConfiguration is { } configuration)
         {
             supervisor.OnConfigurationApplied(configuration);

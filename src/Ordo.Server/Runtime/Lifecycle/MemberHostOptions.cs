@@ -93,7 +93,6 @@ internal sealed record MemberHostOptions : MemberSettings
                 ElectionTimeoutMin = ElectionTimeoutMin,
                 ElectionTimeoutMax = ElectionTimeoutMax,
                 HeartbeatInterval = HeartbeatInterval,
-                MaxRetainedLogBytes = EffectiveMemoryBytes / 6,
             },
         };
 }

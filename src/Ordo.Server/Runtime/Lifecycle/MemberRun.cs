@@ -83,8 +83,6 @@ internal sealed class MemberRun(MemberSupervisor supervisor, MemberServices serv
                 supervisor.Peers.CreateOutgoingHandshake(MemberId.None),
                 storageThread,
                 supervisor.Peers.Links,
-                storage.ReadLatestSnapshotParts,
-                snapshots.ReportCorruption,
                 services.Directory.Disk,
                 Inbox.Post,
                 supervisor.Fail,
@@ -93,7 +91,18 @@ internal sealed class MemberRun(MemberSupervisor supervisor, MemberServices serv
             storage.RecoveredState
         );
         storage.ReleaseRecoveredState();
-        var eventLoop = new MemberEventLoop(member, Inbox, backendDriver, snapshots, supervisor, services);
+        var snapshotClient = new SnapshotClient(supervisor.Peers.Links, Inbox.Post, services.Clock, services.Logger);
+        using var stopFetching = new CancellationTokenSource();
+        var fetching = ReportFailureOfAsync(snapshotClient.RunAsync(stopFetching.Token));
+        var eventLoop = new MemberEventLoop(
+            member,
+            Inbox,
+            backendDriver,
+            snapshots,
+            snapshotClient,
+            supervisor,
+            services
+        );
         await ReportFailureOfAsync(eventLoop.RunAsync(_stopSource.Token));
         try
         {
@@ -103,7 +112,8 @@ internal sealed class MemberRun(MemberSupervisor supervisor, MemberServices serv
         }
         finally
         {
-            await snapshots.WhenIdle;
+            await stopFetching.CancelAsync();
+            await Task.WhenAll(snapshots.WhenIdle, fetching);
         }
     }
 

@@ -31,4 +31,7 @@ internal interface IPeerHost
 
     /// <summary>Passes a message to the member, and waits while its inbox is full.</summary>
     ValueTask HandleMessageAsync(MemberId from, PeerMessage message);
+
+    /// <summary>Passes a request to the member. The task never completes if the member is not running.</summary>
+    Task<SnapshotReply> HandleSnapshotRequestAsync(SnapshotRequest request);
 }

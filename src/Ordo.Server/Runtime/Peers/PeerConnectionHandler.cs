@@ -2,14 +2,16 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 using Ordo.Primitives;
+using Ordo.Replication;
 using Ordo.Replication.Wire;
 using Ordo.Server.FlowControl;
 
 namespace Ordo.Server.Runtime;
 
-/// <summary>Serves inbound connections on the peer port. After the handshake, it only reads from them.</summary>
+/// <summary>Serves inbound connections on the peer port.</summary>
 /// <remarks>
-/// A new connection replaces the previous one from the same peer, which may have broken without notice.
+/// Each peer has one connection on which it only sends, and a second one while it fetches a snapshot. A new connection
+/// replaces the previous one of its kind, which may have broken without notice.
 /// </remarks>
 internal sealed partial class PeerConnectionHandler(
     IPeerHost host,
@@ -17,6 +19,8 @@ internal sealed partial class PeerConnectionHandler(
     TimeProvider clock
 ) : ConnectionHandler
 {
+    private const int MaxSnapshotRequestBytes = 1024;
+
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>
@@ -24,20 +28,23 @@ internal sealed partial class PeerConnectionHandler(
     /// </summary>
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(10);
 
+    /// <summary>How long one request for a snapshot and its reply may take, including the wait for it.</summary>
+    private static readonly TimeSpan SnapshotRequestTimeout = TimeSpan.FromMinutes(1);
+
     private readonly Lock _lock = new();
-    private readonly Dictionary<MemberId, ConnectionContext> _connections = [];
+    private readonly Dictionary<ConnectionKey, ConnectionContext> _connections = [];
     private readonly LogThrottle _rejectionLogThrottle = new(clock);
     private IReadOnlyCollection<MemberId>? _allowedMembers; // Null allows every member.
 
     public override async Task OnConnectedAsync(ConnectionContext connection)
     {
-        if (await AcceptHandshakeAsync(connection) is not { } peer)
+        if (await AcceptHandshakeAsync(connection) is not { } key)
         {
             return;
         }
 
         connection.Features.Get<LimitedConnection>()?.AssignToMember();
-        ReplaceConnection(peer, connection)
+        ReplaceConnection(key, connection)
             ?.Abort(
                 new ConnectionAbortedException(
                     "This connection was closed, because the peer opened a newer connection or was removed "
@@ -46,17 +53,17 @@ internal sealed partial class PeerConnectionHandler(
             );
         try
         {
-            await RunReceiveLoopAsync(peer, connection);
+            await (key.IsSnapshotTransfer ? ServeSnapshotAsync(connection) : RunReceiveLoopAsync(key.Peer, connection));
         }
         catch (Exception failure) when (IsDisconnect(failure))
         {
             // Every shutdown ends connections. PeerLink warns if a peer stays unreachable.
-            LogConnectionClosed(LogLevel.Debug, peer.Value, failure.Message);
+            LogConnectionClosed(LogLevel.Debug, key.Peer.Value, failure.Message);
         }
 
-        if (RemoveConnectionIfCurrent(peer, connection))
+        if (RemoveConnectionIfCurrent(key, connection) && !key.IsSnapshotTransfer)
         {
-            host.OnInboundConnectionClosed(peer);
+            host.OnInboundConnectionClosed(key.Peer);
         }
     }
 
@@ -74,7 +81,7 @@ internal sealed partial class PeerConnectionHandler(
             [
                 .. _connections
                     .Where(connection =>
-                        !members.Contains(connection.Key)
+                        !members.Contains(connection.Key.Peer)
                         || (requiresTls && connection.Value.Features.Get<ITlsConnectionFeature>() is null)
                     )
                     .Select(connection => connection.Value),
@@ -97,40 +104,42 @@ internal sealed partial class PeerConnectionHandler(
     /// Registers a peer's new connection. Returns the peer's previous connection, if any, for the caller to close. If
     /// the peer has left the cluster, this method registers nothing and returns the new connection to be closed.
     /// </summary>
-    private ConnectionContext? ReplaceConnection(MemberId peer, ConnectionContext connection)
+    private ConnectionContext? ReplaceConnection(ConnectionKey key, ConnectionContext connection)
     {
         lock (_lock)
         {
-            if (_allowedMembers?.Contains(peer) == false)
+            if (_allowedMembers?.Contains(key.Peer) == false)
             {
                 return connection; // The peer was removed after its handshake.
             }
 
-            _connections.Remove(peer, out var previous);
-            _connections[peer] = connection;
+            _connections.Remove(key, out var previous);
+            _connections[key] = connection;
             return previous;
         }
     }
 
     /// <summary>Unregisters a closed connection. Returns false if it is not the peer's current connection.</summary>
-    private bool RemoveConnectionIfCurrent(MemberId peer, ConnectionContext connection)
+    private bool RemoveConnectionIfCurrent(ConnectionKey key, ConnectionContext connection)
     {
         lock (_lock)
         {
-            return _connections.TryGetValue(peer, out var current)
-                && current == connection
-                && _connections.Remove(peer);
+            return _connections.TryGetValue(key, out var current) && current == connection && _connections.Remove(key);
         }
     }
 
-    /// <summary>Exchanges handshakes. Returns the peer's ID, or null if the handshake failed or was rejected.</summary>
-    private async Task<MemberId?> AcceptHandshakeAsync(ConnectionContext connection)
+    /// <summary>Exchanges handshakes. Returns null if the handshake failed or was rejected.</summary>
+    private async Task<ConnectionKey?> AcceptHandshakeAsync(ConnectionContext connection)
     {
         using var timeout = new CancellationTokenSource(HandshakeTimeout, clock);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed, timeout.Token);
         try
         {
-            var firstFrame = await PeerLink.ReadFirstFrameAsync(connection.Transport.Input, linked.Token);
+            var firstFrame = await PeerLink.ReadFrameAsync(
+                connection.Transport.Input,
+                HandshakeCodec.MaxHandshakeBytes,
+                linked.Token
+            );
             if (firstFrame.State == FrameReadStatus.Incomplete)
             {
                 LogHandshakeFailed("The connection closed before the handshake was complete.");
@@ -157,7 +166,7 @@ internal sealed partial class PeerConnectionHandler(
             }
 
             await connection.Transport.Output.WriteAsync(response.WrittenMemory, linked.Token);
-            return rejection is null ? handshake!.From : null;
+            return rejection is null ? new ConnectionKey(handshake!.From, handshake.IsSnapshotTransfer) : null;
         }
         catch (Exception failure) when (IsDisconnect(failure))
         {
@@ -178,6 +187,29 @@ internal sealed partial class PeerConnectionHandler(
         }
 
         LogConnectionRejected(connection.RemoteEndPoint?.ToString(), reason);
+    }
+
+    private async Task ServeSnapshotAsync(ConnectionContext connection)
+    {
+        var reply = new ByteWriter();
+        while (true)
+        {
+            using var timeout = new TimeoutSource(SnapshotRequestTimeout, clock, connection.ConnectionClosed);
+            var frame = await PeerLink.ReadFrameAsync(
+                connection.Transport.Input,
+                MaxSnapshotRequestBytes,
+                timeout.Token
+            );
+            if (PeerMessageCodec.TryRead(frame.Payload) is not SnapshotRequest request)
+            {
+                return;
+            }
+
+            reply.Clear();
+            PeerFrameCodec.Write(reply, await host.HandleSnapshotRequestAsync(request).WaitAsync(timeout.Token));
+            await connection.Transport.Output.WriteAsync(reply.WrittenMemory, timeout.Token);
+            host.Metrics.RecordPeerBytesSent(reply.Length);
+        }
     }
 
     private async Task RunReceiveLoopAsync(MemberId peer, ConnectionContext connection)
@@ -230,4 +262,6 @@ internal sealed partial class PeerConnectionHandler(
 
     [LoggerMessage(EventId = 5, Level = LogLevel.Debug, Message = "Peer handshake failed: {Reason}")]
     private partial void LogHandshakeFailed(string reason);
+
+    private readonly record struct ConnectionKey(MemberId Peer, bool IsSnapshotTransfer);
 }

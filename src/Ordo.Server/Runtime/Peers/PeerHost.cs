@@ -119,6 +119,13 @@ internal sealed partial class PeerHost : IPeerHost, IAsyncDisposable
             ? ValueTask.CompletedTask
             : _supervisor.Inbox?.PostAsync(new PeerMessageInput(from, message)) ?? ValueTask.CompletedTask;
 
+    public Task<SnapshotReply> HandleSnapshotRequestAsync(SnapshotRequest request)
+    {
+        var reply = new TaskCompletionSource<SnapshotReply>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _supervisor.Inbox?.Post(new SnapshotRequestInput(request, reply.SetResult));
+        return reply.Task;
+    }
+
     public ValueTask DisposeAsync() => Links.DisposeAsync();
 
     [LoggerMessage(

@@ -70,6 +70,33 @@ internal sealed partial class PeerLink : IAsyncDisposable
 
     public void Flush() => _frameSender?.Flush();
 
+    /// <summary>Opens a second connection to the peer, with the address and the TLS of the link.</summary>
+    public async Task<Stream> OpenSnapshotConnectionAsync(CancellationToken cancellation)
+    {
+        var address = CurrentEndpoint;
+        var certificates = IsPlaintext && !_host.RequiresTls ? null : _host.Certificates;
+        using var timeout = new TimeoutSource(DialTimeout, _clock, cancellation);
+        var socket = await ConnectAsync(new HostConnector(_clock), address, timeout.Token);
+        Stream stream = new NetworkStream(socket, ownsSocket: true);
+        try
+        {
+            if (certificates is not null)
+            {
+                stream = await PeerTls.AuthenticateAsClientAsync(stream, address.Host, certificates, timeout.Token);
+            }
+
+            var request = _host.CreateOutgoingHandshake(_peerId) with { IsSnapshotTransfer = true };
+            var (reply, error) = await ExchangeHandshakesAsync(stream, request, timeout.Token);
+            error ??= reply!.From == _peerId ? _host.HandleHandshake(reply) : "Another member has that address.";
+            return error is null ? stream : throw new IOException(error);
+        }
+        catch
+        {
+            await stream.DisposeAsync();
+            throw;
+        }
+    }
+
     public async ValueTask DisposeAsync()
     {
         await _disposeTokenSource.CancelAsync();
@@ -250,7 +277,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
         await stream.WriteAsync(writer.WrittenMemory, stop);
 
         var pipe = PipeReader.Create(stream, new StreamPipeReaderOptions(leaveOpen: true));
-        var (state, payload) = await ReadFirstFrameAsync(pipe, stop);
+        var (state, payload) = await ReadFrameAsync(pipe, HandshakeCodec.MaxHandshakeBytes, stop);
         await pipe.CompleteAsync();
         return state == FrameReadStatus.Incomplete
             ? (null, "the peer closed the connection during the handshake.")
@@ -305,13 +332,14 @@ internal sealed partial class PeerLink : IAsyncDisposable
         await connectionClosed.CancelAsync();
     }
 
-    /// <summary>Reads the first frame of a connection.</summary>
+    /// <summary>Reads one frame. A frame that exceeds the given size or that of the codec is malformed.</summary>
     /// <returns>
     /// The status and the payload, which is empty unless the frame is complete. An incomplete frame means that the peer
     /// closed the connection.
     /// </returns>
-    internal static async Task<(FrameReadStatus State, byte[] Payload)> ReadFirstFrameAsync(
+    internal static async Task<(FrameReadStatus State, byte[] Payload)> ReadFrameAsync(
         PipeReader pipe,
+        int maxBytes,
         CancellationToken stop
     )
     {
@@ -320,7 +348,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
             var read = await pipe.ReadAsync(stop);
             var received = read.Buffer;
             var state = PeerFrameCodec.TryRead(ref received, out var payload);
-            if (state == FrameReadStatus.Incomplete && received.Length > HandshakeCodec.MaxHandshakeBytes)
+            if (state == FrameReadStatus.Incomplete && received.Length > maxBytes)
             {
                 state = FrameReadStatus.Malformed;
             }

@@ -102,6 +102,11 @@ internal sealed class PeerLinks(
         }
     }
 
+    /// <inheritdoc cref="PeerLink.OpenSnapshotConnectionAsync"/>
+    public Task<Stream> OpenSnapshotConnectionAsync(MemberId peer, CancellationToken cancellation) =>
+        Volatile.Read(ref _links).GetValueOrDefault(peer)?.OpenSnapshotConnectionAsync(cancellation)
+        ?? throw new IOException("The address of that member is not known yet.");
+
     public async ValueTask DisposeAsync()
     {
         foreach (var link in _links.Values)

@@ -9,7 +9,7 @@ internal sealed class SerialJobQueue
 {
     /// <summary>
     /// How long the idle thread waits for another job before it exits. The wait lets one thread handle consecutive
-    /// parts of a snapshot.
+    /// chunks of a snapshot.
     /// </summary>
     private static readonly TimeSpan WorkerIdleTimeout = TimeSpan.FromMilliseconds(20);
 

@@ -21,6 +21,7 @@ internal sealed partial class SnapshotJobRunner(
     private readonly SerialJobQueue _readQueue = new();
     private SnapshotJobFactory? _jobFactory;
     private bool _isDiskFull;
+    private long? _loggedTenths;
 
     /// <summary>Completes when no job is running. Jobs end promptly after the stop token is canceled.</summary>
     public Task WhenIdle => Task.WhenAll(_writeQueue.WhenIdle, _readQueue.WhenIdle);
@@ -31,9 +32,6 @@ internal sealed partial class SnapshotJobRunner(
         _readQueue.Add(_jobFactory.GetReadJobs(effects), RunJob);
         _writeQueue.Add(_jobFactory.GetWriteJobs(effects), RunJob);
     }
-
-    /// <summary>Logs, counts and reports corruption that was found outside a job. Any thread can call it.</summary>
-    public void ReportCorruption(string summary) => ReportJobResult(new DiskCorruptionFoundInput(summary));
 
     private void RunJob(Action job)
     {
@@ -67,7 +65,12 @@ internal sealed partial class SnapshotJobRunner(
                 metrics.RecordSnapshotSaved();
                 SetDiskFull(isFull: false);
                 break;
-            case SnapshotInstalledInput:
+            case SnapshotReplyStoredInput stored:
+                LogProgress(stored);
+                break;
+            case SnapshotInstalledInput installed:
+                _loggedTenths = null;
+                LogInstalled(installed.Index.Value);
                 metrics.RecordSnapshotReceived();
                 SetDiskFull(isFull: false);
                 break;
@@ -75,13 +78,29 @@ internal sealed partial class SnapshotJobRunner(
                 metrics.RecordCorruptionRepair();
                 LogCorruption(corruption.Summary);
                 break;
-            case SnapshotSavedInput or SnapshotInstallFailedInput:
+            case SnapshotSavedInput or SnapshotDiscardedInput { IsDiskFull: true }:
                 metrics.RecordSnapshotDiskFull();
                 SetDiskFull(isFull: true);
                 break;
         }
 
         report(input);
+    }
+
+    private void LogProgress(SnapshotReplyStoredInput stored)
+    {
+        if (stored.IsRestart)
+        {
+            LogTransferRestarted();
+        }
+
+        var (received, total) = stored.Progress;
+        var tenths = 10 * received / total;
+        if (tenths != _loggedTenths)
+        {
+            _loggedTenths = tenths;
+            LogReceiving(100 * received / total, total);
+        }
     }
 
     private void SetDiskFull(bool isFull)
@@ -97,6 +116,24 @@ internal sealed partial class SnapshotJobRunner(
 
         _isDiskFull = isFull;
     }
+
+    [LoggerMessage(
+        EventId = 81,
+        Level = LogLevel.Information,
+        Message = "Receiving a snapshot: {Percent}% of {Bytes:N0} bytes."
+    )]
+    private partial void LogReceiving(long percent, long bytes);
+
+    [LoggerMessage(EventId = 82, Level = LogLevel.Information, Message = "Received the snapshot at index {Index}.")]
+    private partial void LogInstalled(long index);
+
+    [LoggerMessage(
+        EventId = 83,
+        Level = LogLevel.Warning,
+        Message = "Restarting the snapshot transfer, because the partly received snapshot or the log after it is no "
+            + "longer available. If this happens again, reduce the writes to half of this member's network speed."
+    )]
+    private partial void LogTransferRestarted();
 
     [LoggerMessage(
         EventId = 24,

@@ -199,6 +199,9 @@ public sealed class PeerConnectionHandlerTests : IDisposable
 
         public void OnInboundConnectionClosed(MemberId peer) => DisconnectedPeerIds.Add(peer);
 
+        public Task<SnapshotReply> HandleSnapshotRequestAsync(SnapshotRequest request) =>
+            Task.FromResult<SnapshotReply>(new SnapshotUnavailable());
+
         public ValueTask HandleMessageAsync(MemberId from, PeerMessage message) =>
             ReceivedMessages.Writer.WriteAsync(message);
     }

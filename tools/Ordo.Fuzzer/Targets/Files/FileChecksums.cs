@@ -21,7 +21,7 @@ internal static class FileChecksums
     /// <param name="seed">The <see cref="SegmentHeader.RecordChecksumSeed"/> of the segment.</param>
     public static void RepairSegment(Span<byte> file, uint seed)
     {
-        RepairLongHeader(file);
+        RepairSegmentHeader(file);
 
         // Go backward, because the payload of a record can overlap later records.
         var lastOffset = (file.Length - RecordHeader.Size) / RecordHeader.Alignment * RecordHeader.Alignment;
@@ -39,24 +39,6 @@ internal static class FileChecksums
         }
     }
 
-    /// <summary>Repairs a snapshot of one block, and returns the name that its header requires.</summary>
-    public static string RepairSnapshot(Span<byte> file, StorageIdentity owner)
-    {
-        if (file.Length < SnapshotHeader.Size)
-        {
-            return SnapshotInfo.GetFileName(index: 1, term: 1);
-        }
-
-        RepairLongHeader(file);
-        var index = BinaryPrimitives.ReadUInt64LittleEndian(file[40..]);
-        var term = BinaryPrimitives.ReadUInt64LittleEndian(file[48..]);
-        RepairTrailer(
-            file[SnapshotHeader.Size..],
-            SnapshotHeader.ComputeBlockChecksumSeed(owner, index, term, block: 0)
-        );
-        return SnapshotInfo.GetFileName(index, term);
-    }
-
     /// <summary>Repairs a checksum that follows the bytes that it covers.</summary>
     public static void RepairTrailer(Span<byte> bytes, uint seed = 0)
     {
@@ -68,8 +50,7 @@ internal static class FileChecksums
 
     private static void RepairFormatHeader(Span<byte> file) => RepairTrailer(file[..FileFormatHeader.Size]);
 
-    /// <summary>Repairs the header of a segment or a snapshot. Both have their checksum in the same place.</summary>
-    private static void RepairLongHeader(Span<byte> file)
+    private static void RepairSegmentHeader(Span<byte> file)
     {
         if (file.Length >= SegmentHeader.Size)
         {

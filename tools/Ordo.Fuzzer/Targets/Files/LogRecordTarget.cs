@@ -20,7 +20,7 @@ internal sealed class LogRecordTarget : FuzzTarget
     protected override bool Execute(byte[] input)
     {
         var disk = new MemoryDisk();
-        using (var log = WriteAheadLog.Open(disk, SampleCluster.Owner, MemberRestart.Options, (_, _, _) => { }))
+        using (var log = WriteAheadLog.Open(disk, SampleCluster.Owner, MemberRestart.Options, _ => { }))
         {
             foreach (
                 var record in FuzzInput.Split(input).Where(part => part.Length <= MemberRestart.Options.MaxPayloadBytes)

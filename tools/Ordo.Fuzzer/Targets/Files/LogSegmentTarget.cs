@@ -73,8 +73,8 @@ internal sealed class LogSegmentTarget : FuzzTarget
     }
 
     private static WriteAheadLog Open(MemoryDisk disk, List<string> records) =>
-        WriteAheadLog.Open(disk, SampleCluster.Owner, Options, (number, _, payload) =>
-            records.Add(Format(number, payload.Span))
+        WriteAheadLog.Open(disk, SampleCluster.Owner, Options, record =>
+            records.Add(Format(record.RecordNumber, record.Payload.Span))
         );
 
     private static string Append(WriteAheadLog log)

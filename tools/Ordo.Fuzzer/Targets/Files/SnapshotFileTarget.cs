@@ -3,24 +3,25 @@ using Ordo.Storage;
 
 namespace Ordo.Fuzzer.Targets.Files;
 
-/// <summary>Recovers a member from a snapshot file.</summary>
+/// <summary>Recovers a member from the manifest of a snapshot.</summary>
 internal sealed class SnapshotFileTarget : FuzzTarget
 {
-    public override IEnumerable<byte[]> CreateSeeds()
-    {
-        var disk = new MemoryDisk();
-        var state = SnapshotTarget.Save(new OrdoState());
-        var snapshot = SnapshotStore
-            .Open(disk, SampleCluster.Owner)
-            .Save(index: 7, term: 2, writer => writer.Write(state));
-        return [disk.ReadAllBytes(snapshot.FileName)];
-    }
+    private readonly byte[] _state = SnapshotTarget.Save(new OrdoState());
+
+    public override IEnumerable<byte[]> CreateSeeds() => [CreateDisk().ReadAllBytes(SnapshotStore.ManifestPath)];
 
     protected override bool Execute(byte[] input)
     {
-        var disk = new MemoryDisk();
-        var name = FileChecksums.RepairSnapshot(input, SampleCluster.Owner);
-        disk.SetFileContent(name, input);
+        var disk = CreateDisk();
+        FileChecksums.RepairAtomicFile(input);
+        disk.SetFileContent(SnapshotStore.ManifestPath, input);
         return MemberRestart.CheckRecovery(disk);
+    }
+
+    private MemoryDisk CreateDisk()
+    {
+        var disk = new MemoryDisk();
+        SnapshotStore.Open(disk, SampleCluster.Owner).Save(index: 7, term: 2, writer => writer.Write(_state));
+        return disk;
     }
 }

@@ -12,7 +12,7 @@ namespace Ordo.Server.Backends.Etcd;
 internal sealed class EtcdClusterRegistry(PrefixedEtcdStore keys, Handshake self, IReadOnlyList<MemberEntry> members)
 {
     /// <summary>The version of all keys and values below a prefix.</summary>
-    private const long FormatVersion = 12;
+    private const long FormatVersion = 13;
     private const string FormatKey = "format";
     private const string ClusterIdKey = "cluster";
     private const string AdminKey = "admin";

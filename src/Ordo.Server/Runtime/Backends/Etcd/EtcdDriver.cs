@@ -15,6 +15,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
     private const int RoundsPerWriteWhileFull = 30;
 
     internal static readonly TimeSpan MaintenanceInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan SnapshotPollInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan WatchRetryDelay = TimeSpan.FromMilliseconds(100);
 
     private readonly EtcdBackendOptions _options;
@@ -24,7 +25,6 @@ internal sealed class EtcdDriver : ILogBackendDriver
     private readonly PrefixedEtcdStore _keyStore;
     private readonly EtcdMemberEnrollment _enrollment;
     private readonly EtcdMemberPresence _presence;
-    private readonly EtcdSnapshotTransfer _snapshotTransfer;
     private readonly EtcdLogTrimmer _logTrimmer;
     private readonly CancellationTokenSource _stopSource = new();
     private readonly SemaphoreSlim _pendingReadSignal = new(0);
@@ -38,7 +38,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
     /// </summary>
     private volatile TaskCompletionSource _logCaughtUpSignal = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _hasFailed;
-    private Task _serveSnapshotsAndTrimTask = Task.CompletedTask;
+    private Task _trimTask = Task.CompletedTask;
     private int _roundsWhileFull;
     private Task _saveLastBatchTask = Task.CompletedTask;
 
@@ -59,7 +59,6 @@ internal sealed class EtcdDriver : ILogBackendDriver
         _keyStore = new PrefixedEtcdStore(_connection, options.KeyPrefix);
         _enrollment = new EtcdMemberEnrollment(_keyStore, context, recovered);
         _presence = new EtcdMemberPresence(_connection, _keyStore, context);
-        _snapshotTransfer = new EtcdSnapshotTransfer(_keyStore, _sequencer, context);
         _logTrimmer = new EtcdLogTrimmer(_keyStore, context);
         _lingerTimer = context.Clock.CreateStoppedTimer(SendNextBatch);
         _backgroundLoopsTask = Task.WhenAll(
@@ -84,7 +83,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
         await _stopSource.CancelAsync();
         _sequencer.CancelWaits();
         await _backgroundLoopsTask;
-        await Task.WhenAll(_serveSnapshotsAndTrimTask, _saveLastBatchTask);
+        await Task.WhenAll(_trimTask, _saveLastBatchTask);
         await _lingerTimer.DisposeAsync();
         _connection.Dispose();
         _enrollment.SaveLastBatchMarker(_sequencer.Query(log => log.LastBatch));
@@ -212,7 +211,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
             throw dataLoss;
         }
 
-        await _snapshotTransfer.ResetProgressAsync();
+        await _logTrimmer.ResetRetainedRevisionAsync(_sequencer.Query(log => log.RetainedRevision));
     }
 
     private async Task FollowLogAsync()
@@ -265,7 +264,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
 
     /// <summary>
     /// Reads from etcd the batches that the member has not received, and delivers them. If they have been deleted from
-    /// etcd, installs another member's snapshot.
+    /// etcd, waits for another member's snapshot.
     /// </summary>
     /// <returns>The etcd revision up to which the member has the log, or null if the call must be repeated.</returns>
     private async Task<long?> CatchUpAsync()
@@ -275,7 +274,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
         );
         var result = await _keyStore.ReadAsync(new[] { "floor", "lost", pendingKey }.OfType<string>());
         _enrollment.ThrowIfDataLossReported(result);
-        if (lastRevision < result.LogStartRevision)
+        if (lastRevision < result.LogStartRevision || _sequencer.Query(log => log.NeedsSnapshot))
         {
             _logCaughtUpSignal = _logCaughtUpSignal.Task.IsCompleted
                 ? new(TaskCreationOptions.RunContinuationsAsynchronously)
@@ -286,7 +285,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
                     + "snapshot from another member instead. Make sure that another member is running."
             );
             _health.OnConnected();
-            await _snapshotTransfer.FetchSnapshotAsync(_stopSource.Token);
+            await WaitForSnapshotAsync(result);
             return null;
         }
 
@@ -305,6 +304,13 @@ internal sealed class EtcdDriver : ILogBackendDriver
         {
             return null;
         }
+    }
+
+    /// <summary>Has the member fetch a snapshot. The wait is short, because the log may be trimmed further.</summary>
+    private Task WaitForSnapshotAsync(EtcdReadResult result)
+    {
+        _sequencer.Update(log => log.OnLogStartRead(result.LogStartRevision));
+        return Task.Delay(SnapshotPollInterval, _context.Clock, _stopSource.Token);
     }
 
     /// <summary>
@@ -418,8 +424,8 @@ internal sealed class EtcdDriver : ILogBackendDriver
         // Request etcd's status first. An etcd that is out of space still answers this call, but may reject the others.
         var freeBytes = await RefreshEtcdFreeSpaceAsync();
 
-        // Check the snapshot and trim task before reading. If the task has completed, the read sees all of its writes.
-        var isBackgroundIdle = _serveSnapshotsAndTrimTask.IsCompleted;
+        // Check the trim task before reading. If the task has completed, the read sees all of its writes.
+        var isTrimmerIdle = _trimTask.IsCompleted;
         var requestedAt = _context.Clock.GetInstant();
         var result = await _keyStore.ReadAsync(
             "clock-owner",
@@ -428,8 +434,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
             "floor",
             "lost",
             "members/",
-            "status/",
-            "wanted/"
+            "status/"
         );
         _enrollment.ThrowIfDataLossReported(result);
         var clock = result["clock"] ?? throw await _enrollment.PublishEtcdRollbackAsync();
@@ -449,19 +454,17 @@ internal sealed class EtcdDriver : ILogBackendDriver
                 await AdvanceClusterTimeAsync(clock);
             }
 
-            _serveSnapshotsAndTrimTask = isBackgroundIdle
-                ? FailMemberOnErrorAsync(
-                    IgnoreNoSpaceAsync(
-                        Task.WhenAll(
-                            _snapshotTransfer.ServeRequestsAsync(result, freeBytes),
-                            _logTrimmer.TrimAsync(result)
-                        )
-                    )
-                )
-                : _serveSnapshotsAndTrimTask;
+            if (isTrimmerIdle)
+            {
+                _trimTask = FailMemberOnErrorAsync(IgnoreNoSpaceAsync(_logTrimmer.TrimAsync(result)));
+            }
         }
 
-        await _logTrimmer.PublishSnapshotRevisionAsync(result, _sequencer.Query(log => log.SnapshotRevision));
+        await _logTrimmer.PublishRetainedRevisionAsync(result, _sequencer.Query(log => log.RetainedRevision));
+        if (_sequencer.Query(log => log.ShouldSaveSnapshot(result.LogStartRevision)))
+        {
+            _context.PostInput(new SnapshotDueInput());
+        }
     }
 
     /// <summary>Writes the current cluster time to etcd.</summary>

@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Globalization;
 using System.Text;
 using Ordo.Primitives;
-using Ordo.Raft;
 using Ordo.Replication;
 using Ordo.Replication.Wire;
 
@@ -27,40 +26,6 @@ internal sealed record EtcdKeyValue(
 
     public Handshake ValueAsHandshake =>
         HandshakeCodec.Read(ReadFramePayload()).Handshake ?? throw CreateInvalidValueException();
-
-    public SnapshotPart ValueAsSnapshotPart
-    {
-        get
-        {
-            var reader = new ByteReader(ReadFramePayload());
-            var part = new SnapshotPart(
-                new LogIndex(reader.ReadVarInt64()),
-                new Term(reader.ReadVarInt64()),
-                Offset: reader.ReadVarInt64(),
-                TotalBytes: reader.ReadVarInt64(),
-                reader.ReadLengthPrefixedBytes().ToArray()
-            );
-            var isValid =
-                reader.IsFullyConsumed
-                && part is { Index.Value: > 0, Term.Value: > 0, Offset: >= 0, TotalBytes: > 0 }
-                && part.Bytes.Length <= part.TotalBytes - part.Offset;
-            return isValid ? part : throw CreateInvalidValueException();
-        }
-    }
-
-    /// <summary>Encodes a part of a snapshot as the value of a key, in a frame with a checksum.</summary>
-    public static ReadOnlyMemory<byte> EncodeSnapshotPart(SnapshotPart part)
-    {
-        var writer = new ByteWriter();
-        var start = PeerFrameCodec.BeginFrame(writer);
-        writer.WriteVarInt64(part.Index.Value);
-        writer.WriteVarInt64(part.Term.Value);
-        writer.WriteVarInt64(part.Offset);
-        writer.WriteVarInt64(part.TotalBytes);
-        writer.WriteLengthPrefixedBytes(part.Bytes.Span);
-        PeerFrameCodec.EndFrame(writer, start);
-        return writer.WrittenMemory;
-    }
 
     /// <summary>Encodes a peer message as the value of a key.</summary>
     public static ReadOnlyMemory<byte> EncodeMessage(PeerMessage message)

@@ -24,10 +24,11 @@ internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
     private readonly LinearizableReadQueue _reads = setup.Reads;
     private readonly ClusterConfiguration _configuration = setup.Configuration;
     private readonly List<EtcdRequest> _requests = [];
-    private readonly List<SnapshotPart> _snapshotPartsToWrite = [];
     private StepTime _stepTime = setup.Start;
     private LogIndex _lastIndex = setup.Recovered.RaftState.SnapshotIndex;
     private LogIndex _acknowledgedIndex = setup.Recovered.RaftState.SnapshotIndex;
+    private Term _installedSnapshotTerm;
+    private Term _neededSnapshotTerm;
     private LogBackendHealth _etcdHealth = new(ConnectingMessage);
     private bool _hasFreeDiskSpace = true;
 
@@ -54,6 +55,11 @@ internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
 
     /// <remarks>Every member does this, so that expiry does not depend on any single member.</remarks>
     public bool ShouldExpireLeases => true;
+
+    public SnapshotRange? NeededSnapshot =>
+        _installedSnapshotTerm < _neededSnapshotTerm
+            ? new SnapshotRange(_lastIndex + 1, MaxIndex: new LogIndex(long.MaxValue), _neededSnapshotTerm)
+            : null;
 
     public bool ShouldPublishStatus => false;
 
@@ -83,21 +89,12 @@ internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
             case EtcdInput.HealthChanged changed:
                 _etcdHealth = changed.Health;
                 break;
-            case EtcdInput.SnapshotPartReceived { Part: var part } when part.Index <= _lastIndex:
-                // The member already has everything in this snapshot, for example from an earlier transfer.
-                _requests.Add(new EtcdRequest.AcknowledgeSnapshot());
-                break;
-            case EtcdInput.SnapshotPartReceived { Part: var part }:
-                _snapshotPartsToWrite.Add(part);
-                break;
-            case SnapshotPartWrittenInput written:
-                _requests.Add(new EtcdRequest.AcknowledgeSnapshotPart(written.EndOffset));
+            case EtcdInput.LogTrimmed trimmed:
+                _neededSnapshotTerm = trimmed.MinTerm;
                 break;
             case FreeSpaceChangedInput freeSpace:
                 _hasFreeDiskSpace = freeSpace.HasFreeSpace;
                 break;
-            case SnapshotInstallFailedInput:
-                break; // The transfer times out and starts again.
             case PeerMessageInput or PeerConnectedInput or PeerDisconnectedInput:
                 break; // etcd orders the log, so this backend ignores peer messages and connections.
             default:
@@ -145,25 +142,19 @@ internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
 
     public void PersistCommitIndex() { }
 
-    public void EndStep(int appliedCount, MemberEffects effects)
-    {
-        CommittedEntries.RemoveRange(0, appliedCount);
-        effects.SnapshotPartsToWrite.AddRange(_snapshotPartsToWrite);
-        _snapshotPartsToWrite.Clear();
-    }
+    public void EndStep(int appliedCount, MemberEffects effects) => CommittedEntries.RemoveRange(0, appliedCount);
 
-    public void OnSnapshotSaved(LogIndex index, bool isRepair) => _requests.Add(new EtcdRequest.ReleaseEntries(index));
+    public void OnSnapshotSaved(LogIndex index) => _requests.Add(new EtcdRequest.RecordSnapshot(index));
 
+    public void ReleaseEntries(LogIndex index) => _requests.Add(new EtcdRequest.ReleaseEntries(index));
+
+    /// <remarks>No entries arrive while a snapshot is needed, so the snapshot is always ahead of the log.</remarks>
     public bool TryInstallSnapshot(LogIndex index, Term term, ClusterConfiguration configuration)
     {
-        _requests.Add(new EtcdRequest.AcknowledgeSnapshot());
-        if (index <= AppliedIndex)
-        {
-            return false;
-        }
-
-        CommittedEntries.RemoveAll(entry => entry.Index <= index); // The snapshot includes their effects.
-        _lastIndex = LogIndex.Max(_lastIndex, index);
+        _requests.Add(new EtcdRequest.ResumeAfterSnapshot(index, term));
+        CommittedEntries.Clear();
+        _lastIndex = index;
+        _installedSnapshotTerm = term;
         return true;
     }
 
@@ -177,10 +168,7 @@ internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
 
     private void AppendEntries(RaftEntry[] entries)
     {
-        // Skip entries that the member already has. After a snapshot transfer, the driver resumes at the end of that
-        // snapshot, even if the member's state was already newer.
-        var knownCount = _lastIndex + 1 - entries[0].Index;
-        if (knownCount < 0)
+        if (entries[0].Index != _lastIndex + 1)
         {
             throw new MemberInvariantException(
                 $"This member received log entry {entries[0].Index} from etcd, which does not directly "
@@ -188,10 +176,7 @@ internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
             );
         }
 
-        if (knownCount < entries.Length)
-        {
-            CommittedEntries.AddRange(entries.AsSpan((int)knownCount));
-            _lastIndex = entries[^1].Index;
-        }
+        CommittedEntries.AddRange(entries);
+        _lastIndex = entries[^1].Index;
     }
 }

@@ -2,25 +2,33 @@ using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Backends.Etcd;
 
-/// <summary>Deletes a batch from etcd once every member has saved a snapshot that includes the batch.</summary>
+/// <summary>Deletes a batch from etcd once two members hold it in their snapshots.</summary>
 internal sealed class EtcdLogTrimmer(PrefixedEtcdStore keys, LogBackendContext context)
 {
     private long _trimmedUpToRevision = EtcdSequencer.RestoredStateRevision;
 
-    /// <summary>Records in etcd the last revision that this member's snapshot includes.</summary>
-    public Task PublishSnapshotRevisionAsync(EtcdReadResult result, long snapshotRevision) =>
-        result[$"covered/{context.LocalHandshake.From}"] is { } published && published.ValueAsNumber < snapshotRevision
-            ? keys.WriteIfAsync(
-                keys.CreateUnchangedCondition(published),
-                keys.CreatePutOp(published.RelativeKey, snapshotRevision)
-            )
+    private string OwnKey => $"covered/{context.LocalHandshake.From}";
+
+    /// <summary>
+    /// Returns the revision before which the log may be deleted. One copy is not enough, because its disk could be
+    /// lost. Waiting for all members would let a dead one fill etcd. A cluster of one has no choice.
+    /// </summary>
+    /// <param name="revisions">The <see cref="EtcdSequencer.RetainedRevision"/> of each member.</param>
+    public static long ChooseLogStart(IEnumerable<long> revisions) => revisions.OrderDescending().Take(2).Last();
+
+    /// <summary>Writes this member's revision at startup, even if etcd holds a higher one.</summary>
+    public Task ResetRetainedRevisionAsync(long revision) => keys.WriteAsync(keys.CreatePutOp(OwnKey, revision));
+
+    /// <summary>Records this member's <see cref="EtcdSequencer.RetainedRevision"/> in etcd.</summary>
+    public Task PublishRetainedRevisionAsync(EtcdReadResult result, long revision) =>
+        result[OwnKey] is { } published && published.ValueAsNumber < revision
+            ? keys.WriteIfAsync(keys.CreateUnchangedCondition(published), keys.CreatePutOp(OwnKey, revision))
             : Task.CompletedTask;
 
     public async Task TrimAsync(EtcdReadResult result)
     {
-        var floor = context.LocalHandshake.SenderConfiguration!.Members.Min(entry =>
-            result[$"covered/{entry.Id}"]?.ValueAsNumber ?? 0
-        );
+        var members = context.LocalHandshake.SenderConfiguration!.Members;
+        var floor = ChooseLogStart(members.Select(entry => result[$"covered/{entry.Id}"]?.ValueAsNumber ?? 0));
 
         // The key "floor" holds the revision at which the log starts. Raise it before deleting, so that a reader can
         // tell that older batches may be missing. The write is conditional, so that a member that was paused cannot

@@ -24,16 +24,13 @@ internal abstract record EtcdRequest : LogBackendRequest
     /// <summary>The member has applied the entries up to this index, so more may follow.</summary>
     public sealed record AcknowledgeEntries(LogIndex LastIndex) : EtcdRequest;
 
-    /// <summary>The member has written an incoming snapshot up to this offset, so the next part may follow.</summary>
-    public sealed record AcknowledgeSnapshotPart(long EndOffset) : EtcdRequest;
+    /// <summary>The member has installed a peer's snapshot, and needs the entries after it.</summary>
+    public sealed record ResumeAfterSnapshot(LogIndex Index, Term Term) : EtcdRequest;
 
-    /// <summary>
-    /// The member has installed the incoming snapshot or already has a state at least as new. The driver may now
-    /// deliver the entries that follow the snapshot.
-    /// </summary>
-    public sealed record AcknowledgeSnapshot : EtcdRequest;
+    /// <summary>The member has saved a snapshot of the entries up to this index.</summary>
+    public sealed record RecordSnapshot(LogIndex LastIndex) : EtcdRequest;
 
-    /// <summary>A durable snapshot covers the entries up to this index, so this member no longer needs them.</summary>
+    /// <summary>The member's snapshot includes the entries up to this index, and it retains them for no peer.</summary>
     public sealed record ReleaseEntries(LogIndex LastIndex) : EtcdRequest;
 }
 
@@ -51,10 +48,10 @@ internal abstract record EtcdInput : LogBackendInput
     public sealed record ReadBarrierConfirmed(long BarrierId, LogIndex Index) : EtcdInput;
 
     /// <summary>
-    /// A part of another member's snapshot. This member needs the snapshot because it missed entries that have been
-    /// deleted from etcd.
+    /// The member has missed entries that have been deleted from etcd. It needs a snapshot whose last entry has at
+    /// least this term.
     /// </summary>
-    public sealed record SnapshotPartReceived(SnapshotPart Part) : EtcdInput;
+    public sealed record LogTrimmed(Term MinTerm) : EtcdInput;
 
     /// <summary>The size of etcd's database, and the size at which the members stop writing.</summary>
     public sealed record SizeMeasured(long UsedBytes, long MaxBytes) : EtcdInput;

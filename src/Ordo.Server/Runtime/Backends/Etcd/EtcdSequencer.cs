@@ -43,7 +43,7 @@ internal sealed class EtcdSequencer
     private readonly EtcdBatchLingerPolicy _lingerPolicy = new();
     private readonly List<long> _pendingReadIds = [];
     private readonly List<(long Revision, long RequestId)> _confirmedReadsAwaitingAppend = [];
-    private readonly Queue<(LogIndex LastIndex, long Revision)> _batchPositionsAfterSnapshot = new();
+    private readonly Queue<(LogIndex LastIndex, long Revision)> _unreleasedBatches = new();
     private readonly Queue<(LogIndex LastIndex, long Bytes)> _unacknowledgedBatches = new();
     private readonly List<ReadOnlyMemory<byte>> _decodedCommands = [];
 
@@ -56,6 +56,8 @@ internal sealed class EtcdSequencer
     private LogIndex _lastIndex;
     private LogIndex _acknowledgedIndex;
     private long _unacknowledgedBytes;
+    private LogIndex _snapshotIndex;
+    private long _logStartRevision;
     private Term _lastTerm;
     private long _lastAppendedRevision;
     private bool _hasReceivedPeerSnapshot;
@@ -108,14 +110,20 @@ internal sealed class EtcdSequencer
     /// </summary>
     public string? StoredUndeliveredBatchKey => _isPutInFlight ? null : _inFlightBatchKey;
 
-    /// <summary>
-    /// The create revision of the last batch in the member's snapshot on disk. That batch must stay in etcd. This
-    /// member no longer needs earlier batches.
-    /// </summary>
+    /// <summary>The create revision of the last batch in the member's snapshot on disk.</summary>
     public long SnapshotRevision { get; private set; }
 
+    /// <summary>
+    /// The create revision of the oldest batch that this member wants to stay in etcd, for itself or for a peer. It is
+    /// at most <see cref="SnapshotRevision"/>.
+    /// </summary>
+    public long RetainedRevision { get; private set; }
+
+    /// <summary>Whether the member has missed batches that have been deleted. Nothing may be delivered then.</summary>
+    public bool NeedsSnapshot => LastBatchRevision < _logStartRevision;
+
     /// <summary>Whether the member has received log entries that are newer than its snapshot on disk.</summary>
-    public bool HasEntriesAfterSnapshot => _batchPositionsAfterSnapshot.Count > 0;
+    public bool HasEntriesAfterSnapshot => _lastIndex > _snapshotIndex;
 
     /// <summary>Whether delivery must pause because the member has too many unprocessed log entries.</summary>
     public bool IsMemberLagging =>
@@ -126,12 +134,6 @@ internal sealed class EtcdSequencer
     /// that time.
     /// </summary>
     public Instant LingerUntil { get; private set; } = Instant.DistantFuture;
-
-    /// <summary>
-    /// How many bytes of an incoming snapshot the member has written. The value becomes <see cref="long.MaxValue"/>
-    /// when the snapshot is installed.
-    /// </summary>
-    public long AcknowledgedSnapshotBytes { get; private set; }
 
     public EtcdClusterClock ClusterClock { get; } = new();
 
@@ -154,14 +156,14 @@ internal sealed class EtcdSequencer
                 _acknowledgedIndex = LogIndex.Max(_acknowledgedIndex, entries.LastIndex);
                 ForgetAcknowledgedBatches();
                 break;
-            case EtcdRequest.AcknowledgeSnapshotPart part:
-                AcknowledgedSnapshotBytes = Math.Max(AcknowledgedSnapshotBytes, part.EndOffset);
+            case EtcdRequest.ResumeAfterSnapshot snapshot:
+                ResumeAfterPeerSnapshot(snapshot.Index, snapshot.Term);
                 break;
-            case EtcdRequest.AcknowledgeSnapshot:
-                AcknowledgedSnapshotBytes = long.MaxValue;
+            case EtcdRequest.RecordSnapshot snapshot:
+                RecordSnapshot(snapshot.LastIndex);
                 break;
             case EtcdRequest.ReleaseEntries release:
-                AdvanceSnapshotRevision(release.LastIndex);
+                ReleaseBatches(release.LastIndex);
                 break;
             default:
                 throw new MemberInvariantException($"The etcd driver cannot handle {request.GetType().Name}.");
@@ -169,26 +171,26 @@ internal sealed class EtcdSequencer
     }
 
     /// <summary>
-    /// Passes one part of a downloaded snapshot to this member. Log delivery resumes after the snapshot's last entry.
+    /// Records the revision at which the log in etcd starts, before the member catches up. If that sets
+    /// <see cref="NeedsSnapshot"/>, the member fetches one.
     /// </summary>
-    public void DeliverSnapshotPart(SnapshotPart part)
+    public void OnLogStartRead(long revision)
     {
-        ResetToSnapshot(part.Index, part.Term);
-        _hasReceivedPeerSnapshot = true;
-
-        // Stop waiting for the batch in flight. If the snapshot includes that batch, it will never be delivered.
-        _inFlightBatchKey = null;
-        _firstUncommittedCommandNumber = FirstUnbatchedCommandNumber;
-        if (part.Offset == 0)
+        _logStartRevision = Math.Max(_logStartRevision, revision);
+        if (NeedsSnapshot)
         {
-            // A new transfer begins, so discard the progress of any earlier transfer.
-            AcknowledgedSnapshotBytes = 0;
-            LastBatch = null;
-            _batchPositionsAfterSnapshot.Clear();
+            var isRestored = _logStartRevision == RestoredStateRevision;
+            var minTerm = isRestored ? ClusterRestore.SnapshotTerm : _logStartRevision << BatchOffsetBits;
+            InputsForMember.Add(new EtcdInput.LogTrimmed(new Term(minTerm)));
         }
-
-        InputsForMember.Add(new EtcdInput.SnapshotPartReceived(part));
     }
+
+    /// <summary>
+    /// Returns whether the log has been trimmed beyond the member's snapshot, but not beyond its state. Without a new
+    /// snapshot, the member could neither restart by itself nor help a peer to catch up.
+    /// </summary>
+    public bool ShouldSaveSnapshot(long logStartRevision) =>
+        SnapshotRevision < logStartRevision && logStartRevision <= LastBatchRevision;
 
     /// <summary>
     /// Returns the next batch to put, if there is one. No other batch follows until etcd has stored this batch and the
@@ -325,16 +327,38 @@ internal sealed class EtcdSequencer
             term.Value == ClusterRestore.SnapshotTerm ? RestoredStateRevision : term.Value >> BatchOffsetBits;
         LastBatchRevision = revision;
         SnapshotRevision = revision;
+        RetainedRevision = revision;
+        _snapshotIndex = index;
 
         // A snapshot may end within a batch, so that batch is delivered again.
         _lastAppendedRevision = revision > RestoredStateRevision ? revision - 1 : revision;
     }
 
-    private void AdvanceSnapshotRevision(LogIndex snapshotIndex)
+    private void ResumeAfterPeerSnapshot(LogIndex index, Term term)
     {
-        while (_batchPositionsAfterSnapshot.TryPeek(out var oldest) && oldest.LastIndex <= snapshotIndex)
+        ResetToSnapshot(index, term);
+        ForgetAcknowledgedBatches();
+        _unreleasedBatches.Clear();
+        _hasReceivedPeerSnapshot = true;
+        LastBatch = null;
+
+        // Stop waiting for the batch in flight. If the snapshot includes that batch, it will never be delivered.
+        _inFlightBatchKey = null;
+        _firstUncommittedCommandNumber = FirstUnbatchedCommandNumber;
+    }
+
+    private void RecordSnapshot(LogIndex index)
+    {
+        _snapshotIndex = LogIndex.Max(_snapshotIndex, index);
+        var included = _unreleasedBatches.TakeWhile(batch => batch.LastIndex <= _snapshotIndex);
+        SnapshotRevision = included.Select(batch => batch.Revision).LastOrDefault(SnapshotRevision);
+    }
+
+    private void ReleaseBatches(LogIndex index)
+    {
+        while (_unreleasedBatches.TryPeek(out var oldest) && oldest.LastIndex <= index)
         {
-            SnapshotRevision = _batchPositionsAfterSnapshot.Dequeue().Revision;
+            RetainedRevision = _unreleasedBatches.Dequeue().Revision;
         }
     }
 
@@ -407,12 +431,11 @@ internal sealed class EtcdSequencer
 
         if (entries.Length > 0)
         {
-            _batchPositionsAfterSnapshot.Enqueue((_lastIndex, LastBatchRevision));
+            _unreleasedBatches.Enqueue((_lastIndex, LastBatchRevision));
             InputsForMember.Add(new EtcdInput.EntriesCommitted(entries));
             var bytes = entries.Sum(static entry => (long)entry.EstimatedBytes);
             _unacknowledgedBatches.Enqueue((_lastIndex, bytes));
             _unacknowledgedBytes += bytes;
-            ForgetAcknowledgedBatches(); // After a snapshot transfer, the member may already have these entries.
         }
     }
 

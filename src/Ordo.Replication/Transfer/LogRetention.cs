@@ -1,0 +1,63 @@
+using Ordo.Raft;
+
+namespace Ordo.Replication;
+
+/// <summary>Decides how much of the log before the latest snapshot is retained for peers that lag behind.</summary>
+/// <remarks>
+/// A peer that receives a snapshot needs all entries that are written in the meantime. If each new snapshot released
+/// the log before it, a transfer that outlasts the interval between snapshots would never end.
+/// </remarks>
+internal sealed class LogRetention(LogIndex snapshotIndex)
+{
+    /// <summary>How long a silent peer still counts. This is enough for a restart.</summary>
+    public static readonly TimeSpan PeerTimeout = TimeSpan.FromMinutes(1);
+
+    // The snapshots after the start of the log, each with about the size of the entries since its predecessor.
+    private readonly Queue<(LogIndex Index, long Bytes)> _snapshots = new();
+    private long _retainedBytes;
+    private long _bytesSinceSnapshot;
+
+    /// <summary>The last entry that has been released. A durable snapshot includes it.</summary>
+    public LogIndex StartIndex { get; private set; } = snapshotIndex;
+
+    public bool HasRetainedEntries => _snapshots.Count > 0;
+
+    /// <summary>Returns how many bytes are worth retaining.</summary>
+    /// <remarks>
+    /// When a transfer starts, the log after its snapshot can already be as large as the state. On a link that is twice
+    /// as fast as the writes, the log grows by as much again until the receiver has both. A peer that is even further
+    /// behind is served better by a new snapshot.
+    /// </remarks>
+    public static long GetLimit(long stateBytes, long snapshotIntervalBytes) =>
+        2 * (stateBytes + snapshotIntervalBytes);
+
+    public void OnApplied(int entryBytes) => _bytesSinceSnapshot += entryBytes;
+
+    public void OnSnapshotSaved(LogIndex index)
+    {
+        _snapshots.Enqueue((index, _bytesSinceSnapshot));
+        _retainedBytes += _bytesSinceSnapshot;
+        _bytesSinceSnapshot = 0;
+    }
+
+    /// <summary>Releases the entries that no peer needs, and then the oldest ones above the limit.</summary>
+    /// <param name="storedIndex">The lowest <see cref="MemberStatus.StoredIndex"/> of all members that count.</param>
+    /// <param name="limitBytes">The limit, or 0 to retain nothing.</param>
+    /// <returns>Whether anything was released.</returns>
+    public bool Release(LogIndex storedIndex, long limitBytes)
+    {
+        var before = (StartIndex, _snapshots.Count);
+        while (_snapshots.TryPeek(out var oldest) && (oldest.Index <= storedIndex || _retainedBytes >= limitBytes))
+        {
+            _retainedBytes -= _snapshots.Dequeue().Bytes;
+            StartIndex = LogIndex.Max(StartIndex, oldest.Index);
+        }
+
+        if (HasRetainedEntries)
+        {
+            StartIndex = LogIndex.Max(StartIndex, storedIndex);
+        }
+
+        return (StartIndex, _snapshots.Count) != before;
+    }
+}

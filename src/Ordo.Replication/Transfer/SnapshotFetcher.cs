@@ -1,0 +1,125 @@
+using Ordo.Primitives;
+using Ordo.Storage;
+
+namespace Ordo.Replication;
+
+/// <summary>Fetches a peer's snapshot for a member whose next log entries no longer exist.</summary>
+/// <remarks>
+/// The fetcher requests a manifest, and then each chunk that the disk lacks. It stores one reply before it sends the
+/// next request, so a transfer needs little memory and never fills a queue. After any failure, it starts again with the
+/// manifest. The sender offers the same snapshot for as long as it is usable, so the stored chunks are not lost.
+/// </remarks>
+internal sealed class SnapshotFetcher(MemberOptions options)
+{
+    /// <summary>Another sender has other files, so one failure is no reason to change it.</summary>
+    private const int MaxFailuresPerSender = 4;
+
+    private MemberId _sender;
+    private int _failureCount;
+    private SnapshotCall? _call;
+    private long _lastCallId;
+    private SnapshotManifest? _manifest;
+    private SnapshotChunk? _missingChunk;
+    private bool _isStoring;
+
+    // When the pending call times out, or when the next one may be sent.
+    private Instant _dueAt = Instant.DistantPast;
+
+    /// <summary>The progress of the transfer, or null if no snapshot is needed.</summary>
+    public SnapshotTransferProgress? Progress { get; private set; }
+
+    /// <summary>Sends the next request if one is due. Call it in every step in which a snapshot is needed.</summary>
+    /// <param name="senders">The running members that may have such a snapshot, sorted by ID.</param>
+    public void Fetch(SnapshotRange needed, List<MemberId> senders, Instant now, MemberEffects effects)
+    {
+        Progress ??= new SnapshotTransferProgress(0, 0);
+        if (_isStoring || senders.Count == 0)
+        {
+            return;
+        }
+
+        if (_call is not null && now >= _dueAt)
+        {
+            OnFailed(retryAt: now);
+        }
+
+        if (!senders.Contains(_sender) || _failureCount >= MaxFailuresPerSender)
+        {
+            _sender = senders[(senders.IndexOf(_sender) + 1) % senders.Count];
+            _failureCount = 0;
+            StartAgain(_call is null ? _dueAt : now);
+        }
+
+        if (now >= _dueAt)
+        {
+            SnapshotRequest request =
+                _missingChunk is not null && needed.Contains(_manifest!)
+                    ? new ChunkRequest(_missingChunk)
+                    : new ManifestRequest(needed);
+            _call = new SnapshotCall(++_lastCallId, _sender, request);
+            _dueAt = now + options.SnapshotCallTimeout;
+            effects.SnapshotCallToSend = _call;
+        }
+    }
+
+    /// <summary>Ends the transfer, because no snapshot is needed.</summary>
+    public void Stop()
+    {
+        Progress = null;
+        StartAgain(Instant.DistantPast);
+    }
+
+    public void OnReply(SnapshotCall call, SnapshotReply reply, Instant now, MemberEffects effects)
+    {
+        if (call != _call)
+        {
+            return;
+        }
+
+        switch (call.Request, reply)
+        {
+            case (ManifestRequest request, ManifestReply offer) when request.Range.Contains(offer.Manifest):
+                _manifest = offer.Manifest;
+                break;
+            case (ChunkRequest request, ChunkReply data) when request.Chunk == data.Chunk:
+                _failureCount = 0;
+                break;
+            default:
+                OnFailed(retryAt: now + options.ResendTimeout);
+                return;
+        }
+
+        _call = null;
+        _isStoring = true;
+        effects.SnapshotReplyToStore = reply;
+    }
+
+    public void OnStored(SnapshotReplyStoredInput stored)
+    {
+        _isStoring = false;
+        _missingChunk = stored.MissingChunk;
+        _dueAt = Instant.DistantPast;
+        Progress = stored.Progress;
+    }
+
+    /// <summary>Reports that the disk has no incoming snapshot anymore. It was installed or discarded.</summary>
+    public void OnEnded(Instant retryAt)
+    {
+        _isStoring = false;
+        Progress = null;
+        StartAgain(retryAt);
+    }
+
+    private void OnFailed(Instant retryAt)
+    {
+        _failureCount++;
+        StartAgain(retryAt);
+    }
+
+    private void StartAgain(Instant at)
+    {
+        _call = null;
+        _missingChunk = null;
+        _dueAt = at;
+    }
+}

@@ -1,0 +1,204 @@
+namespace Ordo.Storage;
+
+/// <content>
+/// Sends and receives snapshots. The receiver's progress is the length of its files, so it survives a restart.
+/// </content>
+public sealed partial class SnapshotStore
+{
+    private const string IncomingManifestPath = IDisk.SnapshotPrefix + "manifest.incoming";
+
+    private readonly Lock _pinLock = new();
+    private readonly Dictionary<string, long> _receivedBytesByPath = [];
+    private SnapshotManifest? _pinned;
+
+    /// <summary>The snapshot that is being received, or null. It is always newer than <see cref="Latest"/>.</summary>
+    public SnapshotManifest? Incoming { get; private set; }
+
+    /// <summary>How much of <see cref="Incoming"/> is on the disk.</summary>
+    public long ReceivedBytes => Incoming!.Files.Sum(GetReceivedBytes);
+
+    /// <summary>
+    /// Chooses a snapshot to send, and keeps its files until <see cref="UnpinBefore"/> or another choice. The previous
+    /// choice is preferred to the latest snapshot, so that a receiver can resume.
+    /// </summary>
+    /// <returns>Null if neither is usable.</returns>
+    public SnapshotManifest? TryPin(Func<SnapshotManifest, bool> isUsable)
+    {
+        lock (_pinLock)
+        {
+            var chosen = new[] { _pinned, Latest }.OfType<SnapshotManifest>().FirstOrDefault(isUsable);
+            _pinned = chosen ?? _pinned;
+            return chosen;
+        }
+    }
+
+    /// <summary>Stops sending a snapshot that ends before the index, and deletes its files.</summary>
+    public void UnpinBefore(long index)
+    {
+        if (TryUnpin(pinned => pinned.LastIncludedIndex < index))
+        {
+            DeleteUnusedFiles();
+        }
+    }
+
+    /// <summary>Reads a chunk to send. Returns null if its file does not belong to the pinned snapshot.</summary>
+    /// <exception cref="CorruptSnapshotException">The file is damaged. The snapshot is no longer pinned.</exception>
+    public byte[]? TryReadChunk(SnapshotChunk chunk)
+    {
+        if (GetPinned()?.Files.Contains(chunk.File) != true)
+        {
+            return null;
+        }
+
+        try
+        {
+            // This also finds damage that occurs later, because the receiver then requests the file again.
+            if (chunk.Offset == 0)
+            {
+                Verify(chunk.File);
+            }
+
+            using var handle = OpenToRead(chunk.File);
+            var bytes = new byte[chunk.Length];
+            ReadAt(chunk.File, handle, chunk.Offset, bytes);
+            return bytes;
+        }
+        catch (CorruptSnapshotException)
+        {
+            if (TryUnpin(pinned => pinned.Files.Contains(chunk.File)))
+            {
+                throw;
+            }
+
+            return null; // The file was unpinned and deleted during the read.
+        }
+    }
+
+    /// <summary>
+    /// Starts or resumes to receive a snapshot that is newer than <see cref="Latest"/>. Files and parts of files that
+    /// are already here are reused.
+    /// </summary>
+    /// <exception cref="DiskFullException">The rest of the snapshot does not fit on the disk.</exception>
+    public void BeginReceive(SnapshotManifest manifest)
+    {
+        SaveManifest(IncomingManifestPath, manifest);
+        Incoming = manifest;
+        DeleteUnusedFiles();
+        _receivedBytesByPath.Clear();
+        foreach (var path in manifest.Files.Select(file => file.Path).Intersect(_disk.ListFiles()))
+        {
+            using var handle = _disk.OpenFile(path, FileAccess.Read);
+            _receivedBytesByPath[path] = handle.Length;
+        }
+
+        if (manifest.TotalBytes - ReceivedBytes > _disk.FreeBytes)
+        {
+            throw new DiskFullException(manifest.StateFile.Path);
+        }
+    }
+
+    /// <summary>
+    /// Returns the next chunk to request, or null if all files are complete and match their checksums. A file that does
+    /// not match is requested again.
+    /// </summary>
+    public SnapshotChunk? FindMissingChunk()
+    {
+        var missing = Incoming!.Files.FirstOrDefault(file => GetReceivedBytes(file) < file.SizeBytes)
+            ?? Incoming.Files.FirstOrDefault(DeleteIfDamaged);
+        if (missing is null)
+        {
+            return null;
+        }
+
+        var offset = GetReceivedBytes(missing);
+        return new SnapshotChunk(missing, offset, (int)Math.Min(_chunkBytes, missing.SizeBytes - offset));
+    }
+
+    /// <summary>Durably writes the chunk that <see cref="FindMissingChunk"/> has returned.</summary>
+    public void WriteChunk(SnapshotChunk chunk, ReadOnlySpan<byte> bytes)
+    {
+        var path = chunk.File.Path;
+        using var handle = _disk.ListFiles().Contains(path) ? _disk.OpenFile(path) : _disk.CreateFile(path);
+        handle.Write(chunk.Offset, bytes);
+        handle.Flush();
+        _receivedBytesByPath[path] = chunk.Offset + bytes.Length;
+    }
+
+    /// <summary>Makes the incoming snapshot the latest one, once no chunk is missing.</summary>
+    public void CompleteReceive()
+    {
+        _disk.FlushDirectory();
+        Publish(IncomingManifestPath, Incoming!);
+    }
+
+    /// <summary>Frees the space of partly written and partly received snapshots.</summary>
+    public void DiscardUnfinishedSnapshots()
+    {
+        Incoming = null;
+        DeleteUnusedFiles();
+    }
+
+    /// <summary>
+    /// Cuts the last chunk off each received file. Its flush may have been interrupted or have failed. It could then
+    /// pass verification from the page cache, and still never reach the disk.
+    /// </summary>
+    private void RecoverIncomingSnapshot()
+    {
+        try
+        {
+            Incoming = LoadManifest(IncomingManifestPath);
+        }
+        catch (CorruptFileException)
+        {
+            return; // The transfer starts again.
+        }
+
+        var incomingPaths = Incoming?.Files.Select(file => file.Path) ?? [];
+        var latestPaths = Latest?.Files.Select(file => file.Path) ?? [];
+        foreach (var path in incomingPaths.Except(latestPaths).Intersect(_disk.ListFiles()))
+        {
+            using var handle = _disk.OpenFile(path);
+            handle.SetLength(Math.Max(0, handle.Length - _chunkBytes));
+        }
+    }
+
+    private long GetReceivedBytes(SnapshotFile file) =>
+        Math.Min(file.SizeBytes, _receivedBytesByPath.GetValueOrDefault(file.Path));
+
+    private bool DeleteIfDamaged(SnapshotFile file)
+    {
+        try
+        {
+            Verify(file);
+            return false;
+        }
+        catch (CorruptSnapshotException)
+        {
+            _disk.DeleteFile(file.Path);
+            _receivedBytesByPath.Remove(file.Path);
+            return true;
+        }
+    }
+
+    private SnapshotManifest? GetPinned()
+    {
+        lock (_pinLock)
+        {
+            return _pinned;
+        }
+    }
+
+    private bool TryUnpin(Func<SnapshotManifest, bool> condition)
+    {
+        lock (_pinLock)
+        {
+            if (_pinned is null || !condition(_pinned))
+            {
+                return false;
+            }
+
+            _pinned = null;
+            return true;
+        }
+    }
+}
