@@ -101,14 +101,15 @@ static bool read_path(pid_t thread, char kind, unsigned long long argument, char
     return true;
 }
 
-// Appends a path with '#' in place of each number, because log indexes and times differ from run to run.
+// Appends a path with '#' in place of each number, because checksums and times differ from run to run.
 static void append_without_numbers(char *line, const char *path) {
     char *end = line + strlen(line);
     *end++ = ' ';
     while (*path != '\0') {
-        if (isdigit((unsigned char)*path)) {
+        size_t hex_digits = strspn(path, "0123456789abcdef");
+        if (isdigit((unsigned char)*path) || hex_digits >= 16) {
             *end++ = '#';
-            path += strspn(path, "0123456789abcdef");
+            path += hex_digits;
         } else {
             *end++ = *path++;
         }
