@@ -59,12 +59,15 @@ internal static class CrashTesting
     }
 
     /// <summary>Returns the last log index in a member's newest snapshot, or 0 if it has none.</summary>
-    public static long GetSnapshotIndex(this OrdoServeCluster cluster, int member)
+    public static long GetSnapshotIndex(this OrdoServeCluster cluster, int member) =>
+        cluster.ReadManifest(member)?.LastIncludedIndex ?? 0;
+
+    public static SnapshotManifest? ReadManifest(this OrdoServeCluster cluster, int member)
     {
         var disk = new PosixDisk(cluster.GetDataDirectory(member));
         var directory = MemberDirectory.LoadIdentity(disk)!;
         var identity = new StorageIdentity(directory.Configuration!.ClusterId, directory.Member);
-        return SnapshotStore.Open(disk, identity).Latest?.LastIncludedIndex ?? 0;
+        return SnapshotStore.Open(disk, identity).Latest;
     }
 
     /// <summary>Stops a member and moves its directory away, so that each run can start with a copy.</summary>
