@@ -17,7 +17,7 @@ public sealed class RaftMachineTests
     {
         var machine = CreateFollowerWithCommitIndex(commit: 4, 1, 1, 1, 1);
         machine.EndStep(diskIdle: true);
-        machine.CompactLog(new LogIndex(4), retainEntries: 0, retainBytes: 0);
+        machine.CompactLog(new LogIndex(4));
         Assert.Null(machine.TermAt(new LogIndex(2)));
 
         var request = CreateAppendRequest(2, prevIndex: 1, prevTerm: 1, commit: 0, CreateEntry(2, 2));

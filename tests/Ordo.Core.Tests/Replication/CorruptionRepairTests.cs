@@ -64,5 +64,5 @@ public sealed class CorruptionRepairTests
         _cluster.RunFor(1100); // Let all members apply the commands and report their status.
     }
 
-    private static bool IsSnapshotFileName(string name) => name.StartsWith("snapshot-", StringComparison.Ordinal);
+    private static bool IsSnapshotFileName(string name) => name.EndsWith(".snap", StringComparison.Ordinal);
 }

@@ -1,4 +1,3 @@
-using Ordo.Primitives;
 using Ordo.Raft;
 using Ordo.StateMachine;
 
@@ -8,7 +7,7 @@ namespace Ordo.Replication.Tests;
 public sealed class LogMemoryTests
 {
     private const int MessageBytes = 50_000;
-    private const int MessagesPerRetainedLog = ThreeMemberCluster.MaxRetainedLogBytes / MessageBytes;
+    private const int MaxCachedMessages = ThreeMemberCluster.MaxCachedLogBytes / MessageBytes;
 
     private static readonly PublishCommand Publish = new("t", [new MessageContent(new byte[MessageBytes])]);
 
@@ -32,32 +31,17 @@ public sealed class LogMemoryTests
     }
 
     [Fact]
-    public void Follower_that_lags_beyond_the_retained_log_gets_a_snapshot()
+    public void Follower_that_lags_beyond_the_cached_log_gets_entries_from_the_disk()
     {
-        var follower = _cluster.FirstFollowerId;
-
-        LagAndCatchUp(follower, MessagesPerRetainedLog + 5);
-
-        Assert.Contains(_cluster.EventsByMember[follower].Delivered, delivered => delivered is SnapshotInstalled);
-    }
-
-    [Fact]
-    public void Leader_retains_a_log_that_is_smaller_than_the_snapshot_that_it_has_sent()
-    {
-        var follower = _cluster.FirstFollowerId;
-
-        LagAndCatchUp(follower, 3 * MessagesPerRetainedLog);
-        LagAndCatchUp(follower, MessagesPerRetainedLog + 5);
-
-        Assert.Single(_cluster.EventsByMember[follower].Delivered, delivered => delivered is SnapshotInstalled);
-    }
-
-    private void LagAndCatchUp(MemberId follower, int messageCount)
-    {
+        var (leader, follower) = (_cluster[_cluster.LeaderId], _cluster.FirstFollowerId);
         _cluster.IsolatedMemberIds.Add(follower);
-        PublishMessages(messageCount);
+        PublishMessages(3 * MaxCachedMessages);
+        Assert.InRange(leader.AppliedIndex - leader.Raft.LastCompactedIndex, 1, MaxCachedMessages + 1);
+
         _cluster.IsolatedMemberIds.Clear();
-        _cluster.RunUntil(() => _cluster[follower].AppliedIndex == _cluster[_cluster.LeaderId].AppliedIndex);
+        _cluster.RunUntil(() => _cluster[follower].AppliedIndex == leader.AppliedIndex);
+
+        Assert.DoesNotContain(_cluster.EventsByMember[follower].Delivered, delivered => delivered is SnapshotInstalled);
     }
 
     private void PublishMessages(int count)

@@ -43,7 +43,7 @@ public sealed class MemberEventTests
             cluster.RunUntil(() => published.Result is not null);
         }
 
-        cluster.RunFor(2000);
+        cluster.RunUntilSilentPeersTimeOut();
         cluster.StartMember(member);
         cluster.RunUntil(() => cluster[member].State.Position == 200);
 

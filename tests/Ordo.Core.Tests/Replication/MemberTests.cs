@@ -191,7 +191,7 @@ public sealed class MemberTests
         var cluster = StartClusterWithLeader(snapshotIntervalBytes: 4096);
         var laggingFollower = cluster.FirstFollowerId;
         cluster.IsolatedMemberIds.Add(laggingFollower);
-        cluster.RunFor(1500); // Wait until the leader stops retaining log entries for the isolated follower.
+        cluster.RunUntilSilentPeersTimeOut();
         var original = cluster.SubmitCommand(cluster.LeaderId, new NextIdsCommand("orders", IdempotencyKey: "k1"));
         cluster.RunUntil(() => original.Result is not null);
         for (var i = 0; i < 300; i++)

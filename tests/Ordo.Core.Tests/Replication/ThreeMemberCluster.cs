@@ -41,7 +41,7 @@ internal sealed class ThreeMemberCluster
     public const long StartUnixMs = 1_790_812_800_000;
 
     public const int MaxInflightBytes = 256 * 1024;
-    public const int MaxRetainedLogBytes = 1024 * 1024;
+    public const int MaxCachedLogBytes = 1024 * 1024;
 
     private static readonly MemberId[] MemberIds = [new(1), new(2), new(3)];
 
@@ -58,6 +58,7 @@ internal sealed class ThreeMemberCluster
         MemberId,
         (Member Member, MemberStorage Storage, SnapshotJobFactory Snapshots)
     > _runningMembers = [];
+    private readonly Dictionary<MemberId, (long DueAt, SnapshotReplyInput Input)> _snapshotRepliesInFlight = [];
     private readonly long _snapshotIntervalBytes;
     private readonly Dictionary<MemberId, List<MemberInput>> _pendingInputsByMember = MemberIds.ToDictionary(
         id => id,
@@ -119,6 +120,12 @@ internal sealed class ThreeMemberCluster
 
     public List<PeerMessage> InterceptedMessages { get; } = [];
 
+    /// <summary>How long a reply in a snapshot transfer takes to arrive, in milliseconds.</summary>
+    public Func<SnapshotReply, long> GetSnapshotReplyDelay { get; set; } = _ => 0;
+
+    /// <summary>The progress that the receivers of snapshots have reported.</summary>
+    public List<SnapshotReplyStoredInput> StoredSnapshotReplies { get; } = [];
+
     public Member this[MemberId id] => _runningMembers[id].Member;
 
     public MemberId LeaderId =>
@@ -155,10 +162,9 @@ internal sealed class ThreeMemberCluster
                 ElectionTimeoutMax = TimeSpan.FromMilliseconds(600),
                 HeartbeatInterval = TimeSpan.FromMilliseconds(50),
                 MaxInflightBytes = MaxInflightBytes,
-                MaxRetainedLogBytes = MaxRetainedLogBytes,
+                MaxCachedLogBytes = MaxCachedLogBytes,
             },
             SnapshotIntervalBytes = _snapshotIntervalBytes,
-            MaxEntriesRetainedAfterSnapshot = 10,
             MaxBudgetBytes = MaxBudgetByMember.GetValueOrDefault(id, MemoryBudget.DefaultBytes),
         };
         _runningMembers[id] = (
@@ -188,6 +194,7 @@ internal sealed class ThreeMemberCluster
     {
         _runningMembers.Remove(id);
         _pendingInputsByMember[id].Clear();
+        _snapshotRepliesInFlight.Remove(id);
         _disks[id].SimulatePowerLoss(new SeededRandom(1));
     }
 
@@ -247,6 +254,9 @@ internal sealed class ThreeMemberCluster
         RunUntil(() => NowMicroseconds >= end, milliseconds + 1000);
     }
 
+    /// <summary>Runs until no member retains its log for a peer that is isolated or down.</summary>
+    public void RunUntilSilentPeersTimeOut() => RunFor((int)LogRetention.PeerTimeout.TotalMilliseconds + 1000);
+
     /// <summary>Advances the clock without running any member.</summary>
     public void PauseAllMembers(int milliseconds) => NowMicroseconds += milliseconds * 1000L;
 
@@ -257,7 +267,14 @@ internal sealed class ThreeMemberCluster
             return;
         }
 
+        if (_snapshotRepliesInFlight.TryGetValue(id, out var reply) && reply.DueAt <= NowMicroseconds)
+        {
+            _snapshotRepliesInFlight.Remove(id);
+            EnqueueInput(id, reply.Input);
+        }
+
         var inputs = _pendingInputsByMember[id].ToArray();
+        StoredSnapshotReplies.AddRange(inputs.OfType<SnapshotReplyStoredInput>());
         _pendingInputsByMember[id].Clear();
         var effects = running.Member.Step(GetStepTime(id), inputs);
         running.Member.EndStep();
@@ -274,11 +291,7 @@ internal sealed class ThreeMemberCluster
             {
                 InterceptedMessages.Add(message);
             }
-            else if (
-                !IsolatedMemberIds.Contains(id)
-                && !IsolatedMemberIds.Contains(to)
-                && _runningMembers.ContainsKey(to)
-            )
+            else if (CanReach(id, to))
             {
                 var writer = new ByteWriter();
                 PeerMessageCodec.Write(writer, message);
@@ -286,7 +299,33 @@ internal sealed class ThreeMemberCluster
             }
         }
 
+        if (effects.SnapshotCallToSend is { } call)
+        {
+            SendSnapshotCall(id, call);
+        }
+
         effects.InvokeCallbacks(running.Member.State, EventsByMember[id]);
+    }
+
+    private bool CanReach(MemberId from, MemberId to) =>
+        !IsolatedMemberIds.Contains(from) && !IsolatedMemberIds.Contains(to) && _runningMembers.ContainsKey(to);
+
+    private void SendSnapshotCall(MemberId from, SnapshotCall call)
+    {
+        if (CanReach(from, call.To))
+        {
+            EnqueueInput(call.To, new SnapshotRequestInput(call.Request, Respond));
+        }
+        else
+        {
+            Respond(new SnapshotUnavailable());
+        }
+
+        void Respond(SnapshotReply reply)
+        {
+            var dueAt = NowMicroseconds + (1000 * GetSnapshotReplyDelay(reply));
+            _snapshotRepliesInFlight[from] = (dueAt, new SnapshotReplyInput(call, reply));
+        }
     }
 
     private void PersistRecord(MemberId id, MemberStorage storage, MemberEffects effects)

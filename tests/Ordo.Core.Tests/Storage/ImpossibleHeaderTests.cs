@@ -1,3 +1,5 @@
+using Ordo.Primitives;
+
 namespace Ordo.Storage.Tests;
 
 /// <summary>Tests file headers whose checksum is correct, but whose values no member writes.</summary>
@@ -27,12 +29,15 @@ public sealed class ImpossibleHeaderTests
     }
 
     [Theory]
-    [InlineData(1UL << 63, 1UL)]
-    [InlineData(1UL, 1UL << 63)]
-    public void Snapshot_whose_index_or_term_would_be_negative_is_corrupt(ulong index, ulong term)
+    [InlineData(-1, 1)]
+    [InlineData(1, -1)]
+    public void Snapshot_whose_index_or_term_is_negative_is_corrupt(long index, long term)
     {
         var disk = new MemoryDisk();
-        SnapshotStore.Open(disk, Header.Identity).Save(index, term, writer => writer.Write([1]));
+        var writer = new ByteWriter();
+        Header.Identity.Write(writer.AppendSpan(StorageIdentity.Size));
+        new SnapshotManifest(index, term, [new SnapshotFile(SnapshotFile.StateName, 1, 0)]).Write(writer);
+        AtomicFile.Save(disk, SnapshotStore.ManifestPath, writer.WrittenSpan);
 
         Assert.Throws<CorruptSnapshotException>(() => SnapshotStore.Open(disk, Header.Identity));
     }

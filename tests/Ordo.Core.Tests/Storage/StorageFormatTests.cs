@@ -21,7 +21,7 @@ public sealed class StorageFormatTests
         }
 
         var file = disk.ReadAllBytes("wal-0000000000000001.log");
-        Assert.Equal("4F52444F2D57414C" + "0C000000", ToHex(file, 0, 12));
+        Assert.Equal("4F52444F2D57414C" + "0D000000", ToHex(file, 0, 12));
         Assert.Equal(Crc32C.Compute(file.AsSpan(0, 12)), ReadUInt32(file, 12));
         Assert.Equal(ClusterIdHex + "02000000", ToHex(file, 16, 20));
         Assert.Equal(Crc32C.Compute(file.AsSpan(40, 24), Crc32C.Compute(file.AsSpan(0, 36))), ReadUInt32(file, 36));
@@ -37,27 +37,15 @@ public sealed class StorageFormatTests
     public void Snapshot_layout_matches_the_documented_format()
     {
         var disk = new MemoryDisk();
-        var state = WalTestHelpers.CreatePayload(1, (256 * 1024) + 3);
-        SnapshotStore.Open(disk, WalTestHelpers.SampleStorageIdentity).Save(0x1234, 5, writer => writer.Write(state));
-        var file = disk.ReadAllBytes("snapshot-0000000000001234-0000000000000005.snap");
-        Assert.Equal("4F52444F534E4150" + "03000000", ToHex(file, 0, 12));
-        Assert.Equal(Crc32C.Compute(file.AsSpan(0, 12)), ReadUInt32(file, 12));
-        Assert.Equal(ClusterIdHex + "02000000", ToHex(file, 16, 20));
-        Assert.Equal(Crc32C.Compute(file.AsSpan(40, 24), Crc32C.Compute(file.AsSpan(0, 36))), ReadUInt32(file, 36));
-        Assert.Equal("3412000000000000" + "0500000000000000" + "0300040000000000", ToHex(file, 40, 24));
+        SnapshotStore.Open(disk, WalTestHelpers.SampleStorageIdentity).Save(0x1234, 5, writer => writer.Write("abc"u8));
 
-        var seed = Crc32C.Compute(5UL, Crc32C.Compute(0x1234UL, Crc32C.Compute(file.AsSpan(16, 20))));
-        var secondBlockOffset = 64 + (256 * 1024) + 4;
-        Assert.Equal(state, file[64..(secondBlockOffset - 4)].Concat(file[secondBlockOffset..(secondBlockOffset + 3)]));
+        Assert.Equal("abc"u8, disk.ReadAllBytes("snapshot/06b05ab6733a618578af5f94892f3950.snap"));
+        const string indexTermAndFileCount = "E848" + "0A" + "01";
+        const string nameSizeAndChecksum = "057374617465" + "06" + "85613A73B65AB006" + "50392F89945FAF78";
         Assert.Equal(
-            Crc32C.Compute(file.AsSpan(64, 256 * 1024), Crc32C.Compute(0UL, seed)),
-            ReadUInt32(file, secondBlockOffset - 4)
+            ClusterIdHex + "02000000" + indexTermAndFileCount + nameSizeAndChecksum,
+            Convert.ToHexString(AtomicFile.TryLoad(disk, "snapshot/manifest")!)
         );
-        Assert.Equal(
-            Crc32C.Compute(file.AsSpan(secondBlockOffset, 3), Crc32C.Compute(1UL, seed)),
-            ReadUInt32(file, secondBlockOffset + 3)
-        );
-        Assert.Equal(secondBlockOffset + 3 + 4, file.Length);
     }
 
     [Fact]
@@ -66,7 +54,7 @@ public sealed class StorageFormatTests
         var disk = new MemoryDisk();
         AtomicFile.Save(disk, "boot", [1, 2, 3]);
         var file = disk.ReadAllBytes("boot");
-        Assert.Equal("4F52444F46494C45" + "05000000", ToHex(file, 0, 12));
+        Assert.Equal("4F52444F46494C45" + "06000000", ToHex(file, 0, 12));
         Assert.Equal(Crc32C.Compute(file.AsSpan(0, 12)), ReadUInt32(file, 12));
         Assert.Equal("03000000", ToHex(file, 16, 4));
         Assert.Equal(Crc32C.Compute(file.AsSpan(24), Crc32C.Compute(file.AsSpan(16, 4))), ReadUInt32(file, 20));

@@ -8,6 +8,8 @@ namespace Ordo.Raft.Tests.Cluster;
 /// </summary>
 internal sealed class FakeRaftDisk
 {
+    private const int MaxEntriesPerRead = 2;
+
     private readonly List<RaftEntry> _entries = [];
     private LogIndex _indexBeforeFirstEntry;
     private Term _termBeforeFirstEntry;
@@ -93,6 +95,20 @@ internal sealed class FakeRaftDisk
         }
     }
 
+    /// <summary>Reads the start of a range of entries. Returns null if the first one has been freed.</summary>
+    public RaftLog? TryReadEntries(LogIndex first, LogIndex last)
+    {
+        if (first <= _indexBeforeFirstEntry)
+        {
+            return null;
+        }
+
+        var log = new RaftLog(_indexBeforeFirstEntry, _termBeforeFirstEntry, [.. _entries]);
+        log.CompactTo(first - 1);
+        log.TruncateAfter(LogIndex.Min(last, first + (MaxEntriesPerRead - 1)));
+        return log;
+    }
+
     /// <summary>Frees the log up to an index that the snapshot covers.</summary>
     public void CompactTo(LogIndex index)
     {
@@ -134,7 +150,7 @@ internal sealed class FakeRaftDisk
             snapshotTerm,
             GetEntriesAfterSnapshot(snapshotTerm),
             CommitIndex,
-            Snapshot is null ? null : RaftTestMember.ReadSnapshotMembership(Snapshot)
+            Snapshot?.Membership
         );
     }
 

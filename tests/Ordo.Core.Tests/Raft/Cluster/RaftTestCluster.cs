@@ -9,10 +9,6 @@ namespace Ordo.Raft.Tests.Cluster;
 /// </summary>
 internal sealed class RaftTestCluster
 {
-    // The number of bytes in each read from a snapshot. It is a multiple of every snapshot chunk size in the test
-    // scripts.
-    private const int SnapshotPartBytes = 12;
-
     private readonly HashSet<(MemberId From, MemberId To)> _cutLinks = [];
     private readonly IStepObserver[] _observers;
     private ulong _nextMemberSeed;
@@ -29,11 +25,6 @@ internal sealed class RaftTestCluster
     }
 
     public IReadOnlyList<RaftTestMember> Members { get; }
-
-    /// <summary>
-    /// Whether snapshot reads and writes wait for <see cref="RunSnapshotJobs"/> instead of running immediately.
-    /// </summary>
-    public bool DeferSnapshotJobs { get; init; }
 
     /// <summary>The packets in flight, in the order in which they were sent.</summary>
     public List<Packet> InFlightPackets { get; } = [];
@@ -125,13 +116,11 @@ internal sealed class RaftTestCluster
     /// </summary>
     public bool CompleteSnapshotInstall(RaftTestMember member)
     {
-        var snapshot = member.PendingSnapshotInstalls.Dequeue();
+        var snapshot = member.FetchedSnapshot
+            ?? throw new InvalidOperationException($"Member {member.Id} has not fetched a snapshot.");
+        member.FetchedSnapshot = null;
         member.Disk.SaveSnapshot(snapshot);
-        var installed = member.RaftMachine.TryInstallSnapshot(
-            snapshot.Index,
-            snapshot.Term,
-            RaftTestMember.ReadSnapshotMembership(snapshot)
-        );
+        var installed = member.RaftMachine.TryInstallSnapshot(snapshot.Index, snapshot.Term, snapshot.Membership);
         if (installed)
         {
             member.RestoreSnapshot(snapshot);
@@ -141,40 +130,53 @@ internal sealed class RaftTestCluster
         return installed;
     }
 
-    /// <summary>Reports that a received snapshot could not be saved because the disk is full.</summary>
-    public void FailSnapshotInstall(RaftTestMember member)
+    /// <summary>Completes the member's oldest read of entries for a follower.</summary>
+    public void CompleteRead(RaftTestMember member)
     {
-        var snapshot = member.PendingSnapshotInstalls.Dequeue();
-        member.RaftMachine.OnIncomingSnapshotWriteFailed(snapshot.Index, member.Now);
-        EndStep(member);
-    }
-
-    /// <summary>Runs up to <paramref name="maxJobs"/> pending reads and writes of snapshot parts.</summary>
-    public void RunSnapshotJobs(RaftTestMember member, int maxJobs = int.MaxValue)
-    {
-        for (; maxJobs > 0 && member.PendingSnapshotIoJobs.TryDequeue(out var job); maxJobs--)
+        var read = member.PendingReads.Dequeue();
+        if (member.Disk.TryReadEntries(read.First, read.Last) is { } entries)
         {
-            job();
+            member.RaftMachine.OnEntriesRead(read.To, entries);
             EndStep(member);
         }
+    }
+
+    /// <summary>
+    /// Completes a flush, a read and a snapshot transfer from the leader on each member that waits for one.
+    /// </summary>
+    /// <returns>Whether there was anything to complete.</returns>
+    public bool TryCompleteDiskWork()
+    {
+        var worked = false;
+        foreach (var member in Members.Where(m => m.IsUp))
+        {
+            if (member.FlushingBatch is not null)
+            {
+                CompleteFlush(member);
+                worked = true;
+            }
+
+            if (member.PendingReads.Count > 0)
+            {
+                CompleteRead(member);
+                worked = true;
+            }
+
+            var leader = member.RaftMachine.Leader;
+            if (!leader.IsNone && !IsLinkCut(leader, member.Id) && member.TryFetchSnapshot(this[leader]))
+            {
+                CompleteSnapshotInstall(member);
+                worked = true;
+            }
+        }
+
+        return worked;
     }
 
     public void SetHasFreeSpace(RaftTestMember member, bool hasFreeSpace)
     {
         member.RaftMachine.OnFreeSpaceChanged(hasFreeSpace, member.Now);
         EndStep(member);
-    }
-
-    /// <summary>Opens the member's snapshot for a transfer. Does nothing if the member has no snapshot.</summary>
-    public void OpenSnapshotForSending(RaftTestMember member)
-    {
-        if (member.Disk.Snapshot is { } snapshot)
-        {
-            member.ShouldOpenSnapshot = false;
-            member.SnapshotOpenForSending = snapshot;
-            member.RaftMachine.OnOutgoingSnapshotOpened(snapshot.GetPart(0, 0));
-            EndStep(member);
-        }
     }
 
     /// <summary>Saves a snapshot of the applied state, and compacts the log in memory and on disk.</summary>
@@ -188,7 +190,7 @@ internal sealed class RaftTestCluster
             member.Disk.SaveSnapshot(member.CreateSnapshot(term));
         }
 
-        member.RaftMachine.CompactLog(member.Disk.SnapshotIndex, retainEntries, retainBytes: long.MaxValue);
+        member.RaftMachine.CompactLog(member.Disk.SnapshotIndex - retainEntries);
         member.Disk.CompactTo(member.Disk.SnapshotIndex - retainEntries);
         EndStep(member);
     }
@@ -237,30 +239,7 @@ internal sealed class RaftTestCluster
         }
 
         member.FlushingBatch ??= effects.BatchToPersist;
-        foreach (var (to, offset) in effects.SnapshotPartsToRead)
-        {
-            var part = member.SnapshotOpenForSending!.GetPart(
-                offset,
-                Math.Min(SnapshotPartBytes, member.SnapshotOpenForSending.Bytes.Length - (int)offset)
-            );
-            member.PendingSnapshotIoJobs.Enqueue(() => member.RaftMachine.OnSnapshotPartRead(to, part));
-        }
-
-        foreach (var part in effects.ReceivedSnapshotParts)
-        {
-            member.PendingSnapshotIoJobs.Enqueue(() =>
-            {
-                member.ReceiveSnapshotPart(part);
-                member.RaftMachine.OnSnapshotPartWritten(part.Index, part.EndOffset);
-            });
-        }
-
-        member.SnapshotOpenForSending = effects.ShouldCloseOutgoingSnapshot ? null : member.SnapshotOpenForSending;
-        member.ShouldOpenSnapshot |= effects.ShouldOpenOutgoingSnapshot;
+        effects.EntriesToRead.ForEach(member.PendingReads.Enqueue);
         member.RaftMachine.ClearEffects();
-        if (!DeferSnapshotJobs)
-        {
-            RunSnapshotJobs(member);
-        }
     }
 }

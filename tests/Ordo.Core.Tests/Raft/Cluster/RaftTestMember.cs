@@ -27,22 +27,11 @@ internal sealed class RaftTestMember(RaftOptions options)
     /// <summary>The batch that is being flushed, or null if the disk is idle.</summary>
     public PersistBatch? FlushingBatch { get; set; }
 
-    /// <summary>The pending disk operations. Each one reads or writes one part of a snapshot.</summary>
-    public Queue<Action> PendingSnapshotIoJobs { get; } = new();
+    /// <summary>The reads of old entries that the disk has not completed yet.</summary>
+    public Queue<EntriesToRead> PendingReads { get; } = new();
 
-    /// <summary>The parts of the leader's snapshot that have arrived so far.</summary>
-    public List<SnapshotPart> ReceivedSnapshotParts { get; } = [];
-
-    /// <summary>The snapshots that have arrived completely but are not durable yet.</summary>
-    public Queue<InMemorySnapshot> PendingSnapshotInstalls { get; } = new();
-
-    public InMemorySnapshot? SnapshotOpenForSending { get; set; }
-
-    /// <summary>
-    /// Whether the Raft machine needs to send its snapshot to a follower and is waiting for the test to open the
-    /// snapshot.
-    /// </summary>
-    public bool ShouldOpenSnapshot { get; set; }
+    /// <summary>A snapshot that has been fetched but is not durable yet.</summary>
+    public InMemorySnapshot? FetchedSnapshot { get; set; }
 
     /// <summary>The last applied membership, or null if no change has been applied.</summary>
     public Membership? AppliedMembership { get; private set; }
@@ -58,11 +47,8 @@ internal sealed class RaftTestMember(RaftOptions options)
     public void StartFromDisk(ulong seed)
     {
         FlushingBatch = null;
-        PendingSnapshotIoJobs.Clear();
-        ReceivedSnapshotParts.Clear();
-        PendingSnapshotInstalls.Clear();
-        ShouldOpenSnapshot = false;
-        SnapshotOpenForSending = null;
+        PendingReads.Clear();
+        FetchedSnapshot = null;
         _appliedCommands.Clear();
         AppliedIndex = default;
         AppliedMembership = null;
@@ -76,33 +62,17 @@ internal sealed class RaftTestMember(RaftOptions options)
 
     public void Stop() => _raftMachine = null;
 
-    /// <summary>Stores a snapshot part. Offset 0 restarts the transfer, and out-of-order parts are ignored.</summary>
-    public void ReceiveSnapshotPart(SnapshotPart part)
+    /// <summary>Fetches the sender's snapshot if it is one that the Raft machine needs.</summary>
+    public bool TryFetchSnapshot(RaftTestMember sender)
     {
-        if (part.Offset == 0)
+        var index = sender.Disk.SnapshotIndex;
+        if (RaftMachine.NeededSnapshot is not var (min, max) || index < min || index > max)
         {
-            ReceivedSnapshotParts.Clear();
+            return false;
         }
 
-        if (
-            part.TotalBytes == 0
-            || part.Offset != (ReceivedSnapshotParts.Count == 0 ? 0 : ReceivedSnapshotParts[^1].EndOffset)
-        )
-        {
-            return;
-        }
-
-        ReceivedSnapshotParts.Add(part);
-        if (part.IsLast)
-        {
-            PendingSnapshotInstalls.Enqueue(
-                new InMemorySnapshot(
-                    part.Index,
-                    part.Term,
-                    [.. ReceivedSnapshotParts.SelectMany(received => received.Bytes.ToArray())]
-                )
-            );
-        }
+        FetchedSnapshot = sender.Disk.Snapshot;
+        return true;
     }
 
     public void ApplyEntry(RaftEntry entry)
@@ -119,52 +89,14 @@ internal sealed class RaftTestMember(RaftOptions options)
         }
     }
 
-    /// <summary>
-    /// Serializes the state. The bytes start and end with the member ID, so that a mix of chunks from two members'
-    /// snapshots is detected.
-    /// </summary>
     public InMemorySnapshot CreateSnapshot(Term term) =>
-        new(
-            AppliedIndex,
-            term,
-            Encoding.UTF8.GetBytes(
-                string.Join(
-                    '|',
-                    [
-                        $"{Id}",
-                        string.Join(' ', _appliedCommands),
-                        .. AppliedMembership is null
-                            ? Array.Empty<string>()
-                            : [EncodeMembershipAsHex(AppliedMembership)],
-                        $"{Id}",
-                    ]
-                )
-            )
-        );
+        new(AppliedIndex, term, [.. _appliedCommands], AppliedMembership);
 
     public void RestoreSnapshot(InMemorySnapshot snapshot)
     {
-        var parts = Encoding.UTF8.GetString(snapshot.Bytes).Split('|');
-        Assert.True(
-            parts.Length is 3 or 4 && parts[0] == parts[^1],
-            "The snapshot combines chunks from two different members."
-        );
         _appliedCommands.Clear();
-        _appliedCommands.AddRange(parts[1].Split(' ', StringSplitOptions.RemoveEmptyEntries));
-        AppliedMembership = ReadSnapshotMembership(snapshot);
+        _appliedCommands.AddRange(snapshot.Commands);
+        AppliedMembership = snapshot.Membership;
         AppliedIndex = snapshot.Index;
-    }
-
-    /// <summary>Returns the membership in a snapshot, or null if the snapshot covers no membership change.</summary>
-    public static Membership? ReadSnapshotMembership(InMemorySnapshot snapshot) =>
-        Encoding.UTF8.GetString(snapshot.Bytes).Split('|') is [_, _, var text, _]
-            ? Membership.Read(Convert.FromHexString(text))
-            : null;
-
-    private static string EncodeMembershipAsHex(Membership membership)
-    {
-        var writer = new ByteWriter();
-        membership.Write(writer);
-        return Convert.ToHexString(writer.WrittenMemory.Span);
     }
 }

@@ -47,10 +47,7 @@ internal sealed class RandomRaftSchedule
             voters.Concat(spareMembers).Select(id => options with { Self = id }),
             seed,
             observers
-        )
-        {
-            DeferSnapshotJobs = true,
-        };
+        );
         _weightedActions =
         [
             ("delivered", 250, DeliverPacketOrAdvanceClocks),
@@ -65,11 +62,10 @@ internal sealed class RandomRaftSchedule
             ("restart", 4, RestartMember),
             ("compaction", RandomizeWeight(3), SnapshotAndCompactLog),
             ("install", 8, CompleteSnapshotInstall),
-            ("install failed", RandomizeWeight(2), FailSnapshotInstall),
+            ("fetch", 30, FetchSnapshotFromAnyMember),
             ("disk full", RandomizeWeight(1), FillDisk),
             ("disk freed", 6, FreeDiskSpace),
-            ("load", 8, OpenSnapshotForSending),
-            ("parts", 20, RunSnapshotJob),
+            ("read", 20, CompleteRead),
             ("link down", RandomizeWeight(1), NotifyPeerDisconnected),
             ("link up", RandomizeWeight(1), NotifyPeerConnected),
             ("transfer", RandomizeWeight(1), TransferLeadership),
@@ -113,9 +109,8 @@ internal sealed class RandomRaftSchedule
             MaxAppendBytes = (int)_random.NextInRange(1, 200),
             MaxInflightAppends = (int)_random.NextInRange(1, 5),
             MaxPersistBatchBytes = (int)_random.NextInRange(1, 300),
-            SnapshotChunkBytes = (int)_random.NextInRange(3, 60),
+            MaxCachedLogBytes = _random.NextInRange(0, 400),
             MaxAppliedEntriesPerStep = (int)_random.NextInRange(1, 10),
-            SnapshotDiskFullRetryDelay = TimeSpan.FromMilliseconds(_random.NextInRange(0, 200)),
         };
 
     /// <summary>
@@ -270,14 +265,14 @@ internal sealed class RandomRaftSchedule
     {
         if (PickMember(_ => true) is { } member)
         {
-            _cluster.SnapshotAndCompactLog(member, retainEntries: _random.Next(4));
+            _cluster.SnapshotAndCompactLog(member, retainEntries: _random.Next(6));
         }
     }
 
     private void CompleteSnapshotInstall()
     {
         if (
-            PickMember(m => m.PendingSnapshotInstalls.Count > 0) is { } member
+            PickMember(m => m.FetchedSnapshot is not null) is { } member
             && _cluster.CompleteSnapshotInstall(member)
         )
         {
@@ -285,20 +280,16 @@ internal sealed class RandomRaftSchedule
         }
     }
 
-    private void RunSnapshotJob()
-    {
-        if (PickMember(m => m.PendingSnapshotIoJobs.Count > 0) is { } member)
-        {
-            _cluster.RunSnapshotJobs(member, maxJobs: 1);
-        }
-    }
+    private void FetchSnapshotFromAnyMember() =>
+        PickMember(m => m.FetchedSnapshot is null && m.RaftMachine.NeededSnapshot is not null)
+            ?.TryFetchSnapshot(PickMember());
 
-    private void FailSnapshotInstall()
+    private void CompleteRead()
     {
-        if (PickMember(m => m.PendingSnapshotInstalls.Count > 0) is { } member)
+        if (PickMember(m => m.PendingReads.Count > 0) is { } member)
         {
-            _cluster.FailSnapshotInstall(member);
-            _statistics.Increment("install refused");
+            _cluster.CompleteRead(member);
+            _statistics.Increment("read from disk");
         }
     }
 
@@ -315,14 +306,6 @@ internal sealed class RandomRaftSchedule
         if (PickMember(_ => true) is { } member)
         {
             _cluster.SetHasFreeSpace(member, hasFreeSpace: true);
-        }
-    }
-
-    private void OpenSnapshotForSending()
-    {
-        if (PickMember(m => m.ShouldOpenSnapshot) is { } member)
-        {
-            _cluster.OpenSnapshotForSending(member);
         }
     }
 
@@ -532,23 +515,6 @@ internal sealed class RandomRaftSchedule
             _cluster.DeliverPacket(packet);
         }
 
-        foreach (var member in _cluster.Members.Where(m => m.IsUp))
-        {
-            if (member.FlushingBatch is not null)
-            {
-                _cluster.CompleteFlush(member);
-            }
-
-            _cluster.RunSnapshotJobs(member);
-            if (member.PendingSnapshotInstalls.Count > 0)
-            {
-                _cluster.CompleteSnapshotInstall(member);
-            }
-
-            if (member.ShouldOpenSnapshot)
-            {
-                _cluster.OpenSnapshotForSending(member);
-            }
-        }
+        _cluster.TryCompleteDiskWork();
     }
 }

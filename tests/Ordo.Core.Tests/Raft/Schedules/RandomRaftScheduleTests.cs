@@ -21,6 +21,7 @@ public sealed class RandomRaftScheduleTests
         "restart",
         "compaction",
         "installed",
+        "read from disk",
         "link down",
         "link up",
         "transfer",

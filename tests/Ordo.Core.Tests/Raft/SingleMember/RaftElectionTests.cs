@@ -7,7 +7,7 @@ namespace Ordo.Raft.Tests.SingleMember;
 public sealed class RaftElectionTests
 {
     [Fact]
-    public void Commit_notices_and_snapshot_chunks_restart_the_election_timer()
+    public void Notices_of_commits_and_compactions_restart_the_election_timer()
     {
         var follower = CreateFollower();
         follower.Now = follower.Machine.NextTickAt;
@@ -15,7 +15,7 @@ public sealed class RaftElectionTests
         AssertTimerRestarted(follower);
 
         follower.Now = follower.Machine.NextTickAt;
-        follower.Receive(2, new SnapshotChunk(follower.Term, new LogIndex(1), follower.Term, 0, 4, new byte[2]));
+        follower.Receive(2, new LogCompacted(follower.Term, new LogIndex(1), new LogIndex(1)));
         AssertTimerRestarted(follower);
     }
 

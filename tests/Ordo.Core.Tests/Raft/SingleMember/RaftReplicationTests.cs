@@ -3,7 +3,7 @@ using static Ordo.Raft.Tests.SingleMember.RaftDriver;
 
 namespace Ordo.Raft.Tests.SingleMember;
 
-/// <summary>Tests the checks on flushes and acknowledgments, and the size limit of the retained log.</summary>
+/// <summary>Tests the checks on flushes, acknowledgments and compaction.</summary>
 public sealed class RaftReplicationTests
 {
     [Fact]
@@ -11,7 +11,7 @@ public sealed class RaftReplicationTests
     {
         var follower = CreateFollower(CreateEntry(1), CreateEntry(2));
         follower.Receive(2, new CommitNotice(follower.Term, new LogIndex(2)));
-        follower.Machine.CompactLog(new LogIndex(2), retainEntries: 0, retainBytes: 0);
+        follower.Machine.CompactLog(new LogIndex(2));
         RaftEntry[] repeated = [CreateEntry(1)];
 
         var effects = follower.Receive(2, new AppendRequest(follower.Term, default, default, default, repeated));
@@ -20,14 +20,12 @@ public sealed class RaftReplicationTests
     }
 
     [Fact]
-    public void Compaction_keeps_entries_that_are_not_applied()
+    public void Compaction_of_entries_that_are_not_applied_stops_the_member()
     {
         var follower = CreateFollower(CreateEntry(1), CreateEntry(2));
         follower.Receive(2, new CommitNotice(follower.Term, new LogIndex(1)));
 
-        follower.Machine.CompactLog(new LogIndex(2), retainEntries: 0, retainBytes: 0);
-
-        Assert.Equal(new LogIndex(1), follower.Machine.LastCompactedIndex);
+        Assert.Throws<RaftInvariantException>(() => follower.Machine.CompactLog(new LogIndex(2)));
     }
 
     [Fact]
@@ -41,16 +39,5 @@ public sealed class RaftReplicationTests
         var reply = new AppendAccepted(leader.Term, leader.Machine.LastIndex + 1);
 
         Assert.Throws<RaftInvariantException>(() => leader.Machine.Receive(new MemberId(2), reply, leader.Now));
-    }
-
-    [Fact]
-    public void Compaction_retains_only_the_entries_that_fit_in_the_size_limit()
-    {
-        var follower = CreateFollower(CreateEntry(1), CreateEntry(2), CreateEntry(3));
-        follower.Receive(2, new CommitNotice(follower.Term, new LogIndex(3)));
-
-        follower.Machine.CompactLog(new LogIndex(3), retainEntries: 3, retainBytes: CreateEntry(3).EstimatedBytes);
-
-        Assert.Equal(new LogIndex(2), follower.Machine.LastCompactedIndex);
     }
 }

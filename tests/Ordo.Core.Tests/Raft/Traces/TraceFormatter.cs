@@ -34,11 +34,6 @@ internal static class TraceFormatter
     public static string Format(PersistBatch batch) =>
         $"flushes term {batch.Term} vote {Format(batch.VotedFor)} prev {batch.PrevLogIndex}.{batch.PrevLogTerm} {Format(batch.Entries)}";
 
-    public static string Format(SnapshotPart part) =>
-        part.TotalBytes == 0
-            ? $"aborts snapshot {part.Index}.{part.Term}"
-            : $"receives \"{Encoding.UTF8.GetString(part.Bytes.Span)}\" of snapshot {part.Index}.{part.Term}{(part.IsLast ? ", and installs it" : "")}";
-
     public static string Format(MemberId member) => member.IsNone ? "-" : member.ToString();
 
     /// <summary>Formats a message. The first word is the message kind, which scripts use in packet filters.</summary>
@@ -60,9 +55,7 @@ internal static class TraceFormatter
             CommitNotice m => $"commit t{m.Term} {m.LeaderCommit}",
             ReadIndexRequest m => $"read? t{m.Term} #{m.RequestId}",
             ReadIndexReply m => $"read t{m.Term} #{m.RequestId} at {m.ReadIndex}",
-            SnapshotChunk m =>
-                $"chunk t{m.Term} snapshot {m.LastIncludedIndex}.{m.LastIncludedTerm} bytes {m.Offset}+{m.Bytes.Length} of {m.TotalBytes}",
-            SnapshotProgress m => $"progress t{m.Term} snapshot {m.LastIncludedIndex} next {m.NextOffset}",
+            LogCompacted m => $"compacted t{m.Term} start {m.StartIndex} commit {m.LeaderCommit}",
             TimeoutNow m => $"timeout-now t{m.Term}",
             _ => throw new ArgumentOutOfRangeException(nameof(message), message, "Unknown message type."),
         };
@@ -91,7 +84,7 @@ internal static class TraceFormatter
             text.Append(' ').Append(Format(machine.EntryAt(index)));
         }
 
-        return text.ToString();
+        return machine.NeededSnapshot is var (min, max) ? $"{text} needs snapshot {min}..{max}" : text.ToString();
     }
 
     public static string Format(RaftRole role) =>

@@ -51,17 +51,16 @@ internal sealed class TraceInterpreter
                 SelectPackets(args)
                     .ForEach(p => _traceRecorder.Write($"{p.From}->{p.To} {TraceFormatter.Format(p.Message)}")),
             ["persist"] = args => Cluster.CompleteFlush(GetMemberFromArgument(args, 0)),
+            ["read"] = args => Cluster.CompleteRead(GetMemberFromArgument(args, 0)),
+            ["fetch"] = FetchSnapshot,
             ["install"] = CompleteSnapshotInstall,
-            ["fail-install"] = args => Cluster.FailSnapshotInstall(GetMemberFromArgument(args, 0)),
             ["free-space"] = args =>
                 Cluster.SetHasFreeSpace(GetMemberFromArgument(args, 0), hasFreeSpace: args[1] == "yes"),
-            ["open-snapshot"] = args => Cluster.OpenSnapshotForSending(GetMemberFromArgument(args, 0)),
             ["compact"] = args =>
                 Cluster.SnapshotAndCompactLog(
                     GetMemberFromArgument(args, 0),
                     args.Length > 1 ? (int)ParseNumber(args[1]) : 0
                 ),
-            ["discard"] = args => GetMemberFromArgument(args, 0).RaftMachine.DiscardReplicatedEntries(),
             ["crash"] = args =>
                 Cluster.CrashMember(GetMemberFromArgument(args, 0), flushSurvives: args.Contains("written")),
             ["restart"] = args => Cluster.RestartMember(GetMemberFromArgument(args, 0)),
@@ -272,6 +271,15 @@ internal sealed class TraceInterpreter
         }
     }
 
+    private void FetchSnapshot(string[] args)
+    {
+        var sender = GetMemberFromArgument(args, 1);
+        if (!GetMemberFromArgument(args, 0).TryFetchSnapshot(sender))
+        {
+            _traceRecorder.Write($"{args[0]} cannot use snapshot {sender.Disk.SnapshotIndex}");
+        }
+    }
+
     private void CompleteSnapshotInstall(string[] args)
     {
         if (!Cluster.CompleteSnapshotInstall(GetMemberFromArgument(args, 0)))
@@ -320,7 +328,7 @@ internal sealed class TraceInterpreter
     /// </summary>
     private void RunUntilIdle()
     {
-        for (var steps = 0; TryDeliverNextPacket() || TryFinishPendingDiskWork(); steps++)
+        for (var steps = 0; TryDeliverNextPacket() || Cluster.TryCompleteDiskWork(); steps++)
         {
             if (steps > MaxStepsUntilIdle)
             {
@@ -343,32 +351,5 @@ internal sealed class TraceInterpreter
         Cluster.InFlightPackets.RemoveAt(index);
         Cluster.DeliverPacket(next);
         return true;
-    }
-
-    private bool TryFinishPendingDiskWork()
-    {
-        var worked = false;
-        foreach (var member in Cluster.Members.Where(m => m.IsUp))
-        {
-            if (member.FlushingBatch is not null)
-            {
-                Cluster.CompleteFlush(member);
-                worked = true;
-            }
-
-            if (member.PendingSnapshotInstalls.Count > 0)
-            {
-                Cluster.CompleteSnapshotInstall(member);
-                worked = true;
-            }
-
-            if (member.ShouldOpenSnapshot && member.Disk.Snapshot is not null)
-            {
-                Cluster.OpenSnapshotForSending(member);
-                worked = true;
-            }
-        }
-
-        return worked;
     }
 }

@@ -35,14 +35,9 @@ internal sealed class TraceRecorder : IStepObserver
         }
 
         WriteReadBarrierOutcomes(member, effects);
-        if (effects.ShouldOpenOutgoingSnapshot)
+        foreach (var read in effects.EntriesToRead)
         {
-            Write($"{member.Id} opens its snapshot");
-        }
-
-        foreach (var part in effects.ReceivedSnapshotParts)
-        {
-            Write($"{member.Id} {TraceFormatter.Format(part)}");
+            Write($"{member.Id} reads {read.First}..{read.Last} for {read.To}");
         }
     }
 

@@ -3,12 +3,14 @@ using Ordo.Primitives;
 using Ordo.Raft;
 using Ordo.Replication.Wire;
 using Ordo.StateMachine;
+using Ordo.Storage;
 
 namespace Ordo.Replication.Tests.Wire;
 
 public sealed class PeerMessageCodecTests
 {
     private static readonly Term SampleTerm = new(7);
+    private static readonly SnapshotFile SampleFile = new(SnapshotFile.StateName, 1L << 33, new UInt128(1, 2));
 
     public static TheoryData<PeerMessage> SampleMessages() =>
         [
@@ -23,7 +25,10 @@ public sealed class PeerMessageCodecTests
             new CommitNotice(SampleTerm, new LogIndex(1)),
             new ReadIndexRequest(SampleTerm, 77),
             new ReadIndexReply(SampleTerm, 77, new LogIndex(4)),
-            new SnapshotProgress(SampleTerm, new LogIndex(4), 1 << 20),
+            new LogCompacted(SampleTerm, new LogIndex(4), new LogIndex(9)),
+            new ManifestRequest(new SnapshotRange(new LogIndex(4), new LogIndex(long.MaxValue), SampleTerm)),
+            new ChunkRequest(new SnapshotChunk(SampleFile, 1L << 32, SnapshotChunk.MaxLength)),
+            new SnapshotUnavailable(),
             new TimeoutNow(SampleTerm),
             new ForwardRejected(3, 14, HasMissingCommands: true, Reason: null),
             new ForwardRejected(3, 14, HasMissingCommands: false, Reason: "The disk is full."),
@@ -34,7 +39,7 @@ public sealed class PeerMessageCodecTests
                 new IncarnationRecord(1UL << 40, 9),
                 new StateHash(ulong.MaxValue, 1),
                 FlushTime: TimeSpan.FromMicroseconds(1234)
-            ),
+            ) { StoredIndex = new LogIndex(3), SnapshotTransfer = new SnapshotTransferProgress(1, 2) },
             new ForwardedMembershipRequest(
                 7,
                 new Principal(PrincipalKind.Token, 12),
@@ -61,13 +66,12 @@ public sealed class PeerMessageCodecTests
             new LogIndex(10),
             new Term(2),
             new LogIndex(9),
-            entries,
-            new LogIndex(8)
+            entries
         );
         var decoded = Assert.IsType<AppendRequest>(RoundTrip(request));
         Assert.Equal(
-            (request.PrevLogIndex, request.PrevLogTerm, request.LeaderCommit, request.ReplicatedIndex),
-            (decoded.PrevLogIndex, decoded.PrevLogTerm, decoded.LeaderCommit, decoded.ReplicatedIndex)
+            (request.PrevLogIndex, request.PrevLogTerm, request.LeaderCommit),
+            (decoded.PrevLogIndex, decoded.PrevLogTerm, decoded.LeaderCommit)
         );
         Assert.Equal(entries.Select(ToComparable), decoded.Entries.ToArray().Select(ToComparable));
 
@@ -83,11 +87,39 @@ public sealed class PeerMessageCodecTests
         );
         Assert.Equal((2UL, 5UL, 2), (forwarded.Incarnation, forwarded.FirstCommandNumber, forwarded.Commands.Count));
         Assert.Equal([9], forwarded.Commands[0].ToArray());
-        var chunk = Assert.IsType<SnapshotChunk>(
-            RoundTrip(new SnapshotChunk(SampleTerm, new LogIndex(4), new Term(3), 2, 5, new byte[] { 1, 2, 3 }))
-        );
-        Assert.Equal([1, 2, 3], chunk.Bytes.ToArray());
-        Assert.Equal((2L, 5L), (chunk.Offset, chunk.TotalBytes));
+        var chunk = new SnapshotChunk(SampleFile, Offset: 2, Length: 3);
+        var reply = Assert.IsType<ChunkReply>(RoundTrip(new ChunkReply(chunk, new byte[] { 1, 2, 3 })));
+        Assert.Equal([1, 2, 3], reply.Bytes.ToArray());
+        Assert.Equal(chunk, reply.Chunk);
+    }
+
+    [Fact]
+    public void Manifest_round_trips()
+    {
+        var manifest = new SnapshotManifest(9, 2, [SampleFile, new SnapshotFile("table", 1, UInt128.MaxValue)]);
+
+        var decoded = Assert.IsType<ManifestReply>(RoundTrip(new ManifestReply(manifest))).Manifest;
+
+        Assert.Equal(manifest.Files, decoded.Files);
+        Assert.Equal(manifest, decoded with { Files = manifest.Files });
+    }
+
+    [Fact]
+    public void Impossible_manifests_and_chunks_are_rejected()
+    {
+        PeerMessage[] messages =
+        [
+            new ManifestReply(new SnapshotManifest(9, 2, [SampleFile with { Name = "table" }])),
+            new ManifestReply(new SnapshotManifest(9, 2, [SampleFile with { SizeBytes = 0 }])),
+            new ManifestReply(new SnapshotManifest(9, 2, [SampleFile with { SizeBytes = long.MaxValue }])),
+            new ChunkRequest(new SnapshotChunk(SampleFile, -1, 1)),
+            new ChunkRequest(new SnapshotChunk(SampleFile, SampleFile.SizeBytes - 1, 2)),
+            new ChunkRequest(new SnapshotChunk(SampleFile, 0, SnapshotChunk.MaxLength + 1)),
+            new ChunkReply(new SnapshotChunk(SampleFile, 0, 2), new byte[1]),
+            new ChunkReply(new SnapshotChunk(SampleFile, 0, 2), new byte[3]),
+        ];
+
+        Assert.All(messages, message => Assert.Null(RoundTrip(message)));
     }
 
     [Fact]
@@ -152,7 +184,7 @@ public sealed class PeerMessageCodecTests
 
         if (bytes.Length > 0 && random.NextBool(0.7))
         {
-            bytes[0] = (byte)random.Next(40);
+            bytes[0] = (byte)random.Next(56);
         }
 
         return bytes;

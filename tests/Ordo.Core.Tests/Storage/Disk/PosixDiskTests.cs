@@ -117,15 +117,30 @@ public sealed class PosixDiskTests
         AtomicFile.Save(disk, "identity", [2]);
         var state = WalTestHelpers.CreatePayload(1, 1_000_000);
         var store = SnapshotStore.Open(disk, WalTestHelpers.SampleStorageIdentity);
-        store.Save(4, 1, writer => writer.Write(state));
-        store.Save(5, 1, writer => writer.Write(state));
+        store.Save(4, 1, writer => writer.Write([1]));
+        var file = store.Save(5, 1, writer => writer.Write(state)).StateFile;
 
         Assert.Equal([2], AtomicFile.TryLoad(disk, "identity"));
-        using var reader = SnapshotStore.Open(disk, WalTestHelpers.SampleStorageIdentity).TryOpenLatest()!;
-        var buffer = new byte[state.Length];
-        Assert.Equal(state.Length, reader.Read(0, buffer));
-        Assert.Equal(state, buffer);
-        Assert.Equal(["identity", "snapshot-0000000000000005-0000000000000001.snap"], disk.ListFiles());
+        Assert.Equal(file, SnapshotStore.Open(disk, WalTestHelpers.SampleStorageIdentity).Latest!.StateFile);
+        Assert.Equal(state, store.Read(file).SelectMany(bytes => bytes.ToArray()).ToArray());
+        Assert.Equal(["identity", file.Path, SnapshotStore.ManifestPath], disk.ListFiles());
+    }
+
+    [Fact]
+    public void Quarantined_snapshot_keeps_its_directory()
+    {
+        using var directory = new TemporaryFolder();
+        var disk = new PosixDisk(directory.Path);
+        SnapshotStore.Open(disk, WalTestHelpers.SampleStorageIdentity).Save(4, 1, writer => writer.Write([1]));
+        var names = disk.ListFiles();
+
+        foreach (var name in names)
+        {
+            disk.QuarantineFile(name, "aside");
+        }
+
+        Assert.Empty(disk.ListFiles());
+        Assert.Equal(names, new PosixDisk(Path.Combine(directory.Path, "aside")).ListFiles());
     }
 
     [Fact]

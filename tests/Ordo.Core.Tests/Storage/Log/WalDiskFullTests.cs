@@ -29,7 +29,8 @@ public sealed class WalDiskFullTests
         using var log = WalTestHelpers.OpenLog(disk);
         WalTestHelpers.WriteAndFlushRecord(log, new byte[2048]);
         Assert.Throws<DiskFullException>(() => log.Write(new byte[2048]));
-        Assert.Equal(new WalPosition(2, 1), WalTestHelpers.WriteAndFlushRecord(log, new byte[100]));
+        var position = WalTestHelpers.WriteAndFlushRecord(log, new byte[100]);
+        Assert.Equal((2UL, 1UL), (position.RecordNumber, position.SegmentGeneration));
     }
 
     [Fact]

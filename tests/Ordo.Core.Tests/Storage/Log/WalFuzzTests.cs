@@ -17,7 +17,7 @@ public sealed class WalFuzzTests
             {
                 var disk = new MemoryDisk();
                 foreach (
-                    var name in new[] { SegmentFileName.ForSegment(1), new SnapshotInfo(1, 1, 0).FileName, "member" }
+                    var name in new[] { SegmentFileName.ForSegment(1), SnapshotStore.ManifestPath, "member" }
                 )
                 {
                     disk.SetFileContent(name, bytes ?? []);

@@ -33,7 +33,7 @@ internal static class WalTestHelpers
             disk,
             identity ?? SampleStorageIdentity,
             options ?? SmallWalOptions,
-            (number, generation, payload) => records.Add(new RecoveredRecord(number, generation, payload.ToArray()))
+            record => records.Add(new RecoveredRecord(record.RecordNumber, record.SegmentGeneration, record.Payload.ToArray()))
         );
     }
 

@@ -87,10 +87,10 @@ public sealed class WriteAheadLogTests
     public void Record_that_does_not_fit_starts_a_new_segment()
     {
         using var log = WalTestHelpers.OpenLog(new MemoryDisk());
-        Assert.Equal(new WalPosition(1, 1), WalTestHelpers.WriteAndFlushRecord(log, new byte[2000]));
+        Assert.Equal(new WalPosition(1, 1, 64, 2096), WalTestHelpers.WriteAndFlushRecord(log, new byte[2000]));
         Assert.False(log.NeedsNewSegment(1900));
         Assert.True(log.NeedsNewSegment(2000));
-        Assert.Equal(new WalPosition(2, 2), WalTestHelpers.WriteAndFlushRecord(log, new byte[2000]));
+        Assert.Equal(new WalPosition(2, 2, 64, 2096), WalTestHelpers.WriteAndFlushRecord(log, new byte[2000]));
         Assert.Equal((2, 2UL, 1UL), (log.SegmentCount, log.ActiveSegmentGeneration, log.OldestSegmentGeneration));
     }
 
@@ -270,7 +270,7 @@ public sealed class WriteAheadLogTests
         var exception = Assert.Throws<FormatTooNewException>(() => WalTestHelpers.OpenLog(disk));
         Assert.Equal(name, exception.FileName);
         Assert.Contains(
-            "has format 1000, but this version supports formats only up to 12.",
+            "has format 1000, but this version supports formats only up to 13.",
             exception.Message,
             StringComparison.Ordinal
         );
