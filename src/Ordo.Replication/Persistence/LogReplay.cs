@@ -7,7 +7,8 @@ using Ordo.Storage;
 namespace Ordo.Replication;
 
 /// <summary>Rebuilds the Raft log or a part of it from the records of the write-ahead log.</summary>
-internal sealed class LogReplay
+/// <param name="snapshot">The snapshot that makes the entries before it unnecessary, or null to keep them all.</param>
+internal sealed class LogReplay(SnapshotManifest? snapshot)
 {
     private readonly List<RaftEntry> _entries = [];
     private LogIndex _baseIndex;
@@ -30,9 +31,10 @@ internal sealed class LogReplay
         var batch = record.PersistBatch;
         (_term, _votedFor, _incarnation, _metadata) = (batch.Term, batch.VotedFor, record.Incarnation, record.Metadata);
         _commitIndex = LogIndex.Max(_commitIndex, batch.CommitIndex);
-        if (GetTerm(batch.PrevLogIndex) != batch.PrevLogTerm)
+        if (GetTerm(batch.PrevLogIndex) != batch.PrevLogTerm || batch.PrevLogIndex.Value <= snapshot?.LastIncludedIndex)
         {
-            // A snapshot was installed, or older segments were deleted. The log restarts at this record.
+            // The earlier entries are gone, or are in the snapshot. The log restarts at this record, so that entries
+            // which were retained for peers need not fit in memory.
             _entries.Clear();
             _baseIndex = batch.PrevLogIndex;
             _baseTerm = batch.PrevLogTerm;
@@ -48,7 +50,6 @@ internal sealed class LogReplay
     /// <param name="random">Random bits that distinguish starts from different copies of one directory.</param>
     /// <param name="baseIncarnation">An exclusive lower bound for the new incarnation.</param>
     public RecoveredState BuildRecoveredState(
-        SnapshotManifest? snapshot,
         OrdoState state,
         MemberId member,
         ulong firstRecord,
@@ -60,11 +61,11 @@ internal sealed class LogReplay
             IncarnationRecord.GetNextIncarnation(Math.Max(_incarnation, baseIncarnation), random),
             firstRecord
         );
-        return new RecoveredState(BuildRaftState(snapshot, member), state, incarnation, _metadata);
+        return new RecoveredState(BuildRaftState(member), state, incarnation, _metadata);
     }
 
     /// <summary>Combines the log with the latest snapshot.</summary>
-    public RaftRecoveredState BuildRaftState(SnapshotManifest? snapshot, MemberId member)
+    public RaftRecoveredState BuildRaftState(MemberId member)
     {
         var index = new LogIndex(snapshot?.LastIncludedIndex ?? 0);
         var term = new Term(snapshot?.LastIncludedTerm ?? 0);

@@ -48,11 +48,11 @@ public sealed class MemberStorage : IDisposable
         _modules = modules;
         _disk = disk;
         _maxRecordPayloadBytes = options.MaxPayloadBytes;
-        var replay = new LogReplay();
 
         // The simulator has tiny segments. It thus gets tiny chunks too, and its transfers take many steps.
         Snapshots = SnapshotStore.Open(disk, identity, Math.Min(SnapshotChunk.MaxLength, options.SegmentBytes));
         var state = LoadLatestState(Snapshots, modules, adminTokenHash);
+        var replay = new LogReplay(Snapshots.Latest);
         _wal = WriteAheadLog.Open(disk, identity, options, scanned =>
         {
             var record = DecodeRecord(scanned.RecordNumber, scanned.Payload);
@@ -60,7 +60,6 @@ public sealed class MemberStorage : IDisposable
             TrackRecord(scanned.Position, record);
         });
         _recoveredState = replay.BuildRecoveredState(
-            Snapshots.Latest,
             state,
             identity.Member,
             _wal.LastRecordNumber + 1,
@@ -152,13 +151,13 @@ public sealed class MemberStorage : IDisposable
     {
         var snapshots = SnapshotStore.Open(disk, identity);
         var state = LoadLatestState(snapshots, OrdoModules.Default, adminTokenHash);
-        var replay = new LogReplay();
+        var replay = new LogReplay(snapshots.Latest);
         foreach (var record in WriteAheadLog.ReadRecords(disk, identity))
         {
             replay.ReplayRecord(DecodeRecord(record.RecordNumber, record.Payload));
         }
 
-        return (state, replay.BuildRaftState(snapshots.Latest, identity.Member).Entries);
+        return (state, replay.BuildRaftState(identity.Member).Entries);
     }
 
     /// <summary>
@@ -306,7 +305,7 @@ public sealed class MemberStorage : IDisposable
             return null;
         }
 
-        var replay = new LogReplay();
+        var replay = new LogReplay(snapshot: null);
         last = LogIndex.Min(last, extent.LastIndex);
         try
         {
