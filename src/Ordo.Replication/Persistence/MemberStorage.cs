@@ -139,6 +139,10 @@ public sealed class MemberStorage : IDisposable
         }
 
         storage.FlushLog();
+
+        // A member starts its log at the snapshot. What it had retained for peers could leave no room for the next one.
+        while (storage.ReleaseOldestSegment(raftState.SnapshotIndex)) { }
+
         return storage;
     }
 
