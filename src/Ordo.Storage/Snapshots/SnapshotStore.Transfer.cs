@@ -9,6 +9,7 @@ public sealed partial class SnapshotStore
 
     private readonly Lock _pinLock = new();
     private readonly Dictionary<string, long> _receivedBytesByPath = [];
+    private readonly HashSet<SnapshotFile> _completelySentFiles = [];
     private SnapshotManifest? _pinned;
 
     /// <summary>The snapshot that is being received, or null. It is always newer than <see cref="Latest"/>.</summary>
@@ -45,15 +46,16 @@ public sealed partial class SnapshotStore
     /// <exception cref="CorruptSnapshotException">The file is damaged. The snapshot is no longer pinned.</exception>
     public byte[]? TryReadChunk(SnapshotChunk chunk)
     {
-        if (GetPinned()?.Files.Contains(chunk.File) != true)
+        if (GetPinned() is not { } offered || !offered.Files.Contains(chunk.File))
         {
             return null;
         }
 
         try
         {
-            // This also finds damage that occurs later, because the receiver then requests the file again.
-            if (chunk.Offset == 0)
+            // A receiver requests a file again if it arrived damaged. Verifying a large file can outlast the request,
+            // so neither the first request nor a retry waits for that.
+            if (chunk.Offset == 0 && _completelySentFiles.Remove(chunk.File))
             {
                 Verify(chunk.File);
             }
@@ -61,6 +63,12 @@ public sealed partial class SnapshotStore
             using var handle = OpenToRead(chunk.File);
             var bytes = new byte[chunk.Length];
             ReadAt(chunk.File, handle, chunk.Offset, bytes);
+            if (chunk.Offset + chunk.Length == chunk.File.SizeBytes)
+            {
+                _completelySentFiles.IntersectWith(offered.Files);
+                _completelySentFiles.Add(chunk.File);
+            }
+
             return bytes;
         }
         catch (CorruptSnapshotException)
