@@ -271,10 +271,7 @@ internal sealed class RandomRaftSchedule
 
     private void CompleteSnapshotInstall()
     {
-        if (
-            PickMember(m => m.FetchedSnapshot is not null) is { } member
-            && _cluster.CompleteSnapshotInstall(member)
-        )
+        if (PickMember(m => m.FetchedSnapshot is not null) is { } member && _cluster.CompleteSnapshotInstall(member))
         {
             _statistics.Increment("installed");
         }

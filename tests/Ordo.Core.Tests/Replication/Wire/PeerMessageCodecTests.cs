@@ -39,7 +39,11 @@ public sealed class PeerMessageCodecTests
                 new IncarnationRecord(1UL << 40, 9),
                 new StateHash(ulong.MaxValue, 1),
                 FlushTime: TimeSpan.FromMicroseconds(1234)
-            ) { StoredIndex = new LogIndex(3), SnapshotTransfer = new SnapshotTransferProgress(1, 2) },
+            )
+            {
+                StoredIndex = new LogIndex(3),
+                SnapshotTransfer = new SnapshotTransferProgress(1, 2),
+            },
             new ForwardedMembershipRequest(
                 7,
                 new Principal(PrincipalKind.Token, 12),
@@ -61,13 +65,7 @@ public sealed class PeerMessageCodecTests
             new(new LogIndex(11), new Term(2), EntryKind.Command, new byte[] { 1, 2, 3 }),
             new(new LogIndex(12), new Term(7), EntryKind.NoOp, default),
         ];
-        var request = new AppendRequest(
-            SampleTerm,
-            new LogIndex(10),
-            new Term(2),
-            new LogIndex(9),
-            entries
-        );
+        var request = new AppendRequest(SampleTerm, new LogIndex(10), new Term(2), new LogIndex(9), entries);
         var decoded = Assert.IsType<AppendRequest>(RoundTrip(request));
         Assert.Equal(
             (request.PrevLogIndex, request.PrevLogTerm, request.LeaderCommit),

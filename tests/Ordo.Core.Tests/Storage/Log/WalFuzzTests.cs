@@ -16,9 +16,7 @@ public sealed class WalFuzzTests
         Prop.ForAll<byte[]>(bytes =>
             {
                 var disk = new MemoryDisk();
-                foreach (
-                    var name in new[] { SegmentFileName.ForSegment(1), SnapshotStore.ManifestPath, "member" }
-                )
+                foreach (var name in new[] { SegmentFileName.ForSegment(1), SnapshotStore.ManifestPath, "member" })
                 {
                     disk.SetFileContent(name, bytes ?? []);
                 }

@@ -29,11 +29,8 @@ internal static class WalTestHelpers
     )
     {
         var records = recovered = [];
-        return WriteAheadLog.Open(
-            disk,
-            identity ?? SampleStorageIdentity,
-            options ?? SmallWalOptions,
-            record => records.Add(new RecoveredRecord(record.RecordNumber, record.SegmentGeneration, record.Payload.ToArray()))
+        return WriteAheadLog.Open(disk, identity ?? SampleStorageIdentity, options ?? SmallWalOptions, record =>
+            records.Add(new RecoveredRecord(record.RecordNumber, record.SegmentGeneration, record.Payload.ToArray()))
         );
     }
 
