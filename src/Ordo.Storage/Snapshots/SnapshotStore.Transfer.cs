@@ -129,15 +129,16 @@ public sealed partial class SnapshotStore
         using var handle = _disk.ListFiles().Contains(path) ? _disk.OpenFile(path) : _disk.CreateFile(path);
         handle.Write(chunk.Offset, bytes);
         handle.Flush();
+        if (chunk.Offset == 0)
+        {
+            _disk.FlushDirectory();
+        }
+
         _receivedBytesByPath[path] = chunk.Offset + bytes.Length;
     }
 
     /// <summary>Makes the incoming snapshot the latest one, once no chunk is missing.</summary>
-    public void CompleteReceive()
-    {
-        _disk.FlushDirectory();
-        Publish(IncomingManifestPath, Incoming!);
-    }
+    public void CompleteReceive() => Publish(IncomingManifestPath, Incoming!);
 
     /// <summary>Frees the space of partly written and partly received snapshots.</summary>
     public void DiscardUnfinishedSnapshots()
