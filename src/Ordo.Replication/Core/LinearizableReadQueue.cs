@@ -10,8 +10,8 @@ namespace Ordo.Replication;
 public sealed class LinearizableReadQueue(ulong incarnation, MemberOptions options)
 {
     /// <summary>
-    /// The maximum number of unconfirmed read barriers. Two are enough to keep the connection busy. A higher limit
-    /// would only spread the same reads over more barriers.
+    /// The number of unconfirmed read barriers at which only a timeout starts another one. Two are enough to keep the
+    /// connection busy. A higher limit would only spread the same reads over more barriers.
     /// </summary>
     private const int MaxInFlightBarriers = 2;
 
@@ -28,15 +28,14 @@ public sealed class LinearizableReadQueue(ulong incarnation, MemberOptions optio
     // therefore cannot confirm a new barrier.
     private long _lastBarrierId = (long)(incarnation << 32);
     private Instant _nextDeadline = Instant.DistantFuture;
+    private Instant _retryAt = Instant.DistantFuture;
+    private bool _isRetryDue;
 
-    private sealed record ReadBatch(long BarrierId, List<ReadInput> Reads, Instant RequestedAt);
+    private sealed record ReadBatch(long BarrierId, List<ReadInput> Reads);
 
     public int Count { get; private set; }
 
-    public Instant NextTimeoutAt =>
-        _inFlightBatches.Count > 0
-            ? Instant.Min(_nextDeadline, _inFlightBatches[0].RequestedAt + options.ResendTimeout)
-            : _nextDeadline;
+    public Instant NextTimeoutAt => _inFlightBatches.Count > 0 ? Instant.Min(_nextDeadline, _retryAt) : _nextDeadline;
 
     /// <summary>Adds a read, which stays until its deadline at the latest.</summary>
     /// <remarks>
@@ -50,30 +49,37 @@ public sealed class LinearizableReadQueue(ulong incarnation, MemberOptions optio
         _nextDeadline = Instant.Min(_nextDeadline, read.Deadline);
     }
 
-    /// <summary>
-    /// Whether reads need a new barrier and fewer than <see cref="MaxInFlightBarriers"/> barriers are unconfirmed.
-    /// </summary>
+    /// <summary>Whether the latest barrier has timed out, or new reads need a barrier and may have one.</summary>
     public bool CanStartBarrier =>
-        _readsAwaitingBarrierRequest.Count > 0 && _inFlightBatches.Count < MaxInFlightBarriers;
+        _isRetryDue || (_readsAwaitingBarrierRequest.Count > 0 && _inFlightBatches.Count < MaxInFlightBarriers);
 
     /// <summary>Assigns the waiting reads to a new barrier, and returns the ID under which to request it.</summary>
     public long StartBarrier(Instant now)
     {
-        _inFlightBatches.Add(new ReadBatch(++_lastBarrierId, _readsAwaitingBarrierRequest, now));
+        _inFlightBatches.Add(new ReadBatch(++_lastBarrierId, _readsAwaitingBarrierRequest));
         _readsAwaitingBarrierRequest = [];
+        _retryAt = now + options.ResendTimeout;
+        _isRetryDue = false;
         return _lastBarrierId;
     }
 
+    /// <summary>
+    /// Confirms all reads that arrived before the barrier was requested, including those of earlier barriers.
+    /// </summary>
     public void OnBarrierConfirmed(long barrierId, LogIndex index)
     {
-        if (RemoveInFlightBatch(barrierId) is not { } batch)
+        if (barrierId > _lastBarrierId)
         {
-            return;
+            return; // The barrier is from before a restart.
         }
 
-        foreach (var read in batch.Reads)
+        while (_inFlightBatches is [var batch, ..] && batch.BarrierId <= barrierId)
         {
-            _confirmedReadsAwaitingApply.Enqueue(read, index.Value);
+            _inFlightBatches.RemoveAt(0);
+            foreach (var read in batch.Reads)
+            {
+                _confirmedReadsAwaitingApply.Enqueue(read, index.Value);
+            }
         }
     }
 
@@ -101,9 +107,12 @@ public sealed class LinearizableReadQueue(ulong incarnation, MemberOptions optio
     /// <summary>Retries barriers that have timed out, and fails reads whose deadline has passed.</summary>
     public void HandleTimeouts(Instant now, MemberEffects effects)
     {
-        while (_inFlightBatches.Count > 0 && now >= _inFlightBatches[0].RequestedAt + options.ResendTimeout)
+        if (now >= _retryAt)
         {
-            OnBarrierFailed(_inFlightBatches[0].BarrierId);
+            // The reads keep waiting for their barriers too, because on a slow link every reply may be this late.
+            _inFlightBatches.RemoveAll(batch => batch.Reads.Count == 0);
+            _isRetryDue = _inFlightBatches.Count > 0;
+            _retryAt = Instant.DistantFuture;
         }
 
         if (now < _nextDeadline)
