@@ -47,7 +47,7 @@ internal sealed class FollowerProgress(MemberId member)
     /// <summary>The index of the last entry in the most recent probe.</summary>
     public LogIndex ProbeLastIndex { get; set; }
 
-    /// <summary>Whether the follower has replied since the last quorum check.</summary>
+    /// <summary>Whether the follower has replied or forwarded commands since the last quorum check.</summary>
     public bool IsRecentlyActive { get; set; }
 
     /// <summary>
@@ -96,7 +96,6 @@ internal sealed class FollowerProgress(MemberId member)
         IsRecentlyActive = true;
         SentCommitIndex = default;
         CommitIndexAwaitedByClients = default;
-        LastIndexSentBeforeHeartbeat = default;
         LossDetectionHeartbeatRound = 0;
         BecomeProbe(lastIndex + 1);
     }
@@ -126,6 +125,7 @@ internal sealed class FollowerProgress(MemberId member)
     {
         Mode = ReplicationMode.Probe;
         NextIndex = LogIndex.Max(nextIndex, MatchIndex + 1);
+        LastIndexSentBeforeHeartbeat = default; // Otherwise, later replies would report the same loss again.
         IsProbeInFlight = false;
         ProbeLastIndex = default;
         ClearInflightAppends();

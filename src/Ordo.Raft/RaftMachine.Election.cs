@@ -25,6 +25,34 @@ public sealed partial class RaftMachine
         (_options.PreVote || _options.CheckQuorum)
         && (Role == RaftRole.Leader || (!Leader.IsNone && _now - _lastLeaderContact < _options.ElectionTimeoutMin));
 
+    /// <summary>Records that more bytes of an <see cref="AppendRequest"/> have arrived, but not all of them.</summary>
+    /// <remarks>
+    /// On a slow link, a large entry can delay the heartbeats behind it for longer than the election timeout. Its bytes
+    /// therefore count as contact with the leader. No checksum has confirmed <paramref name="term"/> yet, so this
+    /// method never changes this member's term.
+    /// </remarks>
+    public void OnPartialAppend(MemberId from, Term term, Instant now)
+    {
+        _now = now;
+        if (term == Term && (Leader == from || Leader.IsNone))
+        {
+            OnLeaderContact(from);
+            SendEmptyHeartbeatReply(from);
+        }
+    }
+
+    /// <summary>
+    /// Counts a follower as active in the next quorum check, because commands are arriving from it. Its replies may be
+    /// waiting behind them. A follower that stops hearing from the leader also stops forwarding commands.
+    /// </summary>
+    public void OnFollowerForwarding(MemberId from)
+    {
+        if (Role == RaftRole.Leader && FindFollowerProgress(from) is { } progress)
+        {
+            progress.IsRecentlyActive = true;
+        }
+    }
+
     private void ResetElectionTimer() =>
         _electionDeadline = _now + _random.NextInRange(_options.ElectionTimeoutMin, _options.ElectionTimeoutMax);
 

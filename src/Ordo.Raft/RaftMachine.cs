@@ -379,10 +379,13 @@ public sealed partial class RaftMachine
             case AppendRequest or Heartbeat or LogCompacted:
                 // This reply carries nothing but the term. The sender may lead the new term too, and would then apply
                 // an old index or round number to its current log or reads.
-                Send(from, new HeartbeatReply(Term, Round: 0, default, default));
+                SendEmptyHeartbeatReply(from);
                 break;
         }
     }
+
+    /// <summary>Sends a reply that counts in the leader's quorum check, but confirms no read and no entry.</summary>
+    private void SendEmptyHeartbeatReply(MemberId to) => Send(to, new HeartbeatReply(Term, Round: 0, default, default));
 
     /// <summary>
     /// Queues a message to be sent once the current term and vote are flushed. All messages must use this method.

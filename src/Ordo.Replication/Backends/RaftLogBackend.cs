@@ -285,7 +285,18 @@ internal sealed class RaftLogBackend : ILogBackend
             case ConsensusMessage raftMessage:
                 Raft.Receive(from, raftMessage, Now);
                 break;
+            case PartialAppend append:
+                Raft.OnPartialAppend(from, append.Term, Now);
+                break;
+            case PartialForward:
+                Raft.OnFollowerForwarding(from);
+                break;
             case ForwardedCommands forwarded:
+                if (forwarded.Commands.Count > 0)
+                {
+                    Raft.OnFollowerForwarding(from);
+                }
+
                 BufferForwardedCommands(from, forwarded);
                 break;
             case ForwardRejected rejection:
@@ -343,7 +354,7 @@ internal sealed class RaftLogBackend : ILogBackend
 
     /// <summary>
     /// Buffers the commands that a follower has forwarded, or drops them if this member cannot accept them. Dropping is
-    /// safe, because the follower resends commands that are not applied in time.
+    /// safe, because the follower asks about commands that are not applied in time, and resends the missing ones.
     /// </summary>
     private void BufferForwardedCommands(MemberId from, ForwardedCommands forwarded)
     {
@@ -426,6 +437,11 @@ internal sealed class RaftLogBackend : ILogBackend
         }
 
         _bufferedForwardedCommands.Clear();
+        if (_proposals.TakeLossProbe() is { } probe)
+        {
+            effects.MessagesToSend.Add((leader, probe));
+        }
+
         _proposals.PrepareCommands(_stepTime.WallClockUnixMs, state, effects);
         while (_proposals.TakeUnsentBatch(Now) is { } batch)
         {

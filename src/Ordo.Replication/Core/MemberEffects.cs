@@ -165,8 +165,11 @@ public sealed record MemberStatus(
 /// <summary>
 /// Commands that a member forwards to the leader, numbered consecutively from <paramref name="FirstCommandNumber"/>.
 /// </summary>
+/// <param name="Attempt">A number that increases each time the member starts to resend its commands.</param>
+/// <param name="Commands">The commands. A message without any only asks whether earlier commands are missing.</param>
 public sealed record ForwardedCommands(
     ulong Incarnation,
+    ulong Attempt,
     ulong FirstCommandNumber,
     IReadOnlyList<ReadOnlyMemory<byte>> Commands
 ) : PeerMessage;
@@ -174,6 +177,7 @@ public sealed record ForwardedCommands(
 /// <summary>
 /// Reports that the leader has accepted only the commands before <paramref name="ExpectedCommandNumber"/>.
 /// </summary>
+/// <param name="Attempt">The <see cref="ForwardedCommands.Attempt"/> of the rejected message.</param>
 /// <param name="HasMissingCommands">
 /// True if earlier commands are missing and must be resent at once. False if the leader cannot accept the commands now.
 /// </param>
@@ -183,6 +187,7 @@ public sealed record ForwardedCommands(
 /// </param>
 public sealed record ForwardRejected(
     ulong Incarnation,
+    ulong Attempt,
     ulong ExpectedCommandNumber,
     bool HasMissingCommands,
     string? Reason

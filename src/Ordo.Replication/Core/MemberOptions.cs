@@ -74,7 +74,7 @@ public sealed record MemberOptions
     public TimeSpan SnapshotCallTimeout { get; init; } = TimeSpan.FromSeconds(20);
 
     /// <summary>
-    /// How long a member waits for progress before it resends a command or a request to a peer.
+    /// How long a member waits for progress before it suspects that a command or a request to a peer was lost.
     /// </summary>
     public TimeSpan ResendTimeout { get; init; } = TimeSpan.FromMilliseconds(250);
 

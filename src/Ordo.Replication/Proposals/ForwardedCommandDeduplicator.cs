@@ -55,7 +55,13 @@ internal sealed class ForwardedCommandDeduplicator
         var expected = forwarded.Incarnation == lastProposed.Incarnation ? lastProposed.Number + 1 : 1;
         if (forwarded.FirstCommandNumber > expected)
         {
-            return new ForwardRejected(forwarded.Incarnation, expected, HasMissingCommands: true, Reason: null);
+            return new ForwardRejected(
+                forwarded.Incarnation,
+                forwarded.Attempt,
+                expected,
+                HasMissingCommands: true,
+                Reason: null
+            );
         }
 
         for (var offset = expected - forwarded.FirstCommandNumber; offset < (ulong)forwarded.Commands.Count; offset++)
@@ -73,6 +79,7 @@ internal sealed class ForwardedCommandDeduplicator
                 // A malformed command must never reach the log, because no member could apply it.
                 return new ForwardRejected(
                     forwarded.Incarnation,
+                    forwarded.Attempt,
                     forwarded.FirstCommandNumber + offset,
                     HasMissingCommands: false,
                     MalformedCommandMessage
@@ -93,6 +100,7 @@ internal sealed class ForwardedCommandDeduplicator
             {
                 return new ForwardRejected(
                     forwarded.Incarnation,
+                    forwarded.Attempt,
                     forwarded.FirstCommandNumber + offset,
                     HasMissingCommands: false,
                     rejectionReason

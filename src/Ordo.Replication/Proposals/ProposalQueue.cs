@@ -36,6 +36,8 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
     private int _firstPendingProposalIndex;
     private ulong _nextCommandNumber = 1;
     private ulong _lastSentCommandNumber;
+    private ulong _attempt;
+    private bool _isOverdue; // Whether the sent commands have made no progress within the resend timeout.
     private long _workInFlight;
     private Instant _nextDeadline = Instant.DistantFuture;
     private Instant _lastDeadlineCheckAt = Instant.DistantPast;
@@ -70,6 +72,7 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
     /// <summary>Whether any command, with or without a number, is ready to be sent.</summary>
     public bool HasCommandsToSend =>
         CanNumberCommand
+        || _isOverdue
         || (
             _firstPendingProposalIndex < _numberedProposals.Count
             && _lastSentCommandNumber < _numberedProposals[^1].CommandNumber
@@ -143,10 +146,31 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
     }
 
     /// <summary>
+    /// If the sent commands are overdue, returns an empty batch to send instead of repeating them. It arrives after
+    /// them, and the leader rejects it only if any are missing. A slow link is thus not filled with copies.
+    /// </summary>
+    public ForwardedCommands? TakeLossProbe()
+    {
+        if (!_isOverdue)
+        {
+            return null;
+        }
+
+        _isOverdue = false;
+        return new ForwardedCommands(incarnation, _attempt, _lastSentCommandNumber + 1, Commands: []);
+    }
+
+    /// <summary>
     /// Returns as many unsent commands as fit in one message and marks them as sent. Returns null if all are sent.
+    /// Overdue commands count as unsent, unless the caller has used <see cref="TakeLossProbe"/> first.
     /// </summary>
     public ForwardedCommands? TakeUnsentBatch(Instant now)
     {
+        if (_isOverdue)
+        {
+            ResendFrom(FirstPendingCommandNumber);
+        }
+
         var index =
             _firstPendingProposalIndex
             + (
@@ -174,13 +198,13 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
 
         _lastSentCommandNumber = first + (ulong)commands.Count - 1;
         _lastProgressAt = now;
-        return new ForwardedCommands(incarnation, first, commands);
+        return new ForwardedCommands(incarnation, _attempt, first, commands);
     }
 
     /// <summary>Marks all pending commands as unsent, for example after a leader change or a reconnect.</summary>
     public void MarkAllForResend()
     {
-        _lastSentCommandNumber = FirstPendingCommandNumber - 1;
+        ResendFrom(FirstPendingCommandNumber);
         _leaderRejectionReason = null;
     }
 
@@ -196,12 +220,11 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
         }
 
         _leaderRejectionReason = rejection.Reason;
-        if (rejection.HasMissingCommands)
+
+        // The leader rejects every message that follows a gap. Only the first of these rejections causes a resend.
+        if (rejection.HasMissingCommands && rejection.Attempt == _attempt)
         {
-            _lastSentCommandNumber = Math.Min(
-                _lastSentCommandNumber,
-                Math.Max(rejection.ExpectedCommandNumber, FirstPendingCommandNumber) - 1
-            );
+            ResendFrom(Math.Max(rejection.ExpectedCommandNumber, FirstPendingCommandNumber));
         }
     }
 
@@ -272,7 +295,7 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
         }
     }
 
-    /// <summary>Resends commands that have made no progress, and fails those whose deadline has passed.</summary>
+    /// <summary>Marks commands without progress as overdue, and fails those whose deadline has passed.</summary>
     /// <remarks>
     /// <paramref name="outage"/> says why the log backend is unavailable, or is null. This method adds that text to the
     /// error for commands that were never sent.
@@ -281,7 +304,7 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
     {
         if (_firstPendingProposalIndex < _numberedProposals.Count && now >= _lastProgressAt + options.ResendTimeout)
         {
-            _lastSentCommandNumber = FirstPendingCommandNumber - 1;
+            _isOverdue = true;
             _lastProgressAt = now;
         }
 
@@ -333,6 +356,13 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
     /// </summary>
     private static long GetWindowShare(SourceQueue queue, long window) =>
         Math.Min(queue.FirstWork, window - (window / 4));
+
+    private void ResendFrom(ulong commandNumber)
+    {
+        _lastSentCommandNumber = Math.Min(_lastSentCommandNumber, commandNumber - 1);
+        _attempt++;
+        _isOverdue = false;
+    }
 
     private SourceQueue? FindNextThatFits(long window) =>
         _unnumberedCommands.Next is { } next && _workInFlight + GetWindowShare(next, window) <= window ? next : null;

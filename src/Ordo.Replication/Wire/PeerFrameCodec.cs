@@ -89,4 +89,20 @@ public static class PeerFrameCodec
             ? FrameReadStatus.Complete
             : FrameReadStatus.Malformed;
     }
+
+    /// <summary>
+    /// Identifies the message in an incomplete frame. Returns null if too little has arrived, or if the message is of
+    /// a kind that carries no commands.
+    /// </summary>
+    public static PartialMessage? PeekPartialMessage(ReadOnlySequence<byte> received)
+    {
+        Span<byte> prefix = stackalloc byte[PeerMessageCodec.PrefixBytes];
+        if (received.Length < HeaderBytes + prefix.Length)
+        {
+            return null;
+        }
+
+        received.Slice(HeaderBytes, prefix.Length).CopyTo(prefix);
+        return PeerMessageCodec.TryReadPrefix(prefix);
+    }
 }

@@ -14,6 +14,9 @@ namespace Ordo.Replication.Wire;
 /// </remarks>
 public static class PeerMessageCodec
 {
+    /// <summary>Enough bytes for the kind of a message and the longest encoding of a term.</summary>
+    internal const int PrefixBytes = 11;
+
     /// <summary>The most commands that fit in one frame, assuming that each has the minimum size.</summary>
     private const int MaxForwardedCommands = PeerFrameCodec.MaxPayloadBytes / 2;
 
@@ -109,6 +112,18 @@ public static class PeerMessageCodec
                 };
                 return reader.IsFullyConsumed ? message : null;
         }
+    }
+
+    internal static PartialMessage? TryReadPrefix(ReadOnlySpan<byte> prefix)
+    {
+        var reader = new ByteReader(prefix);
+        PartialMessage? message = (MessageKind)reader.ReadByte() switch
+        {
+            MessageKind.AppendRequest => new PartialAppend(ReadTerm(ref reader)),
+            MessageKind.ForwardedCommands => new PartialForward(),
+            _ => null,
+        };
+        return reader.HasFailed ? null : message;
     }
 
     private static void WriteRaftMessage(ByteWriter writer, RaftMessage message)
@@ -319,6 +334,7 @@ public static class PeerMessageCodec
     private static void WriteForwardedCommands(ByteWriter writer, ForwardedCommands message)
     {
         writer.WriteVarUInt64(message.Incarnation);
+        writer.WriteVarUInt64(message.Attempt);
         writer.WriteVarUInt64(message.FirstCommandNumber);
         writer.WriteVarUInt64((ulong)message.Commands.Count);
         foreach (var command in message.Commands)
@@ -330,6 +346,7 @@ public static class PeerMessageCodec
     private static ForwardedCommands ReadForwardedCommands(ref ByteReader reader, ReadOnlyMemory<byte> payload)
     {
         var incarnation = reader.ReadVarUInt64();
+        var attempt = reader.ReadVarUInt64();
         var first = reader.ReadVarUInt64();
         var count = reader.ReadBoundedVarInt32(Math.Min(MaxForwardedCommands, reader.RemainingBytes));
         var commands = new List<ReadOnlyMemory<byte>>(count);
@@ -338,12 +355,12 @@ public static class PeerMessageCodec
             commands.Add(ReadLengthPrefixedSlice(ref reader, payload));
         }
 
-        if (first == 0 || commands.Count == 0)
+        if (first == 0)
         {
             reader.MarkFailed();
         }
 
-        return new ForwardedCommands(incarnation, first, commands);
+        return new ForwardedCommands(incarnation, attempt, first, commands);
     }
 
     private static ReadOnlyMemory<byte> ReadLengthPrefixedSlice(ref ByteReader reader, ReadOnlyMemory<byte> payload)

@@ -202,6 +202,7 @@ internal static class ProtobufMapper
         new()
         {
             Incarnation = rejection.Incarnation,
+            Attempt = rejection.Attempt,
             ExpectedCommandNumber = rejection.ExpectedCommandNumber,
             HasMissingCommands = rejection.HasMissingCommands,
             Reason = rejection.Reason ?? "",
@@ -217,6 +218,7 @@ internal static class ProtobufMapper
         var reason = message.Reason.Length > 0 ? message.Reason : null;
         return new ForwardRejected(
             message.Incarnation,
+            message.Attempt,
             message.ExpectedCommandNumber,
             message.HasMissingCommands,
             reason

@@ -253,7 +253,7 @@ public sealed class MemberTests
         var before = cluster[cluster.LeaderId].Raft.LastIndex;
         cluster.EnqueueInput(
             cluster.LeaderId,
-            new PeerMessageInput(cluster.FirstFollowerId, new ForwardedCommands(99, 1, [new byte[] { 1, 2, 3 }]))
+            new PeerMessageInput(cluster.FirstFollowerId, new ForwardedCommands(99, 0, 1, [new byte[] { 1, 2, 3 }]))
         );
         cluster.RunFor(100);
         Assert.Equal(before, cluster[cluster.LeaderId].Raft.LastIndex);

@@ -11,7 +11,8 @@ internal static class NetworkFaults
         new("leader inbound cut", context => IsolateLeader(context, outbound: false, inbound: true)),
         new("one link cut", CutOneLink),
         new("connections reset", ResetConnections),
-        new("bad network", DegradeNetwork),
+        new("bad network", context => DegradeNetwork(context, profile => profile.CreateDegradedCopy(context.Random))),
+        new("slow links", context => DegradeNetwork(context, profile => profile.CreateSlowCopy(context.Random))),
     ];
 
     /// <summary>Splits the members into two random groups.</summary>
@@ -96,7 +97,7 @@ internal static class NetworkFaults
         return FaultContext.NoOpHealAction;
     }
 
-    private static Action? DegradeNetwork(FaultContext context)
+    private static Action? DegradeNetwork(FaultContext context, Func<NetworkProfile, NetworkProfile> degrade)
     {
         if (context.World.Hosts.Count < 2)
         {
@@ -104,7 +105,7 @@ internal static class NetworkFaults
         }
 
         var network = context.World.Network;
-        network.CurrentProfile = context.World.Profile.NetworkProfile.CreateDegradedCopy(context.Random);
+        network.CurrentProfile = degrade(context.World.Profile.NetworkProfile);
         context.RecordFaultOccurred();
         return () => network.CurrentProfile = context.World.Profile.NetworkProfile;
     }

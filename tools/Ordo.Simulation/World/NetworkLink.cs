@@ -30,11 +30,15 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
 
     public bool IsCut { get; private set; }
 
+    public long SentBytes { get; private set; }
+
     private sealed class Connection(MemberProcess dialer, MemberProcess acceptor)
     {
         public MemberProcess DialingProcess { get; } = dialer;
 
         public MemberProcess AcceptingProcess { get; } = acceptor;
+
+        public SendBuffer? SendBuffer { get; set; }
 
         public bool IsClosed { get; set; }
 
@@ -167,6 +171,13 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
 
         var frame = Encode(message);
         world.Counters.PeerMessagesSent++;
+        SentBytes += frame.Length;
+        connection.SendBuffer ??= new SendBuffer(world, (sent, bytes) => Transmit(connection, sent, bytes));
+        connection.SendBuffer.Send(message, frame);
+    }
+
+    private void Transmit(Connection connection, PeerMessage message, ReadOnlyMemory<byte> frame)
+    {
         var profile = network.CurrentProfile;
         if (_random.NextBool(profile.LossChance))
         {
@@ -184,7 +195,12 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
         ScheduleDelivery(connection, message, frame, profile);
     }
 
-    private void ScheduleDelivery(Connection connection, PeerMessage message, byte[] frame, NetworkProfile profile)
+    private void ScheduleDelivery(
+        Connection connection,
+        PeerMessage message,
+        ReadOnlyMemory<byte> frame,
+        NetworkProfile profile
+    )
     {
         if (IsCut)
         {
@@ -211,7 +227,7 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
         world.EventQueue.ScheduleAt(arrival, () => Deliver(connection, frame));
     }
 
-    private void Deliver(Connection connection, byte[] frame)
+    private void Deliver(Connection connection, ReadOnlyMemory<byte> frame)
     {
         if (connection.IsClosed || connection.AcceptingProcess.HasEnded)
         {
@@ -228,7 +244,11 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
             return;
         }
 
-        var message = Decode(frame);
+        if (Decode(frame) is not { } message)
+        {
+            return;
+        }
+
         world.Trace.WriteLine($"M{TargetMemberId} <- M{SourceMemberId} {message}");
         connection.AcceptingProcess.PostInput(
             new PeerMessageInput(connection.DialingProcess.MemberIdWithGeneration, message)
@@ -247,7 +267,7 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
             if (!IsCut)
             {
                 world.Trace.WriteLine($"M{TargetMemberId} <- M{SourceMemberId} {message}");
-                receive((T)Decode(frame));
+                receive((T)Decode(frame)!);
             }
         });
     }
@@ -259,22 +279,20 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
         return _frameWriter.ToArray();
     }
 
-    private PeerMessage Decode(byte[] frame)
+    /// <summary>Decodes a frame or its start. Returns null if the start is not reported to the member.</summary>
+    private PeerMessage? Decode(ReadOnlyMemory<byte> frame)
     {
         var received = new ReadOnlySequence<byte>(frame);
-        if (
-            PeerFrameCodec.TryRead(ref received, out var payload) != FrameReadStatus.Complete
-            || !received.IsEmpty
-            || PeerMessageCodec.TryRead(payload) is not { } message
-        )
+        return PeerFrameCodec.TryRead(ref received, out var payload) switch
         {
-            throw new InvariantViolationException(
+            FrameReadStatus.Incomplete => PeerFrameCodec.PeekPartialMessage(received),
+            FrameReadStatus.Complete when received.IsEmpty && PeerMessageCodec.TryRead(payload) is { } message =>
+                message,
+            _ => throw new InvariantViolationException(
                 "Codec",
                 $"a message from {SourceMemberId} to {TargetMemberId} cannot be read"
-            );
-        }
-
-        return message;
+            ),
+        };
     }
 
     private void Dial(MemberProcess dialer, TimeSpan redialDelay)

@@ -18,6 +18,9 @@ internal sealed record NetworkProfile(
     bool PreservesOrder
 )
 {
+    /// <summary>The bandwidth of each connection, or null if it is unlimited.</summary>
+    public int? BytesPerSecond { get; init; }
+
     /// <summary>
     /// Picks how a run's network behaves without faults. In half of the runs, it behaves like TCP. In the other runs,
     /// it loses, duplicates and reorders messages.
@@ -45,6 +48,13 @@ internal sealed record NetworkProfile(
             LossChance = random.NextBool(0.5) ? 0.25 : 0.05,
             DuplicateChance = 0.1,
             PreservesOrder = false,
+        };
+
+    /// <summary>Returns a copy that is so slow that even the simulator's small commands arrive in parts.</summary>
+    public NetworkProfile CreateSlowCopy(SeededRandom random) =>
+        this with
+        {
+            BytesPerSecond = (int)random.NextInRange(1_000, 10_000),
         };
 
     public TimeSpan PickDelay(SeededRandom random)

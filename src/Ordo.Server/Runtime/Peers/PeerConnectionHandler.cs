@@ -216,6 +216,7 @@ internal sealed partial class PeerConnectionHandler(
     {
         var input = connection.Transport.Input;
         using var idle = new TimeoutSource(IdleTimeout, clock, connection.ConnectionClosed);
+        var partialMessageReportedAt = clock.GetTimestamp();
         while (true)
         {
             idle.Restart(IdleTimeout);
@@ -240,6 +241,16 @@ internal sealed partial class PeerConnectionHandler(
             {
                 LogConnectionClosed(LogLevel.Information, peer.Value, "The peer sent a malformed frame.");
                 return;
+            }
+
+            if (
+                !received.IsEmpty
+                && clock.GetElapsedTime(partialMessageReportedAt) >= PartialMessage.MinInterval
+                && PeerFrameCodec.PeekPartialMessage(received) is { } partialMessage
+            )
+            {
+                partialMessageReportedAt = clock.GetTimestamp();
+                await host.HandleMessageAsync(peer, partialMessage);
             }
 
             input.AdvanceTo(received.Start, received.End);

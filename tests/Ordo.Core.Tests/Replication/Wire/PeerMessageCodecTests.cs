@@ -30,8 +30,8 @@ public sealed class PeerMessageCodecTests
             new ChunkRequest(new SnapshotChunk(SampleFile, 1L << 32, SnapshotChunk.MaxLength)),
             new SnapshotUnavailable(),
             new TimeoutNow(SampleTerm),
-            new ForwardRejected(3, 14, HasMissingCommands: true, Reason: null),
-            new ForwardRejected(3, 14, HasMissingCommands: false, Reason: "The disk is full."),
+            new ForwardRejected(3, Attempt: 7, 14, HasMissingCommands: true, Reason: null),
+            new ForwardRejected(3, Attempt: 7, 14, HasMissingCommands: false, Reason: "The disk is full."),
             new MemberStatus(
                 ConsensusRole.Leader,
                 new LogIndex(5),
@@ -81,7 +81,7 @@ public sealed class PeerMessageCodecTests
     public void Forwarded_commands_and_snapshot_chunks_round_trip()
     {
         var forwarded = Assert.IsType<ForwardedCommands>(
-            RoundTrip(new ForwardedCommands(2, 5, [new byte[] { 9 }, Array.Empty<byte>()]))
+            RoundTrip(new ForwardedCommands(2, Attempt: 7, 5, [new byte[] { 9 }, Array.Empty<byte>()]))
         );
         Assert.Equal((2UL, 5UL, 2), (forwarded.Incarnation, forwarded.FirstCommandNumber, forwarded.Commands.Count));
         Assert.Equal([9], forwarded.Commands[0].ToArray());

@@ -94,7 +94,7 @@ public sealed class FrameSenderTests : IDisposable
     }
 
     private static ForwardedCommands CreateMessage(int number) =>
-        new(Incarnation: 1, FirstCommandNumber: (ulong)number + 1, [new byte[20_000]]);
+        new(Incarnation: 1, Attempt: 0, FirstCommandNumber: (ulong)number + 1, [new byte[20_000]]);
 
     private async Task<List<ulong>> ReceiveMessageNumbersAsync(int messageCount)
     {

@@ -75,6 +75,28 @@ public sealed class PeerConnectionHandlerTests : IDisposable
     }
 
     [Fact]
+    public async Task Incomplete_append_is_reported_and_then_delivered()
+    {
+        var frame = new ByteWriter();
+        RaftEntry[] entries = [new(new LogIndex(1), new Term(7), EntryKind.Command, new byte[1000])];
+        PeerFrameCodec.Write(frame, new AppendRequest(new Term(7), default, default, default, entries));
+        var connection = await ConnectAndHandshakeAsync();
+        _clock.Advance(PartialMessage.MinInterval);
+
+        Assert.Equal(new PartialAppend(new Term(7)), await SendAndReceiveAsync(frame.WrittenMemory[..100]));
+        Assert.IsType<AppendRequest>(await SendAndReceiveAsync(frame.WrittenMemory[100..]));
+
+        async Task<PeerMessage> SendAndReceiveAsync(ReadOnlyMemory<byte> bytes)
+        {
+            await connection.PeerSidePipe.Output.WriteAsync(bytes, TestContext.Current.CancellationToken);
+            return await _fakePeerHost
+                .ReceivedMessages.Reader.ReadAsync(TestContext.Current.CancellationToken)
+                .AsTask()
+                .WaitAsync(MemberInputRecorder.DefaultWaitTimeout, TestContext.Current.CancellationToken);
+        }
+    }
+
+    [Fact]
     public async Task Early_disconnects_log_nothing_and_invalid_handshakes_warn_once_a_minute()
     {
         for (var attempt = 0; attempt < 20; attempt++)
