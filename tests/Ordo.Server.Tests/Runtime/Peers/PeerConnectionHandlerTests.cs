@@ -148,8 +148,9 @@ public sealed class PeerConnectionHandlerTests : IDisposable
                 new Handshake(PeerMemberId, LocalMemberId, Guid.NewGuid(), SenderConfiguration: null)
             )
         );
-        var response = await PeerLink.ReadFirstFrameAsync(
+        var response = await PeerLink.ReadFrameAsync(
             connection.PeerSidePipe.Input,
+            HandshakeCodec.MaxHandshakeBytes,
             TestContext.Current.CancellationToken
         );
         Assert.Equal(LocalMemberId, HandshakeCodec.Read(response.Payload).Handshake!.From);
