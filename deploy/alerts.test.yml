@@ -7,15 +7,13 @@ tests:
     input_series:
       - { series: 'up{job="ordo", instance="a"}', values: "1x200" }
       - { series: 'ordo_running{job="ordo", instance="a"}', values: "1x200" }
-      - { series: 'ordo_backend_healthy{job="ordo", instance="a"}', values: "1x200" }
+      - { series: 'ordo_cluster_health{job="ordo", instance="a"}', values: "1x200" }
       - { series: 'ordo_leader_changes_total{job="ordo", instance="a"}', values: "1x200" }
       - { series: 'ordo_disk_has_free_space{job="ordo", instance="a"}', values: "1x200" }
       - { series: 'ordo_disk_free_bytes{job="ordo", instance="a"}', values: "9e9-1000x200" }
       - { series: 'ordo_quota_used_percent{job="ordo", instance="a", quota="memory"}', values: "79x200" }
       - { series: 'ordo_sequences_suspended{job="ordo", instance="a"}', values: "0x200" }
       - { series: 'ordo_new_names_suspended{job="ordo", instance="a"}', values: "0x200" }
-      - { series: 'ordo_commit_index{job="ordo", instance="a"}', values: "0+300000x200" }
-      - { series: 'ordo_peer_lag{job="ordo", instance="a", member="2"}', values: "90000x200" }
       - { series: 'ordo_build_info{job="ordo", instance="a", version="1"}', values: "1x200" }
       - { series: 'ordo_build_info{job="ordo", instance="b", version="1"}', values: "1x200" }
       - { series: 'ordo_request_duration_seconds_count{job="ordo", instance="a", operation="next"}', values: "0+10000x200" }
@@ -24,7 +22,7 @@ tests:
       - { series: 'ordo_flush_duration_seconds_bucket{job="ordo", instance="a", le="+Inf"}', values: "0+1000x200" }
       - { series: 'ordo_certificate_expiry_seconds{job="ordo", instance="a"}', values: "1300000x200" }
     alert_rule_test:
-      - { alertname: OrdoNoLeader, eval_time: 90m }
+      - { alertname: OrdoUnavailable, eval_time: 90m }
       - { alertname: OrdoMemberDown, eval_time: 90m }
       - { alertname: OrdoLeaderChanges, eval_time: 90m }
       - { alertname: OrdoRequestsFail, eval_time: 90m }
@@ -33,7 +31,7 @@ tests:
       - { alertname: OrdoDiskFull, eval_time: 90m }
       - { alertname: OrdoDiskFilling, eval_time: 90m }
       - { alertname: OrdoFlushSlow, eval_time: 90m }
-      - { alertname: OrdoMemberBehind, eval_time: 90m }
+      - { alertname: OrdoDegraded, eval_time: 90m }
       - { alertname: OrdoQuotaAlmostUsed, eval_time: 90m }
       - { alertname: OrdoCertificateExpires, eval_time: 90m }
       - { alertname: OrdoVersionMismatch, eval_time: 90m }
@@ -42,15 +40,15 @@ tests:
     interval: 30s
     input_series:
       - { series: 'up{job="ordo", instance="b"}', values: "0x200" }
-      - { series: 'ordo_backend_healthy{job="ordo", instance="a"}', values: "0x200" }
+      - { series: 'ordo_cluster_health{job="ordo", instance="a"}', values: "3x200" }
+      - { series: 'ordo_cluster_health{job="ordo-2", instance="c"}', values: "2x200" }
+      - { series: 'ordo_cluster_health{job="ordo-2", instance="cut-off"}', values: "3x200" }
       - { series: 'ordo_leader_changes_total{job="ordo", instance="a"}', values: "0+1x200" }
       - { series: 'ordo_disk_has_free_space{job="ordo", instance="a"}', values: "0x200" }
       - { series: 'ordo_disk_free_bytes{job="ordo", instance="a"}', values: "15e9-50e6x200" }
       - { series: 'ordo_quota_used_percent{job="ordo", instance="a", quota="memory"}', values: "90x200" }
       - { series: 'ordo_sequences_suspended{job="ordo", instance="a"}', values: "1x200" }
       - { series: 'ordo_new_names_suspended{job="ordo", instance="a"}', values: "1x200" }
-      - { series: 'ordo_commit_index{job="ordo", instance="a"}', values: "0+300000x200" }
-      - { series: 'ordo_peer_lag{job="ordo", instance="a", member="2"}', values: "102000x200" }
       - { series: 'ordo_request_duration_seconds_count{job="ordo", instance="a", operation="next"}', values: "0+1000x200" }
       - { series: 'ordo_request_duration_seconds_count{job="ordo", instance="a", operation="next", error_type="outcome-unknown"}', values: "0+20x200" }
       - { series: 'ordo_flush_duration_seconds_bucket{job="ordo", instance="a", le="0.1"}', values: "0+900x200" }
@@ -61,7 +59,7 @@ tests:
       - expr: sort_desc(count by (alertname, severity) (ALERTS{alertstate="firing"}))
         eval_time: 90m
         exp_samples:
-          - { labels: '{alertname="OrdoNoLeader", severity="page"}', value: 1 }
+          - { labels: '{alertname="OrdoUnavailable", severity="page"}', value: 1 }
           - { labels: '{alertname="OrdoMemberDown", severity="page"}', value: 1 }
           - { labels: '{alertname="OrdoLeaderChanges", severity="ticket"}', value: 1 }
           - { labels: '{alertname="OrdoRequestsFail", severity="page"}', value: 1 }
@@ -70,9 +68,19 @@ tests:
           - { labels: '{alertname="OrdoDiskFull", severity="page"}', value: 1 }
           - { labels: '{alertname="OrdoDiskFilling", severity="ticket"}', value: 1 }
           - { labels: '{alertname="OrdoFlushSlow", severity="ticket"}', value: 1 }
-          - { labels: '{alertname="OrdoMemberBehind", severity="ticket"}', value: 1 }
+          - { labels: '{alertname="OrdoDegraded", severity="page"}', value: 1 }
           - { labels: '{alertname="OrdoQuotaAlmostUsed", severity="ticket"}', value: 1 }
           - { labels: '{alertname="OrdoCertificateExpires", severity="ticket"}', value: 1 }
+
+  - name: A member that keeps restarting raises an alert, but a single restart does not
+    interval: 30s
+    input_series:
+      - { series: 'up{job="ordo", instance="outgrown"}', values: "1 0 1 0 1 0 1 0 1 0 1 0 1" }
+      - { series: 'up{job="ordo", instance="upgraded"}', values: "1x5 0 0 1x4" }
+    promql_expr_test:
+      - expr: count by (instance) (count_over_time(ALERTS{alertname="OrdoMemberDown", alertstate="firing"}[6m]))
+        eval_time: 6m
+        exp_samples: [{ labels: '{instance="outgrown"}', value: 1 }]
 
   - name: A full quota raises one alert for all members, which names the quota and the user
     interval: 1m

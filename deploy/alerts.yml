@@ -10,21 +10,31 @@
 groups:
   - name: ordo
     rules:
-      - alert: OrdoNoLeader
-        expr: max by (job) (ordo_backend_healthy) == 0
+      # A member that is cut off cannot see the others. As in 'ordo cluster health', the best view counts.
+      - alert: OrdoUnavailable
+        expr: min by (job) (ordo_cluster_health) == 3
         for: 30s
         labels: { severity: page }
         annotations:
-          summary: "Cluster {{ $labels.job }} has no leader or no healthy etcd. Writes are blocked."
-          action: "Run 'ordo cluster status'. A quorum of members must be running and able to reach each other."
+          summary: "Cluster {{ $labels.job }} is unavailable. Writes are blocked."
+          action: "Run 'ordo cluster health'. It names the members concerned, and their problems."
 
+      - alert: OrdoDegraded
+        expr: min by (job) (ordo_cluster_health) == 2
+        for: 10m
+        labels: { severity: page }
+        annotations:
+          summary: "Cluster {{ $labels.job }} is degraded, because a voter is down, keeps restarting, or has not caught up."
+          action: "Run 'ordo cluster health'. It names the members concerned, and their problems."
+
+      # The average also catches a member that keeps restarting, such as a learner that the data has outgrown.
       - alert: OrdoMemberDown
-        expr: up{job=~"ordo.*"} == 0 or ordo_running == 0
-        for: 2m
+        expr: avg_over_time(up{job=~"ordo.*"}[2m]) < 0.7 or ordo_running == 0
+        for: 3m
         labels: { severity: page }
         annotations:
           summary: "{{ $labels.instance }} is down or has not joined its cluster."
-          action: "Start the member, or check its /health/ready. If its disk is lost, run 'ordo cluster replace N'."
+          action: "Check the member's log and /health/ready. If its disk is lost, run 'ordo cluster replace N'."
 
       - alert: OrdoLeaderChanges
         expr: increase(ordo_leader_changes_total[15m]) > 5
@@ -82,14 +92,6 @@ groups:
         annotations:
           summary: "The p99 flush latency of {{ $labels.instance }} is {{ $value | humanizeDuration }}, which slows writes."
           action: "Check what else writes to the disk. A leader with a stalled disk transfers leadership automatically."
-
-      - alert: OrdoMemberBehind
-        expr: ordo_peer_lag > on (job, instance) group_left () (1000 + 10 * rate(ordo_commit_index[5m]))
-        for: 5m
-        labels: { severity: ticket }
-        annotations:
-          summary: "{{ $labels.instance }} reports that member {{ $labels.member }} of {{ $labels.job }} lags by over 10 s."
-          action: "Check the member's disk and network. Its data is stale, and writes may stall if another member fails."
 
       # All members report the same consumers. Taking the minimum ignores a stale member, whose lag age keeps rising.
       - alert: OrdoConsumerLagging

@@ -96,6 +96,8 @@ internal sealed class FaultInterceptor(FaultAssignments faults) : Interceptor
             cluster.ClearLeader();
             cluster.Backend.Healthy = false;
             cluster.Backend.Detail = "No leader is known.";
+            cluster.Health = Protocol.V1.ClusterHealth.Unavailable;
+            cluster.HealthDetail = cluster.Backend.Detail;
             foreach (var member in cluster.Members)
             {
                 member.Role = Protocol.V1.MemberRole.Candidate;

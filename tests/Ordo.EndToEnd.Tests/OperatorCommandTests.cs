@@ -122,13 +122,15 @@ public sealed class OperatorCommandTests
     }
 
     [Fact]
-    public async Task Health_fails_only_without_a_quorum_and_removal_explains_the_fault_tolerance()
+    public async Task Health_follows_the_voters_and_removal_explains_the_fault_tolerance()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes");
-        await Task.WhenAll(cluster.MemberClients.Select(member => member.WaitForUnreachablePeersAsync([])));
+        await Eventually.TrueAsync("the cluster is healthy", async () =>
+            (await cluster.RunOrdoAsync("cluster", "health", "--strict")).ExitCode == 0
+        );
         (await cluster.RunOrdoAsync("cluster", "remove", "3")).AssertFailedWithOneErrorLine(
             2,
-            "1 voter may fail. Without member 3: 2 of 2 voters reachable, and a quorum needs 2, so no",
+            "1 voter may fail. Without member 3: 2 of 2 voters working, and a quorum needs 2, so no",
             "Nothing was removed",
             "--yes"
         );
@@ -141,13 +143,16 @@ public sealed class OperatorCommandTests
         }
 
         (await cluster.RunOrdoAsync("cluster", "health")).AssertSuccess();
+        var strict = await cluster.RunOrdoAsync("cluster", "health", "--strict");
+        Assert.Equal(1, strict.ExitCode);
+        Assert.Matches("^degraded: .* Member 1 is unreachable", Assert.Single(strict.OutputLines));
 
         cluster.KillMember(2);
         await cluster.GetMemberClient(3).WaitForUnreachablePeersAsync([1, 2]);
         var health = await cluster.RunOrdoAsync("cluster", "health", "--json");
         var report = JsonNode.Parse(Assert.Single(health.OutputLines))!;
-        Assert.Equal((ExitCodes.Unavailable, false), (health.ExitCode, (bool)report["healthy"]!));
-        Assert.Equal((1, 2), ((int?)report["reachableVoters"], (int?)report["quorum"]));
+        Assert.Equal((ExitCodes.Unavailable, "unavailable"), (health.ExitCode, (string?)report["health"]));
+        Assert.Contains("Member 2 is unreachable", (string?)report["healthDetail"], StringComparison.Ordinal);
     }
 
     [Fact]

@@ -62,7 +62,7 @@ public sealed class QuickStartTests
 
         var leaderRow = Assert.Single(lines, line => line.Contains(" leader ", StringComparison.Ordinal));
         Assert.StartsWith($"leader: member {leaderRow.Split(' ')[0]}, term ", lines[0], StringComparison.Ordinal);
-        Assert.Equal(5, lines.Count);
+        Assert.Equal(6, lines.Count);
         Assert.All(cluster.MemberClients, member =>
             Assert.Matches($"^{member.MemberId} .* {member.ApiAddress}$", lines[member.MemberId + 1])
         );

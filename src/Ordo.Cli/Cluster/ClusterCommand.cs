@@ -135,10 +135,9 @@ internal static class ClusterCommand
             return leadership;
         }
 
-        var health = backend.Healthy ? "healthy" : $"unhealthy: {backend.Detail}";
         return backend.Endpoints.Count > 0
-            ? $"backend: {backend.Name} at {string.Join(", ", backend.Endpoints)}, {health}"
-            : $"{leadership}; backend: {backend.Name}, {health}";
+            ? $"backend: {backend.Name} at {string.Join(", ", backend.Endpoints)}"
+            : $"{leadership}; backend: {backend.Name}";
     }
 
     private static void PrintStatus(ClusterInfo cluster)
@@ -154,19 +153,19 @@ internal static class ClusterCommand
         var table = new TextTable("member", "role", "voter", "applied", "lag", "version", "address");
         foreach (var member in cluster.Members)
         {
-            var isKnown = member.Role != MemberRole.Unknown;
             table.AddRow(
                 $"{member.Id}",
                 ApiJson.GetName(member.Role),
                 member.Voter ? "yes" : "no",
-                isKnown ? $"{member.AppliedIndex}" : "-",
-                isKnown ? $"{member.Lag}" : "-",
+                $"{member.AppliedIndex}",
+                $"{member.Lag}",
                 ShortenVersion(member.Version ?? "-"),
                 member.Address
             );
         }
 
         table.WriteToConsole();
+        Console.Out.WriteLine(HealthCommand.ToLine(cluster.Health, cluster.HealthDetail));
         foreach (var warning in ClusterWarnings.Find(cluster))
         {
             Console.Out.WriteLine(ClusterWarnings.ToLine(warning));

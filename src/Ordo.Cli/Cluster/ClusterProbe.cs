@@ -72,7 +72,7 @@ internal static class ClusterProbe
         while (true)
         {
             var best = await AskInTurnAsync(members, clock);
-            if (ReachesQuorum(best) || clock.GetElapsedTime(startedAt) >= timeout)
+            if (best.Health != ClusterHealth.Unavailable || clock.GetElapsedTime(startedAt) >= timeout)
             {
                 return best;
             }
@@ -83,7 +83,7 @@ internal static class ClusterProbe
 
     /// <remarks>
     /// A member that has just started or has just lost its leader may report healthy members as unreachable. This
-    /// method therefore continues until a status shows a quorum and no unreachable, awaited or joining member.
+    /// method therefore continues until a status is healthy and shows no member with a problem.
     /// </remarks>
     private static async Task<ClusterInfo> AskInTurnAsync(
         IReadOnlyList<Func<Task<ClusterInfo>>> members,
@@ -95,7 +95,7 @@ internal static class ClusterProbe
         {
             requests.Add(describe());
             await Task.WhenAny(requests[^1], Task.Delay(NextMemberDelay, clock));
-            if (await GetBestAsync() is { } status && CountUnknowns(status) == 0)
+            if (await GetBestAsync() is { } status && Rank(status) is (ClusterHealth.Healthy, 0))
             {
                 return status;
             }
@@ -109,7 +109,7 @@ internal static class ClusterProbe
         {
             var responses = await Task.WhenAll(requests.Where(request => request.IsCompletedSuccessfully));
             EnsureSameCluster(responses);
-            return responses.MinBy(CountUnknowns);
+            return responses.MinBy(Rank);
         }
     }
 
@@ -145,18 +145,11 @@ internal static class ClusterProbe
         return await call(client);
     }
 
-    private static bool ReachesQuorum(ClusterInfo cluster) =>
-        cluster.Leader is not null || cluster.Backend is { Healthy: true };
-
-    /// <summary>
-    /// Scores how incomplete a cluster status is. Lower is better. Each unreachable, awaited or joining member adds 1,
-    /// and so does a responder that accepts no commands. A status without a quorum gets a penalty, so it always scores
-    /// worse than a status with a quorum.
-    /// </summary>
-    private static int CountUnknowns(ClusterInfo cluster) =>
-        cluster.Members.Count(member =>
-            member.Role is MemberRole.Unreachable or MemberRole.Unknown or MemberRole.Awaited or MemberRole.Joining
-        )
-        + (cluster.Backend is { Healthy: false } ? 1 : 0)
-        + (ReachesQuorum(cluster) ? 0 : 2 + cluster.Members.Count);
+    /// <summary>Orders the statuses that different members report. Lower is better.</summary>
+    private static (ClusterHealth Health, int ProblemCount) Rank(ClusterInfo cluster)
+    {
+        // A member that belongs to no cluster knows the least.
+        var problemCount = cluster.Members.Count(member => member.Problem is not null);
+        return (cluster.Health, cluster.Id is null ? int.MaxValue : problemCount);
+    }
 }

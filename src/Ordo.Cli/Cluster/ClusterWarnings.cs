@@ -10,7 +10,7 @@ internal static class ClusterWarnings
         // With etcd, durability does not depend on the members.
         var usesRaft = cluster.Backend is not { Endpoints.Count: > 0 };
         var expectsMembers = cluster.Members.Any(member =>
-            member is { Voter: false, Role: MemberRole.Awaited or MemberRole.Joining }
+            member is { Voter: false, Role: MemberRole.Awaited or MemberRole.Joining or MemberRole.Refused }
         );
         if (usesRaft && expectsMembers && FaultTolerance.Of(cluster.Members).Voters == 1)
         {

@@ -161,6 +161,8 @@ internal static class MembershipCommands
             {
                 case MemberRole.Awaited when Stopwatch.GetElapsedTime(startedAt) > MaxWaitForMemberToConnect:
                     return $"member {id} can now rejoin. Start it with an empty data directory.";
+                case MemberRole.Refused:
+                    throw new RequestFailedException(OrdoErrorCode.Rejected, member.Problem!);
                 case MemberRole.Learner:
                     return $"member {id} is a learner";
                 case MemberRole.Unreachable when Stopwatch.GetElapsedTime(lastReachableAt) > UnreachableTimeout:

@@ -46,6 +46,28 @@ public sealed record ClusterInfo
 
     /// <summary>When the certificate of the responding member expires, or null without TLS.</summary>
     public DateTimeOffset? CertificateExpiresAt { get; init; }
+
+    /// <summary>Whether the cluster serves requests, and whether all its voters are working.</summary>
+    public ClusterHealth Health { get; init; }
+
+    /// <summary>Explains <see cref="Health"/>, and names each member that has a problem.</summary>
+    public string HealthDetail { get; init; } = "";
+}
+
+/// <summary>The health of a cluster, as one member sees it.</summary>
+public enum ClusterHealth
+{
+    /// <summary>No value was set.</summary>
+    Unspecified = 0,
+
+    /// <summary>Every voter is working.</summary>
+    Healthy = 1,
+
+    /// <summary>The cluster serves requests, but a current or future voter has a problem.</summary>
+    Degraded = 2,
+
+    /// <summary>The responding member cannot commit commands, or the working voters are not a quorum.</summary>
+    Unavailable = 3,
 }
 
 /// <summary>The log backend of a cluster, as one member sees it.</summary>

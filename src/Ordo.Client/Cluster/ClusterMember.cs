@@ -26,6 +26,22 @@ public sealed record ClusterMember
 
     /// <summary>The recent average duration of the member's log flushes. Null if unknown, or with etcd.</summary>
     public TimeSpan? FlushTime { get; init; }
+
+    /// <summary>Why the member is not working, or null if it is reachable and keeps up with the log.</summary>
+    public string? Problem { get; init; }
+
+    /// <summary>The progress of the snapshot that the member needs to catch up, or null if it needs none.</summary>
+    public SnapshotTransferInfo? SnapshotTransfer { get; init; }
+}
+
+/// <summary>How much of a snapshot a member has received.</summary>
+public sealed record SnapshotTransferInfo
+{
+    /// <summary>The number of bytes that the member has.</summary>
+    public long ReceivedBytes { get; init; }
+
+    /// <summary>The size of the snapshot in bytes, or 0 until another member has offered one.</summary>
+    public long TotalBytes { get; init; }
 }
 
 /// <summary>What a member currently does.</summary>
@@ -56,6 +72,9 @@ public enum MemberRole
     /// <summary>It has not sent its status recently.</summary>
     Unreachable = 7,
 
-    /// <summary>Its status cannot arrive, because etcd is not working. It may be running.</summary>
-    Unknown = 8,
+    /// <summary>It is a full member of a cluster on etcd, which has neither a leader nor followers.</summary>
+    Member = 8,
+
+    /// <summary>It has too little memory to join.</summary>
+    Refused = 9,
 }

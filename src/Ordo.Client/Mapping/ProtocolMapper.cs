@@ -168,6 +168,7 @@ internal static partial class ProtocolMapper
         Map(source) with
         {
             Version = source.HasVersion ? source.Version : null,
+            Problem = source.HasProblem ? source.Problem : null,
         };
 
     public static partial ClusterSettings ToModel(this V1.ClusterSettings source);

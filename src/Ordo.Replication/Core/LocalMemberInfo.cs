@@ -28,6 +28,9 @@ public sealed record LocalMemberInfo
     public required MemberId LeaderId { get; init; }
     public LogBackendHealth BackendHealth { get; init; }
 
+    /// <summary>Why the member cannot keep up with the log, or null if it can.</summary>
+    public string? Problem { get; init; }
+
     public required LogIndex AppliedIndex { get; init; }
 
     /// <summary>The moving average of the duration of log flushes, or zero if there has been no flush.</summary>
@@ -41,6 +44,12 @@ public sealed record LocalMemberInfo
 
     /// <summary>The latest status from each peer, and when it was received.</summary>
     public required IReadOnlyDictionary<MemberId, (MemberStatus Status, Instant ReceivedAt)> PeerStatuses { get; init; }
+
+    /// <summary>The peers whose connection has closed since their latest status.</summary>
+    public IReadOnlyList<MemberId> DisconnectedPeers { get; init; } = [];
+
+    /// <summary>For each member, why it is not allowed to join or to vote, or null if it is not refused.</summary>
+    public IReadOnlyDictionary<MemberId, string?> Refusals { get; init; } = new Dictionary<MemberId, string?>();
 
     /// <summary>This member's applied index at the time when each peer's latest status arrived.</summary>
     public IReadOnlyDictionary<MemberId, LogIndex> AppliedIndexAtPeerStatus { get; init; } =

@@ -27,6 +27,9 @@ public sealed class Member
     internal const string DiskFullMessage =
         "The disk of this member is full. Free some disk space, or send the request to another member.";
 
+    private const string BehindMessage =
+        "This member has not caught up with the others. If that lasts, check its disk, processor and network.";
+
     private const string AdminPermissionLostMessage =
         "The user who sent the request no longer has the admin permission. Nothing was changed.";
 
@@ -46,6 +49,10 @@ public sealed class Member
     );
 
     private readonly Dictionary<MemberId, LogIndex> _appliedIndexAtPeerStatus = [];
+    private readonly HashSet<MemberId> _disconnectedPeers = [];
+    private readonly LagDetector _lagDetector = new();
+    private MemberEntry? _ownEntry;
+    private bool _hasPublishedProblem;
     private bool _isInStep;
     private StepTime _stepTime;
     private Term _appliedTerm;
@@ -80,20 +87,22 @@ public sealed class Member
         _options = options;
         _stepTime = start;
         Metadata = recovered.Metadata;
+        State = recovered.StateMachineState;
         _membershipManager = new MembershipManager(
             options.RaftOptions.Self,
             ReadClusterConfiguration(recovered.StateMachineState, _options),
             options.SupportsPeerTls,
-            recovered.StateMachineState.Modules.MaxFeatureLevel
+            recovered.StateMachineState.Modules.MaxFeatureLevel,
+            () => State.Quotas
         );
         _snapshotSchedule = new SnapshotSchedule(options.RaftOptions.Self, options.SnapshotIntervalBytes);
         _snapshotFetcher = new SnapshotFetcher(options);
         _logRetention = new LogRetention(recovered.RaftState.SnapshotIndex);
+        _ownEntry = Configuration.FindMember(options.RaftOptions.Self);
         _budgetProposer = new MemoryBudgetProposer(options.MaxBudgetBytes);
         _stateHashChecker = new StateHashChecker { ParticipatingMemberCount = HashCheckMemberCount };
         Incarnation = recovered.IncarnationRecord.Incarnation;
         FlushedRecordNumber = recovered.IncarnationRecord.RecordNumber;
-        State = recovered.StateMachineState;
         _snapshotFeatureLevel = State.ClusterFeatureLevel;
         _proposals = new ProposalQueue(options.RaftOptions.Self.WithoutGeneration, Incarnation, options);
         _reads = new LinearizableReadQueue(Incarnation, options);
@@ -205,7 +214,7 @@ public sealed class Member
 
         _proposals.HandleTimeouts(Now, LogBackend.Health.Outage, State, _effects);
         _reads.HandleTimeouts(Now, _effects);
-        if (LogBackend.ShouldPublishStatus)
+        if (LogBackend.ShouldPublishStatus || _hasPublishedProblem != (Problem is not null))
         {
             _nextStatusBroadcastAt = Now;
         }
@@ -263,13 +272,20 @@ public sealed class Member
             Role = Role,
             LeaderId = LogBackend.Status.Leader,
             BackendHealth = LogBackend.Health,
+            Problem = Problem,
             AppliedIndex = AppliedIndex,
             FlushTime = _flushTime,
             SnapshotTransfer = _snapshotFetcher.Progress,
             Configuration = Configuration,
             PeerStatuses = new Dictionary<MemberId, (MemberStatus, Instant)>(_peerStatuses),
+            DisconnectedPeers = [.. _disconnectedPeers],
+            Refusals = Configuration.Members.ToDictionary(entry => entry.Id, _membershipManager.FindRefusal),
             AppliedIndexAtPeerStatus = new Dictionary<MemberId, LogIndex>(_appliedIndexAtPeerStatus),
         };
+
+    /// <summary>Returns the members that keep the budget from rising, as none is known to support more.</summary>
+    public IEnumerable<MemberId> GetMembersThatLimitBudget() =>
+        CurrentAndFutureVoters.Where(voter => (GetBudgetCapacity(voter) ?? 0) <= State.Quotas.BudgetBytes);
 
     /// <summary>Whether the backend is available and all entries known to be committed are applied.</summary>
     public bool IsCaughtUp => LogBackend.Health.IsAvailable && AppliedIndex >= LogBackend.Status.CommitIndex;
@@ -292,6 +308,13 @@ public sealed class Member
             _hasFreeDiskSpace,
             IsBackendHealthy: LogBackend.Health.Problem is null
         );
+
+    /// <inheritdoc cref="LocalMemberInfo.Problem"/>
+    private string? Problem =>
+        LogBackend.Health.Problem ?? (_lagDetector.IsBehind(AppliedIndex) ? BehindMessage : null);
+
+    private IEnumerable<MemberId> CurrentAndFutureVoters =>
+        Configuration.Members.Where(entry => entry.ShouldBeVoter).Select(entry => entry.Id);
 
     private Instant Now => _stepTime.Now;
 
@@ -333,6 +356,7 @@ public sealed class Member
                 break;
             case PeerDisconnectedInput connection:
                 LogBackend.HandleInput(input);
+                _disconnectedPeers.Add(connection.Peer);
                 _stateHashChecker.RemovePeer(connection.Peer);
                 _membershipManager.OnPeerDisconnected(connection.Peer);
                 break;
@@ -434,6 +458,11 @@ public sealed class Member
 
     private void ProposeMemoryBudget()
     {
+        if (_ownEntry is not { IsVoter: true })
+        {
+            return;
+        }
+
         var smallest = Now >= _nextStatusBroadcastAt && IsCaughtUp ? GetSmallestBudgetCapacity() : null;
         if (
             LogBackend.Health.CommandRejection is not null
@@ -462,25 +491,33 @@ public sealed class Member
     }
 
     /// <summary>
-    /// Returns the largest budget that every member has enough memory for, or null until all members have reported
-    /// their capacity.
+    /// Returns the largest budget that every current and future voter has enough memory for, or null until they have
+    /// all reported their capacity.
     /// </summary>
     private long? GetSmallestBudgetCapacity()
     {
-        var smallest = _options.MaxBudgetBytes;
-        foreach (var entry in Configuration.Members)
-        {
-            if (_peerStatuses.TryGetValue(entry.Id, out var peer))
-            {
-                smallest = Math.Min(smallest, peer.Status.MaxBudgetBytes);
-            }
-            else if (entry.Id != _options.RaftOptions.Self)
-            {
-                return null;
-            }
-        }
+        var capacities = CurrentAndFutureVoters.Select(GetBudgetCapacity).ToList();
+        return capacities.Contains(null) ? null : capacities.Min();
+    }
 
-        return smallest;
+    private long? GetBudgetCapacity(MemberId member) =>
+        member == _options.RaftOptions.Self
+            ? _options.MaxBudgetBytes
+            : _peerStatuses.GetValueOrDefault(member).Status?.MaxBudgetBytes;
+
+    /// <summary>Stops a learner that the state has outgrown, before it runs out of memory.</summary>
+    /// <remarks>An old state does not count, so that the learner can start again after data was deleted.</remarks>
+    private void StopIfOutgrown()
+    {
+        var isStateCurrent = _peerStatuses.Count > 0 && Problem is null;
+        if (
+            isStateCurrent
+            && _ownEntry is { IsVoter: false, Id: var self }
+            && MemberCapacity.CheckCanContinue(self, _options.MaxBudgetBytes, State.Quotas) is { } reason
+        )
+        {
+            throw new MemberInvariantException(reason);
+        }
     }
 
     /// <summary>Updates the exponential moving average. Each flush has a weight of one eighth.</summary>
@@ -512,6 +549,8 @@ public sealed class Member
         }
 
         _peerStatuses[from] = (status, Now);
+        _disconnectedPeers.Remove(from);
+        _lagDetector.OnPeerApplied(status.AppliedIndex, Now);
         _appliedIndexAtPeerStatus[from] = AppliedIndex;
         _membershipManager.RecordMemberSeen(from, Now);
         if (entry.IsVoter || Configuration.Voters.Count == 0)
@@ -610,6 +649,7 @@ public sealed class Member
             return;
         }
 
+        _ownEntry = configuration.FindMember(_options.RaftOptions.Self);
         _membershipManager.OnConfigurationApplied(configuration, State.Position, _effects);
         _stateHashChecker.ParticipatingMemberCount = HashCheckMemberCount;
         foreach (
@@ -620,6 +660,7 @@ public sealed class Member
         {
             _peerStatuses.Remove(removed);
             _appliedIndexAtPeerStatus.Remove(removed);
+            _disconnectedPeers.Remove(removed);
             _stateHashChecker.RemovePeer(removed);
         }
     }
@@ -760,6 +801,7 @@ public sealed class Member
             return;
         }
 
+        StopIfOutgrown();
         _nextStatusBroadcastAt = Now + _options.StatusBroadcastInterval;
         if (_pendingRepairUpToIndex is null && Now >= _nextScrubAt)
         {
@@ -787,7 +829,9 @@ public sealed class Member
         {
             StoredIndex = _options.LogBackend.StoresLogLocally ? AppliedIndex : _savedSnapshotIndex,
             SnapshotTransfer = _snapshotFetcher.Progress,
+            Problem = Problem,
         };
+        _hasPublishedProblem = status.Problem is not null;
         LogBackend.PublishStatus(status, _effects);
     }
 

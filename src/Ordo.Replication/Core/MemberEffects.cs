@@ -155,6 +155,9 @@ public sealed record MemberStatus(
     TimeSpan FlushTime = default
 ) : PeerMessage
 {
+    /// <inheritdoc cref="LocalMemberInfo.Problem"/>
+    public string? Problem { get; init; }
+
     /// <summary>The last applied entry that is on the member's own disk. Peers retain the log after it.</summary>
     public LogIndex StoredIndex { get; init; }
 

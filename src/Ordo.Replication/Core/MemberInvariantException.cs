@@ -1,4 +1,6 @@
 namespace Ordo.Replication;
 
-/// <summary>The member must stop, because an invariant is violated or its data directory cannot be used.</summary>
+/// <summary>
+/// The member must stop, because an invariant is violated, its data directory cannot be used, or it lacks memory.
+/// </summary>
 public sealed class MemberInvariantException(string message) : Exception(message);

@@ -58,7 +58,7 @@ public sealed record MemberOptions
 
     /// <summary>
     /// The largest budget that this member has enough memory for. The cluster uses the lowest value among all its
-    /// members.
+    /// voters.
     /// </summary>
     public long MaxBudgetBytes { get; init; } = MemoryBudget.DefaultBytes;
 

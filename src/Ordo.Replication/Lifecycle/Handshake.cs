@@ -33,6 +33,9 @@ public sealed record Handshake(
     string ServerVersion = ""
 )
 {
+    /// <inheritdoc cref="MemberOptions.MaxBudgetBytes"/>
+    public long MaxBudgetBytes { get; init; } = MemoryBudget.DefaultBytes;
+
     /// <summary>Whether the sender can participate in an initialization. Null if it belongs to a cluster.</summary>
     public InitializationReport? InitializationReport { get; init; }
 

@@ -1,4 +1,5 @@
 using Ordo.Primitives;
+using Ordo.StateMachine;
 
 namespace Ordo.Replication;
 
@@ -26,6 +27,9 @@ public sealed record LifecycleOptions
     /// initialization. The period begins when the member starts. Zero skips this wait.
     /// </summary>
     public TimeSpan DiscoveryPeriod { get; init; }
+
+    /// <inheritdoc cref="MemberOptions.MaxBudgetBytes"/>
+    public long MaxBudgetBytes { get; init; } = MemoryBudget.DefaultBytes;
 
     public bool SupportsPeerTls { get; init; }
 

@@ -182,6 +182,7 @@ public sealed partial class MemberLifecycle
             ApiAddress = _self.ApiAddress,
             SenderSupportsTls = Options.SupportsPeerTls,
             ServerVersion = Options.ServerVersion,
+            MaxBudgetBytes = Options.MaxBudgetBytes,
             InitializationReport = CreateInitializationReport(),
         };
     }

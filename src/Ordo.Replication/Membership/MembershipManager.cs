@@ -35,11 +35,13 @@ public abstract record MembershipChange(int MemberNumber)
 /// </remarks>
 /// <param name="isSecure">Whether this member can use TLS on peer connections.</param>
 /// <param name="maxFeatureLevel">The highest feature level that this member supports.</param>
+/// <param name="getQuotas">Returns the current memory budget and its usage.</param>
 internal sealed class MembershipManager(
     MemberId self,
     ClusterConfiguration configuration,
     bool isSecure,
-    int maxFeatureLevel
+    int maxFeatureLevel,
+    Func<IQuotasView> getQuotas
 )
 {
     /// <summary>How long a peer counts as alive after its last status. Peers send one twice a second.</summary>
@@ -88,6 +90,19 @@ internal sealed class MembershipManager(
         Configuration
             .Members.Where(entry => entry.Id != self && _maxFeatureLevelByMember.GetValueOrDefault(entry.Id) < level)
             .Select(entry => (entry.Id, _maxFeatureLevelByMember.ContainsKey(entry.Id)));
+
+    /// <summary>Returns why a member that is waiting to join or to vote is refused, or null.</summary>
+    public string? FindRefusal(MemberEntry entry) =>
+        entry is { IsWaitingToJoin: true } or { IsVoter: false, ShouldBeVoter: true } ? CheckCapacity(entry) : null;
+
+    private string? CheckCapacity(MemberEntry entry)
+    {
+        var handshake = _lastHandshakeByMemberNumber.GetValueOrDefault(entry.Id.Value).Handshake;
+        var isFromReplacedDirectory = entry.IsWaitingToJoin && handshake?.SenderConfiguration is not null;
+        return handshake is null || isFromReplacedDirectory
+            ? null
+            : MemberCapacity.CheckCanJoin(entry.Id, handshake.MaxBudgetBytes, getQuotas());
+    }
 
     /// <summary>Validates and proposes a change. The request completes when the change has been applied.</summary>
     public void HandleChangeRequest(
@@ -205,6 +220,11 @@ internal sealed class MembershipManager(
                 return replaced;
             }
 
+            if (FindRefusal(entry) is not null)
+            {
+                continue;
+            }
+
             if (
                 entry.IsWaitingToJoin
                 && handshake is { SenderConfiguration: null }
@@ -311,6 +331,7 @@ internal sealed class MembershipManager(
         return change switch
         {
             MembershipChange.PromoteLearner when entry.ShouldBeVoter => (null, null),
+            MembershipChange.PromoteLearner when CheckCapacity(entry) is { } refusal => (null, refusal),
             MembershipChange.PromoteLearner when !log.IsMemberCaughtUp(entry.Id) => (
                 null,
                 $"Member {number} lacks the newest entries. "
@@ -379,6 +400,11 @@ internal sealed class MembershipManager(
                     : $"Member {number} already exists. Start the new member with an unused member ID. "
                         + $"If member {number} has lost its data directory, run 'ordo cluster replace {number}'."
             );
+        }
+
+        if (MemberCapacity.CheckCanJoin(newMember.From, newMember.MaxBudgetBytes, getQuotas()) is { } refusal)
+        {
+            return (null, refusal);
         }
 
         return newMember.MaxFeatureLevel < level

@@ -2,10 +2,11 @@ using Ordo.StateMachine;
 
 namespace Ordo.Replication;
 
-/// <summary>Keeps the replicated memory budget equal to the lowest memory capacity among the members.</summary>
+/// <summary>Keeps the replicated memory budget equal to the lowest memory capacity among the voters.</summary>
 /// <remarks>
-/// A member lowers the budget as soon as it exceeds its own capacity. A member raises the budget only when it knows
-/// the capacity of every member. This keeps the state from growing too large for a member that is currently down.
+/// A voter lowers the budget as soon as it exceeds its own capacity. It raises the budget only when it knows the
+/// capacity of every current and future voter. This keeps the state from growing too large for a voter that is down or
+/// is being replaced. A learner never changes the budget.
 /// </remarks>
 /// <param name="capacity">The largest budget, in bytes, that this member has enough memory for.</param>
 internal sealed class MemoryBudgetProposer(long capacity) : ICommandCallback
@@ -18,7 +19,7 @@ internal sealed class MemoryBudgetProposer(long capacity) : ICommandCallback
     /// report the outcome to this object.
     /// </summary>
     /// <param name="current">The budget in this member's state.</param>
-    /// <param name="smallest">The smallest capacity among all members, or null if it is not known.</param>
+    /// <param name="smallest">The smallest capacity among those voters, or null if it is not known.</param>
     public SetMemoryBudgetCommand? TryStartProposal(long current, long? smallest)
     {
         if (_isProposalPending)

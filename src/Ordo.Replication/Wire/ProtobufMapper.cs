@@ -51,6 +51,7 @@ internal static class ProtobufMapper
             ApiAddress = handshake.ApiAddress,
             SupportsTls = handshake.SenderSupportsTls,
             ServerVersion = handshake.ServerVersion,
+            MaxBudgetBytes = handshake.MaxBudgetBytes,
             InitializationReport = handshake.InitializationReport is { } report ? ToMessage(report) : null,
             OfferedProposal = ToBytes(handshake.OfferedProposal),
             IsSnapshotTransfer = handshake.IsSnapshotTransfer,
@@ -66,6 +67,7 @@ internal static class ProtobufMapper
                 FromGeneration: <= IncarnationRecord.MaxGeneration,
                 To: <= MemberId.MaxValue,
                 MaxFeatureLevel: <= byte.MaxValue,
+                MaxBudgetBytes: >= 0 and <= MemoryBudget.MaxBytes,
                 DirectoryId.Length: GuidBytes,
             }
         )
@@ -97,6 +99,7 @@ internal static class ProtobufMapper
             ApiAddress = message.ApiAddress,
             SenderSupportsTls = message.SupportsTls,
             ServerVersion = message.ServerVersion,
+            MaxBudgetBytes = message.MaxBudgetBytes,
             InitializationReport = report,
             OfferedProposal = offered,
             IsSnapshotTransfer = message.IsSnapshotTransfer,
@@ -115,6 +118,7 @@ internal static class ProtobufMapper
             ResultChainHash = status.StateHash.ResultChainHash,
             MaxBudgetBytes = status.MaxBudgetBytes,
             FlushTimeMicroseconds = uint.CreateSaturating(status.FlushTime.TotalMicroseconds),
+            Problem = status.Problem ?? "",
             StoredIndex = status.StoredIndex.Value,
             SnapshotTransfer = status.SnapshotTransfer is var (received, total)
                 ? new SnapshotTransferMessage { ReceivedBytes = received, TotalBytes = total }
@@ -145,6 +149,7 @@ internal static class ProtobufMapper
             TimeSpan.FromMicroseconds(message.FlushTimeMicroseconds)
         )
         {
+            Problem = message.Problem.Length == 0 ? null : message.Problem,
             StoredIndex = new LogIndex(message.StoredIndex),
             SnapshotTransfer = transfer is null ? null : new(transfer.ReceivedBytes, transfer.TotalBytes),
         };

@@ -10,10 +10,10 @@ namespace Ordo.Server.Features;
 /// </summary>
 internal static class CommandErrors
 {
-    public static OperationError FromResult(in CommandResult result, Command command)
+    public static OperationError FromResult(in CommandResult result, Command command, BudgetLimit? budget = null)
     {
         var name = command.TargetName;
-        var error = FindCommon(result, command, name)
+        var error = FindCommon(result, command, name, budget)
             ?? UserErrors.Find(result, command)
             ?? SessionErrors.Find(result, command)
             ?? SequenceErrors.Find(result, command, name)
@@ -27,13 +27,18 @@ internal static class CommandErrors
         return result.IsReplayedByIdempotencyKey ? error with { IsReplayed = true } : error;
     }
 
-    private static OperationError? FindCommon(in CommandResult result, Command command, string name) =>
+    private static OperationError? FindCommon(
+        in CommandResult result,
+        Command command,
+        string name,
+        BudgetLimit? budget
+    ) =>
         result.Status switch
         {
             CommandStatus.FeatureLevelTooLow => OperationError.Unavailable(
                 "This request needs a feature that the cluster has not enabled yet. Retry in a moment."
             ),
-            CommandStatus.QuotaExceeded => Quota(result.GetPayload<ExceededQuota>()),
+            CommandStatus.QuotaExceeded => Quota(result.GetPayload<ExceededQuota>(), budget),
             CommandStatus.ConfigurationMismatch => new(
                 OrdoErrorCode.ConfigurationMismatch,
                 DescribeMismatch(result, command, name)
@@ -41,12 +46,12 @@ internal static class CommandErrors
             _ => null,
         };
 
-    private static OperationError Quota(ExceededQuota exceeded) =>
+    private static OperationError Quota(ExceededQuota exceeded, BudgetLimit? budget) =>
         new(
             exceeded.Resource == QuotaResource.Responses
                 ? OrdoErrorCode.ResponseQuotaExceeded
                 : OrdoErrorCode.QuotaExceeded,
-            QuotaAdvice.FormatRejection(exceeded)
+            QuotaAdvice.FormatRejection(exceeded, budget)
         );
 
     private static string DescribeMismatch(in CommandResult result, Command? command, string name)

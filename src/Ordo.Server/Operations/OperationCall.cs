@@ -97,7 +97,9 @@ internal sealed class OperationCall(OperationHost host, Caller caller, DateTime 
             return OperationError.From(failure.Value);
         }
 
-        return result.Status == CommandStatus.Ok ? result : CommandErrors.FromResult(result, command);
+        return result.Status == CommandStatus.Ok
+            ? result
+            : CommandErrors.FromResult(result, command, Member.Metrics.Features.Budget);
     }
 
     /// <summary>

@@ -103,6 +103,12 @@ public sealed class ClusterCommandTests
             Leader = leader,
             Term = term,
             Responder = 1,
+            Health = (leader, roleOfSecondMember) switch
+            {
+                (null, _) => ClusterHealth.Unavailable,
+                (_, MemberRole.Leader) => ClusterHealth.Healthy,
+                _ => ClusterHealth.Degraded,
+            },
             Members = [CreateVoter(1, MemberRole.Follower), CreateVoter(2, roleOfSecondMember)],
         };
 

@@ -65,12 +65,13 @@ internal sealed class ThreeMemberCluster
         _ => new List<MemberInput>()
     );
 
-    public ThreeMemberCluster(long snapshotIntervalBytes = 16 * 1024 * 1024)
+    public ThreeMemberCluster(long snapshotIntervalBytes = 16 * 1024 * 1024, int voterCount = 3)
         : this(
             Guid.NewGuid(),
             MemberIds.ToDictionary(id => id, _ => new MemoryDisk()),
             TimeSpan.Zero,
-            snapshotIntervalBytes
+            snapshotIntervalBytes,
+            voterCount
         ) { }
 
     /// <summary>Starts the members on the given disks, with the same skew on every wall clock.</summary>
@@ -78,13 +79,15 @@ internal sealed class ThreeMemberCluster
         Guid clusterId,
         IReadOnlyDictionary<MemberId, MemoryDisk> disks,
         TimeSpan clockSkew,
-        long snapshotIntervalBytes = 16 * 1024 * 1024
+        long snapshotIntervalBytes = 16 * 1024 * 1024,
+        int voterCount = 3
     )
     {
         _clusterId = clusterId;
         Configuration = ClusterConfiguration.CreateInitial(
             clusterId,
-            MemberIds.ToDictionary(id => id, _ => Guid.NewGuid())
+            MemberIds.ToDictionary(id => id, _ => Guid.NewGuid()),
+            voterCount
         );
         _disks = disks;
         _snapshotIntervalBytes = snapshotIntervalBytes;
@@ -157,7 +160,7 @@ internal sealed class ThreeMemberCluster
             RaftOptions = new RaftOptions
             {
                 Self = id,
-                Voters = MemberIds,
+                Voters = Configuration.Voters,
                 ElectionTimeoutMin = TimeSpan.FromMilliseconds(300),
                 ElectionTimeoutMax = TimeSpan.FromMilliseconds(600),
                 HeartbeatInterval = TimeSpan.FromMilliseconds(50),

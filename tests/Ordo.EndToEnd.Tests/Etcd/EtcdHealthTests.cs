@@ -59,7 +59,7 @@ public sealed class EtcdHealthTests
     }
 
     [Fact]
-    public async Task Members_wait_while_etcd_denies_access_and_report_their_peers_as_unknown()
+    public async Task Members_wait_while_etcd_denies_access_and_report_the_cluster_as_unavailable()
     {
         await using var etcd = await EtcdTestCluster.StartAsync();
         await etcd.CreateUsersAndEnableAuthAsync("root:everything", "ordo:secret", prefix: "ordo/");
@@ -71,7 +71,7 @@ public sealed class EtcdHealthTests
 
         await etcd.RunEtcdctlWithRetryAsync("role", "grant-permission", "cluster", "--prefix=true", "write", "ordo/");
         await WaitUntilBackendIsUnhealthyAsync(member, "permission denied");
-        await member.WaitForAsync("cluster", json => (string?)json["members"]![1]!["role"] == "unknown");
+        await member.WaitForAsync("cluster", json => (string?)json["health"] == "unavailable");
         await cluster.KillMemberAsync(2);
         await cluster
             .StartMember(2)

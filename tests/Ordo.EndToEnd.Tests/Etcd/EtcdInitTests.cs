@@ -22,7 +22,7 @@ public sealed class EtcdInitTests
             "team/"
         );
         Assert.Equal(
-            $"backend: etcd at {etcd.CommaSeparatedClientEndpoints}, healthy",
+            $"backend: etcd at {etcd.CommaSeparatedClientEndpoints}",
             (await cluster.RunOrdoAndGetOutputAsync("cluster", "status"))[0]
         );
         Assert.Equal(["1"], await cluster.RunOrdoAndGetOutputAsync("next", SequenceName));

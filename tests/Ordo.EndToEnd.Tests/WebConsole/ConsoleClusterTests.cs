@@ -30,11 +30,11 @@ public sealed class ConsoleClusterTests(ChromiumFixture chromium) : IClassFixtur
             .StartMember(1)
             .WaitForErrorLineAsync(line => line.Contains("listens at", StringComparison.Ordinal));
         await using var console = await ConsolePage.OpenAsync(chromium, cluster.GetMemberClient(1).ApiAddress, "");
-        await console.ShowsAsync("Waiting for a cluster");
+        await console.ShowsAsync("Unavailable");
         await console.ShowsAsync("ordo cluster init");
 
         await cluster.InitializeAsync();
-        await console.ShowsAsync("Healthy Quorum 1 of 1 voters up");
+        await console.ShowsAsync("Healthy Quorum 1 of 1 voters working");
     }
 
     [Fact]
@@ -57,7 +57,7 @@ public sealed class ConsoleClusterTests(ChromiumFixture chromium) : IClassFixtur
             cluster.GetMemberClient(follower).ApiAddress,
             ""
         );
-        await console.ShowsAsync("Healthy Quorum 3 of 3 voters up, 2 needed");
+        await console.ShowsAsync("Healthy Quorum 3 of 3 voters working, 2 needed");
         Assert.Equal(1, (await cluster.GetMemberClient(follower).NextIdsAsync("tickets")).FirstIssuedId);
         await console.ShowsAsync("sequences 1 of");
         await Expect(console.Rows).ToContainTextAsync([" ms", " ms", " ms"]);
@@ -72,10 +72,11 @@ public sealed class ConsoleClusterTests(ChromiumFixture chromium) : IClassFixtur
         await console.SubmitAsync(("Peer address", $"127.0.0.1:{cluster.GetMemberClient(4).PeerPort}"));
         await cluster.WaitUntilReadyAsync(4);
         await console.RunAsync("Promote member 4");
-        await console.ShowsAsync("4 of 4 voters up, 3 needed");
+        await console.ShowsAsync("4 of 4 voters working, 3 needed");
 
         await cluster.KillMemberAsync(4);
         await console.ShowsAsync("Degraded");
+        await console.ShowsAsync("Member 4 is unreachable");
         await console.RunAsync("Replace member 4", ("confirm", "4"));
         await console.ShowsAsync("4 awaited");
         await console.Button("Remove member 4").ClickAsync();
@@ -102,7 +103,7 @@ public sealed class ConsoleClusterTests(ChromiumFixture chromium) : IClassFixtur
             "sequences"
         );
         await console.SignInAsync(Token);
-        await console.ShowsAsync("No quorum. Member 1 reaches 1 of 2 voters");
+        await console.ShowsAsync("Member 2 is unreachable");
         await console.AssertAccessibleAsync();
         await cluster.KillMemberAsync(1);
         await Expect(console.Main.Locator(".outage")).ToContainTextAsync("not responding");

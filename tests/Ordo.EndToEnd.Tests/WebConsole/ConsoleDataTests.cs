@@ -61,7 +61,6 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
         await Cluster.RunOrdoAndGetOutputAsync("backup", "ordo.backup");
         await Cluster.ReplaceWithBackupAsync("ordo.backup");
         await using var console = await OpenAsync("overview");
-        await console.ShowsAsync("Needs resume");
         await console.ShowsAsync("1 sequence and new sequence names are suspended");
         await console.ShowsAsync("export all numbers that are in use");
         await console.GoToAsync("sequences");

@@ -79,6 +79,17 @@ public sealed class QuotaMonitorTests : IDisposable
     }
 
     [Fact]
+    public void Messages_about_memory_name_the_member_that_limits_the_budget()
+    {
+        const string Ending = ". Member 3 limits the memory budget to 24 MiB.";
+        var budget = new BudgetLimit(24 << 20, [new(3)]);
+        var exceeded = new ExceededQuota(QuotaResource.Keys, QuotaScope.Cluster, QuotaResource.Tree);
+
+        Assert.EndsWith(Ending, QuotaAdvice.FormatRejection(exceeded, budget), StringComparison.Ordinal);
+        Assert.EndsWith(Ending, QuotaAdvice.FormatWarning(CreateQuota(null, 90), budget), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Every_rejection_has_two_or_three_sentences()
     {
         var kinds = Enum.GetValues<QuotaResource>();

@@ -1,3 +1,4 @@
+using Ordo.Replication;
 using Ordo.StateMachine;
 using static Ordo.Simulation.Tests.Checkers.CheckerTestHelpers;
 
@@ -7,6 +8,18 @@ public sealed class MemoryBudgetCheckerTests
 {
     private const string CheckerName = nameof(MemoryBudgetChecker);
     private const long BudgetBytes = 100;
+
+    [Fact]
+    public void Detects_a_learner_that_changes_the_budget()
+    {
+        var origin = new Origin(Member1Id, 1, 1);
+        var voter = new MemberEntry(Member1Id, Guid.NewGuid());
+
+        MemoryBudgetChecker.CheckProposer(origin, new(Guid.Empty, [voter]));
+        AssertViolation(CheckerName, () =>
+            MemoryBudgetChecker.CheckProposer(origin, new(Guid.Empty, [voter with { IsVoter = false }]))
+        );
+    }
 
     [Fact]
     public void Detects_a_document_number_beyond_the_budget()

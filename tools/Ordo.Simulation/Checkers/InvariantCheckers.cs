@@ -1,5 +1,6 @@
 using Ordo.Primitives;
 using Ordo.Raft;
+using Ordo.Replication.Wire;
 using Ordo.StateMachine;
 
 namespace Ordo.Simulation;
@@ -196,6 +197,17 @@ internal sealed class InvariantCheckers
         }
     }
 
+    private void CheckBudgetProposer(CommandEnvelope envelope)
+    {
+        // Generated commands change the budget through any member.
+        var hasGeneratedCommands = _onCommandApplied is not null;
+        var configuration = _referenceState.EncodedClusterConfiguration.Span;
+        if (envelope.Command is SetMemoryBudgetCommand && !hasGeneratedCommands && !configuration.IsEmpty)
+        {
+            MemoryBudgetChecker.CheckProposer(envelope.Origin, ClusterConfigurationCodec.ReadLogEntry(configuration));
+        }
+    }
+
     /// <summary>Encodes a command with the number that it would have if its member had sent no batches.</summary>
     private byte[] EncodeAsSeparateEntry(CommandEnvelope envelope)
     {
@@ -228,6 +240,7 @@ internal sealed class InvariantCheckers
         SnapshotEquivalenceChecker?.OnCommandApplied(bytes, execution, _referenceState.Hash);
         _documentKeyChecker.OnCommandApplied(execution, _referenceState.ClusterTimeMs);
         MemoryBudgetChecker.OnCommandApplied(execution, usedBefore, quotas.TotalUsedBytes, quotas.BudgetBytes);
+        CheckBudgetProposer(envelope);
         _onCommandApplied?.Invoke(execution);
         if (CommandGenerator.TargetsGeneratedName(execution.Envelope.Command))
         {

@@ -1,12 +1,30 @@
+using Ordo.Replication;
 using Ordo.StateMachine;
 
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Checks that new document numbers fit into the memory budget, and that archiving works without additional memory.
+/// Checks that new document numbers fit into the memory budget, that archiving works without additional memory, and
+/// that no learner changes the budget.
 /// </summary>
 internal static class MemoryBudgetChecker
 {
+    /// <summary>Checks a change of the budget that a member has proposed on its own.</summary>
+    public static void CheckProposer(Origin origin, ClusterConfiguration configuration)
+    {
+        // An earlier generation of the learner may have proposed the command as a voter.
+        if (
+            configuration[origin.Member.Value] is { IsVoter: false } learner
+            && origin.Incarnation >= IncarnationRecord.GetBaseIncarnation(learner.Id)
+        )
+        {
+            throw new InvariantViolationException(
+                nameof(MemoryBudgetChecker),
+                $"M{origin.Member} changed the memory budget, although it is a learner"
+            );
+        }
+    }
+
     /// <param name="usedBefore">The bytes of the budget that were in use before the command.</param>
     /// <param name="usedAfter">The bytes of the budget that are in use after the command.</param>
     public static void OnCommandApplied(CommandExecution execution, long usedBefore, long usedAfter, long budgetBytes)

@@ -208,7 +208,11 @@ internal sealed record SimulationProfile
             MaxPendingCommands = MaxPendingCommands,
             MaxWorkPerStep = MaxWorkPerStep,
             MaxWorkInFlight = MaxWorkInFlight,
-            MaxBudgetBytes = BudgetBytes,
+
+            // A member that starts as a learner is slightly smaller. It may lower the budget only once it votes.
+            MaxBudgetBytes = identity.Configuration!.Voters.Contains(identity.MemberIdWithGeneration)
+                ? BudgetBytes
+                : BudgetBytes - 1,
             MaxForwardedBatchBytes = Math.Max(MaxAppendBytes, MaxCommandBytes),
             RaftOptions = new RaftOptions
             {

@@ -97,6 +97,8 @@ internal static class ClusterOperations
                 Healthy = cluster.Backend.IsHealthy,
                 Detail = cluster.Backend.Detail,
             }.WithoutEmptyFields(),
+            Health = HealthRules.GetHealth(cluster),
+            HealthDetail = HealthRules.Explain(cluster),
             SuspendedSequenceCount = call.Member.Metrics.Features.SuspendedSequenceCount,
             NewNamesSuspended = call.Member.Metrics.Features.AreNewNamesSuspended,
             QuotaWarnings = { ListQuotaWarnings(call) },
@@ -114,6 +116,10 @@ internal static class ClusterOperations
                 Version = member.SoftwareVersion,
                 FlushTime = member.FlushTime == TimeSpan.Zero ? null : member.FlushTime.ToDuration(),
                 Lag = cluster.GetLag(member),
+                Problem = HealthRules.FindProblem(member) ?? "",
+                SnapshotTransfer = member.SnapshotTransfer is var (received, total)
+                    ? new SnapshotTransfer { ReceivedBytes = received, TotalBytes = total }
+                    : null,
             }.WithoutEmptyFields();
     }
 
@@ -227,7 +233,8 @@ internal static class ClusterOperations
             .OrderBy(quota => quota.User is not null)
             .ThenByDescending(quota => quota.UsedPercent)
             .ToList();
-        var warnings = ordered.Take(MaxQuotaWarnings).Select(QuotaAdvice.FormatWarning);
+        var budget = call.Member.Metrics.Features.Budget;
+        var warnings = ordered.Take(MaxQuotaWarnings).Select(quota => QuotaAdvice.FormatWarning(quota, budget));
         return ordered.Count > MaxQuotaWarnings
             ? warnings.Append(
                 $"In total, {ordered.Count:N0} quotas are full or almost full. An admin can list them with "

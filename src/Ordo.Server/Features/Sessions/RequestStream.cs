@@ -4,6 +4,7 @@ using Ordo.Protocol.V1;
 using Ordo.Replication;
 using Ordo.Server.FlowControl;
 using Ordo.Server.Operations;
+using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 
 namespace Ordo.Server.Features;
@@ -21,6 +22,8 @@ namespace Ordo.Server.Features;
 internal sealed class RequestStream(IDuplexStream<ExecuteRequest, ExecuteResponse> stream, OperationCall call)
 #pragma warning restore CA1001
 {
+    private BudgetLimit? Budget => call.Member.Metrics.Features.Budget;
+
     /// <summary>
     /// The most requests in one frame. It equals the number of requests that a client session may have pending.
     /// </summary>
@@ -437,7 +440,7 @@ internal sealed class RequestStream(IDuplexStream<ExecuteRequest, ExecuteRespons
             var replies = new ResponseItem[requests.Length];
             for (var i = 0; i < replies.Length; i++)
             {
-                replies[i] = requests[i].ToReply(result.ForRequest(i));
+                replies[i] = requests[i].ToReply(result.ForRequest(i), owner.Budget);
             }
 
             owner.EnqueueReplies(requests, replies);

@@ -1,6 +1,7 @@
 using Ordo.Protocol.V1;
 using Ordo.Server.FlowControl;
 using Ordo.Server.Operations;
+using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 
 namespace Ordo.Server.Features;
@@ -36,11 +37,11 @@ internal readonly record struct StreamRequest(ulong Number, ulong Nonce, Command
         return violation is null ? null : OperationError.Invalid(violation);
     }
 
-    public ResponseItem ToReply(in CommandResult result)
+    public ResponseItem ToReply(in CommandResult result, BudgetLimit? budget)
     {
         if (result.Status != CommandStatus.Ok)
         {
-            return ToReply(CommandErrors.FromResult(result, Command));
+            return ToReply(CommandErrors.FromResult(result, Command, budget));
         }
 
         var name = Command.TargetName;

@@ -15,9 +15,12 @@ internal sealed record ClusterStatus(
     Guid? Id = null
 )
 {
+    /// <summary>Whether the responding member is running. If not, it knows nothing about the others.</summary>
+    public bool IsResponderRunning { get; init; }
+
     /// <summary>
     /// Builds the status. A peer whose last status arrived before <paramref name="unreachableBefore"/> is reported as
-    /// unreachable.
+    /// unreachable, and so is one whose connection has closed.
     /// </summary>
     /// <param name="configuration">The newest cluster configuration, or null before initialization.</param>
     /// <param name="getHandshake">Returns the last handshake of a member, or null if none was received.</param>
@@ -53,7 +56,10 @@ internal sealed record ClusterStatus(
             ],
             backend,
             configuration?.ClusterId
-        );
+        )
+        {
+            IsResponderRunning = info is not null,
+        };
 
         string GetApiAddress(MemberEntry entry) =>
             new[] { getHandshake(entry.Id.Value)?.ApiAddress, entry.ApiAddress }.FirstOrDefault(address =>
@@ -76,55 +82,76 @@ internal sealed record ClusterStatus(
     )
     {
         var id = entry.Id;
-        var (role, applied) = info switch
+        var role = info is null ? MemberRole.Joining : GetRole(entry, info, unreachableBefore, backend);
+        var member = new ClusterMemberInfo(id.Value, role, entry.IsVoter, AppliedIndex: 0, address)
         {
-            null => (MemberRole.Joining, default),
-            _ when entry.IsWaitingToJoin => (MemberRole.Awaited, default),
-            _ when id == info.SelfId => (ToRole(info.Role), info.AppliedIndex),
-            _ when id == info.LeaderId => (
-                ToRole(ConsensusRole.Leader),
-                info.PeerStatuses.GetValueOrDefault(id).Status?.AppliedIndex ?? default
-            ), // The leader counts as reachable for as long as this member follows it.
-            // Learners do not connect to each other, so a learner never reports another learner as unreachable.
-            _ when !entry.ShouldBeVoter
-                    && info.Configuration.Voters.Count > 0
-                    && info.Configuration.FindMember(info.SelfId) is { ShouldBeVoter: false } => (
-                MemberRole.Learner,
-                default
-            ),
-            _ when !info.PeerStatuses.ContainsKey(id) => (MemberRole.Unreachable, default),
-            _ when info.PeerStatuses[id].ReceivedAt < unreachableBefore => (
-                MemberRole.Unreachable,
-                info.PeerStatuses[id].Status.AppliedIndex
-            ),
-            _ => (
-                ToRole(CorrectStaleLeaderRole(info.PeerStatuses[id].Status.Role)),
-                info.PeerStatuses[id].Status.AppliedIndex
-            ),
+            ShouldBeVoter = entry.ShouldBeVoter,
+            Refusal = info?.Refusals.GetValueOrDefault(id),
         };
-        role =
-            entry.IsVoter || role is not (MemberRole.Follower or MemberRole.Candidate) ? role
-            : entry.ShouldBeVoter ? MemberRole.Joining
-            : MemberRole.Learner;
+        if (id == info?.SelfId)
+        {
+            return member with
+            {
+                AppliedIndex = info.AppliedIndex.Value,
+                EstimatedAppliedIndex = info.AppliedIndex.Value,
+                FlushTime = info.FlushTime,
+                ReportedProblem = info.Problem,
+                SnapshotTransfer = info.SnapshotTransfer,
+            };
+        }
+
+        if (info?.PeerStatuses.GetValueOrDefault(id).Status is not { } status)
+        {
+            return member;
+        }
+
         // A peer's status is up to half a second old. On a busy cluster, comparing it with the current index would make
         // every peer appear to lag. Assume that a reachable peer has made the same progress as this member since then.
-        var progressSinceStatus =
-            role != MemberRole.Unreachable
-            && info is not null
-            && info.AppliedIndexAtPeerStatus.TryGetValue(id, out var then)
-                ? info.AppliedIndex.Value - then.Value
-                : 0;
-        var flushTime =
-            id == info?.SelfId ? info.FlushTime : info?.PeerStatuses.GetValueOrDefault(id).Status?.FlushTime;
-        return new ClusterMemberInfo(
-            id.Value,
-            role == MemberRole.Unreachable && backend.BlocksPeerStatus ? MemberRole.Unknown : role,
-            entry.IsVoter,
-            applied.Value,
-            address,
-            FlushTime: flushTime ?? default,
-            EstimatedAppliedIndex: applied.Value + progressSinceStatus
-        );
+        var isReachable = role != MemberRole.Unreachable;
+        var progressSinceStatus = isReachable ? info.AppliedIndex.Value - info.AppliedIndexAtPeerStatus[id].Value : 0;
+        return member with
+        {
+            AppliedIndex = status.AppliedIndex.Value,
+            EstimatedAppliedIndex = status.AppliedIndex.Value + progressSinceStatus,
+            FlushTime = status.FlushTime,
+            ReportedProblem = status.Problem,
+            SnapshotTransfer = isReachable ? status.SnapshotTransfer : null,
+        };
+    }
+
+    private static MemberRole GetRole(
+        MemberEntry entry,
+        LocalMemberInfo info,
+        Instant unreachableBefore,
+        LogBackendStatus backend
+    ) =>
+        entry switch
+        {
+            _ when info.Refusals.GetValueOrDefault(entry.Id) is not null => MemberRole.Refused,
+            { IsWaitingToJoin: true } => MemberRole.Awaited,
+
+            // The leader counts as reachable for as long as this member follows it.
+            _ when entry.Id == info.LeaderId => MemberRole.Leader,
+            _ when IsUnreachable(entry, info, unreachableBefore) => MemberRole.Unreachable,
+            { ShouldBeVoter: false } => MemberRole.Learner,
+            { IsVoter: false } => MemberRole.Joining,
+            _ when backend.IsExternal => MemberRole.Member,
+            _ when entry.Id == info.SelfId => ToRole(info.Role),
+            _ => ToRole(CorrectStaleLeaderRole(info.PeerStatuses[entry.Id].Status.Role)),
+        };
+
+    private static bool IsUnreachable(MemberEntry entry, LocalMemberInfo info, Instant unreachableBefore)
+    {
+        // Learners do not connect to each other, so a learner never reports another learner as unreachable.
+        var isLearner = info.Configuration.FindMember(info.SelfId) is { ShouldBeVoter: false };
+        if (entry.Id == info.SelfId || (isLearner && !entry.ShouldBeVoter))
+        {
+            return false;
+        }
+
+        return !info.PeerStatuses.TryGetValue(entry.Id, out var peer)
+            || peer.ReceivedAt < unreachableBefore
+            || info.DisconnectedPeers.Contains(entry.Id);
     }
 
     internal static MemberRole ToRole(ConsensusRole role) =>
@@ -152,8 +179,8 @@ internal sealed record ClusterStatus(
 /// <param name="Detail">Why the backend is not healthy, or an empty string.</param>
 internal sealed record LogBackendStatus(string Name, IReadOnlyList<string> Endpoints, bool IsHealthy, string Detail)
 {
-    /// <summary>Whether a silent peer may be running, because it reports through a backend that fails.</summary>
-    public bool BlocksPeerStatus => !IsHealthy && Endpoints.Count > 0;
+    /// <summary>Whether another system orders the log, so that the members have no leader and no quorum.</summary>
+    public bool IsExternal => Endpoints.Count > 0;
 }
 
 /// <summary>One member of the cluster.</summary>
@@ -169,4 +196,17 @@ internal sealed record ClusterMemberInfo(
     string SoftwareVersion = "",
     TimeSpan FlushTime = default,
     long EstimatedAppliedIndex = 0
-);
+)
+{
+    /// <summary>Whether the member is a voter, or becomes one once it has joined and caught up.</summary>
+    public bool ShouldBeVoter { get; init; }
+
+    /// <summary>Why the member is not allowed to join or to vote, or null.</summary>
+    public string? Refusal { get; init; }
+
+    /// <inheritdoc cref="LocalMemberInfo.Problem"/>
+    public string? ReportedProblem { get; init; }
+
+    /// <inheritdoc cref="LocalMemberInfo.SnapshotTransfer"/>
+    public SnapshotTransferProgress? SnapshotTransfer { get; init; }
+}

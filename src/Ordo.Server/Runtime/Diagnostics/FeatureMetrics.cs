@@ -44,6 +44,13 @@ internal sealed class FeatureMetrics : IStateListener
 
     public int TreeNodeCount => Volatile.Read(ref _treeNodeCount);
 
+    /// <summary>What limits the memory budget. It is as old as <see cref="Quotas"/>.</summary>
+    public BudgetLimit? Budget
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>The result of <see cref="QuotaList.Create"/>, which is up to a second old.</summary>
     public IReadOnlyList<QuotaStatus> Quotas
     {

@@ -54,7 +54,7 @@ internal sealed class MemberMetrics : IDisposable
     private readonly Histogram<double> _requestDurationHistogram;
     private readonly Histogram<double> _flushDurationHistogram;
     private MemberStats? _statistics;
-    private IReadOnlyList<(int Member, long Applied)> _peerAppliedIndexes = [];
+    private volatile LocalMemberInfo? _info;
     private long _backupConfirmedAt;
     private long _flushCount;
     private long _flushedBytes;
@@ -153,9 +153,15 @@ internal sealed class MemberMetrics : IDisposable
         }
     }
 
-    /// <summary>Publishes the applied index that each peer last reported.</summary>
-    internal void SetPeerAppliedIndexes(IReadOnlyList<(int Member, long Applied)> peers) =>
-        Volatile.Write(ref _peerAppliedIndexes, peers);
+    /// <summary>Publishes what the member knows about itself and its peers.</summary>
+    internal void SetInfo(LocalMemberInfo info) => _info = info;
+
+    internal void RegisterClusterHealth(Func<LocalMemberInfo?, ClusterStatus> createStatus) =>
+        AddGauge(
+            "ordo.cluster.health",
+            "The health of the cluster as this member sees it: 1 is healthy, 2 is degraded, and 3 is unavailable.",
+            _ => (long)HealthRules.GetHealth(createStatus(_info))
+        );
 
     internal void RecordFlush(TimeSpan duration, long totalBytes)
     {
@@ -253,13 +259,22 @@ internal sealed class MemberMetrics : IDisposable
         AddLabeledGauge(
             "ordo.peer.lag",
             "Committed entries that a peer has not applied, according to the last status that the peer sent.",
-            stats =>
-                Volatile
-                    .Read(ref _peerAppliedIndexes)
-                    .Select(peer =>
-                        CreateMeasurement(Math.Max(0, stats.CommitIndex - peer.Applied), "member", $"{peer.Member}")
-                    )
+            MeasurePeerLag
         );
+    }
+
+    private IEnumerable<Measurement<long>> MeasurePeerLag(MemberStats stats)
+    {
+        if (_info is not { } info)
+        {
+            yield break;
+        }
+
+        foreach (var (peer, (status, _)) in info.PeerStatuses)
+        {
+            var lag = Math.Max(0, stats.CommitIndex - status.AppliedIndex.Value);
+            yield return CreateMeasurement(lag, "member", $"{peer.Value}");
+        }
     }
 
     private void RegisterStateMetrics()

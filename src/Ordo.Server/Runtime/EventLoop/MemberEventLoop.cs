@@ -27,6 +27,9 @@ internal sealed class MemberEventLoop(
 
     private static readonly TimeSpan LongStepDuration = TimeSpan.FromMilliseconds(5);
 
+    /// <summary>How often the metrics get the member's status while no peer sends one.</summary>
+    private static readonly TimeSpan InfoInterval = TimeSpan.FromMilliseconds(250);
+
     private readonly List<MemberInput> _takenInputs = new(MaxInputsPerStep);
     private readonly List<MemberInput> _stepInputs = new(MaxInputsPerStep);
     private readonly MemberProgress _progress = supervisor.Lifecycle.Progress;
@@ -45,7 +48,7 @@ internal sealed class MemberEventLoop(
     private long _reportedBusyRejectionCount;
     private bool _hasStarted;
     private bool _isInStep;
-    private bool _hasNewPeerStatus;
+    private Instant _infoDueAt = Instant.DistantPast;
 
     public sealed record WakeUpInput : MemberInput;
 
@@ -122,7 +125,7 @@ internal sealed class MemberEventLoop(
         // its change in later permission checks and in the metrics.
         _progress.OnStepEnded(member);
         supervisor.Milestones.OnStepEnded(_progress);
-        PublishMetrics();
+        PublishMetrics(time.Now);
         effects.InvokeCallbacks(member.State, _listeners);
         services.Reads.RunReads(member.State);
         FailWaitingReadsIfIsolated(time.Now);
@@ -174,7 +177,7 @@ internal sealed class MemberEventLoop(
                 request.ResponseSource.TrySetResult(member.GetInfo());
                 return;
             case PeerMessageInput { Message: MemberStatus }:
-                _hasNewPeerStatus = true;
+                _infoDueAt = Instant.DistantPast;
                 break;
         }
 
@@ -201,20 +204,17 @@ internal sealed class MemberEventLoop(
         }
     }
 
-    private void PublishMetrics()
+    private void PublishMetrics(Instant now)
     {
         _metrics.Features.RecordSizes(member.State);
         _metrics.SetStatistics(member.Statistics);
         _metrics.RecordBusyRejections(member.BusyRejectionCount - _reportedBusyRejectionCount);
         _reportedBusyRejectionCount = member.BusyRejectionCount;
         _metrics.StepResponsesStartedAt = services.Clock.GetInstant();
-        if (_hasNewPeerStatus)
+        if (now >= _infoDueAt)
         {
-            _hasNewPeerStatus = false;
-            var peers = member.GetInfo().PeerStatuses;
-            _metrics.SetPeerAppliedIndexes([
-                .. peers.Select(peer => (peer.Key.Value, peer.Value.Status.AppliedIndex.Value)),
-            ]);
+            _infoDueAt = now + InfoInterval;
+            _metrics.SetInfo(member.GetInfo());
         }
     }
 

@@ -71,6 +71,7 @@ internal sealed class MemberHost : IAsyncDisposable
         _gateway = new RequestGateway(_supervisor, Metrics);
         _readiness = new SharedRead<Readiness>(ProbeReadinessAsync);
         Peers.Membership = new MembershipRequests(_gateway, Peers, options);
+        Metrics.RegisterClusterHealth(CreateClusterStatus);
 #pragma warning disable VSTHRD011 // Task.Run avoids a deadlock on the caller's synchronization context.
         _shutdown = new Lazy<Task>(() => Task.Run(_supervisor.ShutDownAsync));
 #pragma warning restore VSTHRD011
@@ -293,9 +294,10 @@ internal sealed class MemberHost : IAsyncDisposable
     /// </summary>
     public string GetNotRunningReason() => _gateway.GetRejection() ?? Member.StoppingMessage;
 
-    public async Task<ClusterStatus> GetClusterStatusAsync()
+    public async Task<ClusterStatus> GetClusterStatusAsync() => CreateClusterStatus(await _gateway.GetInfoAsync());
+
+    private ClusterStatus CreateClusterStatus(LocalMemberInfo? info)
     {
-        var info = await _gateway.GetInfoAsync();
         var problem = info is null ? GetNotRunningReason() : info.BackendHealth.Problem;
         var backend = _options.LogBackend;
         return ClusterStatus.Create(

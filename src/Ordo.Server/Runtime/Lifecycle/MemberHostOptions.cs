@@ -47,6 +47,8 @@ internal sealed record MemberHostOptions : MemberSettings
     /// </summary>
     public bool UsesWallClockForClusterTime { get; init; }
 
+    private long MaxBudgetBytes => MemoryBudget.FromHeapSize(EffectiveMemoryBytes);
+
     public LifecycleOptions CreateLifecycleOptions()
     {
         // A new member normally listens for an existing cluster before it can be initialized. No cluster can
@@ -69,6 +71,7 @@ internal sealed record MemberHostOptions : MemberSettings
             DiscoveryPeriod = hasPeerPort ? DiscoveryPeriod : TimeSpan.Zero,
             SupportsPeerTls = CertificateProvider is not null,
             AdminTokenHash = AdminTokenHash,
+            MaxBudgetBytes = MaxBudgetBytes,
             ServerVersion = ProductVersion.InformationalVersion,
             DataDirectory = DataDirectory,
             SettingPrefix = SettingPrefix,
@@ -83,7 +86,7 @@ internal sealed record MemberHostOptions : MemberSettings
             SnapshotIntervalBytes = SnapshotIntervalBytes,
             MaxPendingCommands = MaxPendingRequests,
             MaxWaitingBytes = EffectiveMemoryBytes / 4,
-            MaxBudgetBytes = MemoryBudget.FromHeapSize(EffectiveMemoryBytes),
+            MaxBudgetBytes = MaxBudgetBytes,
             SupportsPeerTls = CertificateProvider is not null,
             InitialConfiguration = identity.Configuration!,
             RaftOptions = new RaftOptions

@@ -65,7 +65,7 @@ public record MemberSettings
     /// means the heap limit of the process.
     /// </summary>
     /// <remarks>
-    /// The cluster uses the smallest value of any member. Set it if the member shares its process or its machine.
+    /// The cluster uses the smallest value of any voter. Set it if the member shares its process or its machine.
     /// </remarks>
     [Setting("quotas:memoryBytes"), Range(0, 1L << 40, ErrorMessage = "{1} to {2} bytes")]
     public long MemoryBytes { get; set; }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Ordo.Primitives;
 using Ordo.Protocol.V1;
 using Ordo.StateMachine;
 
@@ -8,7 +9,7 @@ namespace Ordo.Server.Runtime;
 internal static class QuotaAdvice
 {
     /// <summary>Returns the message of a rejection.</summary>
-    public static string FormatRejection(ExceededQuota exceeded)
+    public static string FormatRejection(ExceededQuota exceeded, BudgetLimit? budget = null)
     {
         var (resource, scope, largest) = exceeded;
         var owner = scope == QuotaScope.User ? "This user's" : "The caller's share of the cluster's";
@@ -31,11 +32,12 @@ internal static class QuotaAdvice
 
         var name = MemoryBudget.HasLowPriority(resource) ? "low-priority-memory" : "memory";
         return $"{owner} quota '{name}' has no space for more {Describe(resource)}. "
-            + $"The largest kind of data is {Describe(largest.Value)}. {GetRemedy(largest.Value)}";
+            + $"The largest kind of data is {Describe(largest.Value)}. {GetRemedy(largest.Value)}"
+            + DescribeBudget(scope, budget);
     }
 
     /// <summary>Returns the warning about a quota that is full or almost full.</summary>
-    public static string FormatWarning(QuotaStatus quota)
+    public static string FormatWarning(QuotaStatus quota, BudgetLimit? budget = null)
     {
         var owner = quota.User is null ? "the cluster" : $"user '{quota.User}'";
         var usage =
@@ -44,7 +46,19 @@ internal static class QuotaAdvice
                 : $"{ToMebibytes(quota.Bytes):N2} of {ToMebibytes(quota.MaxBytes):N2} MiB";
         var level = quota.IsFull ? "full" : $"{Math.Floor(quota.UsedPercent)}% used";
         return $"The quota '{quota.Name}' of {owner} is {level} ({usage}){DescribeLargestOwner(quota)}. "
-            + $"{DescribeConsequence(quota)} {GetAdvice(quota)}";
+            + $"{DescribeConsequence(quota)} {GetAdvice(quota)}"
+            + (quota.LargestResource is null ? "" : DescribeBudget(quota.Scope, budget));
+    }
+
+    private static string DescribeBudget(QuotaScope scope, BudgetLimit? budget)
+    {
+        if (scope == QuotaScope.User || budget is not { Members: [_, ..] members })
+        {
+            return "";
+        }
+
+        var subject = members is [var only] ? $"Member {only} limits" : $"Members {string.Join(", ", members)} limit";
+        return $" {subject} the memory budget to {ToMebibytes(budget.Bytes):N0} MiB.";
     }
 
     private static string DescribeConsequence(QuotaStatus quota) =>
@@ -120,3 +134,6 @@ internal static class QuotaAdvice
 
     private static double ToMebibytes(long bytes) => bytes / 1024.0 / 1024;
 }
+
+/// <summary>The memory budget, and the members that keep it from rising.</summary>
+internal sealed record BudgetLimit(long Bytes, IReadOnlyList<MemberId> Members);

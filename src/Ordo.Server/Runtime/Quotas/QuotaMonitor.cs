@@ -26,6 +26,7 @@ internal sealed partial class QuotaMonitor(FeatureMetrics metrics, ILogger log)
         }
 
         _updatedAt = now;
+        metrics.Budget = new BudgetLimit(member.State.Quotas.BudgetBytes, [.. member.GetMembersThatLimitBudget()]);
         metrics.Quotas = QuotaList.Create(member.State);
 
         // The usage is outdated while the member is replaying its log.
@@ -47,7 +48,7 @@ internal sealed partial class QuotaMonitor(FeatureMetrics metrics, ILogger log)
             if (!isRepeated && !isOverLimit)
             {
                 _recentWarnings.Add((quota.User, quota.Name, quota.IsFull, now));
-                LogQuotaAlmostUsed(QuotaAdvice.FormatWarning(quota));
+                LogQuotaAlmostUsed(QuotaAdvice.FormatWarning(quota, metrics.Budget));
             }
         }
     }

@@ -40,6 +40,7 @@ public static class MemoryBudget
 
     private const long MiB = 1024 * 1024;
     private const long MinDerivedBytes = 8 * MiB;
+    private const int UnreservedPercent = 70;
 
     /// <summary>The memory that a member needs regardless of its state: the runtime, connections and buffers.</summary>
     private const long BaselineHeapBytes = 96 * MiB;
@@ -54,13 +55,24 @@ public static class MemoryBudget
     public static long FromHeapSize(long heapBytes) =>
         Math.Clamp((heapBytes - BaselineHeapBytes) / HeapToBudgetRatio, MinDerivedBytes, MaxBytes);
 
+    /// <summary>Returns the heap that a member needs for a budget. Both sizes are in bytes.</summary>
+    public static long ToHeapSize(long budgetBytes) => BaselineHeapBytes + (budgetBytes * HeapToBudgetRatio);
+
+    /// <summary>Returns the smallest budget that a new member must have enough memory for.</summary>
+    /// <remarks>
+    /// A new voter may lower the budget as long as the data stays below the reserve. A member that is as large as the
+    /// others can always join. The last percent is ignored, because equal machines report slightly different sizes.
+    /// </remarks>
+    public static long GetRequiredBytes(IQuotasView quotas) =>
+        Math.Min(quotas.TotalUsedBytes * 100 / UnreservedPercent, quotas.BudgetBytes * 99 / 100);
+
     public static bool IsValid(long budgetBytes) => budgetBytes is >= 0 and <= MaxBytes;
 
     /// <summary>Returns the size of <see cref="QuotaResource.VoidReserve"/>, which is outside the budget.</summary>
     internal static long GetVoidReserveBytes(long budgetBytes) => budgetBytes / 32;
 
     /// <summary>Returns the part of the budget that lies below the reserve.</summary>
-    internal static long GetUnreservedBytes(long budgetBytes) => budgetBytes * 7 / 10;
+    internal static long GetUnreservedBytes(long budgetBytes) => budgetBytes * UnreservedPercent / 100;
 
     /// <summary>Returns how much one user may take of the reserve that the other users leave.</summary>
     /// <remarks>For a single user, the limits are 80, 90, 95 and 97.5 percent of the budget.</remarks>

@@ -1,7 +1,7 @@
 import { send } from '../api.js';
 import { Card, badge, button, html, table } from '../components.js';
 import { openDialog, openMessage } from '../dialog.js';
-import { formatCount, plural, toMilliseconds } from '../format.js';
+import { formatBytes, formatCount, plural, toMilliseconds } from '../format.js';
 
 const roleTones = {
   leader: 'accent',
@@ -9,15 +9,21 @@ const roleTones = {
   joining: 'warning',
   awaited: 'warning',
   unreachable: 'bad',
+  refused: 'bad',
 };
 
-const isUp = member => !['unreachable', 'unknown', 'awaited'].includes(member.role);
+const healthBadges = {
+  healthy: { text: 'Healthy', tone: 'good' },
+  degraded: { text: 'Degraded', tone: 'warning' },
+  unavailable: { text: 'Unavailable', tone: 'bad' },
+};
 
 export const usesRaft = cluster => cluster.backend.endpoints.length === 0;
 
 export function countVoters(members) {
   const voters = members.filter(member => member.voter);
-  return { total: voters.length, reachable: voters.filter(isUp).length, quorum: Math.floor(voters.length / 2) + 1 };
+  const working = voters.filter(voter => !voter.problem).length;
+  return { total: voters.length, working, quorum: Math.floor(voters.length / 2) + 1 };
 }
 
 /** Summarizes the query for /v1/cluster. `outage` is set if this member cannot serve requests. */
@@ -28,28 +34,20 @@ export function getHealth({ data: cluster, error }) {
   if (!cluster) {
     return null;
   }
-  if (!cluster.id) {
-    return { text: 'Waiting for a cluster', tone: 'bad', outage: cluster.backend.detail };
+  return { ...healthBadges[cluster.health], outage: cluster.health === 'unavailable' && cluster.healthDetail };
+}
+
+function lag({ snapshotTransfer: transfer, appliedIndex, lag: entries }) {
+  if (transfer) {
+    return transfer.totalBytes > 0
+      ? `Snapshot: ${formatBytes(transfer.receivedBytes)} of ${formatBytes(transfer.totalBytes)}`
+      : 'Waiting for a snapshot';
   }
-  if (usesRaft(cluster) && cluster.leader === null) {
-    const { reachable, total, quorum } = countVoters(cluster.members);
-    const outage =
-      reachable < quorum
-        ? `No quorum. Member ${cluster.responder} reaches ${reachable} of ${total} voters, and needs ${quorum}.`
-        : `No quorum has elected a leader. ${cluster.backend.detail}`;
-    return { text: 'No quorum', tone: 'bad', outage };
-  }
-  if (!cluster.backend.healthy) {
-    return { text: 'Unavailable', tone: 'bad', outage: cluster.backend.detail };
-  }
-  if (!cluster.members.every(isUp)) {
-    return { text: 'Degraded', tone: 'warning' };
-  }
-  return cluster.newNamesSuspended ? { text: 'Needs resume', tone: 'warning' } : { text: 'Healthy', tone: 'good' };
+  return appliedIndex > 0 ? formatCount(entries) : '–';
 }
 
 const flushTime = member =>
-  isUp(member) && member.flushTime ? `${toMilliseconds(member.flushTime).toFixed(2)} ms` : '–';
+  member.role !== 'unreachable' && member.flushTime ? `${toMilliseconds(member.flushTime).toFixed(2)} ms` : '–';
 
 export function Members({ cluster, mayChange }) {
   const members = table(cluster.members, member => member.id, [
@@ -57,7 +55,7 @@ export function Members({ cluster, mayChange }) {
     ['Role', member => badge(member.role, roleTones[member.role])],
     ['Address', member => member.address],
     ['Version', member => member.version?.replace(/(\+.{7}).*/, '$1') || '–'],
-    ['Lag (entries)', member => (member.appliedIndex > 0 ? formatCount(member.lag) : '–'), 'number'],
+    ['Lag (entries)', lag, 'number'],
     ['Flush time', flushTime, 'number'],
     mayChange && ['Actions', member => memberActions(member, cluster), 'buttons'],
   ]);
@@ -126,19 +124,24 @@ function replaceMember({ id }) {
   });
 }
 
-function removeMember({ id }, { members, leader, responder }) {
-  if (id === responder && id !== leader) {
+function describeQuorum(members) {
+  const { total, working, quorum } = countVoters(members);
+  const tolerance =
+    working < quorum
+      ? 'The cluster would lose its quorum.'
+      : `The cluster will then tolerate ${plural(working - quorum, 'more failure')}.`;
+  return `This leaves ${plural(total, 'voter')}, with ${working} working. A quorum needs ${quorum}. ${tolerance}`;
+}
+
+function removeMember({ id }, cluster) {
+  if (id === cluster.responder && id !== cluster.leader) {
     openMessage(`Remove member ${id}`, 'This member serves the page. Open the console of another member to remove it.');
     return;
   }
-  const { total, reachable, quorum } = countVoters(members.filter(member => member.id !== id));
-  const tolerance =
-    reachable < quorum
-      ? 'The cluster would lose its quorum, so it will refuse.'
-      : `The cluster will then tolerate ${plural(reachable - quorum, 'more failure')}.`;
+  const remaining = cluster.members.filter(member => member.id !== id);
   openDialog({
     title: `Remove member ${id}`,
-    description: `This leaves ${plural(total, 'voter')}, with ${reachable} up. A quorum needs ${quorum}. ${tolerance}`,
+    description: usesRaft(cluster) ? describeQuorum(remaining) : `This leaves ${plural(remaining.length, 'member')}.`,
     confirmText: `${id}`,
     submitText: 'Remove',
     run: async () => {

@@ -11,10 +11,10 @@ export function Overview({ cluster, permissions }) {
   return html`
     <${Page} title="Overview" actions=${isAdmin && button('Download backup', downloadBackup)}>
       ${cluster.data && cluster.error && otherConsoles(cluster.data)}
+      ${cluster.data && healthWarning(cluster.data)}
       ${quotaWarnings(cluster)}
       ${cluster.data && html`<${Card}>${summary(cluster.data, getHealth(cluster))}<//>`}
-      ${cluster.data?.id &&
-      html`<${Members} cluster=${cluster.data} mayChange=${isAdmin && usesRaft(cluster.data)} />`}
+      ${cluster.data?.id && html`<${Members} cluster=${cluster.data} mayChange=${isAdmin} />`}
       <${Charts} />
       ${isAdmin && html`<${Quotas} />`}
     <//>
@@ -27,10 +27,16 @@ function otherConsoles({ members, responder }) {
   return html`<p class="alert warning">The status below is the last one that member ${responder} sent.${links}</p>`;
 }
 
+/** Every view already shows the detail while the cluster is unavailable. */
+function healthWarning({ health, healthDetail, members }) {
+  const hasProblem = members.some(member => member.problem);
+  return health !== 'unavailable' && hasProblem && html`<p class="alert warning">${healthDetail}</p>`;
+}
+
 function summary(cluster, health) {
   const voters = countVoters(cluster.members);
   const raftFacts = {
-    Quorum: `${voters.reachable} of ${voters.total} voters up, ${voters.quorum} needed`,
+    Quorum: `${voters.working} of ${voters.total} voters working, ${voters.quorum} needed`,
     Leader: cluster.leader ? `Member ${cluster.leader}, term ${cluster.term}` : 'None',
   };
   return facts({

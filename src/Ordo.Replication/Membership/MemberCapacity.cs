@@ -1,0 +1,32 @@
+using Ordo.Primitives;
+using Ordo.StateMachine;
+
+namespace Ordo.Replication;
+
+/// <summary>Decides whether a member that does not vote has enough memory for the cluster's data.</summary>
+/// <remarks>
+/// The capacity of a member is the largest memory budget that fits in its heap. A voter needs no such check, because
+/// its <see cref="MemoryBudgetProposer"/> keeps the budget within its capacity.
+/// </remarks>
+internal static class MemberCapacity
+{
+    private const double MiB = 1024 * 1024;
+
+    /// <summary>Returns why a member is too small to join or to become a voter, or null if it is not.</summary>
+    public static string? CheckCanJoin(MemberId member, long capacity, IQuotasView quotas)
+    {
+        if (capacity >= MemoryBudget.GetRequiredBytes(quotas))
+        {
+            return null;
+        }
+
+        var heapMebibytes = Math.Ceiling(MemoryBudget.ToHeapSize(quotas.BudgetBytes) / MiB);
+        return $"Member {member} has too little memory. It supports a memory budget of {capacity / MiB:N0} MiB, and "
+            + $"the cluster already uses {quotas.TotalUsedBytes / MiB:N0} of {quotas.BudgetBytes / MiB:N0} MiB. "
+            + $"Restart the member with more memory. The whole budget needs a heap of {heapMebibytes:N0} MiB.";
+    }
+
+    /// <summary>Returns why a learner must stop, or null if it can still hold the data.</summary>
+    public static string? CheckCanContinue(MemberId member, long capacity, IQuotasView quotas) =>
+        quotas.TotalUsedBytes > capacity ? CheckCanJoin(member, capacity, quotas) : null;
+}

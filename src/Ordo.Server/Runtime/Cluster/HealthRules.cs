@@ -1,0 +1,83 @@
+using Ordo.Protocol.V1;
+
+namespace Ordo.Server.Runtime;
+
+/// <summary>Defines the health of a cluster. The API, the CLI, the console and the alerts show this result.</summary>
+/// <remarks>A member is <em>working</em> if it has no problem. A learner's problem is only reported.</remarks>
+internal static class HealthRules
+{
+    private const double MiB = 1024 * 1024;
+
+    /// <summary>On etcd, the log is trimmed only as far as this many members hold it in their snapshots.</summary>
+    private const int MembersNeededToTrim = 2;
+
+    public static ClusterHealth GetHealth(ClusterStatus cluster)
+    {
+        // etcd has a quorum of its own, so the responding member needs no other member.
+        var hasQuorum = cluster.Backend.IsExternal || CountWorkingVoters(cluster) >= GetQuorum(cluster);
+        if (!cluster.Backend.IsHealthy || !hasQuorum)
+        {
+            return ClusterHealth.Unavailable;
+        }
+
+        var isDegraded = cluster.Members.Any(member => member.ShouldBeVoter && !IsWorking(member));
+        return isDegraded ? ClusterHealth.Degraded : ClusterHealth.Healthy;
+    }
+
+    /// <summary>Explains the health, and names each member that has a problem.</summary>
+    public static string Explain(ClusterStatus cluster)
+    {
+        if (!cluster.IsResponderRunning)
+        {
+            return cluster.Backend.Detail;
+        }
+
+        var count = $"{CountWorkingVoters(cluster)} of {CountVoters(cluster)}";
+        var summary = cluster.Backend.IsExternal
+            ? $"{count} members working."
+            : $"{count} voters working, and a quorum needs {GetQuorum(cluster)}.";
+        string?[] sentences = [summary, .. cluster.Members.Select(FindProblem), FindTrimmingAdvice(cluster)];
+        return string.Join(' ', sentences.OfType<string>());
+    }
+
+    /// <summary>Returns why a member is not working, or null if it is.</summary>
+    public static string? FindProblem(ClusterMemberInfo member) =>
+        member switch
+        {
+            { Refusal: { } refusal } => refusal,
+            { Role: MemberRole.Unreachable } => $"Member {member.Id} is unreachable.",
+            { Role: MemberRole.Awaited } => $"Member {member.Id} has not rejoined with an empty data directory yet.",
+            { SnapshotTransfer.TotalBytes: 0 } => $"Member {member.Id} is waiting for a snapshot.",
+            { SnapshotTransfer: var (received, total) } =>
+                $"Member {member.Id} is receiving a snapshot, and has {received / MiB:N1} of {total / MiB:N1} MiB.",
+            { ReportedProblem: { } problem } => $"Member {member.Id} reports: {problem}",
+            { Role: MemberRole.Joining } => $"Member {member.Id} is still joining.",
+            _ => null,
+        };
+
+    private static string? FindTrimmingAdvice(ClusterStatus cluster)
+    {
+        var missing = cluster.Members.Where(member => member.ShouldBeVoter && IsMissing(member)).ToList();
+        var presentCount = cluster.Members.Count(member => member.ShouldBeVoter) - missing.Count;
+        if (!cluster.Backend.IsExternal || missing.Count == 0 || presentCount >= MembersNeededToTrim)
+        {
+            return null;
+        }
+
+        var id = missing[0].Id;
+        return $"The log cannot be trimmed without a second member, so it will fill etcd. If member {id} will not "
+            + $"return, run 'ordo cluster remove {id}' or 'ordo cluster replace {id}'.";
+    }
+
+    private static bool IsMissing(ClusterMemberInfo member) =>
+        member.Role is MemberRole.Unreachable or MemberRole.Awaited or MemberRole.Refused;
+
+    private static bool IsWorking(ClusterMemberInfo member) => FindProblem(member) is null;
+
+    private static int CountVoters(ClusterStatus cluster) => cluster.Members.Count(member => member.IsVoter);
+
+    private static int CountWorkingVoters(ClusterStatus cluster) =>
+        cluster.Members.Count(member => member.IsVoter && IsWorking(member));
+
+    private static int GetQuorum(ClusterStatus cluster) => (CountVoters(cluster) / 2) + 1;
+}

@@ -1,0 +1,122 @@
+using Ordo.Primitives;
+using Ordo.StateMachine;
+
+namespace Ordo.Replication.Tests;
+
+/// <summary>Tests a cluster of two voters, and a learner that has little memory.</summary>
+public sealed class SmallMemberTests
+{
+    private const long SmallBudget = 100_000;
+
+    private static readonly MemberId LearnerId = new(3);
+
+    private readonly ThreeMemberCluster _cluster = new(voterCount: 2);
+
+    public SmallMemberTests()
+    {
+        _cluster.KillMemberWithPowerLoss(LearnerId);
+        _cluster.MaxBudgetByMember[LearnerId] = SmallBudget;
+        _cluster.StartMember(LearnerId);
+        _cluster.RunUntil(() => !_cluster.LeaderId.IsNone);
+        SendHandshake(CreateHandshake(LearnerId, SmallBudget));
+        _cluster.RunFor(1500); // Let all members report their status.
+    }
+
+    private Member Leader => _cluster[_cluster.LeaderId];
+
+    [Fact]
+    public void Learner_lowers_the_budget_only_after_its_promotion()
+    {
+        Assert.Equal(MemoryBudget.DefaultBytes, Leader.State.Quotas.BudgetBytes);
+
+        Assert.Null(Change(new MembershipChange.PromoteLearner(LearnerId.Value)));
+
+        _cluster.RunUntil(() => Leader.State.Quotas.BudgetBytes == SmallBudget);
+        Assert.Equal([LearnerId], Leader.GetMembersThatLimitBudget());
+    }
+
+    [Fact]
+    public void Member_is_neither_added_nor_promoted_if_the_data_would_reach_its_reserve()
+    {
+        FillTo(SmallBudget * 3 / 4);
+        var handshake = CreateHandshake(new MemberId(4), SmallBudget);
+
+        AssertTooSmall(Change(new MembershipChange.AddMember(handshake, IsLearner: true)));
+        AssertTooSmall(Change(new MembershipChange.AddMember(handshake, IsLearner: false)));
+        AssertTooSmall(Change(new MembershipChange.PromoteLearner(LearnerId.Value)));
+    }
+
+    [Fact]
+    public void Member_as_large_as_the_voters_can_join_a_nearly_full_cluster()
+    {
+        Assert.Null(Change(new MembershipChange.PromoteLearner(LearnerId.Value)));
+        FillTo(SmallBudget * 3 / 4);
+        var handshake = CreateHandshake(new MemberId(4), SmallBudget - 1);
+
+        Assert.Null(Change(new MembershipChange.AddMember(handshake, IsLearner: false)));
+    }
+
+    [Fact]
+    public void Replacement_joins_only_with_enough_memory()
+    {
+        _cluster.KillMemberWithPowerLoss(LearnerId);
+        FillTo(SmallBudget);
+        _cluster.RunFor(2500);
+        Assert.Null(Change(new MembershipChange.ReplaceMember(LearnerId.Value)));
+
+        SendHandshake(CreateHandshake(LearnerId, SmallBudget));
+        _cluster.RunFor(1000);
+        var entry = Leader.Configuration[LearnerId.Value]!;
+        Assert.True(entry.IsWaitingToJoin);
+        AssertTooSmall(Leader.GetInfo().Refusals[entry.Id]);
+
+        SendHandshake(CreateHandshake(LearnerId, 2 * SmallBudget));
+        _cluster.RunUntil(() => !Leader.Configuration[LearnerId.Value]!.IsWaitingToJoin);
+    }
+
+    [Fact]
+    public void Outgrown_learner_stops_and_the_voters_continue()
+    {
+        var failure = Assert.Throws<MemberInvariantException>(() =>
+        {
+            FillTo(SmallBudget + 1);
+            _cluster.RunFor(1000);
+        });
+        AssertTooSmall(failure.Message);
+
+        _cluster.KillMemberWithPowerLoss(LearnerId);
+        FillTo(2 * SmallBudget);
+    }
+
+    private static void AssertTooSmall(string? message) =>
+        Assert.Contains("has too little memory", message, StringComparison.Ordinal);
+
+    private static Handshake CreateHandshake(MemberId from, long capacity) =>
+        new(from, MemberId.None, Guid.NewGuid(), SenderConfiguration: null)
+        {
+            MaxBudgetBytes = capacity,
+            MaxFeatureLevel = byte.MaxValue,
+        };
+
+    private void SendHandshake(Handshake handshake) =>
+        _cluster.EnqueueInput(_cluster.LeaderId, new HandshakeReceivedInput(handshake));
+
+    private void FillTo(long bytes)
+    {
+        while (Leader.State.Quotas.TotalUsedBytes < bytes)
+        {
+            var callback = _cluster.SubmitCommand(_cluster.LeaderId, new NextIdsCommand($"s{Leader.State.Position}"));
+            _cluster.RunUntil(() => callback.Result is not null);
+            Assert.Equal(CommandStatus.Ok, callback.Result?.Status);
+        }
+    }
+
+    /// <summary>Returns why the change has failed, or null.</summary>
+    private string? Change(MembershipChange change)
+    {
+        var callback = new ResultRecordingCallback();
+        _cluster.EnqueueInput(_cluster.LeaderId, new MembershipChangeInput(callback, change, Principal.System));
+        _cluster.RunUntil(() => callback.Failure is not null || callback.Result is not null);
+        return callback.Failure?.Reason;
+    }
+}
