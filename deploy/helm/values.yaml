@@ -9,8 +9,6 @@ image:
 
 # After the initialization, change this by one at a time, together with 'ordo cluster add' or 'ordo cluster remove'.
 members: 3
-# Raise this to retire the lowest members. With the etcd backend, the ID of a lost volume cannot be used again.
-firstMemberId: 1
 
 tls:
   # A Secret with tls.crt, tls.key and ca.crt. The default is NAME-tls.

@@ -45,7 +45,7 @@ labels:
 
 {{/* A command that runs the CLI as the admin. */}}
 {{- define "ordo.cli" -}}
-kubectl -n {{ .Release.Namespace }} exec {{ include "ordo.name" . }}-{{ .Values.firstMemberId }} -- ordo
+kubectl -n {{ .Release.Namespace }} exec {{ include "ordo.name" . }}-1 -- ordo
 {{- end }}
 
 {{- define "ordo.commonPodFields" -}}

@@ -3,8 +3,8 @@ cluster:
   name: {{ .Release.Name | quote }}
   members:
     {{- range $index := until (int .Values.members) }}
-    - id: {{ add $.Values.firstMemberId $index }}
-      address: {{ include "ordo.name" $ }}-{{ add $.Values.firstMemberId $index }}.{{ include "ordo.memberDomain" $ }}
+    - id: {{ add1 $index }}
+      address: {{ include "ordo.name" $ }}-{{ add1 $index }}.{{ include "ordo.memberDomain" $ }}
       apiPort: 7410
       zookeeperPort: {{ ternary 7411 0 $.Values.zookeeper.enabled }}
       peerPort: 7412

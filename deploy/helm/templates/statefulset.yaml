@@ -10,7 +10,7 @@ spec:
   serviceName: {{ include "ordo.name" . }}-members
   replicas: {{ .Values.members }}
   # The number of a pod is the ID of its member.
-  ordinals: { start: {{ .Values.firstMemberId }} }
+  ordinals: { start: 1 }
   # All pods start together, because a member cannot become ready without a quorum.
   podManagementPolicy: Parallel
   persistentVolumeClaimRetentionPolicy: { whenDeleted: Retain, whenScaled: Retain }

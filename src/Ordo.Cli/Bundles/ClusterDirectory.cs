@@ -25,6 +25,14 @@ internal sealed class ClusterDirectory(string path)
         AllowTrailingCommas = true,
     };
 
+    /// <summary>The files that the operator may add for etcd, and the settings that refer to them.</summary>
+    private static readonly (string Name, string Setting)[] EtcdFiles =
+    [
+        ("etcd-ca.pem", "ca"),
+        ("etcd-client.pem", "certificate"),
+        ("etcd-client.key", "key"),
+    ];
+
     public string Name => Path.GetFileName(Path.TrimEndingDirectorySeparator(path));
 
     public CertificateAuthority Ca { get; } = new(path);
@@ -61,7 +69,8 @@ internal sealed class ClusterDirectory(string path)
     }
 
     /// <summary>Writes the settings, and a bundle with a new key for each member.</summary>
-    public void Write(IReadOnlyList<ClusterFileMember> members, string program)
+    /// <param name="etcdServers">Null to keep the settings of the backend, which is Raft in a new directory.</param>
+    public void Write(IReadOnlyList<ClusterFileMember> members, string program, IReadOnlyList<string>? etcdServers)
     {
         PosixDisk.CreateDirectory(path);
         if (!OperatingSystem.IsWindows())
@@ -83,6 +92,11 @@ internal sealed class ClusterDirectory(string path)
                 Lenient
             )!
             : CreateSettings(members);
+        if (etcdServers is not null)
+        {
+            SelectEtcd(settings, etcdServers, isNewCluster: previous.Count == 0);
+        }
+
         settings["cluster"]!["members"] = JsonSerializer.SerializeToNode(
             members,
             ClusterFileJsonContext.Default.Members
@@ -99,7 +113,7 @@ internal sealed class ClusterDirectory(string path)
         }
 
         // Writing the file removes the operator's comments.
-        if (!members.SequenceEqual(previous))
+        if (!members.SequenceEqual(previous) || etcdServers is not null)
         {
             WriteText(SettingsPath, settings.ToJsonString(Indented));
         }
@@ -120,12 +134,48 @@ internal sealed class ClusterDirectory(string path)
             ["access"] = new JsonObject { ["adminToken"] = AdminTokenSetting.Conceal(ReadAdminToken()) },
         };
 
+    private void SelectEtcd(JsonNode settings, IReadOnlyList<string> servers, bool isNewCluster)
+    {
+        if (isNewCluster)
+        {
+            settings["backend"] = "etcd";
+            settings["etcd"] = new JsonObject { ["prefix"] = $"ordo-{Name}/" };
+        }
+
+        var etcd = settings["etcd"]
+            ?? throw CommandException.Usage(
+                $"The cluster in '{path}' uses Raft, and cannot change its backend. Omit --etcd, or use a new "
+                    + "directory and restore a backup."
+            );
+        etcd["servers"] = new JsonArray([.. servers.Select(server => JsonValue.Create(server))]);
+    }
+
+    private void AddEtcdFiles(string bundle, JsonNode etcdSettings)
+    {
+        foreach (var (name, setting) in EtcdFiles)
+        {
+            var source = Path.Combine(path, name);
+            var target = Path.Combine(bundle, name);
+            File.Delete(target);
+            if (File.Exists(source))
+            {
+                Copy(File.OpenRead(source), target);
+                etcdSettings[setting] = $"/etc/ordo/{name}";
+            }
+        }
+    }
+
     private void WriteBundle(ClusterFileMember member, JsonNode settings, string program)
     {
         var bundle = GetBundlePath(member);
         PosixDisk.CreateDirectory(bundle);
         Ca.IssueForMember(Path.Combine(bundle, "member"), $"Ordo member {member.Id}", [member.Address]);
         settings["member"] = member.Id;
+        if (settings["etcd"] is { } etcdSettings)
+        {
+            AddEtcdFiles(bundle, etcdSettings);
+        }
+
         WriteText(Path.Combine(bundle, ClusterFile.FileName), settings.ToJsonString(Indented));
 
         // With this file, the install script refuses to turn an installed member into another one.

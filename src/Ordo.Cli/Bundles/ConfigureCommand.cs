@@ -32,17 +32,26 @@ internal static class ConfigureCommand
             Description = "The file 'ordo' from the Linux release for the machines. The default is this program.",
             HelpName = "FILE",
         };
+        var etcd = new Option<string?>("--etcd")
+        {
+            Description =
+                "Store the log in these etcd servers instead of running Raft. Later runs keep this choice, and add "
+                + "etcd-ca.pem, etcd-client.pem and etcd-client.key to the bundles if you put them into the directory.",
+            HelpName = "HOST:PORT,...",
+        };
         var command = new CliCommand(
             "configure",
             "Writes a CA, an admin context, and an installation bundle for each machine. Run it again to add a "
                 + "machine or to renew the certificates.",
             "ordo cluster configure ordo1 ordo2 ordo3 --out prod",
+            "ordo cluster configure ordo1 ordo2 ordo3 --out prod --etcd https://etcd1:2379,https://etcd2:2379",
             "ordo cluster configure --out prod"
         )
         {
             hosts,
             output,
             program,
+            etcd,
         };
         command.IsOffline = true;
         command.SetAction(parsed =>
@@ -50,13 +59,20 @@ internal static class ConfigureCommand
                 parsed,
                 new ClusterDirectory(parsed.GetRequiredValue(output).FullName),
                 parsed.GetValue(hosts) ?? [],
-                parsed.GetValue(program)
+                parsed.GetValue(program),
+                EtcdServersOption.Parse(parsed.GetValue(etcd))
             )
         );
         return command;
     }
 
-    private static void Run(ParseResult parsed, ClusterDirectory directory, string[] hosts, FileInfo? program)
+    private static void Run(
+        ParseResult parsed,
+        ClusterDirectory directory,
+        string[] hosts,
+        FileInfo? program,
+        IReadOnlyList<string>? etcdServers
+    )
     {
         var previous = directory.LoadMembers();
         var members = HostList.ToMembers(hosts, previous);
@@ -68,7 +84,7 @@ internal static class ConfigureCommand
         var programPath = FindProgram(program);
         CheckContextName(directory, isNewCluster: previous.Count == 0);
 
-        directory.Write(members, programPath);
+        directory.Write(members, programPath, etcdServers);
         SaveContext(directory, members);
 
         var bundles = members.Select(member => Path.GetRelativePath(".", directory.GetBundlePath(member))).ToList();

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Ordo.Cli.Commands;
 using Ordo.Cli.Serve;
 using Ordo.CommandLine;
 using Ordo.Server;
@@ -84,21 +85,8 @@ internal static class UpCommand
                 );
             }
 
-            if (
-                parsed.GetValue(etcd) is { } servers
-                && !(
-                    SettingText.ParseList(servers) is [_, ..] entries
-                    && Settings.Get(SettingKeys.EtcdServers).Accepts(entries)
-                )
-            )
-            {
-                throw new CommandException(
-                    $"--etcd is '{servers}'; allowed: {Settings.Get(SettingKeys.EtcdServers).AllowedValues}.",
-                    CommandException.UsageExitCode
-                );
-            }
-
-            ValidateEtcdPrefix(parsed.GetValue(etcdPrefix), hasEtcd: parsed.GetValue(etcd) is not null);
+            var etcdServers = EtcdServersOption.Parse(parsed.GetValue(etcd));
+            ValidateEtcdPrefix(parsed.GetValue(etcdPrefix), hasEtcd: etcdServers is not null);
             if (parsed.GetValue(superUser) is { } credentials)
             {
                 // Members read the environment, whether they run in this process or in a child. Unlike a child's

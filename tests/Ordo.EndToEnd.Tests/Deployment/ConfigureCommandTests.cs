@@ -1,3 +1,5 @@
+using System.Text.Json.Nodes;
+
 namespace Ordo.EndToEnd.Tests.Deployment;
 
 [Kind(TestKind.Deterministic)]
@@ -31,11 +33,29 @@ public sealed class ConfigureCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task Second_run_keeps_etcd_and_adds_its_files_to_the_bundles()
+    {
+        (await ConfigureAsync("10.0.0.1 --etcd https://etcd:2379")).AssertSuccess();
+        File.WriteAllText(_folder["prod/etcd-ca.pem"], "the CA");
+
+        (await ConfigureAsync("")).AssertSuccess();
+
+        var settings = JsonNode.Parse(Read("member-1/ordo.json"))!;
+        Assert.Equal("etcd", (string?)settings["backend"]);
+        Assert.Equal(
+            """{"prefix":"ordo-prod/","servers":["https://etcd:2379"],"ca":"/etc/ordo/etcd-ca.pem"}""",
+            settings["etcd"]!.ToJsonString()
+        );
+        Assert.Equal("the CA", Read("member-1/etcd-ca.pem"));
+    }
+
+    [Fact]
     public async Task Mistake_changes_nothing()
     {
         (await ConfigureAsync("")).AssertFailedWithOneErrorLine(2, "List 1 to");
         (await ConfigureAsync("10.0.0.1:7410")).AssertFailedWithOneErrorLine(2, "without a port");
         (await ConfigureAsync("10.0.0.1 10.0.0.1")).AssertFailedWithOneErrorLine(2, "each host once");
+        (await ConfigureAsync("10.0.0.1 --etcd etcd")).AssertFailedWithOneErrorLine(2, "host:port");
         Assert.Empty(_folder.FileAndFolderNames);
 
         (await ConfigureAsync("10.0.0.1 10.0.0.2")).AssertSuccess();
@@ -45,6 +65,7 @@ public sealed class ConfigureCommandTests : IDisposable
         (await ConfigureAsync("10.0.0.3", "other/prod")).AssertFailedWithOneErrorLine(1, "The context 'prod' exists");
         (await ConfigureAsync("10.0.0.3 10.0.0.4")).AssertFailedWithOneErrorLine(2, "new directory for a new cluster");
         (await ConfigureAsync("10.0.0.3", ".")).AssertFailedWithOneErrorLine(1, "is not empty");
+        (await ConfigureAsync("--etcd etcd:2379")).AssertFailedWithOneErrorLine(2, "cannot change its backend");
         File.Delete(_folder["prod/ca.key"]);
         (await ConfigureAsync("")).AssertFailedWithOneErrorLine(1, "ca.key' is missing");
         Assert.Equal(key, Read("member-1/member.key"));

@@ -101,7 +101,7 @@ public sealed class HelmChartTests : IAsyncLifetime
             "--set tls.certManager=true,backup.enabled=true,monitoring.enabled=true,maintenance=true "
             + "--set 'etcd.servers={https://etcd:2379},image.pullSecrets={pull},tls.extraHosts={ordo.example}' "
             + "--set etcd.caSecretName=a,etcd.certificateSecretName=b,etcd.userSecretName=c,monitoring.labels.team=d "
-            + "--set members=5,firstMemberId=2,antiAffinityKey=,storage.className=fast";
+            + "--set members=5,antiAffinityKey=,storage.className=fast";
         await RunAsync($"kubectl create namespace ordo; helm lint --strict ./helm {Options}");
 
         // GitOps tools render a chart in this way, without looking at Secrets.
