@@ -15,11 +15,14 @@ public sealed class MixedVersionsTests
     /// <summary>
     /// Upgrades members 1 and 2, and then downgrades member 3. The calls use no idempotency keys, and no call may fail.
     /// </summary>
-    [Fact]
-    public async Task Rolling_upgrade_and_downgrade_of_one_member_fail_no_call()
+    [Theory]
+    [InlineData("raft")]
+    [InlineData("etcd")]
+    public async Task Rolling_upgrade_and_downgrade_of_one_member_fail_no_call(string backend)
     {
         var baseline = await OlderVersionBuild.GetOrBuildExecutableAsync();
-        await using var cluster = await StartMixedVersionClusterAsync(baseline, 1, 2);
+        await using var etcd = backend == "etcd" ? await EtcdTestCluster.StartAsync(serverCount: 3) : null;
+        await using var cluster = await StartMixedVersionClusterAsync(etcd, baseline, 1, 2);
         await using var first = CreateClient(
             Eventually.DefaultTimeout,
             cluster.GetMemberClient(1),
@@ -59,13 +62,16 @@ public sealed class MixedVersionsTests
         await AllocateIdsAndAssertConvergedAsync(cluster, load.IdCount);
     }
 
-    [Fact]
-    public async Task Registers_work_in_both_versions_and_after_the_last_upgrade()
+    [Theory]
+    [InlineData("raft")]
+    [InlineData("etcd")]
+    public async Task Registers_work_in_both_versions_and_after_the_last_upgrade(string backend)
     {
         var token = TestContext.Current.CancellationToken;
         var date = new DateOnly(2026, 12, 31);
         var baseline = await OlderVersionBuild.GetOrBuildExecutableAsync();
-        await using var cluster = await StartMixedVersionClusterAsync(baseline, 1);
+        await using var etcd = backend == "etcd" ? await EtcdTestCluster.StartAsync(serverCount: 3) : null;
+        await using var cluster = await StartMixedVersionClusterAsync(etcd, baseline, 1);
         await using var oldClient = CreateClient(Eventually.DefaultTimeout, cluster.GetMemberClient(1));
         await using var client = CreateClient(Eventually.DefaultTimeout, cluster.GetMemberClient(2));
         var receipts = client.GetSequence("receipts");
@@ -90,10 +96,15 @@ public sealed class MixedVersionsTests
         await AllocateIdsAndAssertConvergedAsync(cluster, ids: 3);
     }
 
-    private static Task<OrdoServeCluster> StartMixedVersionClusterAsync(string baseline, params int[] oldMembers) =>
-        OrdoServeCluster.StartAsync(3, prepare: cluster =>
-            Array.ForEach(oldMembers, member => cluster.SetMemberExecutable(baseline, member))
-        );
+    private static Task<OrdoServeCluster> StartMixedVersionClusterAsync(
+        EtcdTestCluster? etcd,
+        string baseline,
+        params int[] oldMembers
+    ) => OrdoServeCluster.StartAsync(3, prepare: cluster =>
+        {
+            etcd?.ConfigureAsOrdoBackend(cluster);
+            Array.ForEach(oldMembers, member => cluster.SetMemberExecutable(baseline, member));
+        });
 
     private static async Task RestartMemberWithExecutableAsync(OrdoServeCluster cluster, int member, string executable)
     {

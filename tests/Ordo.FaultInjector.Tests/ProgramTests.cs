@@ -20,7 +20,7 @@ public sealed class ProgramTests
 
     [Theory]
     [InlineData("raft", 120)]
-    [InlineData("etcd", 60)]
+    [InlineData("etcd", 120)]
     [Part(TestPart.Faults)]
     [Kind(TestKind.Exclusive)]
     public Task Run_finds_no_violation(string backend, int seconds) =>

@@ -16,8 +16,8 @@ public sealed class ScheduleTests
     private static List<PlannedAction> GetActions(int seed) =>
         [
             .. Schedule
-                .Generate(seed, only: [], upgradeFirst: false)
-                .Take(15)
+                .Generate(seed, Backend.Etcd, only: [], upgradeFirst: false)
+                .Take(16)
                 .SelectMany(round => round.Faults.Append(round.Operation))
                 .OfType<PlannedAction>(),
         ];

@@ -83,7 +83,12 @@ internal sealed class FaultRun(RunOptions options, History history, Cluster clus
         // Even the shortest run must give the checkers something to check.
         await RunWithinAsync(RecoveryLimit, Workloads!.WaitForProgressAsync);
         var end = history.Now + options.Seconds;
-        var rounds = Schedule.Generate(options.Seed, options.Only, upgradeFirst: options.UpgradeFrom is not null);
+        var rounds = Schedule.Generate(
+            options.Seed,
+            options.Backend,
+            options.Only,
+            upgradeFirst: options.UpgradeFrom is not null
+        );
         foreach (var (index, round) in rounds.TakeWhile(_ => history.Now < end).Index())
         {
             Console.WriteLine($"{history.Now, 7:F1} s  round {index + 1}, {cluster.Members.Count} members: {round}");

@@ -7,7 +7,8 @@ internal sealed record ClusterAction(
     string Name,
     int Weight,
     Func<ActionContext, Task> RunAsync,
-    bool RunsAlone = false
+    bool RunsAlone = false,
+    bool NeedsEtcd = false
 );
 
 /// <summary>An action, and the seed from which it chooses its victims and its timing.</summary>
@@ -59,6 +60,8 @@ internal static class Schedule
         new("rotate-certificates", 1, Maintenance.RotateCertificatesAsync),
         new("restore", 1, BackupAndRestore.RunAsync),
         new("memory-limit", 1, Maintenance.LimitMemoryAsync, RunsAlone: true),
+        new("etcd-replace", 1, EtcdOperations.ReplaceServerAsync, RunsAlone: true, NeedsEtcd: true),
+        new("etcd-no-space", 1, EtcdOperations.RaiseNoSpaceAlarmAsync, NeedsEtcd: true),
         Upgrade,
     ];
 
@@ -67,7 +70,7 @@ internal static class Schedule
     /// <summary>Returns an endless series of rounds.</summary>
     /// <param name="only">The names of the actions to use. An empty list selects all.</param>
     /// <param name="upgradeFirst">Whether the operation of the first round is the upgrade.</param>
-    public static IEnumerable<Round> Generate(int seed, IReadOnlyList<string> only, bool upgradeFirst)
+    public static IEnumerable<Round> Generate(int seed, Backend backend, IReadOnlyList<string> only, bool upgradeFirst)
     {
         var random = new Random(seed);
         var faults = new Deck([.. Faults.Where(IsSelected)], random);
@@ -83,7 +86,8 @@ internal static class Schedule
             operation = operations.Draw();
         }
 
-        bool IsSelected(ClusterAction action) => only.Count == 0 || only.Contains(action.Name);
+        bool IsSelected(ClusterAction action) =>
+            (backend == Backend.Etcd || !action.NeedsEtcd) && (only.Count == 0 || only.Contains(action.Name));
     }
 
     /// <summary>

@@ -2,7 +2,7 @@ using System.Net;
 
 namespace Ordo.EndToEnd.Tests.Compatibility;
 
-/// <summary>Loads the data directory and the backup that <c>eng/record-baseline</c> stored for each release.</summary>
+/// <summary>Loads the data and the backup that <c>eng/record-baseline</c> stored for each release and backend.</summary>
 /// <remarks>If these tests fail, an upgrade would fail too. Never replace the files of a published release.</remarks>
 public sealed class StoredDataTests
 {
@@ -19,8 +19,15 @@ public sealed class StoredDataTests
     [MemberData(nameof(Archives))]
     public async Task Data_directory_of_an_earlier_release_continues_its_sequences(string archive)
     {
+        await using var etcd = await StartEtcdIfUsedAsync(archive);
         await using var cluster = await OrdoServeCluster.StartAsync(1, membersToStart: 0);
+        etcd?.ConfigureAsOrdoBackend(cluster);
         await ExtractAsync(archive, "member-1", cluster);
+        if (etcd is not null)
+        {
+            await ExtractAsync(archive, "etcd.db", cluster);
+            await etcd.RestartFromSnapshotAsync(Path.Combine(cluster.WorkingDirectory, "etcd.db"));
+        }
 
         var member = await StartAndCheckDataAsync(cluster);
 
@@ -35,7 +42,9 @@ public sealed class StoredDataTests
     [MemberData(nameof(Archives))]
     public async Task Backup_of_an_earlier_release_can_be_restored(string archive)
     {
+        await using var etcd = await StartEtcdIfUsedAsync(archive);
         await using var cluster = await OrdoServeCluster.StartAsync(1, membersToStart: 0);
+        etcd?.ConfigureAsOrdoBackend(cluster);
         await ExtractAsync(archive, "ordo.backup", cluster);
         string[] restore = ["restore", "ordo.backup", "--config", "ordo.json", "--data", "member-1"];
         (await TestChildProcess.RunAsync(cluster.WorkingDirectory, cluster.ExecutablePath, restore)).AssertSuccess();
@@ -44,6 +53,9 @@ public sealed class StoredDataTests
 
         Assert.Equal("sequence-suspended", (await NextAsync(member, "log.ids")).ErrorCode);
     }
+
+    private static async Task<EtcdTestCluster?> StartEtcdIfUsedAsync(string archive) =>
+        archive.EndsWith("-etcd.tar.gz", StringComparison.Ordinal) ? await EtcdTestCluster.StartAsync() : null;
 
     private static async Task ExtractAsync(string archive, string entry, OrdoServeCluster cluster) =>
         await TestChildProcess.RunCheckedAsync(

@@ -7,8 +7,10 @@ public sealed class RunbookTests
 {
     private const string ReleaseArchiveName = "ordo-0.1.0-linux-x64";
 
-    [Fact]
-    public async Task Every_runbook_succeeds()
+    [Theory]
+    [InlineData("raft")]
+    [InlineData("etcd")]
+    public async Task Every_runbook_succeeds(string backend)
     {
         await using var testbed = await MultiHostTestbed.StartAsync(Runbook.OperatorHost);
         await CreateReleaseArchiveAsync(testbed.GetHomeDirectory(Runbook.OperatorHost));
@@ -16,7 +18,16 @@ public sealed class RunbookTests
         var installation = Runbook.Read("three-machines");
         var initIndex = installation.FindIndex(step => step.Command.Contains("cluster init", StringComparison.Ordinal));
         Assert.InRange(initIndex + 1, 1, 10);
-        await Runbook.RunAsync(testbed, installation[..initIndex]);
+        var configureIndex = installation.FindIndex(step =>
+            step.Command.Contains("configure", StringComparison.Ordinal)
+        );
+        await Runbook.RunAsync(testbed, installation[..configureIndex]);
+        if (backend == "etcd")
+        {
+            await StartAndSelectEtcdAsync(testbed, installation[configureIndex].Command);
+        }
+
+        await Runbook.RunAsync(testbed, installation[configureIndex..initIndex]);
         await AssertBlockedPeerPortIsExplainedAsync(testbed);
         await Runbook.RunAsync(testbed, installation[initIndex..]);
         await AssertMistakesAreExplainedAsync(testbed);
@@ -47,6 +58,28 @@ public sealed class RunbookTests
             remainingRunbooks.Append("three-machines").Order(StringComparer.Ordinal),
             pages.Order(StringComparer.Ordinal)
         );
+    }
+
+    /// <summary>Runs etcd with mutual TLS on the operator's machine, which no runbook stops.</summary>
+    private static async Task StartAndSelectEtcdAsync(MultiHostTestbed testbed, string configureCommand)
+    {
+        // The hosts do not share this machine's PATH.
+        Prerequisite.RequirePrograms("etcd");
+        var home = testbed.GetHomeDirectory(Runbook.OperatorHost);
+        (await TestChildProcess.RunAsync(home, "/bin/sh", ["-c", "cp \"$(command -v etcd)\" ."])).AssertSuccess();
+
+        var address = $"10.0.0.{Runbook.OperatorHost}";
+        var script = $"""
+            ./ordo certs create --out certs --host {address}
+            ./etcd --listen-client-urls https://{address}:2379 --advertise-client-urls https://{address}:2379 \
+              --cert-file certs/member.pem --key-file certs/member.key \
+              --client-cert-auth --trusted-ca-file certs/ca.pem > etcd.log 2>&1 &
+            {configureCommand} --etcd https://{address}:2379
+            cp certs/ca.pem prod/etcd-ca.pem
+            cp certs/member.pem prod/etcd-client.pem
+            cp certs/member.key prod/etcd-client.key
+            """;
+        await Runbook.RunAsync(testbed, new Runbook.Step(Runbook.OperatorHost, script));
     }
 
     private static async Task AssertBlockedPeerPortIsExplainedAsync(MultiHostTestbed testbed)
@@ -88,7 +121,7 @@ public sealed class RunbookTests
     {
         var token = File.ReadAllText(testbed.GetPath(Runbook.OperatorHost, "/root/prod/admin.token")).Trim();
         var search = await testbed.RunShellOnHostAsync(host, $"grep -rl -e 'PRIVATE KEY' -e {token} /root /etc /var");
-        Assert.Equal(["/etc/ordo/member.key"], search.OutputLines);
+        Assert.Equal(["/etc/ordo/member.key"], search.OutputLines.Except(["/etc/ordo/etcd-client.key"]));
     }
 
     /// <summary>

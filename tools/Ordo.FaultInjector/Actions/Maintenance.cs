@@ -13,18 +13,13 @@ internal static class Maintenance
         var start = context.Now;
         var kind = context.Cluster.Executable == context.Run.Options.Executable ? "rolling restart" : "rolling upgrade";
         context.Cluster.Executable = context.Run.Options.Executable;
-        await RestartOneAtATimeAsync(context);
-        context.Record(kind, $"{context.Cluster.Members.Count} members", start);
-    }
-
-    /// <summary>Restarts each member with the current configuration, and waits until it is ready.</summary>
-    public static async Task RestartOneAtATimeAsync(ActionContext context)
-    {
         foreach (var member in context.Cluster.Members)
         {
             context.Cluster.Configure(member);
             await RestartAsync(context, member.Host);
         }
+
+        context.Record(kind, $"{context.Cluster.Members.Count} members", start);
     }
 
     /// <summary>Replaces the CA and all certificates  in three steps, while the members keep running.</summary>

@@ -1,6 +1,6 @@
 namespace Ordo.FaultInjector;
 
-/// <summary>Changes the membership as the operations guide and the etcd guide describe.</summary>
+/// <summary>Changes the membership as the runbooks describe.</summary>
 internal static class Membership
 {
     private const string EventKind = "membership change";
@@ -23,18 +23,8 @@ internal static class Membership
         var start = context.Now;
         var cluster = context.Cluster;
         var host = member.Host;
-        if (cluster.Backend == Backend.Etcd)
-        {
-            await cluster.DecommissionAsync(host);
-            cluster.Members = [.. cluster.Members.Except([member]), cluster.CreateMember(host)];
-            await Maintenance.RestartOneAtATimeAsync(context);
-        }
-        else
-        {
-            await ProcessFaults.KillAsync(context, host, host.Disk.EraseAsync);
-            await RequestAsync(context, HttpMethod.Post, $"{MembersPath}/{member.Id}/replace", cluster.Members);
-        }
-
+        await ProcessFaults.KillAsync(context, host, host.Disk.EraseAsync);
+        await RequestAsync(context, HttpMethod.Post, $"{MembersPath}/{member.Id}/replace", cluster.Members);
         context.Record(EventKind, $"replaced member {member.Id} on {host}", start);
     }
 
@@ -45,18 +35,10 @@ internal static class Membership
         var host = cluster.Hosts.Except(cluster.Members.Select(member => member.Host)).First();
         var added = cluster.CreateMember(host);
         cluster.Members = [.. cluster.Members, added];
-        if (cluster.Backend == Backend.Etcd)
-        {
-            await Maintenance.RestartOneAtATimeAsync(context);
-        }
-        else
-        {
-            cluster.Configure(added);
-            await host.Server.RestartAsync(Signal.Kill);
-            var path = $"{MembersPath}?peerAddress={host.Address}:{Host.PeerPort}";
-            await RequestAsync(context, HttpMethod.Post, path, cluster.Members);
-        }
-
+        cluster.Configure(added);
+        await host.Server.RestartAsync(Signal.Kill);
+        var path = $"{MembersPath}?peerAddress={host.Address}:{Host.PeerPort}";
+        await RequestAsync(context, HttpMethod.Post, path, cluster.Members);
         context.Record(EventKind, $"added member {added.Id} on {host}", start);
     }
 
@@ -66,21 +48,13 @@ internal static class Membership
         var cluster = context.Cluster;
         var removed = context.PickMember();
         List<Member> remaining = [.. cluster.Members.Except([removed])];
-        if (cluster.Backend == Backend.Raft)
-        {
-            await RequestAsync(context, HttpMethod.Delete, $"{MembersPath}/{removed.Id}", remaining);
+        await RequestAsync(context, HttpMethod.Delete, $"{MembersPath}/{removed.Id}", remaining);
 
-            // The removed member runs until the faults end, and must not disturb the others.
-            await context.FaultsEnded;
-        }
+        // The removed member runs until the faults end, and must not disturb the others.
+        await context.FaultsEnded;
 
         cluster.Members = remaining;
         await cluster.DecommissionAsync(removed.Host);
-        if (cluster.Backend == Backend.Etcd)
-        {
-            await Maintenance.RestartOneAtATimeAsync(context);
-        }
-
         context.Record(EventKind, $"removed member {removed.Id} on {removed.Host}", start);
     }
 

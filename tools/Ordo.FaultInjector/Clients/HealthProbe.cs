@@ -25,11 +25,6 @@ internal sealed class HealthProbe(Cluster cluster, HttpApi api)
     {
         await CheckReadyAsync(host);
         await PublishAsync(host, [0]);
-        if (cluster.Backend == Backend.Etcd)
-        {
-            return; // The members do not vote, and each takes the member list from its own configuration.
-        }
-
         var status = await api.GetAsync("/v1/cluster", host);
         var listed = status["members"]!.AsArray().Select(member => ((int)member!["id"]!, (bool)member["voter"]!));
         if (!listed.ToHashSet().SetEquals(expected.Select(member => (member.Id, true))))

@@ -70,7 +70,7 @@ internal sealed class Cluster
                 cluster.EtcdHosts.Add(await CreateHostAsync($"etcd{number}", $"10.0.0.{10 + number}"));
             }
 
-            await Task.WhenAll(cluster.EtcdHosts.Select(cluster.StartEtcdAsync));
+            await Task.WhenAll(cluster.EtcdHosts.Select(host => cluster.StartEtcdAsync(host, isJoining: false)));
         }
 
         return cluster;
@@ -181,15 +181,16 @@ internal sealed class Cluster
         return new OrdoClient(options);
     }
 
-    private static EtcdServer GetEtcdServer(Host host) =>
+    public static EtcdServer GetEtcdServer(Host host) =>
         new(host.Name, host.GetPath("data"), $"https://{host.Address}:2379", $"http://{host.Address}:2380");
 
-    private async Task StartEtcdAsync(Host host)
+    public async Task StartEtcdAsync(Host host, bool isJoining)
     {
         host.Server.Command =
         [
             "etcd",
             .. GetEtcdServer(host).GetArguments(EtcdHosts.Select(GetEtcdServer)),
+            $"--initial-cluster-state={(isJoining ? "existing" : "new")}",
             $"--cert-file={host.GetPath("host.pem")}",
             $"--key-file={host.GetPath("host.pem")}",
             "--auto-compaction-retention=10s",
