@@ -74,6 +74,7 @@ public sealed class UsageTests
     [InlineData("such as 30d, not ''", "seq", "archive", "--all", "--to", "x", "--close-before", "")]
     [InlineData("is in the future", "seq", "archive", "--all", "--to", "x", "--close-before", "2999-01-01")]
     [InlineData("--used FILE", "seq", "resume", "--yes")]
+    [InlineData("--used FILE", "seq", "resume", "--all", "--yes")]
     [InlineData("--used is empty", "seq", "resume", "--all", "--used", "")]
     [InlineData("--skip requires --all", "seq", "resume", "--used", "used.csv", "--skip", "5")]
     [InlineData("--after", "seq", "advance", "tickets")]

@@ -93,7 +93,7 @@ public sealed class BackupTests(SharedMember shared)
 
         var restoredAddress = await RestoreClusterAndGetAddressAsync(
             cluster.WorkingDirectory,
-            "cluster recover",
+            "cluster recover --accept-data-loss",
             $"member-{survivor}"
         );
         await using var up = TestChildProcess.StartOrdo(cluster.WorkingDirectory, "up", "--data", "restored", "--json");

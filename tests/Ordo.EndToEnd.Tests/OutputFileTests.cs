@@ -104,9 +104,10 @@ public sealed class OutputFileTests(SharedMember shared)
             rm old/without-lock/lock
             mv first old
             mount --bind -o ro old old
-            fails_with 'Nothing was restored' flock old/member-1/lock "$ORDO" cluster recover old/member-1 --data a
-            ordo cluster recover old/member-1 --data b
-            ordo cluster recover old/without-lock --data c
+            fails_with 'Nothing was restored' flock old/member-1/lock \
+              "$ORDO" cluster recover old/member-1 --data a --accept-data-loss
+            ordo cluster recover old/member-1 --data b --accept-data-loss
+            ordo cluster recover old/without-lock --data c --accept-data-loss
             ordo wal old/member-1
             ordo backup verify old/first
             restore_to_full_output() { ordo restore old/first --data d > /dev/full; }

@@ -30,7 +30,7 @@ internal static class RestoreCommand
                 "ordo restore ordo.backup --config ordo.json --member 1 --data /var/lib/ordo"
             ),
             file,
-            path =>
+            (_, path, _) =>
             {
                 using var backup = File.OpenRead(path);
                 return BackupFile.Read(backup);
@@ -48,24 +48,30 @@ internal static class RestoreCommand
                 + "member's data to the --data directory. The old directory is not changed, and may be read-only.",
             HelpName = "DIR",
         };
-        return WithRestoreAction(
-            new CliCommand(
-                "recover",
-                "Creates a new cluster from the data of one member, after the quorum is permanently lost.",
-                "ordo cluster recover ordo-data/member-2 --data ordo-recovered"
-            )
-            {
-                IsOffline = true,
-            },
-            directory,
-            DataDirectories.RecoverStateIncludingUncommitted
+        var acceptDataLoss = new Option<bool>("--accept-data-loss")
+        {
+            Description =
+                "Accept that every change after the member's state is lost. Without this option, the command only "
+                + "describes that state, and fails.",
+        };
+        var command = new CliCommand(
+            "recover",
+            "Creates a new cluster from the data of one member, after the quorum or etcd is permanently lost.",
+            "ordo cluster recover ordo-data/member-2 --data ordo-recovered --accept-data-loss"
+        )
+        {
+            acceptDataLoss,
+        };
+        command.IsOffline = true;
+        return WithRestoreAction(command, directory, (parsed, path, users) =>
+            SurvivingMember.Read(path, parsed.GetValue(acceptDataLoss), dropsAllUsers: users.NewAdminToken is not null)
         );
     }
 
     private static CliCommand WithRestoreAction(
         CliCommand command,
         Argument<string> source,
-        Func<string, (Guid, OrdoState)> read
+        Func<ParseResult, string, RestoreDropUserOptions.UserChanges, (Guid, OrdoState)> read
     )
     {
         var data = new Option<string>("--data")
@@ -125,7 +131,9 @@ internal static class RestoreCommand
                 );
             }
 
-            Restore(() => read(parsed.GetRequiredValue(source)), CreateTarget, users.Parse(parsed), parsed.WantsJson);
+            var sourcePath = parsed.GetRequiredValue(source);
+            var userChanges = users.Parse(parsed);
+            Restore(() => read(parsed, sourcePath, userChanges), CreateTarget, userChanges, parsed.WantsJson);
 
             RestoreTarget CreateTarget() =>
                 path is null

@@ -16,7 +16,7 @@ internal static class RestoreReport
             $"""
             Every sequence is suspended: {state.Sequences.SuspendedCount:N0} in the backup, and all new names.
               1. Stop your applications, and export the numbers in use. If you use locks, wait for their longest TTL.
-              2. Start all members. With Raft, wait until 'ordo cluster status' shows every member as a voter.
+              2. Start all members. Wait until 'ordo cluster status' shows every member as a voter.
               3. Run 'ordo seq resume --used FILE --all'. Explain every warning and omitted sequence before you confirm.
             """
         );

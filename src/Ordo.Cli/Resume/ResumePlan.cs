@@ -49,7 +49,7 @@ internal sealed class ResumePlan
     public bool ResumesAll => All is not null && _errors.Count == 0;
 
     /// <param name="sequences">All sequences, with the details of their registers.</param>
-    /// <param name="rows">The rows of the file, or null without a file.</param>
+    /// <param name="rows">The rows of the file, or null if the operator states that no number is in use.</param>
     /// <exception cref="CommandException">No sequence can safely resume.</exception>
     public static ResumePlan Create(
         IReadOnlyList<SequenceInfo> sequences,
@@ -65,8 +65,8 @@ internal sealed class ResumePlan
         else if (sequences.FirstOrDefault(plan.NeedsFile) is { } used)
         {
             throw new CommandException(
-                $"'{used.Name}' has issued numbers, so --all needs the numbers in use. Nothing was changed. "
-                    + "Add --used FILE."
+                $"'{used.Name}' has issued numbers, so --used none is wrong. Nothing was changed. "
+                    + "Pass the numbers in use with --used FILE."
             );
         }
 

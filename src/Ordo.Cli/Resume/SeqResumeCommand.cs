@@ -11,6 +11,12 @@ namespace Ordo.Cli.Resume;
 /// <summary><c>ordo seq resume</c>: lets sequences issue numbers again after a restore.</summary>
 internal static partial class SeqResumeCommand
 {
+    /// <summary>
+    /// The value of <c>--used</c> for a cluster that never issued a number. Only the operator can know that, because
+    /// the restored state may be older than the first number.
+    /// </summary>
+    private const string NoNumbers = "none";
+
     public static CliCommand Create()
     {
         var used = CommonOptions.Text(
@@ -24,7 +30,7 @@ internal static partial class SeqResumeCommand
         {
             Description =
                 "State that the file is complete for the whole cluster. This also resumes the sequences that it "
-                + "omits, and new names. A cluster that never issued a number needs no file.",
+                + "omits, and new names. If the cluster never issued a number, pass --used none.",
         };
         var skip = CliOptions.IntegerOption(
             "--skip",
@@ -53,7 +59,7 @@ internal static partial class SeqResumeCommand
             {
                 result.AddError("--skip requires --all");
             }
-            else if (!result.GetValue(all) && result.GetResult(used) is null)
+            else if (result.GetResult(used) is null)
             {
                 result.AddError("specify the numbers in use with --used FILE");
             }
@@ -62,7 +68,7 @@ internal static partial class SeqResumeCommand
         {
             using var client = await parsed.ConnectAsync();
             var resumeAll = parsed.GetValue(all) ? new ResumeAll(parsed.GetValue(skip)) : null;
-            var plan = await CreatePlanAsync(client, parsed.GetValue(used), resumeAll);
+            var plan = await CreatePlanAsync(client, parsed.GetValue(used)!, resumeAll);
             var report = parsed.WantsJson ? Console.Error : Console.Out;
             ResumePlanPrinter.Write(plan, report);
             foreach (var (name, error) in plan.Errors)
@@ -96,7 +102,7 @@ internal static partial class SeqResumeCommand
         return command;
     }
 
-    private static async Task<ResumePlan> CreatePlanAsync(OrdoClient client, string? path, ResumeAll? all)
+    private static async Task<ResumePlan> CreatePlanAsync(OrdoClient client, string path, ResumeAll? all)
     {
         // Another user may not see every sequence, and would fail only after --all had resumed some of them.
         if (
@@ -122,7 +128,7 @@ internal static partial class SeqResumeCommand
                     ?? throw ClientErrors.SequenceNotFound(name);
             }
         });
-        if (path is null)
+        if (path == NoNumbers)
         {
             return ResumePlan.Create(sequences, rows: null, all);
         }

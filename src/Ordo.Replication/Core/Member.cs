@@ -613,7 +613,7 @@ public sealed class Member
     {
         AppliedIndex = entry.Index;
         _appliedTerm = entry.Term;
-        _snapshotSchedule.OnApplied(entry.EstimatedBytes);
+        _snapshotSchedule.OnApplied(entry.EstimatedBytes, Now);
         _logRetention.OnApplied(entry.EstimatedBytes);
         _stateHashChecker.OnApplied(AppliedIndex, State);
     }
@@ -679,6 +679,7 @@ public sealed class Member
         var isRepair = AppliedIndex > default(LogIndex) && SnapshotCoversCorruption(AppliedIndex);
         var isDue =
             isRepair
+            || (!_options.LogBackend.StoresLogLocally && _snapshotSchedule.IsOverdue(State.Quotas.TotalUsedBytes, Now))
             || _snapshotSchedule.IsDue(_options.ScaleSnapshotIntervalWithStateSize ? State.Quotas.TotalUsedBytes : 0)
             || _proposals.LogSpace.ShouldSaveSnapshot(_snapshotSchedule.AppliedBytes)
             || State.ClusterFeatureLevel > _snapshotFeatureLevel;
@@ -709,8 +710,11 @@ public sealed class Member
             _savedSnapshotIndex = LogIndex.Max(_savedSnapshotIndex, saved.Index);
             _logRetention.OnSnapshotSaved(saved.Index);
             LogBackend.OnSnapshotSaved(saved.Index);
+            return;
         }
-        else if (saved.Index >= _finalSnapshotIndex)
+
+        _snapshotSchedule.OnSnapshotFailed(Now);
+        if (saved.Index >= _finalSnapshotIndex)
         {
             _hasFinalSnapshotFailed = true; // The next start catches up from the previous snapshot, as after a crash.
         }

@@ -29,7 +29,7 @@ public sealed class SnapshotScheduleTests
             var entryCount = 0;
             while (!schedule.IsDue(stateMebibytes * Mebibyte))
             {
-                schedule.OnApplied(entryBytes);
+                schedule.OnApplied(entryBytes, now: default);
                 schedule.CountWork(entryWork);
                 entryCount++;
             }
@@ -37,5 +37,28 @@ public sealed class SnapshotScheduleTests
             Assert.Equal(expectedEntries, entryCount);
             schedule.Reset();
         }
+    }
+
+    [Theory]
+    [InlineData(1, 10)]
+    [InlineData(600, 600)]
+    public void Snapshot_is_overdue_only_while_an_old_entry_is_unsaved(long stateMebibytes, int seconds)
+    {
+        var schedule = new SnapshotSchedule(new MemberId(1), minBytes: 16 * Mebibyte);
+        schedule.OnApplied(entryBytes: 1, At(0));
+        schedule.OnApplied(entryBytes: 1, At(5));
+        Assert.False(IsOverdueAt(seconds - 1));
+        Assert.True(IsOverdueAt(seconds));
+
+        schedule.Reset();
+        Assert.False(IsOverdueAt(10_000));
+
+        schedule.OnSnapshotFailed(At(10_000));
+        Assert.False(IsOverdueAt(10_000));
+        Assert.True(IsOverdueAt(10_000 + seconds));
+
+        bool IsOverdueAt(int second) => schedule.IsOverdue(stateMebibytes * Mebibyte, At(second));
+
+        static Instant At(int second) => default(Instant) + TimeSpan.FromSeconds(second);
     }
 }

@@ -52,7 +52,7 @@ public sealed class RestoreCrashTests
         await using var etcd = backend == "etcd" ? await EtcdTestCluster.StartAsync() : null;
         await using var cluster = await StartClusterAsync(1, etcd);
         var workload = await PopulateAndBackUpAsync(cluster);
-        string[] recover = ["cluster", "recover", "survivor", .. MemberTarget];
+        string[] recover = ["cluster", "recover", "survivor", "--accept-data-loss", .. MemberTarget];
         await CrashPointExplorer.ExploreAsync($"recover-{backend}", "restoring", async run =>
         {
             etcd?.ConfigureAsOrdoBackend(cluster, ("prefix", $"{Guid.NewGuid()}/"));

@@ -46,6 +46,9 @@ public sealed class MemberHttpClient(int id, string address) : IDisposable
 
     public int PeerPort => ApiPort + 2;
 
+    /// <summary>Sends a bearer token with all later requests.</summary>
+    public void UseToken(string token) => _http.DefaultRequestHeaders.Authorization = new("Bearer", token);
+
     /// <summary>Sends a request. Returns null if the connection fails or the request times out.</summary>
     public Task<MemberHttpResponse?> TrySendAsync(
         HttpMethod method,

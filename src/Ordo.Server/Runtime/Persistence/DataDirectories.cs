@@ -66,7 +66,7 @@ internal static class DataDirectories
     /// directory is not changed, so it may be read-only.
     /// </remarks>
     /// <exception cref="MemberInvariantException">The directory holds no member, or its log is missing.</exception>
-    public static (Guid Cluster, OrdoState State) RecoverStateIncludingUncommitted(string path)
+    public static (ClusterConfiguration Cluster, OrdoState State) RecoverStateIncludingUncommitted(string path)
     {
         var disk = new PosixDisk(path);
 
@@ -106,6 +106,6 @@ internal static class DataDirectories
             }
         }
 
-        return (clusterId, state);
+        return (identity.Configuration, state);
     }
 }

@@ -1,0 +1,56 @@
+using Ordo.CommandLine;
+using Ordo.Server.Runtime;
+using Ordo.StateMachine;
+
+namespace Ordo.Cli.Backups;
+
+/// <summary>Decides whether <c>ordo cluster recover</c> may use the state in a member's directory.</summary>
+/// <remarks>
+/// No directory can prove that it is current. The others may have continued without the member, and a killed member on
+/// etcd has no record at all of its last second. The operator must therefore always accept a loss.
+/// </remarks>
+internal static class SurvivingMember
+{
+    /// <exception cref="CommandException">An option is missing. The message says what would be lost.</exception>
+    public static (Guid ClusterId, OrdoState State) Read(string path, bool acceptsDataLoss, bool dropsAllUsers)
+    {
+        var (cluster, state) = DataDirectories.RecoverStateIncludingUncommitted(path);
+        var users = state.AccessControl.Users;
+
+        // The initial state may have a first admin who was deleted long ago. On etcd, even the state of a member that
+        // was up to date can predate the first user, because it is only a snapshot.
+        var needsNewAdmin = IsInitial(state) || (cluster.LogBackendName == "etcd" && users.Count == 0);
+        if (needsNewAdmin && !dropsAllUsers)
+        {
+            throw Refuse(
+                "The cluster may have had users that this directory does not know. To continue with a new admin, add "
+                    + "--accept-data-loss and --drop-all-users."
+            );
+        }
+
+        if (!acceptsDataLoss)
+        {
+            var access =
+                users.Count == 0
+                    ? "The state has no users, so the cluster is open to everyone unless you pass --drop-all-users."
+                    : "Unless you drop them, these users return with their old tokens, even if they were revoked "
+                        + $"later: {string.Join(", ", users.Select(user => user.Name))}.";
+            throw Refuse($"{access} If no other member or backup is newer, add --accept-data-loss.");
+        }
+
+        return (cluster.ClusterId, state);
+
+        CommandException Refuse(string advice) => new($"Nothing was restored: {DescribeLoss(path, state)} {advice}");
+    }
+
+    private static bool IsInitial(OrdoState state) => state.ClusterTimeMs == 0;
+
+    private static string DescribeLoss(string path, OrdoState state)
+    {
+        var time = DateTimeOffset.FromUnixTimeMilliseconds(state.ClusterTimeMs);
+        return IsInitial(state)
+            ? $"'{path}' lacks every change since the cluster was initialized."
+            : $"'{path}' has the state of {time:yyyy-MM-dd HH:mm:ss} UTC (position {state.Position}). It lacks all "
+                + "later changes, including issued numbers, messages and changes to users.";
+    }
+}
