@@ -2,7 +2,7 @@ using System.Net;
 
 namespace Ordo.EndToEnd.Tests.Compatibility;
 
-/// <summary>Loads the data and the backup that <c>eng/record-baseline</c> stored for each release and backend.</summary>
+/// <summary>Loads the data and backup that <c>eng/record-baseline</c> stored for each release and backend.</summary>
 /// <remarks>If these tests fail, an upgrade would fail too. Never replace the files of a published release.</remarks>
 public sealed class StoredDataTests
 {
