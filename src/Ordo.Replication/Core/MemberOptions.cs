@@ -68,9 +68,7 @@ public sealed record MemberOptions
     /// </summary>
     public long MaxRetainedLogBytes { get; init; } = 8L << 30;
 
-    /// <summary>
-    /// How long a member waits for a chunk of a snapshot. The default allows for a link of 0.5 Mbit/s.
-    /// </summary>
+    /// <summary>How long a member waits for the manifest or for a chunk of a snapshot.</summary>
     public TimeSpan SnapshotCallTimeout { get; init; } = TimeSpan.FromSeconds(20);
 
     /// <summary>

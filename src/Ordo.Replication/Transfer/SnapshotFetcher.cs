@@ -6,13 +6,18 @@ namespace Ordo.Replication;
 /// <summary>Fetches a peer's snapshot for a member whose next log entries no longer exist.</summary>
 /// <remarks>
 /// The fetcher requests a manifest, and then each chunk that the disk lacks. It stores one reply before it sends the
-/// next request, so a transfer needs little memory and never fills a queue. After any failure, it starts again with the
+/// next request, so a transfer needs little memory. After any failure, it starts again with the
 /// manifest. The sender offers the same snapshot for as long as it is usable, so the stored chunks are not lost.
 /// </remarks>
 internal sealed class SnapshotFetcher(MemberOptions options)
 {
     /// <summary>Another sender has other files, so one failure is no reason to change it.</summary>
     private const int MaxFailuresPerSender = 4;
+
+    private const int MinChunkBytes = 64 * 1024;
+
+    /// <summary>How long a chunk should occupy the link. It is well below the default election timeout.</summary>
+    private static readonly TimeSpan MaxTransmissionTime = TimeSpan.FromMilliseconds(100);
 
     private MemberId _sender;
     private int _failureCount;
@@ -21,6 +26,9 @@ internal sealed class SnapshotFetcher(MemberOptions options)
     private SnapshotManifest? _manifest;
     private SnapshotChunk? _missingChunk;
     private bool _isStoring;
+    private int _chunkBytes;
+    private Instant _sentAt;
+    private TimeSpan _manifestCallTime;
 
     // When the pending call times out, or when the next one may be sent.
     private Instant _dueAt = Instant.DistantPast;
@@ -54,9 +62,10 @@ internal sealed class SnapshotFetcher(MemberOptions options)
         {
             SnapshotRequest request =
                 _missingChunk is not null && needed.Contains(_manifest!)
-                    ? new ChunkRequest(_missingChunk)
+                    ? new ChunkRequest(_missingChunk with { Length = Math.Min(_missingChunk.Length, _chunkBytes) })
                     : new ManifestRequest(needed);
             _call = new SnapshotCall(++_lastCallId, _sender, request);
+            _sentAt = now;
             _dueAt = now + options.SnapshotCallTimeout;
             effects.SnapshotCallToSend = _call;
         }
@@ -80,9 +89,12 @@ internal sealed class SnapshotFetcher(MemberOptions options)
         {
             case (ManifestRequest request, ManifestReply offer) when request.Range.Contains(offer.Manifest):
                 _manifest = offer.Manifest;
+                _manifestCallTime = now - _sentAt;
+                _chunkBytes = MinChunkBytes;
                 break;
             case (ChunkRequest request, ChunkReply data) when request.Chunk == data.Chunk:
                 _failureCount = 0;
+                AdjustChunkSize(callTime: now - _sentAt);
                 break;
             default:
                 OnFailed(retryAt: now + options.ResendTimeout);
@@ -108,6 +120,20 @@ internal sealed class SnapshotFetcher(MemberOptions options)
         _isStoring = false;
         Progress = null;
         StartAgain(retryAt);
+    }
+
+    /// <summary>
+    /// Keeps chunks small on a slow link, where heartbeats would wait behind them in a router's queue. The call for the
+    /// manifest, which is small, shows how much of the time is only due to distance.
+    /// </summary>
+    private void AdjustChunkSize(TimeSpan callTime)
+    {
+        var isSlow = callTime - _manifestCallTime > MaxTransmissionTime;
+        _chunkBytes = Math.Clamp(
+            isSlow ? _chunkBytes / 2 : _chunkBytes * 5 / 4,
+            MinChunkBytes,
+            SnapshotChunk.MaxLength
+        );
     }
 
     private void OnFailed(Instant retryAt)

@@ -122,7 +122,7 @@ public sealed partial class SnapshotStore
         return new SnapshotChunk(missing, offset, (int)Math.Min(_chunkBytes, missing.SizeBytes - offset));
     }
 
-    /// <summary>Durably writes the chunk that <see cref="FindMissingChunk"/> has returned.</summary>
+    /// <summary>Durably writes the chunk that <see cref="FindMissingChunk"/> has returned, or its start.</summary>
     public void WriteChunk(SnapshotChunk chunk, ReadOnlySpan<byte> bytes)
     {
         var path = chunk.File.Path;

@@ -17,6 +17,7 @@ internal static class CrashFaults
         new("power loss before a flush", LosePowerBeforeFlush),
         new("power loss during disk I/O", LosePowerDuringDiskOperation),
         new("crash after snapshot install", CrashAfterSnapshotInstall),
+        new("crash during snapshot transfer", CrashDuringSnapshotTransfer),
         new("graceful stop", StopGracefullyAndRestart),
         new("directory emptied", MountEmptyDirectory),
         new("directory rolled back", RollBackDirectory),
@@ -99,6 +100,23 @@ internal static class CrashFaults
 
         observer.SnapshotInstalled += OnSnapshotInstalled;
         return () => observer.SnapshotInstalled -= OnSnapshotInstalled;
+    }
+
+    private static Action CrashDuringSnapshotTransfer(FaultContext context)
+    {
+        var observer = context.World.Observer;
+        observer.SnapshotReplyStored += OnReplyStored;
+        return () => observer.SnapshotReplyStored -= OnReplyStored;
+
+        void OnReplyStored(MemberProcess process)
+        {
+            if (context.Random.NextBool(0.3))
+            {
+                context.World.EventQueue.ScheduleAfter(TimeSpan.Zero, () =>
+                    CrashAndRestart(context, process, context.Random.NextBool(0.5))
+                );
+            }
+        }
     }
 
     private static void CrashAndRestart(FaultContext context, MemberProcess process, bool losePower)

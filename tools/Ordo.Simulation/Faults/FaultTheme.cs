@@ -56,6 +56,8 @@ internal sealed record FaultTheme(string Name, params IReadOnlyList<string> Faul
             "slow disk",
             "full disk",
             "full disk",
+            "crash during snapshot transfer",
+            "crash during snapshot transfer",
             "crash after snapshot install",
             "crash after snapshot install"
         )

@@ -41,6 +41,9 @@ internal sealed class ClusterObserver(SimulationWorld world)
     /// <summary>Raised when a snapshot from the leader is durable, before the member is notified.</summary>
     public Action<MemberProcess>? SnapshotInstalled { get; set; }
 
+    /// <summary>Raised when a member has stored a manifest or a chunk of an incomplete snapshot.</summary>
+    public Action<MemberProcess>? SnapshotReplyStored { get; set; }
+
     /// <summary>
     /// Raised when a message is sent. The event reports the arrival time, or null if the message will be lost.
     /// </summary>

@@ -91,6 +91,7 @@ internal sealed class SimulatedSnapshotWorker
                 counters.SnapshotTransfersResumed += !_hasReceived && stored.Progress.ReceivedBytes > 0 ? 1 : 0;
                 _hasReceived = true;
                 _world.LastSnapshotChunkAt = _world.EventQueue.Now;
+                _world.Observer.SnapshotReplyStored?.Invoke(_memberProcess);
                 break;
             case SnapshotDiscardedInput:
                 counters.SnapshotInstallFailures++;
