@@ -127,6 +127,26 @@ public sealed class SnapshotFetcherTests
         Assert.Equal(new ManifestRequest(_needed), Fetch()!.Request);
     }
 
+    [Theory]
+    [InlineData(1_250_000, 64 * 1024, 160 * 1024)]
+    [InlineData(125_000_000, SnapshotChunk.MaxLength, SnapshotChunk.MaxLength)]
+    public void Chunks_are_large_only_on_a_fast_link(double bytesPerSecond, int minBytes, int maxBytes)
+    {
+        var call = RequestFirstChunk();
+        List<int> lengths = [];
+        while (lengths.Count < 40)
+        {
+            var chunk = Assert.IsType<ChunkRequest>(call.Request).Chunk;
+            lengths.Add(chunk.Length);
+            _now += TimeSpan.FromSeconds(chunk.Length / bytesPerSecond);
+            Assert.True(IsAccepted(call, Data with { Chunk = chunk }));
+            _fetcher.OnStored(Stored with { MissingChunk = Chunk with { Length = SnapshotChunk.MaxLength } });
+            call = Fetch()!;
+        }
+
+        Assert.All(lengths.Skip(20), length => Assert.InRange(length, minBytes, maxBytes));
+    }
+
     private SnapshotCall RequestFirstChunk()
     {
         Assert.True(IsAccepted(Fetch(after: Options.ResendTimeout)!, new ManifestReply(Manifest)));
