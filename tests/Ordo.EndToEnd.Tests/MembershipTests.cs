@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
@@ -16,11 +17,16 @@ namespace Ordo.EndToEnd.Tests;
 /// <summary>Tests membership changes in a running cluster.</summary>
 public sealed class MembershipTests(SharedMember shared)
 {
-    [Fact]
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
     [Part(TestPart.Variants)]
-    public async Task Replace_and_restart_recover_a_member_that_lost_its_disk()
+    public async Task Replace_and_restart_recover_a_member_that_lost_its_disk(bool usesEtcd)
     {
-        await using var cluster = await OrdoServeCluster.StartAsync(3);
+        await using var etcd = usesEtcd ? await EtcdTestCluster.StartAsync() : null;
+        await using var cluster = await OrdoServeCluster.StartAsync(3, prepare: cluster =>
+            etcd?.ConfigureAsOrdoBackend(cluster)
+        );
         for (var id = 1; id <= 3; id++)
         {
             var numbers = Enumerable
@@ -42,12 +48,17 @@ public sealed class MembershipTests(SharedMember shared)
         Assert.Equal(10, (await cluster.GetMemberClient(2).NextIdsAsync("invoices")).FirstIssuedId);
     }
 
-    [Fact]
-    public async Task Replaced_member_catches_up_after_the_others_have_discarded_their_entries()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Replaced_member_catches_up_after_the_others_have_discarded_their_entries(bool usesEtcd)
     {
+        await using var etcd = usesEtcd ? await EtcdTestCluster.StartAsync() : null;
         await using var cluster = await OrdoServeCluster.StartAsync(3, prepare: cluster =>
-            cluster.UseLongElectionTimeouts()
-        );
+        {
+            cluster.UseLongElectionTimeouts();
+            etcd?.ConfigureAsOrdoBackend(cluster);
+        });
 
         // The members take a snapshot at 16 MiB, and discard the entries that follow it.
         var options = new OrdoClientOptions
@@ -63,6 +74,11 @@ public sealed class MembershipTests(SharedMember shared)
                 .CreateAsync(new byte[1_000_000], cancellationToken: TestContext.Current.CancellationToken);
         }
 
+        if (etcd is not null)
+        {
+            await Eventually.TrueAsync("the log is trimmed", etcd.IsOrdoLogTrimmedAsync);
+        }
+
         await LoseDiskAsync(cluster, 3);
         (await RunClusterCommandAsync(cluster, "replace", "3")).AssertSuccess();
         cluster.StartMember(3);
@@ -74,9 +90,12 @@ public sealed class MembershipTests(SharedMember shared)
         );
     }
 
-    [Fact]
-    public async Task New_member_joins_as_a_learner_is_promoted_and_is_removed()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task New_member_joins_as_a_learner_is_promoted_and_is_removed(bool usesEtcd)
     {
+        await using var etcd = usesEtcd ? await EtcdTestCluster.StartAsync() : null;
         await using var cluster = await OrdoServeCluster.StartAsync(
             4,
             prepare: cluster =>
@@ -84,14 +103,15 @@ public sealed class MembershipTests(SharedMember shared)
                 // Use long election timeouts to keep the same leader. The test does not retry its commands, and sends
                 // them only to members 1 to 3.
                 cluster.SetConfigSection("election", new JsonObject { ["timeoutMin"] = "3s", ["timeoutMax"] = "4s" });
+                etcd?.ConfigureAsOrdoBackend(cluster);
                 cluster.LimitConfigToInitialMembers(count: 3);
             },
             membersToStart: 3
         );
         Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstIssuedId);
         var address = $"127.0.0.1:{cluster.GetMemberClient(4).PeerPort}";
-        (await RunClusterCommandAsync(cluster, "add", address)).AssertFailedWithOneErrorLine(
-            ExitCodes.Rejected,
+        (await RunClusterCommandAsync(cluster, "add", address, "--timeout", "3s")).AssertFailedWithOneErrorLine(
+            ExitCodes.Unavailable,
             $"No member answers at {address}"
         );
 
@@ -136,6 +156,50 @@ public sealed class MembershipTests(SharedMember shared)
     }
 
     [Fact]
+    [Part(TestPart.Variants)]
+    public async Task Add_waits_for_a_member_that_is_still_starting()
+    {
+        await using var cluster = await OrdoServeCluster.StartAsync(
+            2,
+            prepare: cluster => cluster.LimitConfigToInitialMembers(count: 1),
+            membersToStart: 1
+        );
+        var port = cluster.GetMemberClient(2).PeerPort;
+        using var listener = new TcpListener(IPAddress.Loopback, port);
+        listener.Start();
+        var add = RunClusterCommandAsync(cluster, "add", $"127.0.0.1:{port}", "--timeout", "1m");
+
+        // Let the first attempt fail before the member starts.
+        (await listener.AcceptSocketAsync(TestContext.Current.CancellationToken)).Dispose();
+        listener.Stop();
+        cluster.StartMember(2, "ordo-all.json");
+
+        Assert.Equal(["member 2 is a voter"], (await add).OutputLines);
+    }
+
+    [Fact]
+    public async Task On_etcd_a_dead_member_of_two_can_be_removed_but_the_survivor_cannot()
+    {
+        await using var etcd = await EtcdTestCluster.StartAsync();
+        await using var cluster = await OrdoServeCluster.StartAsync(2, prepare: cluster =>
+            etcd.ConfigureAsOrdoBackend(cluster)
+        );
+        await cluster.KillMemberAsync(2);
+        await cluster.GetMemberClient(1).WaitForUnreachablePeersAsync([2]);
+
+        var refusal = await cluster.GetMemberClient(1).SendAsync(HttpMethod.Delete, "v1/cluster/members/1");
+        Assert.Contains("no running voter", refusal.Body, StringComparison.Ordinal);
+        (await RunClusterCommandAsync(cluster, "remove", "2", "--yes")).AssertSuccess();
+
+        // The removed member reaches no peer, and learns of its removal from the log.
+        await cluster.KillMemberAsync(1);
+        await cluster
+            .StartMember(2)
+            .WaitForErrorLineAsync(line => line.Contains("was removed from the cluster", StringComparison.Ordinal));
+        Assert.False(await cluster.GetMemberClient(2).IsReadyAsync());
+    }
+
+    [Fact]
     public async Task Promote_reports_the_new_role_even_if_a_follower_lags()
     {
         await using var follower = await StartFakeMemberAsync(new FakeClusterService(isLeader: false));
@@ -170,11 +234,16 @@ public sealed class MembershipTests(SharedMember shared)
         }
     }
 
-    [Fact]
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
     [Part(TestPart.Variants)]
-    public async Task Member_rejoins_after_changing_its_address()
+    public async Task Member_rejoins_after_changing_its_address(bool usesEtcd)
     {
-        await using var cluster = await OrdoServeCluster.StartAsync(3);
+        await using var etcd = usesEtcd ? await EtcdTestCluster.StartAsync() : null;
+        await using var cluster = await OrdoServeCluster.StartAsync(3, prepare: cluster =>
+            etcd?.ConfigureAsOrdoBackend(cluster)
+        );
         await cluster.KillMemberAsync(3);
         var newPort = MemberPorts.AllocateBasePort(1);
         var path = Path.Combine(cluster.WorkingDirectory, "ordo.json");
@@ -191,6 +260,12 @@ public sealed class MembershipTests(SharedMember shared)
         using var movedMember = new MemberHttpClient(3, $"127.0.0.1:{newPort}");
         await Eventually.TrueAsync("the member is ready at its new address", movedMember.IsReadyAsync);
         Assert.Equal(1, (await movedMember.NextIdsAsync("invoices")).FirstIssuedId);
+        if (usesEtcd)
+        {
+            await movedMember.WaitForUnreachablePeersAsync([]);
+            return;
+        }
+
         var leader = await MemberHttpClient.WaitForLeaderIdAsync([
             cluster.GetMemberClient(1),
             cluster.GetMemberClient(2),
@@ -200,10 +275,15 @@ public sealed class MembershipTests(SharedMember shared)
         Assert.Equal(2, (await movedMember.NextIdsAsync("invoices")).FirstIssuedId);
     }
 
-    [Fact]
-    public async Task TLS_is_enabled_by_a_rolling_restart_and_then_required()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task TLS_is_enabled_by_a_rolling_restart_and_then_required(bool usesEtcd)
     {
-        await using var cluster = await OrdoServeCluster.StartAsync(3);
+        await using var etcd = usesEtcd ? await EtcdTestCluster.StartAsync() : null;
+        await using var cluster = await OrdoServeCluster.StartAsync(3, prepare: cluster =>
+            etcd?.ConfigureAsOrdoBackend(cluster)
+        );
         (
             await TestChildProcess.RunOrdoAsync(cluster.WorkingDirectory, "certs", "create", "--out", "certs")
         ).AssertSuccess();

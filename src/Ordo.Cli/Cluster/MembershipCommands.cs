@@ -45,8 +45,8 @@ internal static class MembershipCommands
     {
         var address = CliOptions.AddressArgument(
             "address",
-            "The peer address of the new member, which the other members connect to. Start the member "
-                + "before you run this command."
+            "The peer address of the new member, which the other members connect to. The command waits up to "
+                + "--timeout for the member to start."
         );
         var learner = new Option<bool>("--learner")
         {
@@ -65,9 +65,11 @@ internal static class MembershipCommands
         };
         command.SetAction(async parsed =>
         {
-            using var client = await parsed.ConnectAsync();
+            var connection = parsed.GetConnection();
+            using var client = await ConnectAsync(connection);
             var id = await client.Admin.AddMemberAsync($"{parsed.GetRequiredValue(address)}", parsed.GetValue(learner));
-            parsed.PrintResult(await WaitForNewRoleAsync(client, id), new Proto.AddMemberResponse { Id = (uint)id });
+            var role = await WaitForNewRoleAsync(client, id, connection.Timeout);
+            parsed.PrintResult(role, new Proto.AddMemberResponse { Id = (uint)id });
         });
         return command;
     }
@@ -78,10 +80,11 @@ internal static class MembershipCommands
         var command = new CliCommand(name, description, $"ordo cluster {name} 2") { member };
         command.SetAction(async parsed =>
         {
-            using var client = await parsed.ConnectAsync();
+            var connection = parsed.GetConnection();
+            using var client = await ConnectAsync(connection);
             var id = parsed.GetRequiredValue(member);
             await change(client.Admin, id);
-            parsed.PrintResult(await WaitForNewRoleAsync(client, id));
+            parsed.PrintResult(await WaitForNewRoleAsync(client, id, connection.Timeout));
         });
         return command;
     }
@@ -109,7 +112,7 @@ internal static class MembershipCommands
                 ConfirmRemoval(await ClusterProbe.FetchStatusAsync(connection), id);
             }
 
-            using var client = await ClientFactory.ConnectAsync(connection);
+            using var client = await ConnectAsync(connection);
             await client.Admin.RemoveMemberAsync(id);
             parsed.PrintResult(
                 $"member {id} was removed. Its data directory was kept, but the cluster no longer needs it."
@@ -117,6 +120,12 @@ internal static class MembershipCommands
         });
         return command;
     }
+
+    /// <summary>Fails quickly if no server listens, unless the user has set a timeout to wait for one.</summary>
+    private static async Task<OrdoClient> ConnectAsync(ConnectionSettings connection) =>
+        connection.Timeout is null
+            ? await ClientFactory.ConnectAsync(connection)
+            : ClientFactory.CreateForCommand(connection);
 
     private static void ConfirmRemoval(ClusterInfo cluster, int id)
     {
@@ -144,9 +153,12 @@ internal static class MembershipCommands
     /// and would report the old role.
     /// </param>
     /// <param name="id">The ID of the member.</param>
+    /// <param name="timeout">How long to wait for the member to come up, or null for the defaults.</param>
     /// <returns>A description of the new role.</returns>
-    private static async Task<string> WaitForNewRoleAsync(OrdoClient client, int id)
+    private static async Task<string> WaitForNewRoleAsync(OrdoClient client, int id, TimeSpan? timeout)
     {
+        var connectTimeout = timeout ?? MaxWaitForMemberToConnect;
+        var unreachableTimeout = timeout ?? UnreachableTimeout;
         var startedAt = Stopwatch.GetTimestamp();
         var (lastReportedAt, lastReachableAt) = (startedAt, startedAt);
         while (true)
@@ -159,13 +171,13 @@ internal static class MembershipCommands
                 );
             switch (member.Role)
             {
-                case MemberRole.Awaited when Stopwatch.GetElapsedTime(startedAt) > MaxWaitForMemberToConnect:
+                case MemberRole.Awaited when Stopwatch.GetElapsedTime(startedAt) > connectTimeout:
                     return $"member {id} can now rejoin. Start it with an empty data directory.";
                 case MemberRole.Refused:
                     throw new RequestFailedException(OrdoErrorCode.Rejected, member.Problem!);
                 case MemberRole.Learner:
                     return $"member {id} is a learner";
-                case MemberRole.Unreachable when Stopwatch.GetElapsedTime(lastReachableAt) > UnreachableTimeout:
+                case MemberRole.Unreachable when Stopwatch.GetElapsedTime(lastReachableAt) > unreachableTimeout:
                     throw new CommandException(
                         $"Member {id} belongs to the cluster, but cannot be reached. Check that member's log output. "
                             + "The member catches up automatically once it is reachable."

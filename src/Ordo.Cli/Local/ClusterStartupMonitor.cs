@@ -10,7 +10,7 @@ namespace Ordo.Cli.Local;
 /// </summary>
 /// <remarks>
 /// A member is ready only after a quorum has confirmed a read, so one ready member proves that a quorum exists.
-/// Counting running members would not prove it, because learners and members that use the etcd backend do not vote.
+/// Counting running members would not prove it, because learners do not vote, and etcd has a quorum of its own.
 /// </remarks>
 internal sealed class ClusterStartupMonitor(
     IReadOnlyList<ClusterFileMember> members,

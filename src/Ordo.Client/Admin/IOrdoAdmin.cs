@@ -187,7 +187,7 @@ public interface IOrdoAdmin
     /// <exception cref="ArgumentException">An argument is outside its limits.</exception>
     /// <exception cref="OrdoRejectedException">The change is not possible in the current configuration.</exception>
     /// <exception cref="OrdoUnavailableException">
-    /// Nothing was changed, for example because there is no leader.
+    /// Nothing was changed, for example because there is no leader or the member is still starting.
     /// </exception>
     /// <exception cref="OrdoOutcomeUnknownException">
     /// The change may have taken effect. Check <see cref="IOrdoClient.GetClusterAsync"/> before you repeat it.

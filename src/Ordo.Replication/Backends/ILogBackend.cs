@@ -106,8 +106,16 @@ public interface ILogBackend
     /// <summary>Returns why this member cannot change the cluster configuration now, or null if it can.</summary>
     Failure? CheckCanChangeMembership();
 
+    /// <summary>Returns why the cluster could not continue with these voters, or null if it could.</summary>
+    /// <param name="voters">The voters of a new configuration.</param>
+    /// <param name="unreachable">Those of the voters that this member has not heard from recently.</param>
+    Failure? CheckCanContinueWith(IReadOnlyList<MemberId> voters, IReadOnlyList<MemberId> unreachable);
+
     /// <summary>Proposes a cluster configuration. Returns false if the backend cannot accept a change now.</summary>
-    bool TryProposeConfiguration(ClusterConfiguration configuration);
+    bool TryProposeConfiguration(ConfigurationProposal proposal, OrdoState state);
+
+    /// <summary>Reports that the member has adopted a newer, committed cluster configuration.</summary>
+    void OnConfigurationApplied(ClusterConfiguration configuration) { }
 
     /// <summary>Whether this member knows that the given member has nearly caught up with the log.</summary>
     bool IsMemberCaughtUp(MemberId member);
@@ -144,21 +152,6 @@ public interface ILogBackendFactory
     /// the operator what to check.
     /// </summary>
     string DescribeBarrierTimeout(TimeSpan timeout);
-
-    /// <summary>
-    /// Returns the cluster configuration if this backend derives it from <paramref name="members"/> without contacting
-    /// them. Returns null if the members agree on the first configuration and store later changes in the log.
-    /// </summary>
-    /// <param name="clusterId">The ID of the cluster.</param>
-    /// <param name="members">The configured members.</param>
-    /// <param name="self">This member.</param>
-    /// <param name="directoryId">The ID of this member's data directory.</param>
-    ClusterConfiguration? CreateStaticConfiguration(
-        Guid clusterId,
-        IEnumerable<MemberId> members,
-        MemberId self,
-        Guid directoryId
-    );
 
     ILogBackend Create(LogBackendSetup setup);
 }

@@ -267,10 +267,19 @@ internal sealed class RaftLogBackend : ILogBackend
         return new Failure(FailureKind.Unavailable, reason);
     }
 
-    public bool TryProposeConfiguration(ClusterConfiguration configuration)
+    public Failure? CheckCanContinueWith(IReadOnlyList<MemberId> voters, IReadOnlyList<MemberId> unreachable) =>
+        voters.Count - unreachable.Count > voters.Count / 2
+            ? null
+            : new Failure(
+                FailureKind.Rejected,
+                $"The change would leave the cluster without a quorum of its {voters.Count} voters. "
+                    + $"Start the unreachable members first: {string.Join(", ", unreachable)}."
+            );
+
+    public bool TryProposeConfiguration(ConfigurationProposal proposal, OrdoState state)
     {
         var command = new ByteWriter();
-        ClusterConfigurationCodec.WriteLogEntry(command, configuration);
+        ClusterConfigurationCodec.WriteLogEntry(command, proposal.Configuration);
         return Raft.TryProposeMembershipChange(_selfId, command.ToArray());
     }
 

@@ -1,4 +1,3 @@
-using Ordo.Primitives;
 using Ordo.Raft;
 
 namespace Ordo.Replication;
@@ -19,13 +18,6 @@ public sealed class RaftLogBackendFactory : ILogBackendFactory
     public string DescribeBarrierTimeout(TimeSpan timeout) =>
         $"No quorum answered this member within {timeout.TotalMilliseconds} ms, so the member cannot serve requests. "
         + "GET /v1/cluster shows which other members it can reach.";
-
-    public ClusterConfiguration? CreateStaticConfiguration(
-        Guid clusterId,
-        IEnumerable<MemberId> members,
-        MemberId self,
-        Guid directoryId
-    ) => null;
 
     public ILogBackend Create(LogBackendSetup setup) => new RaftLogBackend(setup);
 }

@@ -12,8 +12,8 @@ public static class ClusterRestore
     public const long SnapshotTerm = 1;
 
     /// <summary>
-    /// Prepares the state for a new cluster, and returns that cluster's configuration. With Raft, all members except
-    /// the first are waiting to join.
+    /// Prepares the state for a new cluster, and returns that cluster's configuration. All members except the first
+    /// are waiting to join.
     /// </summary>
     /// <param name="state">The state of the backup. This method modifies it in place.</param>
     /// <param name="firstMember">The member that starts with the restored data.</param>
@@ -36,25 +36,13 @@ public static class ClusterRestore
     {
         newGuid ??= Guid.NewGuid;
         List<MemberId> others = [.. otherMembers.Select(number => new MemberId(number))];
-
-        // Some log backends, such as etcd, let each member derive the cluster configuration from its settings. Such a
-        // static configuration is not stored in the replicated state.
-        var members = new ByteWriter();
-        var configuration = logBackend?.CreateStaticConfiguration(
-            newGuid(),
-            [firstMember, .. others],
-            firstMember,
-            newGuid()
-        );
-        if (configuration is null)
+        var configuration = CreateInitialConfiguration(firstMember, others, newGuid) with
         {
-            configuration = CreateInitialConfiguration(firstMember, others, newGuid) with
-            {
-                RequiresPeerTls = isSecure,
-            };
-            ClusterConfigurationCodec.WriteLogEntry(members, configuration);
-        }
-
+            RequiresPeerTls = isSecure,
+            LogBackendName = logBackend?.Name ?? ClusterConfiguration.DefaultLogBackendName,
+        };
+        var members = new ByteWriter();
+        ClusterConfigurationCodec.WriteLogEntry(members, configuration);
         state.PrepareForRestoredCluster(members.WrittenSpan, now.ToUnixTimeMilliseconds());
         return configuration;
     }

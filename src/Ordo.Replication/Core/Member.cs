@@ -30,9 +30,6 @@ public sealed class Member
     private const string BehindMessage =
         "This member has not caught up with the others. If that lasts, check its disk, processor and network.";
 
-    private const string AdminPermissionLostMessage =
-        "The user who sent the request no longer has the admin permission. Nothing was changed.";
-
     private readonly MemberOptions _options;
     private readonly ProposalQueue _proposals;
     private readonly LinearizableReadQueue _reads;
@@ -100,7 +97,7 @@ public sealed class Member
         _logRetention = new LogRetention(recovered.RaftState.SnapshotIndex);
         _ownEntry = Configuration.FindMember(options.RaftOptions.Self);
         _budgetProposer = new MemoryBudgetProposer(options.MaxBudgetBytes);
-        _stateHashChecker = new StateHashChecker { ParticipatingMemberCount = HashCheckMemberCount };
+        _stateHashChecker = new StateHashChecker { ParticipatingMemberCount = Configuration.Voters.Count };
         Incarnation = recovered.IncarnationRecord.Incarnation;
         FlushedRecordNumber = recovered.IncarnationRecord.RecordNumber;
         _snapshotFeatureLevel = State.ClusterFeatureLevel;
@@ -131,7 +128,7 @@ public sealed class Member
     public ulong FlushedRecordNumber { get; private set; }
     public LogIndex AppliedIndex { get; private set; }
 
-    /// <summary>The latest cluster configuration that this member has applied.</summary>
+    /// <summary>The latest committed cluster configuration that this member has adopted.</summary>
     public ClusterConfiguration Configuration => _membershipManager.Configuration;
 
     /// <summary>The replicated state. Only the thread that calls <see cref="Step"/> may access it.</summary>
@@ -318,13 +315,6 @@ public sealed class Member
 
     private Instant Now => _stepTime.Now;
 
-    /// <summary>
-    /// The number of members that compare their state hashes. These are the voters, or all members if the log backend
-    /// uses no voters.
-    /// </summary>
-    private int HashCheckMemberCount =>
-        Configuration.Voters.Count is > 0 and var voters ? voters : Configuration.Members.Count;
-
     private void HandleInput(MemberInput input)
     {
         switch (input)
@@ -361,17 +351,14 @@ public sealed class Member
                 _membershipManager.OnPeerDisconnected(connection.Peer);
                 break;
             case HandshakeReceivedInput received:
-                _membershipManager.OnHandshake(received.Handshake, Now);
-                _membershipManager.ProposeAutomaticChange(LogBackend, State.ClusterFeatureLevel, Now);
+                HandleHandshake(received.Handshake);
                 break;
             case MembershipChangeInput change
                 when LogBackend.CheckCanChangeMembership() is null
                     && !State.AccessControl.IsAllowed(change.Principal, Permission.Admin, ""):
-                // The sender is no longer an admin. Checking the local state is sufficient, because only the leader
-                // proposes membership changes, and its state contains every acknowledged revocation.
-                _effects.CommandFailures.Add(
-                    (change.Callback, new Failure(FailureKind.Rejected, AdminPermissionLostMessage))
-                );
+                // The sender is no longer an admin. The state of a leader contains every acknowledged revocation.
+                // Without a leader, the change is a command, whose permission is checked again when it is applied.
+                _effects.CommandFailures.Add((change.Callback, ConfigurationProposal.PermissionLost));
                 break;
             case MembershipChangeInput change:
                 _membershipManager.HandleChangeRequest(change, LogBackend, State, Now, _effects);
@@ -540,6 +527,19 @@ public sealed class Member
         }
     }
 
+    private void HandleHandshake(Handshake handshake)
+    {
+        // With an external log, no leader offers a snapshot. A member that has missed changes must learn from the
+        // handshake which peers it can ask. Its own proposals have no effect until its state has caught up.
+        if (!_options.LogBackend.StoresLogLocally && handshake.SenderConfiguration is { } configuration)
+        {
+            AdoptConfigurationIfNewer(configuration);
+        }
+
+        _membershipManager.OnHandshake(handshake, Now);
+        _membershipManager.ProposeAutomaticChange(LogBackend, State, Now);
+    }
+
     private void HandlePeerStatus(MemberId from, MemberStatus status)
     {
         Metadata = Metadata.WithPeerIncarnationRecord(from, status.LastFlushedRecord);
@@ -553,7 +553,7 @@ public sealed class Member
         _lagDetector.OnPeerApplied(status.AppliedIndex, Now);
         _appliedIndexAtPeerStatus[from] = AppliedIndex;
         _membershipManager.RecordMemberSeen(from, Now);
-        if (entry.IsVoter || Configuration.Voters.Count == 0)
+        if (entry.IsVoter)
         {
             _stateHashChecker.HandlePeerHash(from, status.AppliedIndex, status.StateHash, AppliedIndex, State);
         }
@@ -596,7 +596,13 @@ public sealed class Member
         }
 
         var users = State.AccessControl.Users;
+        var configuration = State.EncodedClusterConfiguration;
         var applied = State.Apply(entry.Command.Span, _effects.Events);
+        if (!configuration.Equals(State.EncodedClusterConfiguration))
+        {
+            UpdateClusterConfiguration();
+        }
+
         if (!ReferenceEquals(users, State.AccessControl.Users))
         {
             // The users have changed. Save the commit index, so that a restarted member can apply the change without a
@@ -641,17 +647,19 @@ public sealed class Member
     }
 
     /// <summary>Adopts the cluster configuration in the state, if it is newer.</summary>
-    private void UpdateClusterConfiguration()
+    private void UpdateClusterConfiguration() => AdoptConfigurationIfNewer(ReadClusterConfiguration(State, _options));
+
+    private void AdoptConfigurationIfNewer(ClusterConfiguration configuration)
     {
-        var configuration = ReadClusterConfiguration(State, _options);
         if (configuration.Version <= Configuration.Version)
         {
             return;
         }
 
         _ownEntry = configuration.FindMember(_options.RaftOptions.Self);
+        LogBackend.OnConfigurationApplied(configuration);
         _membershipManager.OnConfigurationApplied(configuration, State.Position, _effects);
-        _stateHashChecker.ParticipatingMemberCount = HashCheckMemberCount;
+        _stateHashChecker.ParticipatingMemberCount = Configuration.Voters.Count;
         foreach (
             var removed in _peerStatuses
                 .Keys.Where(member => configuration.Members.All(entry => entry.Id != member))
@@ -820,7 +828,7 @@ public sealed class Member
         }
 
         ReleaseLog(canRetain: true);
-        _membershipManager.ProposeAutomaticChange(LogBackend, State.ClusterFeatureLevel, Now);
+        _membershipManager.ProposeAutomaticChange(LogBackend, State, Now);
         var status = new MemberStatus(
             Role,
             AppliedIndex,

@@ -45,7 +45,7 @@ public sealed record PeerDisconnectedInput(MemberId Peer) : MemberInput;
 /// <summary>A handshake has arrived from an active peer, or from one that waits to join or to be replaced.</summary>
 public sealed record HandshakeReceivedInput(Handshake Handshake) : MemberInput;
 
-/// <summary>A request to change the membership. It completes when the leader has applied the change.</summary>
+/// <summary>A request to change the membership. It completes when this member has applied the change.</summary>
 public sealed record MembershipChangeInput(ICommandCallback Callback, MembershipChange Change, Principal Principal)
     : MemberInput
 {

@@ -20,9 +20,7 @@ internal sealed class StateHashChecker
     private readonly HashSet<MemberId> _mismatchingPeers = [];
     private LogIndex _nextCheckIndex = NoPendingCheckIndex;
 
-    /// <summary>
-    /// How many members compare hashes. Raft counts only voters. The etcd backend has no voters and counts all members.
-    /// </summary>
+    /// <summary>How many members compare hashes. Only voters do.</summary>
     public required int ParticipatingMemberCount { get; set; }
 
     public void HandlePeerHash(MemberId from, LogIndex peerIndex, StateHash hash, LogIndex localIndex, OrdoState state)

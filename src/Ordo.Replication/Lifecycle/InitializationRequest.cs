@@ -80,10 +80,10 @@ public abstract record ExternalLogState
     /// <param name="Location">A description that is equal on two members only if they use the same log.</param>
     public sealed record Empty(string Location) : ExternalLogState;
 
-    /// <summary>The log belongs to a cluster that this member may join.</summary>
-    public sealed record Joinable(Guid ClusterId, string AdminTokenHash) : ExternalLogState;
+    /// <summary>The log belongs to a cluster.</summary>
+    public sealed record InUse(Guid ClusterId) : ExternalLogState;
 
-    /// <summary>The log is not empty, and this member cannot join it.</summary>
+    /// <summary>The log is not empty, but holds no cluster that this version can use.</summary>
     public sealed record Occupied(string Reason) : ExternalLogState;
 
     /// <summary>The log could not be read.</summary>

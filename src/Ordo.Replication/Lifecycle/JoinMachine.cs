@@ -82,6 +82,9 @@ public sealed class JoinMachine
     /// <summary>The identity of the directory. The caller must save a change before acting on it.</summary>
     public DirectoryIdentity Identity { get; private set; }
 
+    /// <summary>The log backend in the member's settings. A new directory joins only a cluster that uses it.</summary>
+    public string LogBackendName { get; init; } = ClusterConfiguration.DefaultLogBackendName;
+
     public DirectoryState State { get; private set; }
 
     /// <summary>
@@ -208,7 +211,7 @@ public sealed class JoinMachine
             && offered.FindByDirectoryId(Identity.DirectoryId) is not null
         )
         {
-            if (ValidateMemberList(offered, _configuredMemberIds) is { } error)
+            if ((ValidateLogBackend(offered) ?? ValidateMemberList(offered, _configuredMemberIds)) is { } error)
             {
                 return new HandshakeRejection(error);
             }
@@ -325,8 +328,8 @@ public sealed class JoinMachine
 
     private static HandshakeRejection CreateCorruptRejection(MemberId member) =>
         new(
-            $"The directory that holds the data of member {member} is corrupt. The member is waiting for the leader "
-                + "to let it rejoin with an empty directory. The member will then copy the data from the leader "
+            $"The directory that holds the data of member {member} is corrupt. The member is waiting for the cluster "
+                + "to let it rejoin with an empty directory. The member will then copy the data from the others "
                 + "automatically.",
             IsTransient: true,
             ShouldNotifyLeader: true
@@ -346,6 +349,12 @@ public sealed class JoinMachine
                 + $"{FormatMemberIds(configuration.Members.Select(entry => entry.Id))}, but the settings list "
                 + $"{FormatMemberIds(members)}. Add the missing members to the settings.";
 
+    private string? ValidateLogBackend(ClusterConfiguration configuration) =>
+        configuration.LogBackendName == LogBackendName
+            ? null
+            : $"Cluster {configuration.ClusterId} uses the log backend '{configuration.LogBackendName}', but member "
+                + $"{Identity.Member} uses '{LogBackendName}'. Restart that member with the settings of the cluster.";
+
     internal static string FormatMemberIds(IEnumerable<MemberId> members) =>
         string.Join(", ", members.Select(member => member.Value).Order());
 
@@ -364,14 +373,7 @@ public sealed class JoinMachine
             return;
         }
 
-        // With an external log, a configuration does not hold the directory IDs of the sender's peers.
-        var listsDirectories = configuration.LogBackendName == ClusterConfiguration.DefaultLogBackendName;
-        if (!listsDirectories && HasAcceptedProposalFor(configuration))
-        {
-            return;
-        }
-
-        var hasLostData = listsDirectories && configuration[Identity.Member.Value] is { IsWaitingToJoin: false };
+        var hasLostData = configuration[Identity.Member.Value] is { IsWaitingToJoin: false };
         State = hasLostData ? DirectoryState.DataLost : DirectoryState.Uninitialized;
         if (configuration.ClusterId != Identity.DiscoveredClusterId)
         {
@@ -410,7 +412,7 @@ public sealed class JoinMachine
         if (entry.IsWaitingToJoin)
         {
             return new HandshakeRejection(
-                $"Member {handshake.From} is waiting for the leader to let it join the cluster.",
+                $"Member {handshake.From} is waiting for the cluster to let it join.",
                 IsTransient: true,
                 ShouldNotifyLeader: true
             );

@@ -10,18 +10,16 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
     private string Directory => options.DataDirectory;
 
     private string JoinAdvice =>
-        options.LogBackend.StoresLogLocally
-            ? $"To join an existing cluster, run 'ordo cluster replace {self.Id}', or 'ordo cluster add' for a new "
-                + "member."
-            : $"To join an existing cluster, use its {options.LogBackend.Name} settings and an unused member ID.";
+        $"To join an existing cluster, run 'ordo cluster replace {self.Id}', or 'ordo cluster add' for a new member.";
 
     public string DescribeContact(Guid clusterId) =>
         $"Member {self.Id} has been in contact with the existing cluster {clusterId}, and a new cluster would repeat "
         + $"its numbers. {JoinAdvice}";
 
-    public string DescribeLogOfOtherCluster(Guid clusterId) =>
-        $"Member {self.Id} began to initialize a cluster, but its log in {options.LogBackend.Name} now belongs to "
-        + $"another cluster, {clusterId}. Give each cluster a key prefix of its own.";
+    public string DescribeLogInUse(Guid clusterId) =>
+        $"The key prefix in {options.LogBackend.Name} holds cluster {clusterId}, which the data directory of member "
+        + $"{self.Id} does not belong to. {JoinAdvice} A new cluster needs an unused prefix "
+        + $"({options.LogBackend.Name}:prefix).";
 
     /// <summary>Describes the settings that all members of a new cluster share. Members compare this text.</summary>
     public string DescribeSharedSettings(ExternalLogState? externalLog)
@@ -42,11 +40,10 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
             DirectoryState.Uninitialized when machine.Identity.DiscoveredClusterId != Guid.Empty =>
                 $"This member does not belong to cluster {machine.Identity.DiscoveredClusterId} yet. If it has run "
                     + "before, check the path of its data directory. "
-                    + (
-                        options.LogBackend.StoresLogLocally
-                            ? $"To add it, run 'ordo cluster add {self.PeerAddress}'."
-                            : JoinAdvice
-                    ),
+                    + $"To add it, run 'ordo cluster add {self.PeerAddress}'.",
+            DirectoryState.Uninitialized when externalLog is ExternalLogState.InUse log => DescribeLogInUse(
+                log.ClusterId
+            ),
 
             // Initialization comes last, because it repeats the numbers of a cluster that existed before.
             DirectoryState.Uninitialized =>

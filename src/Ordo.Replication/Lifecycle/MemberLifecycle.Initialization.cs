@@ -81,17 +81,9 @@ public sealed partial class MemberLifecycle
         }
 
         _externalLog = state;
-        if (state is ExternalLogState.Joinable log)
+        if (state is ExternalLogState.InUse log && log.ClusterId == identity.AcceptedProposal?.ClusterId)
         {
-            if (identity.AcceptedProposal is { } proposal && proposal.ClusterId != log.ClusterId)
-            {
-                _externalLog = new ExternalLogState.Occupied(_messages.DescribeLogOfOtherCluster(log.ClusterId));
-            }
-            else
-            {
-                var configuration = CreateStaticConfiguration(log.ClusterId, log.AdminTokenHash)!;
-                UpdateJoinState(now, () => _joinMachine.JoinCluster(configuration));
-            }
+            JoinNewCluster(identity.AcceptedProposal, now);
         }
 
         _status = CreateStatus();
@@ -153,15 +145,7 @@ public sealed partial class MemberLifecycle
                 StartRound(initialization, offer, now);
                 break;
             case InitializationStep.Commit { Proposal: var proposal } when Options.LogBackend.StoresLogLocally:
-                var configuration = ClusterConfiguration.CreateInitial(proposal.ClusterId, proposal.DirectoryIds) with
-                {
-                    RequiresPeerTls = Options.SupportsPeerTls,
-                    AdminTokenHash = proposal.AdminTokenHash,
-                };
-                UpdateJoinState(now, () => _joinMachine.JoinCluster(configuration));
-
-                // The peers learn of the commit from this member's next handshake.
-                Effects.Enqueue(new LifecycleEffect.ReconnectToPeers(ClosesInboundConnections: false));
+                JoinNewCluster(proposal, now);
                 break;
             case InitializationStep.Commit commit:
                 initialization.HasRequestedExternalLog = true;
@@ -174,6 +158,22 @@ public sealed partial class MemberLifecycle
             case InitializationStep.Refuse refusal:
                 Complete(initialization, new(InitializationOutcome.Refused, refusal.Reason));
                 break;
+        }
+    }
+
+    private void JoinNewCluster(ClusterProposal proposal, Instant now)
+    {
+        var configuration = ClusterConfiguration.CreateInitial(proposal.ClusterId, proposal.DirectoryIds) with
+        {
+            RequiresPeerTls = Options.SupportsPeerTls,
+            AdminTokenHash = proposal.AdminTokenHash,
+            LogBackendName = Options.LogBackend.Name,
+        };
+        UpdateJoinState(now, () => _joinMachine.JoinCluster(configuration));
+        if (!IsClosedToPeers)
+        {
+            // The peers learn of the commit from this member's next handshake.
+            Effects.Enqueue(new LifecycleEffect.ReconnectToPeers(ClosesInboundConnections: false));
         }
     }
 
@@ -206,6 +206,7 @@ public sealed partial class MemberLifecycle
                 Refusal = _messages.DescribeContact(identity.DiscoveredClusterId),
             },
             _ when IsShuttingDown => report with { WaitReason = $"Member {_self.Id} is stopping." },
+            ExternalLogState.InUse log => report with { Refusal = _messages.DescribeLogInUse(log.ClusterId) },
             ExternalLogState.Occupied log => report with { Refusal = log.Reason },
             ExternalLogState.Unavailable log => report with
             {

@@ -56,7 +56,6 @@ public sealed partial class MemberLifecycle
     /// <exception cref="MemberInvariantException">
     /// The directory conflicts with <paramref name="options"/>. For example, it was created for another log backend.
     /// </exception>
-    /// <exception cref="IOException">The directory cannot be written.</exception>
     public MemberLifecycle(LifecycleOptions options, MemberDirectory directory, MemberEnvironment environment)
     {
         Options = options;
@@ -76,16 +75,7 @@ public sealed partial class MemberLifecycle
         _externalLog = options.LogBackend.StoresLogLocally
             ? null
             : new ExternalLogState.Unavailable($"{options.LogBackend.Name} has not answered yet.");
-        if (
-            identity.Configuration is { } stored
-            && CreateStaticConfiguration(stored.ClusterId, stored.AdminTokenHash) is { } configuration
-        )
-        {
-            identity = identity with { Configuration = configuration };
-        }
-
-        _joinMachine = new JoinMachine(MemberIds, identity);
-        SaveIdentityIfChanged();
+        _joinMachine = CreateJoinMachine();
         _status = CreateStatus();
     }
 
@@ -124,11 +114,7 @@ public sealed partial class MemberLifecycle
         }
 
         NotifyOfDirectoryState();
-        if (Options.LogBackend.StoresLogLocally || !_isNewDirectory)
-        {
-            Effects.Enqueue(new LifecycleEffect.ConnectToPeers(_joinMachine.Identity.Configuration));
-        }
-
+        Effects.Enqueue(new LifecycleEffect.ConnectToPeers(_joinMachine.Identity.Configuration));
         EnterPhase(MemberPhase.WaitingForCluster, _isListeningForCluster ? now + Options.DiscoveryPeriod : null);
         FollowDirectoryState(now);
     }
@@ -492,7 +478,7 @@ public sealed partial class MemberLifecycle
             return;
         }
 
-        _joinMachine = new JoinMachine(MemberIds, _directory.Identity);
+        _joinMachine = CreateJoinMachine();
         _isNewDirectory = true;
         _corruption = null;
         Progress.OnDirectoryReset();
@@ -566,17 +552,6 @@ public sealed partial class MemberLifecycle
         }
     }
 
-    private ClusterConfiguration? CreateStaticConfiguration(Guid clusterId, string adminTokenHash)
-    {
-        var configuration = Options
-            .LogBackend.CreateStaticConfiguration(clusterId, MemberIds, _self.Id, _directory.Identity.DirectoryId)
-            ?.WithDefaultAddresses(Options.Members);
-        return configuration is null
-            ? null
-            : configuration with
-            {
-                AdminTokenHash = adminTokenHash,
-                RequiresPeerTls = Options.SupportsPeerTls,
-            };
-    }
+    private JoinMachine CreateJoinMachine() =>
+        new(MemberIds, _directory.Identity) { LogBackendName = Options.LogBackend.Name };
 }

@@ -7,7 +7,7 @@ namespace Ordo.Replication;
 /// <param name="DirectoryId">
 /// The ID of the member's data directory, or <see cref="Guid.Empty"/> until the member joins with a new one.
 /// </param>
-/// <param name="IsVoter">Whether the member counts in elections and commits.</param>
+/// <param name="IsVoter">Whether this is a full member. With Raft, it counts in elections and commits.</param>
 /// <param name="ShouldBeVoter">Whether the member is a voter, or is promoted as soon as it has caught up.</param>
 /// <param name="PeerAddress">
 /// The <c>host:port</c> for other members. If empty, the address comes from the member list in the startup options.
@@ -55,9 +55,6 @@ public sealed record ClusterConfiguration(
     /// </summary>
     public string AdminTokenHash { get; init; } = "";
 
-    /// <summary>
-    /// The members that vote. The list is empty if an external backend, such as etcd, stores the log.
-    /// </summary>
     public IReadOnlyList<MemberId> Voters => [.. Members.Where(entry => entry.IsVoter).Select(entry => entry.Id)];
 
     /// <summary>Returns the peers that the given member connects to. Learners do not connect to each other.</summary>

@@ -25,12 +25,12 @@ public abstract record MembershipChange(int MemberNumber)
 }
 
 /// <summary>
-/// Holds the current cluster configuration and, on the leader, proposes changes to it one at a time (Ongaro,
-/// "Consensus: Bridging Theory and Practice", chapter 4).
+/// Holds the current cluster configuration, and proposes changes to it one at a time (Ongaro, "Consensus: Bridging
+/// Theory and Practice", chapter 4). With Raft, only the leader proposes. With an external log, every member does.
 /// </summary>
 /// <remarks>
 /// A replaced member first waits to join, then becomes a learner, and finally becomes a voter. Each stage is committed
-/// as a configuration, so a new leader can continue the process. The old directory loses its vote before the new one
+/// as a configuration, so another member can continue the process. The old directory loses its vote before the new one
 /// joins, so two directories with the same member number never both count toward a quorum.
 /// </remarks>
 /// <param name="isSecure">Whether this member can use TLS on peer connections.</param>
@@ -50,19 +50,16 @@ internal sealed class MembershipManager(
     private const string ChangeInProgressMessage =
         "Another membership change is in progress. Check 'ordo cluster status', and retry when that change has "
         + "finished.";
-    private const string LeaderChangedMessage =
-        "The leader changed, so the outcome of the membership change is unknown. Check 'ordo cluster status'.";
 
     private readonly Dictionary<int, (Handshake Handshake, Instant ReceivedAt)> _lastHandshakeByMemberNumber = [];
     private readonly Dictionary<MemberId, Instant> _lastSeenAtByMember = [];
     private readonly Dictionary<MemberId, int> _maxFeatureLevelByMember = [];
-    private ICommandCallback? _pendingChangeCallback;
-    private long _proposedConfigurationVersion;
+    private ConfigurationProposal? _proposal;
 
     /// <summary>The latest configuration that this member has applied.</summary>
     public ClusterConfiguration Configuration { get; private set; } = configuration;
 
-    private bool IsChangeInProgress => _proposedConfigurationVersion > Configuration.Version;
+    private bool IsChangeInProgress => _proposal is { IsPending: true };
 
     public void OnHandshake(Handshake handshake, Instant now)
     {
@@ -108,23 +105,22 @@ internal sealed class MembershipManager(
     public void HandleChangeRequest(
         MembershipChangeInput request,
         ILogBackend log,
-        IStateView state,
+        OrdoState state,
         Instant now,
         MemberEffects effects
     )
     {
-        if (log.CheckCanChangeMembership() is { } failure)
+        if ((log.CheckCanChangeMembership() ?? CheckLearnerIsCaughtUp(request.Change, log)) is { } failure)
         {
             effects.CommandFailures.Add((request.Callback, failure));
             return;
         }
 
-        // A new member must support the leader's highest feature level. The cluster's current level is not enough,
+        // A new member must support this member's highest feature level. The cluster's current level is not enough,
         // because any member may already have proposed to raise it.
         var (next, error) = IsChangeInProgress
             ? (null, ChangeInProgressMessage)
-            : PlanChange(request.Change, log, maxFeatureLevel, now);
-        error ??= next is null ? null : ValidateConfiguration(next, now);
+            : PlanChange(request.Change, maxFeatureLevel, now);
         if (error is not null)
         {
             effects.CommandFailures.Add((request.Callback, new Failure(FailureKind.Rejected, error)));
@@ -134,72 +130,64 @@ internal sealed class MembershipManager(
             // The configuration already matches the request.
             effects.CommandResults.Add((request.Callback, CommandResult.Ok(), state.Position));
         }
-        else if (TryProposeConfiguration(next, log))
+        else if (ValidateConfiguration(next, log, now) is { } invalid)
         {
-            _pendingChangeCallback = request.Callback;
+            effects.CommandFailures.Add((request.Callback, invalid));
         }
-        else
+        else if (!TryPropose(new ConfigurationProposal(next, request), log, state))
         {
-            effects.CommandFailures.Add(
-                (
-                    request.Callback,
-                    new Failure(
-                        FailureKind.Unavailable,
-                        "The leader cannot accept a membership change now. Retry " + "after a moment."
-                    )
-                )
-            );
+            const string reason = "The log cannot accept a membership change now. Retry after a moment.";
+            effects.CommandFailures.Add((request.Callback, new Failure(FailureKind.Unavailable, reason)));
         }
     }
 
     /// <summary>
-    /// Proposes the next change that needs no operator, if this member is the leader. Such a change replaces a corrupt
+    /// Proposes the next change that needs no operator, if this member may propose. Such a change replaces a corrupt
     /// member, lets a member join, promotes one, or makes TLS mandatory.
     /// </summary>
-    public void ProposeAutomaticChange(ILogBackend log, int level, Instant now)
+    public void ProposeAutomaticChange(ILogBackend log, OrdoState state, Instant now)
     {
         if (
             log.CheckCanChangeMembership() is null
             && !IsChangeInProgress
-            && PlanAutomaticChange(log, level, now) is { } next
+            && PlanAutomaticChange(log, state.ClusterFeatureLevel, now) is { } next
         )
         {
-            TryProposeConfiguration(next, log);
+            TryPropose(new ConfigurationProposal(next, request: null), log, state);
         }
     }
 
-    /// <summary>Adopts an applied configuration, and completes the request that proposed it.</summary>
+    /// <summary>Adopts an applied configuration, and completes the pending request.</summary>
     public void OnConfigurationApplied(ClusterConfiguration configuration, ulong position, MemberEffects effects)
     {
         Configuration = configuration;
         effects.NewConfiguration = configuration;
-        if (_pendingChangeCallback is { } callback && !IsChangeInProgress)
-        {
-            effects.CommandResults.Add((callback, CommandResult.Ok(), position));
-            _pendingChangeCallback = null;
-        }
+        _proposal?.OnConfigurationApplied(configuration, position, effects);
     }
 
     /// <summary>
     /// Fails the pending membership request after the leader or the term has changed. The caller gets "outcome
     /// unknown".
     /// </summary>
-    public void OnLeaderChanged(MemberEffects effects)
+    public void OnLeaderChanged(MemberEffects effects) => _proposal?.Abandon(effects);
+
+    private bool TryPropose(ConfigurationProposal proposal, ILogBackend log, OrdoState state)
     {
-        _proposedConfigurationVersion = 0;
-        if (_pendingChangeCallback is { } callback)
-        {
-            effects.CommandFailures.Add((callback, new Failure(FailureKind.OutcomeUnknown, LeaderChangedMessage)));
-            _pendingChangeCallback = null;
-        }
+        _proposal = log.TryProposeConfiguration(proposal, state) ? proposal : null;
+        return IsChangeInProgress;
     }
 
-    private bool TryProposeConfiguration(ClusterConfiguration next, ILogBackend log)
-    {
-        var isProposed = log.TryProposeConfiguration(next);
-        _proposedConfigurationVersion = isProposed ? next.Version : _proposedConfigurationVersion;
-        return isProposed;
-    }
+    /// <summary>Fails a premature promotion as unavailable, so that the client retries until its timeout.</summary>
+    private Failure? CheckLearnerIsCaughtUp(MembershipChange change, ILogBackend log) =>
+        change is MembershipChange.PromoteLearner
+        && Configuration[change.MemberNumber] is { ShouldBeVoter: false } learner
+        && !IsCaughtUpPeer(learner.Id, log)
+            ? new Failure(
+                FailureKind.Unavailable,
+                $"Member {learner.Id} is not known to have the newest entries. "
+                    + "Promote it through a voter once 'ordo cluster status' shows that it has caught up."
+            )
+            : null;
 
     private ClusterConfiguration? PlanAutomaticChange(ILogBackend log, int level, Instant now)
     {
@@ -238,9 +226,9 @@ internal sealed class MembershipManager(
 
             if (
                 entry is { IsWaitingToJoin: false, IsVoter: false, ShouldBeVoter: true }
-                && log.IsMemberCaughtUp(entry.Id)
+                && IsCaughtUpPeer(entry.Id, log)
                 && Configuration.WithMember(entry with { IsVoter = true }) is var next
-                && ValidateQuorumIsReachable(next, now) is null
+                && CheckVotersAreReachable(next, log, now) is null
             )
             {
                 return next;
@@ -276,7 +264,7 @@ internal sealed class MembershipManager(
         Configuration.Members.All(entry => !entry.IsWaitingToJoin && entry.IsVoter == entry.ShouldBeVoter)
         && 2 * replaced.Membership.Voters.Count(voter => voter == self || log.IsMemberCaughtUp(voter))
             > replaced.Membership.Voters.Count
-        && ValidateConfiguration(replaced, now) is null;
+        && ValidateConfiguration(replaced, log, now) is null;
 
     /// <summary>
     /// Returns the configuration in which a member has no vote and waits to join with a new directory.
@@ -308,7 +296,6 @@ internal sealed class MembershipManager(
     /// </summary>
     private (ClusterConfiguration? NextConfiguration, string? Error) PlanChange(
         MembershipChange change,
-        ILogBackend log,
         int level,
         Instant now
     )
@@ -332,11 +319,6 @@ internal sealed class MembershipManager(
         {
             MembershipChange.PromoteLearner when entry.ShouldBeVoter => (null, null),
             MembershipChange.PromoteLearner when CheckCapacity(entry) is { } refusal => (null, refusal),
-            MembershipChange.PromoteLearner when !log.IsMemberCaughtUp(entry.Id) => (
-                null,
-                $"Member {number} lacks the newest entries. "
-                    + "Promote it once 'ordo cluster status' shows that it has caught up."
-            ),
             MembershipChange.PromoteLearner => (
                 Configuration.WithMember(entry with { IsVoter = true, ShouldBeVoter = true }),
                 null
@@ -425,29 +407,29 @@ internal sealed class MembershipManager(
     }
 
     /// <summary>Returns why a configuration cannot take effect, or null if it can.</summary>
-    private string? ValidateConfiguration(ClusterConfiguration next, Instant now)
+    private Failure? ValidateConfiguration(ClusterConfiguration next, ILogBackend log, Instant now)
     {
         if (next.Version > IncarnationRecord.MaxGeneration)
         {
-            return $"The cluster has reached the limit of {IncarnationRecord.MaxGeneration} configuration changes. "
-                + "To change the members again, take a backup and restore it into a new cluster.";
+            return new Failure(
+                FailureKind.Rejected,
+                $"The cluster has reached the limit of {IncarnationRecord.MaxGeneration} configuration changes. "
+                    + "To change the members again, take a backup and restore it into a new cluster."
+            );
         }
 
-        return ValidateQuorumIsReachable(next, now);
+        return CheckVotersAreReachable(next, log, now);
     }
 
-    /// <summary>
-    /// Returns an error if the live voters of a configuration do not form a quorum. Returns null if they do.
-    /// </summary>
-    private string? ValidateQuorumIsReachable(ClusterConfiguration next, Instant now)
+    /// <summary>Returns a failure if too few voters of a configuration are alive for the cluster to continue.</summary>
+    private Failure? CheckVotersAreReachable(ClusterConfiguration next, ILogBackend log, Instant now)
     {
-        var voters = next.Membership.Voters;
-        var unreachable = voters.Where(voter => voter != self && !IsMemberAlive(voter, now)).ToList();
-        return voters.Count - unreachable.Count > voters.Count / 2
-            ? null
-            : $"The change would leave the cluster without a quorum of its {voters.Count} voters. "
-                + $"Start the unreachable members first: {string.Join(", ", unreachable)}.";
+        var unreachable = next.Voters.Where(voter => voter != self && !IsMemberAlive(voter, now)).ToList();
+        return log.CheckCanContinueWith(next.Voters, unreachable);
     }
+
+    /// <summary>A member never promotes itself, because only its peers check its handshake.</summary>
+    private bool IsCaughtUpPeer(MemberId member, ILogBackend log) => member != self && log.IsMemberCaughtUp(member);
 
     private bool IsMemberAlive(MemberId member, Instant now) =>
         _lastSeenAtByMember.TryGetValue(member, out var lastSeenAt) && now - lastSeenAt < LivenessTimeout;

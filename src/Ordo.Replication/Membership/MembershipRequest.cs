@@ -3,7 +3,7 @@ using Ordo.StateMachine;
 
 namespace Ordo.Replication;
 
-/// <summary>The requests that only the leader can execute.</summary>
+/// <summary>The requests that a follower forwards to its leader.</summary>
 /// <remarks><c>peer.proto</c> uses the same numeric values.</remarks>
 public enum MembershipRequestKind
 {

@@ -32,6 +32,8 @@ public readonly record struct IncarnationRecord(ulong Incarnation, ulong RecordN
     /// </summary>
     public static ulong GetBaseIncarnation(MemberId member) => (ulong)member.Generation << GenerationShift;
 
+    public static int GetGeneration(ulong incarnation) => (int)(incarnation >> GenerationShift);
+
     public static ulong GetNextIncarnation(ulong last, uint random) =>
         (((last >> RandomBitCount) + 1) << RandomBitCount) | (random & ((1u << RandomBitCount) - 1));
 

@@ -189,9 +189,7 @@ public static class ClusterConfigurationCodec
     private static bool HasValidMembers(ClusterConfiguration configuration)
     {
         var members = configuration.Members;
-        var needsVoter = configuration.LogBackendName == ClusterConfiguration.DefaultLogBackendName;
-        return members.DistinctBy(entry => entry.Id.Value).Count() == members.Count
-            && (!needsVoter || configuration.Voters.Count > 0);
+        return members.DistinctBy(entry => entry.Id.Value).Count() == members.Count && configuration.Voters.Count > 0;
     }
 
     private static void WriteTokenHash(ByteWriter writer, string hash)

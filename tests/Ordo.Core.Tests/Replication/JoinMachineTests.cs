@@ -25,6 +25,19 @@ public sealed class JoinMachineTests
     }
 
     [Fact]
+    public void New_directory_does_not_join_a_cluster_with_another_log_backend()
+    {
+        var machines = CreateJoinedMachines();
+        var identity = new DirectoryIdentity(MemberIds[1], machines[1].Identity.DirectoryId, Configuration: null);
+        var joining = new JoinMachine(MemberIds, identity) { LogBackendName = "other" };
+
+        var rejection = joining.HandleHandshake(machines[0].CreateOutgoingHandshake(MemberIds[1]));
+
+        Assert.Contains("uses the log backend 'raft'", rejection?.Reason, StringComparison.Ordinal);
+        Assert.Equal(DirectoryState.Uninitialized, joining.State);
+    }
+
+    [Fact]
     public void Rejects_a_member_of_another_cluster_and_reports_both_cluster_ids()
     {
         var localCluster = CreateJoinedMachines();

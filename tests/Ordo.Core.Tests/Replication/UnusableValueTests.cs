@@ -11,8 +11,8 @@ public sealed class UnusableValueTests
     [InlineData("raft", 2, true, true)]
     [InlineData("raft", 1, true, false)]
     [InlineData("raft", 2, false, false)]
-    [InlineData("etcd", 2, false, true)]
-    public void Configuration_in_a_handshake_needs_unique_members_and_a_Raft_voter(
+    [InlineData("etcd", 2, false, false)]
+    public void Configuration_in_a_handshake_needs_unique_members_and_a_voter(
         string backend,
         int secondMember,
         bool areVoters,

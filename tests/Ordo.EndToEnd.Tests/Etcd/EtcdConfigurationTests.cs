@@ -34,23 +34,12 @@ public sealed class EtcdConfigurationTests
     }
 
     [Fact]
-    public async Task Membership_changes_and_leader_transfers_are_rejected()
+    public async Task Leader_transfers_are_rejected()
     {
         await using var etcd = await EtcdTestCluster.StartAsync();
         await using var cluster = await OrdoServeCluster.StartAsync(2, prepare: cluster =>
             etcd.ConfigureAsOrdoBackend(cluster)
         );
-        var server = cluster.GetMemberClient(1).ApiAddress;
-        var removal = await TestChildProcess.RunOrdoAsync(
-            cluster.WorkingDirectory,
-            "cluster",
-            "remove",
-            "--yes",
-            "2",
-            "--server",
-            server
-        );
-        Assert.Contains("Edit the member list", Assert.Single(removal.ErrorLines), StringComparison.Ordinal);
         var transfer = await cluster.GetMemberClient(1).SendAsync(HttpMethod.Post, "v1/cluster/transfer-leader");
         Assert.Equal("rejected", transfer.BodyJson.GetProperty("code").GetString());
     }

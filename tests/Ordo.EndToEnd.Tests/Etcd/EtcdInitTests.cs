@@ -129,14 +129,7 @@ public sealed class EtcdInitTests
         await using var cluster = await StartUninitializedAsync(etcd, members: 1);
         await cluster.InitializeAsync();
         await RestartWithEmptyDirectoryAsync(cluster, 1);
-        await AssertRefusedAsync(cluster.GetMemberClient(1), "with a different data directory");
-
-        // In the second cluster, member 1 has a different address, and member 2 is not yet registered in etcd.
-        await using var other = await OrdoServeCluster.StartAsync(2, membersToStart: 0);
-        etcd.ConfigureAsOrdoBackend(other);
-        var reason = $"but the local member list has 127.0.0.1:{other.GetMemberClient(1).PeerPort}";
-        await other.StartMember(2).WaitForErrorLineAsync(line => line.Contains(reason, StringComparison.Ordinal));
-        await AssertRefusedAsync(other.GetMemberClient(2), reason);
+        await AssertRefusedAsync(cluster.GetMemberClient(1), "needs an unused prefix");
     }
 
     [Fact]

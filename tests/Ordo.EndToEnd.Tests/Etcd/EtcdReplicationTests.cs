@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Ordo.Client;
 using Ordo.EndToEnd.Tests.ExactlyOnce;
 using Ordo.EndToEnd.Tests.Failover;
@@ -159,55 +158,6 @@ public sealed class EtcdReplicationTests
         await cluster.WaitUntilReadyAsync();
         await requests.AssertRetriesReturnSameIdsAsync(cluster.MemberClients);
         await requests.AssertKeyReuseRejectedAsync(cluster.MemberClients);
-    }
-
-    [Fact]
-    public async Task Replacement_member_receives_a_snapshot_from_a_peer()
-    {
-        await using var etcd = await EtcdTestCluster.StartAsync();
-        var configPath = "";
-        await using var cluster = await OrdoServeCluster.StartAsync(
-            4,
-            SmallLogSettings,
-            membersToStart: 3,
-            prepare: cluster =>
-            {
-                etcd.ConfigureAsOrdoBackend(cluster);
-                configPath = Path.Combine(cluster.WorkingDirectory, "ordo.json");
-                SetMembers([1, 2, 3]);
-            }
-        );
-        var requests = await RequestReplayer.CreateWithNewSessionAsync(cluster.GetMemberClient(1), SequenceName);
-        await requests.SendAndRecordNewRequestsAsync(cluster.MemberClients.Take(3).ToList());
-        await AllocateIdsUntilLogTrimmedAsync(etcd, cluster);
-
-        // Replace member 3 with a new member 4, as an operator would if member 3 had lost its disk.
-        await Task.WhenAll(cluster.KillMemberAsync(1), cluster.KillMemberAsync(2), cluster.KillMemberAsync(3));
-        SetMembers([1, 2, 4]);
-        new[] { 1, 2, 4 }.ToList().ForEach(member => cluster.StartMember(member));
-        await cluster.WaitUntilReadyAsync(1, 2, 4);
-        IReadOnlyList<MemberHttpClient> members =
-        [
-            cluster.GetMemberClient(4),
-            cluster.GetMemberClient(1),
-            cluster.GetMemberClient(2),
-        ];
-        await requests.AssertRetriesReturnSameIdsAsync(members);
-        await requests.SendAndRecordNewRequestsAsync(members);
-        Assert.Empty(await etcd.RunEtcdctlWithRetryAsync("get", "--prefix", "--keys-only", "ordo/snapshot/"));
-
-        void SetMembers(int[] members)
-        {
-            if (!File.Exists($"{configPath}.all"))
-            {
-                File.Copy(configPath, $"{configPath}.all");
-            }
-
-            var file = JsonNode.Parse(File.ReadAllText($"{configPath}.all"))!;
-            var all = file["cluster"]!["members"]!.AsArray();
-            all.Where(member => !members.Contains((int)member!["id"]!)).ToList().ForEach(member => all.Remove(member));
-            File.WriteAllText(configPath, file.ToJsonString());
-        }
     }
 
     /// <summary>Requests IDs until all three members have a snapshot and the log in etcd is trimmed.</summary>

@@ -68,36 +68,20 @@ public sealed class BackupTests
 
     /// <summary>A peer without a certificate could otherwise send a configuration with another first admin.</summary>
     [Fact]
-    public void Member_on_etcd_requires_TLS_from_its_peers_if_it_has_certificates()
+    public void Cluster_restored_on_etcd_requires_TLS_from_its_peers_if_it_has_certificates()
     {
-        var disk = new MemoryDisk();
-        var etcd = new EtcdLogBackendFactory();
         CreateBackup(out var state);
+
         var configuration = ClusterRestore.PrepareNewCluster(
             state,
             FirstMemberId,
             [],
-            isSecure: false,
+            isSecure: true,
             DateTimeOffset.UnixEpoch,
-            etcd
-        );
-        RestoreToDisk(disk, configuration, state);
-        using var directory = DataDirectories.Open(disk, "there", FirstMemberId);
-        var options = new LifecycleOptions
-        {
-            Members = configuration.Members,
-            LogBackend = etcd,
-            PeerHandshakeTimeout = TimeSpan.Zero,
-            SupportsPeerTls = true,
-        };
-
-        var lifecycle = new MemberLifecycle(
-            options,
-            directory,
-            new(Guid.NewGuid, () => 1, () => DateTimeOffset.UnixEpoch)
+            new EtcdLogBackendFactory()
         );
 
-        Assert.True(lifecycle.Status.Identity.Configuration!.RequiresPeerTls);
+        Assert.True(configuration.RequiresPeerTls);
     }
 
     [Theory]

@@ -1,3 +1,4 @@
+using System.Text;
 using Ordo.Primitives;
 using Ordo.Raft;
 using Ordo.Replication;
@@ -8,16 +9,34 @@ namespace Ordo.Server.Backends.Etcd.Tests;
 /// <summary>Tests a backend whose member has applied only one of three committed entries.</summary>
 public sealed class EtcdLogBackendTests
 {
+    private static readonly MemberId SelfId = new(1);
+
     private readonly EtcdLogBackend _backend;
 
     public EtcdLogBackendTests()
     {
-        var identity = new StorageIdentity(Guid.NewGuid(), new MemberId(1));
+        var identity = new StorageIdentity(Guid.NewGuid(), SelfId);
         var options = new WalOptions { SegmentBytes = 256 * 1024, MaxPayloadBytes = 32 * 1024 };
         using var storage = MemberStorage.Open(new MemoryDisk(), identity, options, random: 0);
 
-        // The backend needs nothing else until etcd is available.
-        _backend = new EtcdLogBackend(new(null!, storage.RecoveredState, null!, null!, null!, Seed: 0, Start: default));
+        var configuration = new ClusterConfiguration(Guid.NewGuid(), [new MemberEntry(SelfId, Guid.NewGuid())]);
+        var memberOptions = new MemberOptions
+        {
+            RaftOptions = new RaftOptions
+            {
+                Self = SelfId,
+                Voters = [SelfId],
+                ElectionTimeoutMin = default,
+                ElectionTimeoutMax = default,
+                HeartbeatInterval = default,
+            },
+            InitialConfiguration = configuration,
+        };
+
+        // The backend needs no queues until etcd is available.
+        _backend = new EtcdLogBackend(
+            new(memberOptions, storage.RecoveredState, configuration, null!, null!, Seed: 0, Start: default)
+        );
         var entries = Enumerable.Range(1, 3).Select(i => new RaftEntry(new(i), default, EntryKind.NoOp, default));
         _backend.HandleInput(new EtcdInput.EntriesCommitted([.. entries]));
         _backend.EndStep(appliedCount: 1, new MemberEffects());
@@ -25,6 +44,24 @@ public sealed class EtcdLogBackendTests
 
     [Fact]
     public void The_next_step_is_due_at_once() => Assert.Equal(default, _backend.NextStepAt);
+
+    [Theory]
+    [InlineData(0, 20, true)]
+    [InlineData(0, 19, false)]
+    [InlineData(1, 20, false)]
+    public void The_last_voter_needs_its_own_snapshot_of_the_trimmed_log(int generation, int covered, bool canContinue)
+    {
+        var configuration = new ClusterConfiguration(Guid.NewGuid(), [new MemberEntry(SelfId, Guid.NewGuid())]);
+        var key = EtcdReadResult.GetCoveredKey(new MemberId(1, generation));
+        var result = new EtcdReadResult(
+            Revision: 30,
+            [new("floor", 1, 1, "20"u8.ToArray()), new(key, 1, 1, Encoding.UTF8.GetBytes($"{covered}"))]
+        );
+
+        _backend.HandleInput(result.FindStateHolders(configuration));
+
+        Assert.Equal(canContinue, _backend.CheckCanContinueWith([SelfId], unreachable: []) is null);
+    }
 
     [Fact]
     public void A_snapshot_is_needed_until_one_reaches_the_start_of_the_log()

@@ -55,6 +55,18 @@ public sealed class EtcdSequencerTests
     }
 
     [Fact]
+    public void Replaced_member_reads_past_the_batches_of_its_successor()
+    {
+        var incarnation = IncarnationRecord.GetBaseIncarnation(new MemberId(1, Generation: 1)) + 1;
+        var batch = ForwardCommandsAndBuildEtcdBatch(CreateSequencer(incarnation), "a", commands: 1, incarnation);
+        var replaced = CreateSequencer();
+
+        replaced.AppendBatches([batch], Now);
+
+        Assert.Single(replaced.InputsForMember);
+    }
+
+    [Fact]
     public void Rejects_a_batch_whose_value_was_modified()
     {
         var sequencer = CreateSequencer();

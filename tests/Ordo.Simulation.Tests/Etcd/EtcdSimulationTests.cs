@@ -19,7 +19,11 @@ public sealed class EtcdSimulationTests
         "slow disk",
         "failing flush",
         "failing write",
-        "full disk"
+        "full disk",
+        "partition",
+        "one link cut",
+        "connections reset",
+        "bad network"
     )
     {
         IncludesOtherFaultKinds = false,
@@ -34,6 +38,21 @@ public sealed class EtcdSimulationTests
 
         Assert.True(etcd.World.Counters.ProcessStarts > etcd.World.Hosts.Count, "No member restarted.");
         Assert.True(etcd.TrimmedKeyCount > 0, "No key was trimmed from etcd.");
+    }
+
+    [Fact]
+    [Tier(TestTier.Integration)]
+    public void Invariants_hold_while_members_are_replaced_and_receive_snapshots()
+    {
+        const ulong seed = 3;
+        var profile = CreateProfile(seed) with { MemberCount = 3, SnapshotIntervalBytes = 10_000 };
+        var world = new SimulatedEtcd(seed, profile).World;
+        world.MembershipFaults.ScheduleFaults(from: new Instant(2_000_000), until: new Instant(50_000_000));
+
+        world.Run();
+
+        Assert.Contains(world.Hosts, host => host.HasReplacementDisk);
+        Assert.True(world.Counters.SnapshotsInstalled > 0, "No member received a snapshot.");
     }
 
     [Fact]

@@ -16,7 +16,6 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
 
     // All puts in the order in which a watch reports them, including overwrites.
     private readonly List<EtcdKeyValue> _putHistory = [];
-    private readonly Dictionary<MemberId, MemberStatus> _memberStatuses = [];
     private readonly Dictionary<MemberId, long> _snapshotRevisionByMember = [];
     private MemberBackendConnection? _leaseHolderConnection;
     private Instant _leaseExpiresAt;
@@ -94,11 +93,22 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
         OverwritingPutCount += existing is null ? 0 : 1;
     }
 
+    private static EtcdKeyValue CreateNumberKey(string name, long value) =>
+        new(name, CreateRevision: 0, ModRevision: 0, Encoding.UTF8.GetBytes($"{value}"));
+
+    private EtcdReadResult ReadCoverage()
+    {
+        var covered = _snapshotRevisionByMember.Select(member =>
+            CreateNumberKey(EtcdReadResult.GetCoveredKey(member.Key), member.Value)
+        );
+        return new EtcdReadResult(Revision, [CreateNumberKey("floor", _logStartRevision), .. covered]);
+    }
+
     private EtcdReadResult ReadRanges(List<EtcdKeyRange> ranges) =>
         new(
             Revision,
             [
-                new EtcdKeyValue("floor", 0, 0, Encoding.UTF8.GetBytes($"{_logStartRevision}")),
+                CreateNumberKey("floor", _logStartRevision),
                 .. _keyValuesByKey.Values.Where(key =>
                     ranges.Exists(range =>
                         string.CompareOrdinal(range.Start, key.RelativeKey) <= 0
@@ -112,10 +122,9 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
     /// Deletes a log key once two members have a snapshot that includes the key's commands. A delayed put can create a
     /// deleted key again.
     /// </summary>
-    private void TrimKeysCoveredBySnapshots()
+    private void TrimKeysCoveredBySnapshots(ClusterConfiguration configuration)
     {
-        var revisions = _world.MemberIds.Select(member => _snapshotRevisionByMember.GetValueOrDefault(member));
-        _logStartRevision = Math.Max(_logStartRevision, EtcdLogTrimmer.ChooseLogStart(revisions));
+        _logStartRevision = Math.Max(_logStartRevision, EtcdLogTrimmer.ChooseLogStart(ReadCoverage(), configuration));
         TrimmedKeyCount += _putHistory
             .Where(put => put.CreateRevision < _logStartRevision)
             .Count(put => _keyValuesByKey.Remove(put.RelativeKey));
@@ -130,7 +139,6 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
         private readonly SimulatedEtcd _etcd;
         private readonly MemberProcess _memberProcess;
         private readonly EtcdSequencer _sequencer;
-        private readonly HashSet<Handshake> _peerHandshakesDeliveredToMember = [];
         private long _lastWatchedRevision;
         private LogBackendHealth? _reportedHealth;
 
@@ -146,11 +154,6 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
         {
             effects.BackendRequests.ForEach(_sequencer.HandleRequest);
             WriteNextBatch();
-            if (_sequencer.LocalStatus is { } status)
-            {
-                _etcd._memberStatuses[_memberProcess.MemberIdWithGeneration] = status;
-            }
-
             if (_sequencer.DequeuePendingReadIds() is { Count: > 0 } reads)
             {
                 var missingRanges = _sequencer.GetMissingLogRanges();
@@ -172,7 +175,7 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
         /// </summary>
         private Action RegisterMember()
         {
-            _etcd._snapshotRevisionByMember[_memberProcess.MemberId] = _sequencer.LastBatchRevision;
+            _etcd._snapshotRevisionByMember[_memberProcess.MemberIdWithGeneration] = _sequencer.LastBatchRevision;
             _etcd._clusterTimeMs =
                 _etcd._clusterTimeMs > 0
                     ? _etcd._clusterTimeMs
@@ -271,9 +274,8 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
         }
 
         /// <summary>
-        /// Renews the etcd lease and exchanges statuses with the other members. Also reports the revision of this
-        /// member's snapshot, so that older log keys can be deleted. Only the lease holder advances the cluster's
-        /// shared clock.
+        /// Renews the etcd lease, and reports the revision of this member's snapshot, so that older log keys can be
+        /// deleted. Only the lease holder advances the cluster's shared clock.
         /// </summary>
         private void RenewLeaseAndSyncClusterState() => _etcd.SimulateRequestWithRetries(_memberProcess, () =>
             {
@@ -285,11 +287,13 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
 
                 var holdsLease = _etcd._leaseHolderConnection == this;
                 var (clusterTimeMs, requestedAt) = (_etcd._clusterTimeMs, _memberProcess.LocalMonotonicNow);
-                _etcd._snapshotRevisionByMember[_memberProcess.MemberId] = Math.Max(
-                    _etcd._snapshotRevisionByMember[_memberProcess.MemberId],
-                    _sequencer.RetainedRevision
+                _etcd._snapshotRevisionByMember[_memberProcess.MemberIdWithGeneration] = Math.Max(
+                    _etcd._snapshotRevisionByMember[_memberProcess.MemberIdWithGeneration],
+                    _sequencer.GetCoveredRevision(_etcd._logStartRevision)
                 );
-                _etcd.TrimKeysCoveredBySnapshots();
+                var configuration = _sequencer.Configuration ?? _memberProcess.Identity.Configuration!;
+                var coverage = _etcd.ReadCoverage();
+                _etcd.TrimKeysCoveredBySnapshots(configuration);
                 return () =>
                 {
                     _sequencer.ClusterClock.RecordObservedClusterTime(
@@ -311,29 +315,7 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
                         );
                     }
 
-                    foreach (
-                        var (other, status) in _etcd._memberStatuses.Where(other =>
-                            other.Key != _memberProcess.MemberIdWithGeneration
-                        )
-                    )
-                    {
-                        _memberProcess.PostInput(new PeerMessageInput(other, status));
-                    }
-
-                    foreach (
-                        var handshake in _etcd
-                            ._world.Hosts.Where(host =>
-                                host.MemberId != _memberProcess.MemberId && host.Process is not null
-                            )
-                            .Select(host =>
-                                host.Process!.CreateOutgoingHandshake(_memberProcess.MemberIdWithGeneration)
-                            )
-                            .Where(_peerHandshakesDeliveredToMember.Add)
-                    )
-                    {
-                        _memberProcess.PostInput(new HandshakeReceivedInput(handshake));
-                    }
-
+                    _memberProcess.PostInput(coverage.FindStateHolders(configuration));
                     if (_sequencer.ShouldSaveSnapshot(_etcd._logStartRevision))
                     {
                         _memberProcess.PostInput(new SnapshotDueInput());

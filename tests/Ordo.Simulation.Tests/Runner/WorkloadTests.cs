@@ -15,6 +15,7 @@ public sealed class WorkloadTests
     {
         var missing = CounterModule.Modules.Commands.ToHashSet();
         missing.Remove(BatchCommand.Definition); // The checkers see only the commands inside a batch.
+        missing.Remove(ChangeConfigurationCommand.Definition); // Only the etcd backend uses it.
         var counters = new SimulationCounters();
         for (ulong seed = 1; seed <= 10 && !IsComplete(); seed++)
         {

@@ -38,7 +38,7 @@ internal static class SampleCluster
         Check(copy.Incarnations.SequenceEqual(identity.Incarnations), "The incarnations changed in a round trip.");
         Check(copy with { Incarnations = identity.Incarnations } == identity, "The identity changed in a round trip.");
         Check(!identity.HasEverStarted || identity.Configuration is not null, "A started member has no cluster.");
-        if (identity.Configuration is { LogBackendName: ClusterConfiguration.DefaultLogBackendName } configuration)
+        if (identity.Configuration is { } configuration)
         {
             _ = configuration.Membership;
         }

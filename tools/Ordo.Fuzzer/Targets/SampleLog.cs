@@ -151,6 +151,7 @@ internal sealed class SampleLog
         log.Append(new CreateRegisterCommand("a", "{id}", new PeriodRule(PeriodKind.None)));
         log.Append(new IssueNumbersCommand("a", date, IdempotencyKey: "key"));
         log.Append(new CreateTopicCommand("t", default));
+        log.Append(ChangeConfigurationCommand.Create(log.State, new byte[1]));
         log.Append(new SetMemoryBudgetCommand(log.State.Quotas.TotalUsedBytes));
         log.Append(new IssueNumbersCommand("a", date));
         log.Append(new VoidNumberCommand("a", "1", "typo"));

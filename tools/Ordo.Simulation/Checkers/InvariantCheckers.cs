@@ -184,6 +184,14 @@ internal sealed class InvariantCheckers
         CommandCodec.TryRead(entry.Command.Span, out var envelope, CounterModule.Modules);
         StateConsistencyChecker.AddReferenceHash(_batchedState.Hash, envelope!.Command.RequestCount);
         ClusterTimeChecker.OnCommandApplied(now, _batchedState.ClusterTimeMs);
+        if (envelope.Command is ChangeConfigurationCommand change && applied.Result.Status == CommandStatus.Ok)
+        {
+            MembershipChangeChecker.OnCommitted(
+                envelope.Origin.Member,
+                new RaftEntry(entry.Index, entry.Term, EntryKind.ConfigurationChange, change.Configuration)
+            );
+        }
+
         foreach (var (index, command) in envelope.Unbatch().Index())
         {
             ApplyCommandAndRunCheckers(command, index, applied.Result, now);

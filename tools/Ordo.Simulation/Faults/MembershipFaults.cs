@@ -89,8 +89,8 @@ internal sealed class MembershipFaults(SimulationWorld world)
         RequestChangeUntilDone(
             context,
             () =>
-                FindLeader(context) is not { } leader ? null
-                : leader.Configuration.FindByDirectoryId(directoryId) is null
+                FindProposer(context)?.Member is not { } proposer ? null
+                : proposer.Configuration.FindByDirectoryId(directoryId) is null
                     ? (null, IsRemovedFromAllPeers(context, host, directoryId))
                 : (new MembershipChange.ReplaceMember(host.MemberId.Value), false),
             () =>
@@ -122,8 +122,8 @@ internal sealed class MembershipFaults(SimulationWorld world)
         RequestChangeUntilDone(
             context,
             () =>
-                FindLeader(context) is not { } leader ? null
-                : leader.Configuration[host.MemberId.Value] is null ? (null, true)
+                FindProposer(context)?.Member is not { } proposer ? null
+                : proposer.Configuration[host.MemberId.Value] is null ? (null, true)
                 : (new MembershipChange.RemoveMember(host.MemberId.Value), false),
             () => context.World.EventQueue.ScheduleAfter(context.PickDuration(5, 3000), () =>
                 {
@@ -151,14 +151,14 @@ internal sealed class MembershipFaults(SimulationWorld world)
         RequestChangeUntilDone(
             context,
             () =>
-                FindLeader(context) is { } leader && host.Process is { } process
+                FindProposer(context)?.Member is { } proposer && host.Process is { } process
                     ? (
                         null,
                         (
                             host.Disk != disk
                             || !disk.ListFiles().Contains(file)
                             || !disk.ReadAllBytes(file).Skip((int)offset).Take(1).Contains(corruptByte)
-                        ) && leader.Configuration.FindByDirectoryId(process.Identity.DirectoryId) is { IsVoter: true }
+                        ) && proposer.Configuration.FindByDirectoryId(process.Identity.DirectoryId) is { IsVoter: true }
                     )
                     : null,
             () =>
@@ -203,20 +203,20 @@ internal sealed class MembershipFaults(SimulationWorld world)
         RequestChangeUntilDone(
             context,
             () =>
-                FindLeader(context) is not { } leader || host.Process is not { } process
+                FindProposer(context)?.Member is not { } proposer || host.Process is not { } process
                     ? null
-                    : GetNextRejoinStep(leader, host, process, asLearner),
+                    : GetNextRejoinStep(proposer, host, process, asLearner),
             () => context.World.MembershipFaults.ActiveFaultCount--
         );
     }
 
     private static (MembershipChange? Change, bool IsDone)? GetNextRejoinStep(
-        Member leader,
+        Member proposer,
         SimulatedHost host,
         MemberProcess process,
         bool asLearner
     ) =>
-        leader.Configuration[host.MemberId.Value] switch
+        proposer.Configuration[host.MemberId.Value] switch
         {
             null => (new MembershipChange.AddMember(process.CreateOutgoingHandshake(MemberId.None), asLearner), false),
             { IsWaitingToJoin: true } => null,
@@ -228,9 +228,21 @@ internal sealed class MembershipFaults(SimulationWorld world)
             { } entry => (null, entry.IsVoter),
         };
 
-    private static Member? FindLeader(FaultContext context) => context.LeaderHost?.ProcessWithStartedMember?.Member;
+    /// <summary>Returns the leader. With an external log, returns any member that knows the current members.</summary>
+    private static MemberProcess? FindProposer(FaultContext context)
+    {
+        if (context.World.ExternalLogBackend is null)
+        {
+            return context.LeaderHost?.ProcessWithStartedMember;
+        }
 
-    /// <summary>Sends membership changes to the leader, as an operator would, until the goal is reached.</summary>
+        var process = context.RandomRunningHost?.ProcessWithStartedMember;
+        var committed = context.World.Checkers.MembershipChangeChecker.CommittedMembership;
+        var isCurrent = process?.Member!.Configuration.Membership.AllMembers.SequenceEqual(committed.AllMembers);
+        return isCurrent == true ? process : null;
+    }
+
+    /// <summary>Requests membership changes, as an operator would, until the goal is reached.</summary>
     /// <param name="getNextStep">Returns the next change and whether the goal is reached, or null to wait.</param>
     private static void RequestChangeUntilDone(
         FaultContext context,
@@ -247,9 +259,14 @@ internal sealed class MembershipFaults(SimulationWorld world)
 
             if (step is { Change: { } change })
             {
-                context.LeaderHost!.ProcessWithStartedMember!.SubmitRequest(
-                    new MembershipChangeInput(new TraceLoggingCallback(context.World, change), change, Principal.System)
-                );
+                FindProposer(context)
+                    ?.SubmitRequest(
+                        new MembershipChangeInput(
+                            new TraceLoggingCallback(context.World, change),
+                            change,
+                            Principal.System
+                        )
+                    );
             }
 
             RequestChangeUntilDone(context, getNextStep, onDone);

@@ -39,10 +39,7 @@ internal sealed class SimulatedInitialization(SimulationWorld world)
         ExternalLogState state = ExternalLogCluster switch
         {
             null => new ExternalLogState.Empty("simulated"),
-            _ when process.Identity.AcceptedProposal is null => new ExternalLogState.Occupied(
-                "The member ID is in use."
-            ),
-            { } cluster => new ExternalLogState.Joinable(cluster.ClusterId, cluster.AdminTokenHash),
+            { } cluster => new ExternalLogState.InUse(cluster.ClusterId),
         };
         process.ScheduleAction(PickDelay(maxMs: 100), () =>
         {

@@ -82,7 +82,7 @@ internal sealed class ClusterObserver(SimulationWorld world)
     /// <summary>Checks the state that a member has recovered from its disk.</summary>
     public void OnMemberRecovered(MemberProcess process, RecoveredState recovered)
     {
-        if (process.Host.IsDirectoryRolledBack)
+        if (IsCutOffByRollback(process))
         {
             return; // The data loss was injected, and the member never connects to a peer.
         }
@@ -134,7 +134,7 @@ internal sealed class ClusterObserver(SimulationWorld world)
         List<RaftEntry> appliedEntries
     )
     {
-        if (process.Host.IsDirectoryRolledBack)
+        if (IsCutOffByRollback(process))
         {
             return;
         }
@@ -157,6 +157,10 @@ internal sealed class ClusterObserver(SimulationWorld world)
         _checkers.StateConsistencyChecker.CheckHash(process.MemberId, member.State.Position, member.State.Hash);
         ObserveVotes(process, effects);
     }
+
+    /// <summary>With an external log, a member on an old directory still receives entries, and is checked.</summary>
+    private bool IsCutOffByRollback(MemberProcess process) =>
+        process.Host.IsDirectoryRolledBack && world.ExternalLogBackend is null;
 
     private static bool IsServing(Member member) =>
         member.LogBackend.Health is { Outage: null, CommandRejection: null }

@@ -114,7 +114,8 @@ internal sealed class MemberProcess
         {
             _world.Initialization.PollExternalLog(this);
         }
-        else if (!HasEnded)
+
+        if (!HasEnded)
         {
             _world.Network.OnProcessStarted(this);
         }
@@ -498,7 +499,7 @@ internal sealed class MemberProcess
         var options = _world.Profile.CreateMemberOptions(identity) with { LogBackend = _world.LogBackendFactory };
         Member = new Member(options, storage.RecoveredState, _random.NextUInt64(), CurrentStepTime);
         _eventChecker.OnStateLoaded(Member.State.Position);
-        _backendDriver = _world.ExternalLogBackend?.StartDriver(this, storage.RecoveredState) ?? PersistAndSend;
+        _backendDriver = _world.ExternalLogBackend?.StartDriver(this, storage.RecoveredState);
         var log = Member.LogBackend.Status;
         _world.Trace.WriteLine(
             $"M{MemberId} runs as incarnation {Member.Incarnation} in term {log.Term}, log ..{log.LastIndex}"
@@ -562,7 +563,8 @@ internal sealed class MemberProcess
         _stepInputs.Clear();
         Lifecycle.Progress.OnStepBegun(member);
         _isInStep = true;
-        _backendDriver!(effects);
+        _backendDriver?.Invoke(effects);
+        PersistAndSend(effects);
         _isInStep = false;
         if (HasEnded)
         {
@@ -647,9 +649,7 @@ internal sealed class MemberProcess
         }
     }
 
-    /// <summary>
-    /// Performs the disk writes and sends the peer messages that a step has requested, when the log backend is Raft.
-    /// </summary>
+    /// <summary>Performs the disk writes and sends the peer messages that a step has requested.</summary>
     private void PersistAndSend(MemberEffects effects)
     {
         if (effects.RecordToPersist is { } record)

@@ -169,7 +169,7 @@ internal sealed partial class SimulationWorld
         }
 
         FaultScheduler.ScheduleFaults(FaultsStartAt, FaultsEndAt);
-        if (ExternalLogBackend is null && CreateNamedRandom("members").NextBool(0.4))
+        if (CreateNamedRandom("members").NextBool(0.4))
         {
             MembershipFaults.ScheduleFaults(FaultsStartAt, FaultsEndAt);
         }

@@ -80,13 +80,5 @@ internal sealed class EtcdKeyPrefixAttribute()
         text.EndsWith('/') && !KeyRanges.Any(range => text.Contains(range, StringComparison.Ordinal))
     )
 {
-    private static readonly string[] KeyRanges =
-    [
-        "/covered/",
-        "/log/",
-        "/members/",
-        "/snapshot/",
-        "/status/",
-        "/wanted/",
-    ];
+    private static readonly string[] KeyRanges = ["/covered/", "/log/"];
 }

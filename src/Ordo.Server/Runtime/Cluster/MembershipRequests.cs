@@ -9,8 +9,9 @@ namespace Ordo.Server.Runtime;
 
 /// <summary>Submits membership changes and leadership transfers, and waits until they take effect.</summary>
 /// <remarks>
-/// Only the leader can execute these requests, so other members forward them over the peer connection. A client behind
-/// a load balancer, such as the web console, could not reach the leader itself.
+/// With Raft, only the leader can execute these requests, so other members forward them over the peer connection. A
+/// client behind a load balancer, such as the web console, could not reach the leader itself. With an external log,
+/// every member executes membership changes.
 /// </remarks>
 internal sealed class MembershipRequests(RequestGateway gateway, PeerHost peers, MemberHostOptions options)
 {
@@ -75,9 +76,10 @@ internal sealed class MembershipRequests(RequestGateway gateway, PeerHost peers,
     {
         var deadline = options.Clock.GetInstant() + timeout;
         var info = await gateway.GetInfoAsync();
-        if (IsFollower(info))
+        if (IsFollower(info) || !options.LogBackend.Factory.StoresLogLocally)
         {
             // Confirm that the leader is alive. A request to a dead leader would end with an unknown outcome.
+            // With an external log, this member plans the change, so it needs the current configuration.
             if (await CatchUpAsync(deadline) is { } failure)
             {
                 return (0, failure);
@@ -198,14 +200,14 @@ internal sealed class MembershipRequests(RequestGateway gateway, PeerHost peers,
         gateway.Post(new TransferLeadershipInput(target));
     }
 
-    /// <summary>Submits a change to this member, which rejects it unless it is the leader.</summary>
+    /// <summary>Submits a change to this member, which rejects it if only a leader may execute it.</summary>
     private async Task<(int Member, Failure? Failure)> SubmitAsync(
         Principal principal,
         MembershipRequest request,
         TimeSpan timeout
     )
     {
-        var (change, error) = request.Kind switch
+        var (change, failure) = request.Kind switch
         {
             MembershipRequestKind.Promote => (new MembershipChange.PromoteLearner(request.MemberNumber), null),
             MembershipRequestKind.Remove => (new MembershipChange.RemoveMember(request.MemberNumber), null),
@@ -216,7 +218,7 @@ internal sealed class MembershipRequests(RequestGateway gateway, PeerHost peers,
         };
         if (change is null)
         {
-            return (0, new Failure(FailureKind.Rejected, error!));
+            return (0, failure);
         }
 
         var caller = new CommandCompletionSource();
@@ -225,11 +227,12 @@ internal sealed class MembershipRequests(RequestGateway gateway, PeerHost peers,
         return (change.MemberNumber, caller.Task.IsCompleted ? (await caller.Task).Failure : TimedOut);
     }
 
-    private async Task<(MembershipChange? Change, string? Error)> ProbeNewMemberAsync(string address, bool isLearner)
+    private async Task<(MembershipChange? Change, Failure? Failure)> ProbeNewMemberAsync(string address, bool isLearner)
     {
         if (MemberAddress.TryParse(address) is not { } endpoint)
         {
-            return (null, $"Invalid member address '{address}'. Use HOST:PORT, where PORT is the member's peer port.");
+            var reason = $"Invalid member address '{address}'. Use HOST:PORT, where PORT is the member's peer port.";
+            return (null, new Failure(FailureKind.Rejected, reason));
         }
 
         var request = peers.CreateOutgoingHandshake(MemberId.None);
@@ -239,7 +242,9 @@ internal sealed class MembershipRequests(RequestGateway gateway, PeerHost peers,
             var reason =
                 $"No member answers at {address}: {error} Start the new member first, and give the address "
                 + "of its peer port.";
-            return (null, reason);
+
+            // The member may still be starting. Clients retry this kind of failure until their timeout.
+            return (null, new Failure(FailureKind.Unavailable, reason));
         }
 
         var peerAddress = MemberAddress.Format(endpoint);

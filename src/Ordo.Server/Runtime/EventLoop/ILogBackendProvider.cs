@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Ordo.Primitives;
 using Ordo.Raft;
 using Ordo.Replication;
 using Ordo.Storage;
@@ -41,15 +42,13 @@ internal interface IExternalLog : IAsyncDisposable
 }
 
 /// <summary>The parts of a member that an <see cref="IExternalLog"/> may use.</summary>
-/// <param name="LocalHandshake">The handshake message that identifies this member to other members.</param>
-/// <param name="Members">The configured members.</param>
+/// <param name="SelfId">The ID of this member.</param>
 /// <param name="Report">Receives the result of each read. It can be called from any thread.</param>
 /// <param name="FailMember">Stops the member because of a failure.</param>
 /// <param name="Clock">The member's clock.</param>
 /// <param name="Logger">The member's logger.</param>
 internal sealed record ExternalLogContext(
-    Handshake LocalHandshake,
-    IReadOnlyList<MemberEntry> Members,
+    MemberId SelfId,
     Action<ExternalLogState> Report,
     Action<Exception> FailMember,
     TimeProvider Clock,

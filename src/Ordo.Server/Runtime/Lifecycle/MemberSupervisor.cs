@@ -170,8 +170,7 @@ internal sealed class MemberSupervisor : IAsyncDisposable
         {
             _externalLog ??= _services.Options.LogBackend.OpenExternalLog(
                 new ExternalLogContext(
-                    Lifecycle.CreateHandshake(MemberId.None),
-                    Lifecycle.Options.Members,
+                    Lifecycle.Status.Identity.Member,
                     state => UpdateOrFail(now => Lifecycle.OnExternalLogRead(state, now)),
                     Fail,
                     _services.Clock,

@@ -43,6 +43,7 @@ internal sealed class CoreModule(RecordTracker tracker, int maxFeatureLevel) : S
     public override void Register(ModuleRegistry registry)
     {
         registry.AddCommand(RaiseFeatureLevelCommand.Definition, RaiseFeatureLevel);
+        registry.AddCommand(ChangeConfigurationCommand.Definition, ChangeConfiguration);
         registry.AddResults(ReusedIdempotencyKey.Definition, SettingMismatch.Definition, BatchResults.Definition);
     }
 
@@ -95,6 +96,17 @@ internal sealed class CoreModule(RecordTracker tracker, int maxFeatureLevel) : S
     private CommandResult RaiseFeatureLevel(RaiseFeatureLevelCommand command, CommandContext context)
     {
         SetFeatureLevel(Math.Max(command.TargetLevel, ClusterFeatureLevel));
+        return CommandResult.Ok();
+    }
+
+    private CommandResult ChangeConfiguration(ChangeConfigurationCommand command, CommandContext context)
+    {
+        if (command.PreviousHash != Hash64.Compute(ClusterConfiguration.Span))
+        {
+            return CommandResult.FromStatus(CommandStatus.ConfigurationMismatch);
+        }
+
+        SetClusterConfiguration(command.Configuration.Span);
         return CommandResult.Ok();
     }
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Ordo.Primitives;
+using Ordo.Replication;
 
 namespace Ordo.Server.Backends.Etcd;
 
@@ -15,6 +16,9 @@ namespace Ordo.Server.Backends.Etcd;
 internal readonly record struct EtcdBatchId(MemberId Member, ulong Incarnation, ulong FirstCommandNumber)
 {
     public const string LogKeyPrefix = "log/";
+
+    /// <summary>The sender, with the generation that distinguishes it from a member that replaces it.</summary>
+    public MemberId MemberWithGeneration => new(Member.Value, IncarnationRecord.GetGeneration(Incarnation));
 
     /// <summary>
     /// Parses the key of a batch. Returns null if the key is malformed or its hash does not match the value.

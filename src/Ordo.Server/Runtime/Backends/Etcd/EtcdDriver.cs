@@ -24,7 +24,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
     private readonly EtcdConnection _connection;
     private readonly PrefixedEtcdStore _keyStore;
     private readonly EtcdMemberEnrollment _enrollment;
-    private readonly EtcdMemberPresence _presence;
+    private readonly EtcdClockElection _clockElection;
     private readonly EtcdLogTrimmer _logTrimmer;
     private readonly CancellationTokenSource _stopSource = new();
     private readonly SemaphoreSlim _pendingReadSignal = new(0);
@@ -58,7 +58,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
         _connection = new EtcdConnection(options, _health, context.Clock, context.Logger, _stopSource.Token);
         _keyStore = new PrefixedEtcdStore(_connection, options.KeyPrefix);
         _enrollment = new EtcdMemberEnrollment(_keyStore, context, recovered);
-        _presence = new EtcdMemberPresence(_connection, _keyStore, context);
+        _clockElection = new EtcdClockElection(_connection, _keyStore, context.LocalHandshake.From);
         _logTrimmer = new EtcdLogTrimmer(_keyStore, context);
         _lingerTimer = context.Clock.CreateStoppedTimer(SendNextBatch);
         _backgroundLoopsTask = Task.WhenAll(
@@ -75,6 +75,8 @@ internal sealed class EtcdDriver : ILogBackendDriver
         {
             Execute(request);
         }
+
+        _context.PeerLinks.Send(effects.MessagesToSend);
     }
 
     /// <inheritdoc/>
@@ -390,8 +392,8 @@ internal sealed class EtcdDriver : ILogBackendDriver
     }
 
     /// <summary>
-    /// Once a second, exchanges the member status, advances the cluster time, checks the free space in etcd and trims
-    /// the log. It also detects an outage while the member is idle.
+    /// Once a second, advances the cluster time, checks the free space in etcd and trims the log. It also
+    /// detects an outage while the member is idle.
     /// </summary>
     private async Task RunMaintenanceLoopAsync()
     {
@@ -426,24 +428,17 @@ internal sealed class EtcdDriver : ILogBackendDriver
 
         // Check the trim task before reading. If the task has completed, the read sees all of its writes.
         var isTrimmerIdle = _trimTask.IsCompleted;
+        var configuration = _sequencer.Query(log => log.Configuration) ?? _context.LocalHandshake.SenderConfiguration!;
         var requestedAt = _context.Clock.GetInstant();
-        var result = await _keyStore.ReadAsync(
-            "clock-owner",
-            "clock",
-            "covered/",
-            "floor",
-            "lost",
-            "members/",
-            "status/"
-        );
+        var result = await _keyStore.ReadAsync("clock-owner", "clock", "covered/", "floor", "lost");
         _enrollment.ThrowIfDataLossReported(result);
         var clock = result["clock"] ?? throw await _enrollment.PublishEtcdRollbackAsync();
         _sequencer.Update(log =>
             log.ClusterClock.RecordObservedClusterTime(clock.ValueAsNumber, requestedAt, _context.Clock.GetInstant())
         );
         SendNextBatch();
-        _presence.PostPeerStatusToMember(result);
-        if (await _presence.AnnounceAsync(result, _sequencer.Query(log => log.LocalStatus)))
+        _context.PostInput(result.FindStateHolders(configuration));
+        if (await _clockElection.CampaignAsync(result))
         {
             // Rarely advance the cluster time while etcd's database exceeds etcd:maxBytes, because each update adds a
             // revision. Do not stop completely. etcd reports the space that a compaction has freed only after the next
@@ -456,11 +451,12 @@ internal sealed class EtcdDriver : ILogBackendDriver
 
             if (isTrimmerIdle)
             {
-                _trimTask = FailMemberOnErrorAsync(IgnoreNoSpaceAsync(_logTrimmer.TrimAsync(result)));
+                _trimTask = FailMemberOnErrorAsync(IgnoreNoSpaceAsync(_logTrimmer.TrimAsync(result, configuration)));
             }
         }
 
-        await _logTrimmer.PublishRetainedRevisionAsync(result, _sequencer.Query(log => log.RetainedRevision));
+        var coveredRevision = _sequencer.Query(log => log.GetCoveredRevision(result.LogStartRevision));
+        await _logTrimmer.PublishRetainedRevisionAsync(result, coveredRevision);
         if (_sequencer.Query(log => log.ShouldSaveSnapshot(result.LogStartRevision)))
         {
             _context.PostInput(new SnapshotDueInput());

@@ -19,10 +19,10 @@ internal sealed class EtcdExternalLog : IExternalLog
     public EtcdExternalLog(EtcdBackendOptions options, ExternalLogContext context)
     {
         _context = context;
-        var health = new EtcdHealthTracker(context.LocalHandshake.From, ReportOutage, context.Logger);
+        var health = new EtcdHealthTracker(context.SelfId, ReportOutage, context.Logger);
         _connection = new EtcdConnection(options, health, context.Clock, context.Logger, _stopSource.Token);
         var keys = new PrefixedEtcdStore(_connection, options.KeyPrefix);
-        _registry = new EtcdClusterRegistry(keys, context.LocalHandshake, context.Members);
+        _registry = new EtcdClusterRegistry(keys);
         _pollTask = RunInBackgroundAsync(PollAsync);
     }
 
@@ -34,7 +34,7 @@ internal sealed class EtcdExternalLog : IExternalLog
             // The cluster time starts at the current Unix time, so that its values resemble real dates.
             var nowMs = _context.Clock.GetUtcNow().ToUnixTimeMilliseconds();
             _createTask = RunInBackgroundAsync(() =>
-                _registry.TryCreateAsync(proposal.ClusterId, proposal.AdminTokenHash, logStartRevision: 0, nowMs)
+                _registry.TryCreateAsync(proposal.ClusterId, logStartRevision: 0, nowMs)
             );
         }
     }
@@ -59,7 +59,7 @@ internal sealed class EtcdExternalLog : IExternalLog
                 ?? (state as ExternalLogState.Unavailable)?.Reason;
             if (problem is not null && state != previous)
             {
-                EtcdHealthTracker.LogProblem(_context.Logger, _context.LocalHandshake.From.Value, problem);
+                EtcdHealthTracker.LogProblem(_context.Logger, _context.SelfId.Value, problem);
             }
 
             previous = state;
@@ -101,7 +101,7 @@ internal sealed class EtcdExternalLog : IExternalLog
         {
             // The cluster was not created. The member tries again when a later poll finds the prefix empty.
             var reason = _connection.DescribeError(failure);
-            EtcdHealthTracker.LogProblem(_context.Logger, _context.LocalHandshake.From.Value, reason);
+            EtcdHealthTracker.LogProblem(_context.Logger, _context.SelfId.Value, reason);
             _context.Report(new ExternalLogState.Unavailable(reason));
             await Task.Delay(EtcdDriver.MaintenanceInterval, _context.Clock, CancellationToken.None);
         }

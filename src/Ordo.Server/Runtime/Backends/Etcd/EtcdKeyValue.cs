@@ -1,9 +1,7 @@
-using System.Buffers;
 using System.Globalization;
 using System.Text;
 using Ordo.Primitives;
 using Ordo.Replication;
-using Ordo.Replication.Wire;
 
 namespace Ordo.Server.Backends.Etcd;
 
@@ -24,34 +22,11 @@ internal sealed record EtcdKeyValue(
             ? number
             : throw CreateInvalidValueException();
 
-    public Handshake ValueAsHandshake =>
-        HandshakeCodec.Read(ReadFramePayload()).Handshake ?? throw CreateInvalidValueException();
-
-    /// <summary>Encodes a peer message as the value of a key.</summary>
-    public static ReadOnlyMemory<byte> EncodeMessage(PeerMessage message)
-    {
-        var writer = new ByteWriter();
-        PeerFrameCodec.Write(writer, message);
-        return writer.WrittenMemory;
-    }
-
-    public T DecodeMessage<T>()
-        where T : PeerMessage =>
-        PeerMessageCodec.TryRead(ReadFramePayload()) as T ?? throw CreateInvalidValueException();
-
     public MemberInvariantException CreateInvalidValueException() =>
         new(
             $"The etcd key '{RelativeKey}' under the cluster's key prefix was not written by this version of Ordo. "
                 + "Delete the key, or use a prefix that no other application writes to (etcd:prefix)."
         );
-
-    private byte[] ReadFramePayload()
-    {
-        var bytes = new ReadOnlySequence<byte>(Value);
-        return PeerFrameCodec.TryRead(ref bytes, out var payload) == FrameReadStatus.Complete
-            ? payload.ToArray()
-            : throw CreateInvalidValueException();
-    }
 }
 
 /// <summary>The keys that a read returned, all at the same revision.</summary>
@@ -64,6 +39,22 @@ internal sealed record EtcdReadResult(long Revision, List<EtcdKeyValue> KeyValue
     public long LogStartRevision => this["floor"]?.ValueAsNumber ?? 0;
 
     public EtcdKeyValue? this[string name] => KeyValues.Find(key => key.RelativeKey == name);
+
+    /// <summary>
+    /// Returns the key that holds a member's <see cref="GetCoveredRevision"/>. The key includes the generation, so
+    /// that the snapshot in a replaced data directory does not count.
+    /// </summary>
+    public static string GetCoveredKey(MemberId member) => $"covered/{member.Value}-{member.Generation}";
+
+    /// <summary>Returns a revision that a member's snapshot includes, or null if it has never started.</summary>
+    public long? GetCoveredRevision(MemberId member) => this[GetCoveredKey(member)]?.ValueAsNumber;
+
+    /// <summary>Returns the members that could restart from their own snapshots and the log in etcd.</summary>
+    public EtcdInput.StateHoldersFound FindStateHolders(ClusterConfiguration configuration)
+    {
+        var holders = configuration.Membership.AllMembers.Where(id => GetCoveredRevision(id) >= LogStartRevision);
+        return new EtcdInput.StateHoldersFound(configuration.Version, [.. holders]);
+    }
 
     public IEnumerable<EtcdKeyValue> GetKeyValuesWithPrefix(string prefix) =>
         KeyValues.Where(key => key.RelativeKey.StartsWith(prefix, StringComparison.Ordinal));

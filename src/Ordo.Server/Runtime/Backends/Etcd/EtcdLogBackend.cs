@@ -1,6 +1,7 @@
 using Ordo.Primitives;
 using Ordo.Raft;
 using Ordo.Replication;
+using Ordo.Replication.Wire;
 using Ordo.StateMachine;
 
 namespace Ordo.Server.Backends.Etcd;
@@ -16,14 +17,10 @@ internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
 {
     public const string ConnectingMessage = "This member is connecting to etcd. Retry after a moment.";
 
-    private const string StaticMembershipMessage =
-        "The members of a cluster on etcd cannot be changed with this command. "
-        + "Edit the member list in the ordo.json of every member, and restart the members.";
-
+    private readonly MemberId _selfId = setup.Options.RaftOptions.Self;
     private readonly ProposalQueue _proposals = setup.Proposals;
     private readonly LinearizableReadQueue _reads = setup.Reads;
-    private readonly ClusterConfiguration _configuration = setup.Configuration;
-    private readonly List<EtcdRequest> _requests = [];
+    private readonly List<EtcdRequest> _requests = [new EtcdRequest.UseConfiguration(GetNewestConfiguration(setup))];
     private StepTime _stepTime = setup.Start;
     private LogIndex _lastIndex = setup.Recovered.RaftState.SnapshotIndex;
     private LogIndex _acknowledgedIndex = setup.Recovered.RaftState.SnapshotIndex;
@@ -31,6 +28,11 @@ internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
     private Term _neededSnapshotTerm;
     private LogBackendHealth _etcdHealth = new(ConnectingMessage);
     private bool _hasFreeDiskSpace = true;
+    private ClusterConfiguration _configuration = GetNewestConfiguration(setup);
+    private IReadOnlyList<MemberId> _stateHolders = [];
+
+    /// <summary>A peer has caught up if its status reaches the index that this member had at the one before.</summary>
+    private readonly Dictionary<MemberId, (LogIndex TargetIndex, bool IsCaughtUp)> _peerProgress = [];
 
     public LogStatus Status =>
         new(
@@ -95,8 +97,18 @@ internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
             case FreeSpaceChangedInput freeSpace:
                 _hasFreeDiskSpace = freeSpace.HasFreeSpace;
                 break;
-            case PeerMessageInput or PeerConnectedInput or PeerDisconnectedInput:
-                break; // etcd orders the log, so this backend ignores peer messages and connections.
+            case EtcdInput.StateHoldersFound found:
+                _stateHolders = found.ConfigurationVersion == _configuration.Version ? found.Members : [];
+                break;
+            case PeerMessageInput { Message: MemberStatus status } peer:
+                var target = _peerProgress.TryGetValue(peer.From, out var previous) ? previous.TargetIndex : _lastIndex;
+                _peerProgress[peer.From] = (_lastIndex, IsCaughtUp: status.AppliedIndex >= target);
+                break;
+            case PeerDisconnectedInput connection:
+                _peerProgress.Remove(connection.Peer);
+                break;
+            case PeerMessageInput or PeerConnectedInput:
+                break; // etcd orders the log, so this backend needs nothing else from the peers.
             default:
                 throw new MemberInvariantException($"The etcd backend cannot handle {input.GetType().Name}.");
         }
@@ -123,8 +135,13 @@ internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
         }
     }
 
-    public void PublishStatus(MemberStatus status, MemberEffects effects) =>
-        _requests.Add(new EtcdRequest.PublishStatus(status));
+    public void PublishStatus(MemberStatus status, MemberEffects effects)
+    {
+        foreach (var peer in _configuration.GetPeersOf(_selfId))
+        {
+            effects.MessagesToSend.Add((peer.Id, status));
+        }
+    }
 
     public void CollectEffects(MemberEffects effects, ref MemberMetadata metadata)
     {
@@ -158,13 +175,63 @@ internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
         return true;
     }
 
-    public Failure? CheckCanChangeMembership() => new Failure(FailureKind.Rejected, StaticMembershipMessage);
+    /// <remarks>
+    /// A change is allowed while other commands are rejected for lack of space, because removing or replacing a dead
+    /// member is what frees that space.
+    /// </remarks>
+    public Failure? CheckCanChangeMembership()
+    {
+        var isRemoved = _configuration.FindMember(_selfId) is null;
+        var reason = isRemoved ? Member.StoppingMessage : _etcdHealth.Outage ?? _etcdHealth.ReadRejection;
+        return reason is null ? null : new Failure(FailureKind.Unavailable, reason);
+    }
 
-    public bool TryProposeConfiguration(ClusterConfiguration configuration) => false;
+    /// <remarks>One voter is enough, if it holds the part of the state that has been trimmed from etcd.</remarks>
+    public Failure? CheckCanContinueWith(IReadOnlyList<MemberId> voters, IReadOnlyList<MemberId> unreachable) =>
+        voters.Except(unreachable).Any(IsMemberCaughtUp)
+            ? null
+            : new Failure(
+                FailureKind.Unavailable,
+                "The change would leave no running voter that is known to hold the state. Retry when one of these "
+                    + $"members is running and has caught up: {string.Join(", ", voters)}."
+            );
 
-    public bool IsMemberCaughtUp(MemberId member) => false;
+    public bool TryProposeConfiguration(ConfigurationProposal proposal, OrdoState state)
+    {
+        var encoded = new ByteWriter();
+        ClusterConfigurationCodec.WriteLogEntry(encoded, proposal.Configuration);
+        var input = new SubmitCommandInput(
+            proposal,
+            ChangeConfigurationCommand.Create(state, encoded.WrittenMemory),
+            SessionRequestId: null,
+            Instant.DistantFuture,
+            proposal.Principal
+        );
+        return _proposals.EnqueueOrReject(input, state) is null;
+    }
+
+    public void OnConfigurationApplied(ClusterConfiguration configuration)
+    {
+        if (configuration.Version > _configuration.Version)
+        {
+            _configuration = configuration;
+            _requests.Add(new EtcdRequest.UseConfiguration(configuration));
+
+            // Trimming leaves two members that hold the state. An outdated list is thus safe for only one removal.
+            _stateHolders = [];
+        }
+    }
+
+    public bool IsMemberCaughtUp(MemberId member) =>
+        _stateHolders.Contains(member) && (member == _selfId || _peerProgress.GetValueOrDefault(member).IsCaughtUp);
 
     public void TransferLeadership(MemberId to = default) { }
+
+    /// <summary>The identity file of the data directory can have a newer configuration than the snapshot.</summary>
+    private static ClusterConfiguration GetNewestConfiguration(LogBackendSetup setup) =>
+        setup.Options.InitialConfiguration.Version > setup.Configuration.Version
+            ? setup.Options.InitialConfiguration
+            : setup.Configuration;
 
     private void AppendEntries(RaftEntry[] entries)
     {

@@ -1,4 +1,3 @@
-using Ordo.Primitives;
 using Ordo.Replication;
 
 namespace Ordo.Server.Backends.Etcd;
@@ -19,28 +18,6 @@ internal sealed class EtcdLogBackendFactory : ILogBackendFactory
     public string DescribeBarrierTimeout(TimeSpan timeout) =>
         $"etcd did not answer this member within {timeout.TotalMilliseconds} ms, so the member cannot serve "
         + "requests. Check that a quorum of the etcd servers is running.";
-
-    /// <summary>
-    /// Creates the fixed cluster configuration. All members are learners, because etcd orders the log and no member
-    /// votes. A member knows only the ID of its own data directory, so its peers get placeholder directory IDs.
-    /// </summary>
-    public ClusterConfiguration? CreateStaticConfiguration(
-        Guid clusterId,
-        IEnumerable<MemberId> members,
-        MemberId self,
-        Guid directoryId
-    )
-    {
-        var entries = members
-            .OrderBy(member => member.Value)
-            .Select(member => new MemberEntry(
-                member,
-                member == self ? directoryId : new Guid($"{member.Value:x32}"),
-                IsVoter: false,
-                ShouldBeVoter: false
-            ));
-        return new ClusterConfiguration(clusterId, [.. entries]) { LogBackendName = Name };
-    }
 
     public ILogBackend Create(LogBackendSetup setup) => new EtcdLogBackend(setup);
 }

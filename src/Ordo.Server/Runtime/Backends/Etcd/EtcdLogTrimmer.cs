@@ -1,3 +1,4 @@
+using Ordo.Replication;
 using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Backends.Etcd;
@@ -7,28 +8,31 @@ internal sealed class EtcdLogTrimmer(PrefixedEtcdStore keys, LogBackendContext c
 {
     private long _trimmedUpToRevision = EtcdSequencer.RestoredStateRevision;
 
-    private string OwnKey => $"covered/{context.LocalHandshake.From}";
+    private string OwnKey => EtcdReadResult.GetCoveredKey(context.LocalHandshake.From);
 
     /// <summary>
     /// Returns the revision before which the log may be deleted. One copy is not enough, because its disk could be
     /// lost. Waiting for all members would let a dead one fill etcd. A cluster of one has no choice.
     /// </summary>
-    /// <param name="revisions">The <see cref="EtcdSequencer.RetainedRevision"/> of each member.</param>
-    public static long ChooseLogStart(IEnumerable<long> revisions) => revisions.OrderDescending().Take(2).Last();
+    /// <remarks>A member that waits to join does not count, so replacing a dead member frees the space.</remarks>
+    public static long ChooseLogStart(EtcdReadResult result, ClusterConfiguration configuration)
+    {
+        var revisions = configuration.Membership.AllMembers.Select(member => result.GetCoveredRevision(member) ?? 0);
+        return revisions.OrderDescending().Take(2).Last();
+    }
 
     /// <summary>Writes this member's revision at startup, even if etcd holds a higher one.</summary>
     public Task ResetRetainedRevisionAsync(long revision) => keys.WriteAsync(keys.CreatePutOp(OwnKey, revision));
 
-    /// <summary>Records this member's <see cref="EtcdSequencer.RetainedRevision"/> in etcd.</summary>
+    /// <summary>Records this member's <see cref="EtcdSequencer.GetCoveredRevision"/> in etcd.</summary>
     public Task PublishRetainedRevisionAsync(EtcdReadResult result, long revision) =>
         result[OwnKey] is { } published && published.ValueAsNumber < revision
             ? keys.WriteIfAsync(keys.CreateUnchangedCondition(published), keys.CreatePutOp(OwnKey, revision))
             : Task.CompletedTask;
 
-    public async Task TrimAsync(EtcdReadResult result)
+    public async Task TrimAsync(EtcdReadResult result, ClusterConfiguration configuration)
     {
-        var members = context.LocalHandshake.SenderConfiguration!.Members;
-        var floor = ChooseLogStart(members.Select(entry => result[$"covered/{entry.Id}"]?.ValueAsNumber ?? 0));
+        var floor = ChooseLogStart(result, configuration);
 
         // The key "floor" holds the revision at which the log starts. Raise it before deleting, so that a reader can
         // tell that older batches may be missing. The write is conditional, so that a member that was paused cannot

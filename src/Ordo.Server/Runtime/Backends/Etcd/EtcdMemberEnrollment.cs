@@ -21,24 +21,16 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
 
     private readonly Lock _markerFileLock = new();
     private readonly Handshake _ownHandshake = context.LocalHandshake;
-    private readonly EtcdClusterRegistry _registry = new(
-        keys,
-        context.LocalHandshake,
-        context.LocalHandshake.SenderConfiguration!.Members
-    );
+    private readonly EtcdClusterRegistry _registry = new(keys);
     private readonly long _recoveredClusterTimeMs = recovered.StateMachineState.ClusterTimeMs;
     private readonly long _incarnation = (long)recovered.IncarnationRecord.Incarnation;
     private long _savedLastBatchRevision;
-
-    private string DirectoryIdKey => _registry.DirectoryIdKey;
 
     private Guid ClusterId => _ownHandshake.SenderConfiguration!.ClusterId;
 
     private string IncarnationKey => $"starts/{_ownHandshake.From}";
 
-    private string DirectoryId => _ownHandshake.DirectoryId.ToString();
-
-    /// <summary>Registers the member, its data directory and this process start in etcd.</summary>
+    /// <summary>Registers this process start in etcd.</summary>
     /// <param name="revision">The revision at which the member's snapshot ends.</param>
     /// <exception cref="MemberInvariantException">The data directory does not match the keys in etcd.</exception>
     public async Task EnrollAsync(long revision)
@@ -50,13 +42,8 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
         }
 
         await EnsureSameClusterAsync();
-        if (!hasRun)
-        {
-            await keys.WriteIfAsync(keys.CreateAbsentCondition(DirectoryIdKey), _registry.CreateRegistrationOps());
-        }
-
-        var result = await keys.ReadAsync(DirectoryIdKey, IncarnationKey);
-        if (result[DirectoryIdKey]?.ValueAsText != DirectoryId)
+        var result = await keys.ReadAsync(IncarnationKey);
+        if (hasRun && result[IncarnationKey] is null)
         {
             throw CreateNotRegisteredException();
         }
@@ -64,18 +51,17 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
         if (result[IncarnationKey]?.ValueAsNumber > _incarnation)
         {
             throw new MemberInvariantException(
-                $"This is an older copy of the directory of member {_ownHandshake.From}. Put the newest "
-                    + "directory back. If it is lost, use an empty directory and a member ID that has never been "
-                    + "used."
+                $"This is an older copy of the directory of member {_ownHandshake.From}, or a directory that was "
+                    + "replaced. Put the newest directory back. If it is lost, start the member with an empty "
+                    + $"directory and run 'ordo cluster replace {_ownHandshake.From}'."
             );
         }
 
+        await keys.WriteAsync(keys.CreatePutOp(IncarnationKey, _incarnation));
         if (!hasRun)
         {
             AtomicFile.Save(context.Disk, LastBatchMarkerFileName, "0 "u8);
         }
-
-        await keys.WriteAsync([.. _registry.CreateRegistrationOps(), keys.CreatePutOp(IncarnationKey, _incarnation)]);
     }
 
     /// <summary>Returns an error if etcd was rolled back before the member started, or null otherwise.</summary>
@@ -141,7 +127,7 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
     {
         try
         {
-            if ((await keys.ReadAsync(DirectoryIdKey))[DirectoryIdKey]?.ValueAsText == DirectoryId)
+            if (await _registry.ReadAsync() is ExternalLogState.InUse log && log.ClusterId == ClusterId)
             {
                 await keys.WriteIfAsync(
                     keys.CreateAbsentCondition("lost"),
@@ -177,7 +163,7 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
             _recoveredClusterTimeMs > 0 ? _recoveredClusterTimeMs : context.Clock.GetUtcNow().ToUnixTimeMilliseconds();
         while (await _registry.ReadAsync() is ExternalLogState.Empty)
         {
-            await _registry.TryCreateAsync(ClusterId, adminTokenHash: "", EtcdSequencer.RestoredStateRevision, timeMs);
+            await _registry.TryCreateAsync(ClusterId, EtcdSequencer.RestoredStateRevision, timeMs);
         }
     }
 
@@ -189,7 +175,7 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
                 throw CreateNotRegisteredException();
             case ExternalLogState.Occupied occupied:
                 throw new MemberInvariantException(occupied.Reason);
-            case ExternalLogState.Joinable found when found.ClusterId != ClusterId:
+            case ExternalLogState.InUse found when found.ClusterId != ClusterId:
                 throw new MemberInvariantException(
                     $"This member belongs to cluster {ClusterId}, but the key prefix '{keys.KeyPrefix}' in etcd holds "
                         + $"cluster {found.ClusterId}. Check etcd:prefix and the path of the data directory. A "

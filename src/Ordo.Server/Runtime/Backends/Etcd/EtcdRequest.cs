@@ -1,3 +1,4 @@
+using Ordo.Primitives;
 using Ordo.Raft;
 using Ordo.Replication;
 
@@ -18,8 +19,8 @@ internal abstract record EtcdRequest : LogBackendRequest
     /// </summary>
     public sealed record ConfirmReadBarrier(long BarrierId) : EtcdRequest;
 
-    /// <summary>Store this status, so that the other members can read it.</summary>
-    public sealed record PublishStatus(MemberStatus Status) : EtcdRequest;
+    /// <summary>From now on, the snapshots of this configuration's members decide what may be trimmed.</summary>
+    public sealed record UseConfiguration(ClusterConfiguration Configuration) : EtcdRequest;
 
     /// <summary>The member has applied the entries up to this index, so more may follow.</summary>
     public sealed record AcknowledgeEntries(LogIndex LastIndex) : EtcdRequest;
@@ -55,6 +56,10 @@ internal abstract record EtcdInput : LogBackendInput
 
     /// <summary>The size of etcd's database, and the size at which the members stop writing.</summary>
     public sealed record SizeMeasured(long UsedBytes, long MaxBytes) : EtcdInput;
+
+    /// <summary>The members whose snapshots include everything that has been trimmed from etcd.</summary>
+    /// <param name="ConfigurationVersion">The configuration that the driver knew before it asked etcd.</param>
+    public sealed record StateHoldersFound(long ConfigurationVersion, IReadOnlyList<MemberId> Members) : EtcdInput;
 
     public sealed record HealthChanged(LogBackendHealth Health) : EtcdInput;
 }

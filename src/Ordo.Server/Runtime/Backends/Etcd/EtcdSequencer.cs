@@ -91,8 +91,8 @@ internal sealed class EtcdSequencer
     /// </summary>
     public List<EtcdInput> InputsForMember { get; } = [];
 
-    /// <summary>The member's latest status, or null if the member has not reported one yet.</summary>
-    public MemberStatus? LocalStatus { get; private set; }
+    /// <summary>The newest cluster configuration that the member knows, or null before its first step.</summary>
+    public ClusterConfiguration? Configuration { get; private set; }
 
     /// <summary>
     /// The create revision of the last delivered batch. That batch must remain in etcd until a newer one exists.
@@ -149,8 +149,8 @@ internal sealed class EtcdSequencer
             case EtcdRequest.ConfirmReadBarrier barrier:
                 _pendingReadIds.Add(barrier.BarrierId);
                 break;
-            case EtcdRequest.PublishStatus publish:
-                LocalStatus = publish.Status;
+            case EtcdRequest.UseConfiguration use:
+                Configuration = use.Configuration;
                 break;
             case EtcdRequest.AcknowledgeEntries entries:
                 _acknowledgedIndex = LogIndex.Max(_acknowledgedIndex, entries.LastIndex);
@@ -193,6 +193,13 @@ internal sealed class EtcdSequencer
         SnapshotRevision < logStartRevision && logStartRevision <= LastBatchRevision;
 
     /// <summary>
+    /// Returns the revision that this member publishes in etcd. Trimmed batches can no longer be retained, so the
+    /// result is below the start of the log only if the member's snapshot is.
+    /// </summary>
+    public long GetCoveredRevision(long logStartRevision) =>
+        Math.Max(RetainedRevision, Math.Min(SnapshotRevision, logStartRevision));
+
+    /// <summary>
     /// Returns the next batch to put, if there is one. No other batch follows until etcd has stored this batch and the
     /// member has read it back.
     /// </summary>
@@ -215,7 +222,7 @@ internal sealed class EtcdSequencer
             return null;
         }
 
-        var batchId = new EtcdBatchId(_selfId, _incarnation, FirstUnbatchedCommandNumber);
+        var batchId = new EtcdBatchId(_selfId.WithoutGeneration, _incarnation, FirstUnbatchedCommandNumber);
         var value = EtcdCommandBatchCodec.DequeueBatch(clusterTimeMs, _unbatchedCommands);
         _lingerPolicy.OnBatchSent(now, _unbatchedRequestCount, wasFull: _unbatchedCommands.Count > 0);
         _unbatchedRequestCount = _unbatchedCommands.Sum(static command => CommandCodec.CountRequests(command.Span));
@@ -381,7 +388,7 @@ internal sealed class EtcdSequencer
             _lingerPolicy.OnBatchCommitted(now, _unbatchedRequestCount);
         }
         else if (
-            batchId.Member == _selfId
+            batchId.MemberWithGeneration == _selfId
             && (
                 batchId with
                 {

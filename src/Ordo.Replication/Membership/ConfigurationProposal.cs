@@ -1,0 +1,77 @@
+using Ordo.StateMachine;
+
+namespace Ordo.Replication;
+
+/// <summary>A cluster configuration that this member proposes. It answers the operator's request once.</summary>
+/// <remarks>
+/// A backend that submits the configuration as a command uses this object as the command's callback. The callback
+/// matters only if the command has no effect, because an applied configuration ends the proposal first.
+/// </remarks>
+/// <param name="request">The operator's request, or null for an automatic change.</param>
+public sealed class ConfigurationProposal(ClusterConfiguration configuration, MembershipChangeInput? request)
+    : ICommandCallback
+{
+    internal static readonly Failure PermissionLost = new(
+        FailureKind.Rejected,
+        "The user who sent the request no longer has the admin permission. Nothing was changed."
+    );
+
+    private static readonly Failure Superseded = new(
+        FailureKind.Unavailable,
+        "Another membership change took effect first, so this one was not made. Retry after a moment."
+    );
+
+    private static readonly Failure Interrupted = new(
+        FailureKind.OutcomeUnknown,
+        "The membership change was interrupted, so its outcome is unknown. Check 'ordo cluster status'."
+    );
+
+    public ClusterConfiguration Configuration => configuration;
+
+    public Principal Principal => request?.Principal ?? Principal.System;
+
+    internal bool IsPending { get; private set; } = true;
+
+    public void OnCompleted(in CommandResult result, ulong position) =>
+        End()?.OnFailed(result.Status == CommandStatus.ConfigurationMismatch ? Superseded : PermissionLost);
+
+    public void OnFailed(in Failure failure) =>
+        End()?.OnFailed(failure.Kind == FailureKind.OutcomeUnknown ? Interrupted : failure);
+
+    /// <summary>Ends the proposal, because the member has applied its version or a later one.</summary>
+    internal void OnConfigurationApplied(ClusterConfiguration applied, ulong position, MemberEffects effects)
+    {
+        if (End() is not { } callback)
+        {
+            return;
+        }
+
+        if (applied == configuration)
+        {
+            effects.CommandResults.Add((callback, CommandResult.Ok(), position));
+        }
+        else
+        {
+            // A snapshot or a handshake can skip the proposed version, and does not show who proposed that version.
+            var hasSkippedVersion = applied.Version > configuration.Version;
+            effects.CommandFailures.Add((callback, hasSkippedVersion ? Interrupted : Superseded));
+        }
+    }
+
+    /// <summary>Stops waiting for the configuration, which may still take effect.</summary>
+    internal void Abandon(MemberEffects effects)
+    {
+        if (End() is { } callback)
+        {
+            effects.CommandFailures.Add((callback, Interrupted));
+        }
+    }
+
+    /// <summary>Ends the proposal, and returns the callback that still needs an answer, if any.</summary>
+    private ICommandCallback? End()
+    {
+        var callback = IsPending ? request?.Callback : null;
+        IsPending = false;
+        return callback;
+    }
+}
