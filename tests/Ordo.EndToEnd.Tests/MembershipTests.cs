@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Http.Json;
 using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using Google.Protobuf.WellKnownTypes;
@@ -110,10 +111,9 @@ public sealed class MembershipTests(SharedMember shared)
         );
         Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstIssuedId);
         var address = $"127.0.0.1:{cluster.GetMemberClient(4).PeerPort}";
-        (await RunClusterCommandAsync(cluster, "add", address, "--timeout", "3s")).AssertFailedWithOneErrorLine(
-            ExitCodes.Unavailable,
-            $"No member answers at {address}"
-        );
+        using var body = JsonContent.Create(new JsonObject { ["peerAddress"] = address });
+        var tooEarly = await cluster.GetMemberClient(1).TrySendAsync(HttpMethod.Post, "v1/cluster/members", body);
+        Assert.Contains($"No member answers at {address}", tooEarly?.Body, StringComparison.Ordinal);
 
         cluster.StartMember(4, "ordo-all.json");
         await Eventually.TrueAsync("member 4 has found the cluster", () =>

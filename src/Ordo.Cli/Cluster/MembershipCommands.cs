@@ -67,7 +67,10 @@ internal static class MembershipCommands
         {
             var connection = parsed.GetConnection();
             using var client = await ConnectAsync(connection);
-            var id = await client.Admin.AddMemberAsync($"{parsed.GetRequiredValue(address)}", parsed.GetValue(learner));
+            var id = await RetryUntilMemberAnswersAsync(
+                () => client.Admin.AddMemberAsync($"{parsed.GetRequiredValue(address)}", parsed.GetValue(learner)),
+                connection.Timeout ?? UnreachableTimeout
+            );
             var role = await WaitForNewRoleAsync(client, id, connection.Timeout);
             parsed.PrintResult(role, new Proto.AddMemberResponse { Id = (uint)id });
         });
@@ -126,6 +129,23 @@ internal static class MembershipCommands
         connection.Timeout is null
             ? await ClientFactory.ConnectAsync(connection)
             : ClientFactory.CreateForCommand(connection);
+
+    private static async Task<int> RetryUntilMemberAnswersAsync(Func<Task<int>> addMember, TimeSpan timeout)
+    {
+        var startedAt = Stopwatch.GetTimestamp();
+        while (true)
+        {
+            try
+            {
+                return await addMember();
+            }
+            catch (OrdoRejectedException failure)
+                when (failure.ErrorCode == OrdoErrorCode.NotFound && Stopwatch.GetElapsedTime(startedAt) < timeout)
+            {
+                await Task.Delay(ProgressInterval);
+            }
+        }
+    }
 
     private static void ConfirmRemoval(ClusterInfo cluster, int id)
     {

@@ -185,9 +185,12 @@ public interface IOrdoAdmin
     /// <param name="cancellationToken">Ends the wait. The change may still take effect.</param>
     /// <returns>The ID of the new member. It may still be catching up.</returns>
     /// <exception cref="ArgumentException">An argument is outside its limits.</exception>
-    /// <exception cref="OrdoRejectedException">The change is not possible in the current configuration.</exception>
+    /// <exception cref="OrdoRejectedException">
+    /// The change is not possible in the current configuration. The code is <see cref="OrdoErrorCode.NotFound"/> if no
+    /// member answers at the address to add.
+    /// </exception>
     /// <exception cref="OrdoUnavailableException">
-    /// Nothing was changed, for example because there is no leader or the member is still starting.
+    /// Nothing was changed, for example because there is no leader.
     /// </exception>
     /// <exception cref="OrdoOutcomeUnknownException">
     /// The change may have taken effect. Check <see cref="IOrdoClient.GetClusterAsync"/> before you repeat it.

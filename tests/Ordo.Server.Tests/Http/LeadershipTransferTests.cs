@@ -104,10 +104,10 @@ public sealed class LeadershipTransferTests(SingleMemberFixture member) : IClass
     }
 
     [Theory]
-    [InlineData("0.0.0.0", 1, 503)]
-    [InlineData("[::]", 1, 503)]
+    [InlineData("0.0.0.0", 1, 404)]
+    [InlineData("[::]", 1, 404)]
     [InlineData("a", 300, 400)]
-    public async Task Adding_a_member_at_an_impossible_address_fails(string hostPart, int repetitions, int status)
+    public async Task Adding_a_member_at_an_impossible_address_is_rejected(string hostPart, int repetitions, int status)
     {
         var host = string.Concat(Enumerable.Repeat(hostPart, repetitions));
         var response = await member.Api.SendAsync(

@@ -214,6 +214,11 @@ internal static class ClusterOperations
         }
 
         var (id, failure) = await call.Member.Membership.ChangeAsync(caller.Principal, change, call.Timeout);
+        if (id == 0 && failure is { Kind: Replication.FailureKind.Rejected } noMember)
+        {
+            return new OperationError(NotFound, noMember.Reason);
+        }
+
         return failure is null ? id : OperationError.From(failure.Value);
     }
 

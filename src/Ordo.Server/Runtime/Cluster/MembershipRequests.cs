@@ -67,7 +67,10 @@ internal sealed class MembershipRequests(RequestGateway gateway, PeerHost peers,
     }
 
     /// <summary>Adds, promotes, removes or replaces a member, and waits until the change is applied.</summary>
-    /// <returns>The ID of that member, and the failure if the change is not known to be applied.</returns>
+    /// <returns>
+    /// The ID of that member, and the failure if the change is not known to be applied. A rejection has the ID 0 only
+    /// if no member was found at the request's address.
+    /// </returns>
     public async Task<(int Member, Failure? Failure)> ChangeAsync(
         Principal principal,
         MembershipRequest request,
@@ -207,7 +210,7 @@ internal sealed class MembershipRequests(RequestGateway gateway, PeerHost peers,
         TimeSpan timeout
     )
     {
-        var (change, failure) = request.Kind switch
+        var (change, error) = request.Kind switch
         {
             MembershipRequestKind.Promote => (new MembershipChange.PromoteLearner(request.MemberNumber), null),
             MembershipRequestKind.Remove => (new MembershipChange.RemoveMember(request.MemberNumber), null),
@@ -218,7 +221,7 @@ internal sealed class MembershipRequests(RequestGateway gateway, PeerHost peers,
         };
         if (change is null)
         {
-            return (0, failure);
+            return (0, new Failure(FailureKind.Rejected, error!));
         }
 
         var caller = new CommandCompletionSource();
@@ -227,12 +230,11 @@ internal sealed class MembershipRequests(RequestGateway gateway, PeerHost peers,
         return (change.MemberNumber, caller.Task.IsCompleted ? (await caller.Task).Failure : TimedOut);
     }
 
-    private async Task<(MembershipChange? Change, Failure? Failure)> ProbeNewMemberAsync(string address, bool isLearner)
+    private async Task<(MembershipChange? Change, string? Error)> ProbeNewMemberAsync(string address, bool isLearner)
     {
         if (MemberAddress.TryParse(address) is not { } endpoint)
         {
-            var reason = $"Invalid member address '{address}'. Use HOST:PORT, where PORT is the member's peer port.";
-            return (null, new Failure(FailureKind.Rejected, reason));
+            return (null, $"Invalid member address '{address}'. Use HOST:PORT, where PORT is the member's peer port.");
         }
 
         var request = peers.CreateOutgoingHandshake(MemberId.None);
@@ -242,9 +244,7 @@ internal sealed class MembershipRequests(RequestGateway gateway, PeerHost peers,
             var reason =
                 $"No member answers at {address}: {error} Start the new member first, and give the address "
                 + "of its peer port.";
-
-            // The member may still be starting. Clients retry this kind of failure until their timeout.
-            return (null, new Failure(FailureKind.Unavailable, reason));
+            return (null, reason);
         }
 
         var peerAddress = MemberAddress.Format(endpoint);
