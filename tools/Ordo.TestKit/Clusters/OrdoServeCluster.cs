@@ -240,11 +240,11 @@ public sealed class OrdoServeCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits until the leader lists a member as a voter.</summary>
+    /// <summary>Waits until a member is ready and lists itself as a voter.</summary>
     public Task WaitUntilVoterAsync(int id) => Eventually.TrueAsync($"member {id} is a voter", async () =>
         {
-            var leader = GetMemberClient(await WaitForLeaderIdAsync());
-            var members = (await leader.SendAsync(HttpMethod.Get, "v1/cluster"))
+            await WaitUntilReadyAsync(id);
+            var members = (await GetMemberClient(id).SendAsync(HttpMethod.Get, "v1/cluster"))
                 .BodyJson.GetProperty("members")
                 .EnumerateArray();
             return members.Any(member =>
