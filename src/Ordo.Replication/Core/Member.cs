@@ -718,13 +718,13 @@ public sealed class Member
             _savedSnapshotIndex = LogIndex.Max(_savedSnapshotIndex, saved.Index);
             _logRetention.OnSnapshotSaved(saved.Index);
             LogBackend.OnSnapshotSaved(saved.Index);
-            return;
         }
-
-        _snapshotSchedule.OnSnapshotFailed(Now);
-        if (saved.Index >= _finalSnapshotIndex)
+        else
         {
-            _hasFinalSnapshotFailed = true; // The next start catches up from the previous snapshot, as after a crash.
+            _snapshotSchedule.OnSnapshotFailed(Now);
+
+            // The next start catches up from the previous snapshot, as after a crash.
+            _hasFinalSnapshotFailed |= saved.Index >= _finalSnapshotIndex;
         }
 
         // Retain nothing for peers if the disk is full or the log may be corrupt.

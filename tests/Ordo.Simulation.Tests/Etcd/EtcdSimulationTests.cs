@@ -12,6 +12,8 @@ public sealed class EtcdSimulationTests
         "member power loss",
         "cluster power loss",
         "power loss during disk I/O",
+        "crash during snapshot transfer",
+        "crash after snapshot install",
         "graceful stop",
         "member paused",
         "clock drift",

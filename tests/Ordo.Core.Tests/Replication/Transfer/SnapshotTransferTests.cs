@@ -3,7 +3,7 @@ using Ordo.StateMachine;
 
 namespace Ordo.Replication.Tests;
 
-/// <summary>Tests how a follower catches up after it was isolated while the state grew to four chunks.</summary>
+/// <summary>Tests how a follower catches up after it was isolated while the state grew to 4 MB.</summary>
 public sealed class SnapshotTransferTests
 {
     private const int MessageBytes = 50_000;
@@ -77,7 +77,7 @@ public sealed class SnapshotTransferTests
     public void Transfer_resumes_after_the_receiver_has_lost_power()
     {
         StartTransfer(2 * WrittenBytesPerMillisecond);
-        WriteAndSaveSnapshotsUntil(() => _cluster.StoredSnapshotReplies.Count >= 3);
+        WriteAndSaveSnapshotsUntil(() => _cluster.StoredSnapshotReplies[^1].Progress.ReceivedBytes > 2_000_000);
         _cluster.KillMemberWithPowerLoss(_follower);
         _cluster.StoredSnapshotReplies.Clear();
 

@@ -14,10 +14,15 @@ internal sealed class EtcdLogTrimmer(PrefixedEtcdStore keys, LogBackendContext c
     /// Returns the revision before which the log may be deleted. One copy is not enough, because its disk could be
     /// lost. Waiting for all members would let a dead one fill etcd. A cluster of one has no choice.
     /// </summary>
-    /// <remarks>A member that waits to join does not count, so replacing a dead member frees the space.</remarks>
+    /// <remarks>
+    /// A member that waits to join does not count, so replacing a dead member frees the space. A permanent learner does
+    /// not count either, because it must never hold up writes.
+    /// </remarks>
     public static long ChooseLogStart(EtcdReadResult result, ClusterConfiguration configuration)
     {
-        var revisions = configuration.Membership.AllMembers.Select(member => result.GetCoveredRevision(member) ?? 0);
+        var revisions = configuration
+            .Members.Where(entry => entry is { ShouldBeVoter: true, IsWaitingToJoin: false })
+            .Select(entry => result.GetCoveredRevision(entry.Id) ?? 0);
         return revisions.OrderDescending().Take(2).Last();
     }
 
