@@ -7,12 +7,10 @@ internal static class ClusterWarnings
 {
     public static IEnumerable<string> Find(ClusterInfo cluster)
     {
-        // With etcd, durability does not depend on the members.
-        var usesRaft = cluster.Backend is not { Endpoints.Count: > 0 };
         var expectsMembers = cluster.Members.Any(member =>
             member is { Voter: false, Role: MemberRole.Awaited or MemberRole.Joining or MemberRole.Refused }
         );
-        if (usesRaft && expectsMembers && FaultTolerance.Of(cluster.Members).Voters == 1)
+        if (expectsMembers && FaultTolerance.Of(cluster.Members).Voters == 1)
         {
             yield return "The cluster has only one voter, so a change may be stored on one disk only. Start the "
                 + "awaited members with empty data directories, and wait until they have joined.";

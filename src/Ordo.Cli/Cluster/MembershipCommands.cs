@@ -156,7 +156,7 @@ internal static class MembershipCommands
             );
         var remaining = cluster.Members.Where(member => member != removed);
         var effect = removed.Voter
-            ? $"Now: {FaultTolerance.Of(cluster.Members)}. Without member {id}: {FaultTolerance.Of(remaining)}."
+            ? $"Now: {Describe(cluster.Members)}. Without member {id}: {Describe(remaining)}."
             : $"Member {id} does not vote, so removing it does not change the fault tolerance.";
         if (Console.IsInputRedirected)
         {
@@ -165,6 +165,15 @@ internal static class MembershipCommands
 
         Console.Error.WriteLine(effect);
         Confirmation.Confirm($"This permanently removes member {id} ({removed.Address}).", "ID", $"{id}");
+
+        // The members of a cluster on etcd need no quorum of their own.
+        string Describe(IEnumerable<ClusterMember> members)
+        {
+            var tolerance = FaultTolerance.Of(members);
+            return cluster.Backend is { Endpoints.Count: > 0 }
+                ? $"{tolerance.WorkingVoters} of {tolerance.Voters} members working"
+                : $"{tolerance}";
+        }
     }
 
     /// <summary>Reports the progress of a member until it has reached its new role.</summary>

@@ -493,14 +493,16 @@ public sealed class Member
             : _peerStatuses.GetValueOrDefault(member).Status?.MaxBudgetBytes;
 
     /// <summary>Stops a learner that the state has outgrown, before it runs out of memory.</summary>
-    /// <remarks>An old state does not count, so that the learner can start again after data was deleted.</remarks>
-    private void StopIfOutgrown()
+    /// <remarks>
+    /// A working voter's state counts, because the learner's own may be old. The learner thus stops even if it lags or
+    /// needs a snapshot, and can start again after data was deleted.
+    /// </remarks>
+    private void StopIfOutgrown(MemberStatus voter)
     {
-        var isStateCurrent = _peerStatuses.Count > 0 && Problem is null;
         if (
-            isStateCurrent
+            voter.Problem is null
             && _ownEntry is { IsVoter: false, Id: var self }
-            && MemberCapacity.CheckCanContinue(self, _options.MaxBudgetBytes, State.Quotas) is { } reason
+            && MemberCapacity.CheckCanContinue(self, _options.MaxBudgetBytes, voter.MinCapacityBytes) is { } reason
         )
         {
             throw new MemberInvariantException(reason);
@@ -555,6 +557,7 @@ public sealed class Member
         _membershipManager.RecordMemberSeen(from, Now);
         if (entry.IsVoter)
         {
+            StopIfOutgrown(status);
             _stateHashChecker.HandlePeerHash(from, status.AppliedIndex, status.StateHash, AppliedIndex, State);
         }
     }
@@ -744,7 +747,9 @@ public sealed class Member
             return;
         }
 
+        // A learner must not bring a log of limited size close to the point at which writes are refused.
         var storedIndex = GetRunningPeers(LogRetention.PeerTimeout)
+            .Where(peer => !_proposals.LogSpace.IsHalfFull || CurrentAndFutureVoters.Contains(peer))
             .Select(peer => _peerStatuses[peer].Status.StoredIndex)
             .Append(_savedSnapshotIndex)
             .Min();
@@ -813,7 +818,6 @@ public sealed class Member
             return;
         }
 
-        StopIfOutgrown();
         _nextStatusBroadcastAt = Now + _options.StatusBroadcastInterval;
         if (_pendingRepairUpToIndex is null && Now >= _nextScrubAt)
         {
@@ -839,6 +843,7 @@ public sealed class Member
             _flushTime
         )
         {
+            MinCapacityBytes = MemberCapacity.GetMinimum(State.Quotas),
             StoredIndex = _options.LogBackend.StoresLogLocally ? AppliedIndex : _savedSnapshotIndex,
             SnapshotTransfer = _snapshotFetcher.Progress,
             Problem = Problem,

@@ -161,6 +161,9 @@ public sealed record MemberStatus(
     /// <summary>The last applied entry that is on the member's own disk. Peers retain the log after it.</summary>
     public LogIndex StoredIndex { get; init; }
 
+    /// <summary>The smallest memory budget that a learner must support to hold this member's state.</summary>
+    public long MinCapacityBytes { get; init; }
+
     /// <inheritdoc cref="LocalMemberInfo.SnapshotTransfer"/>
     public SnapshotTransferProgress? SnapshotTransfer { get; init; }
 }

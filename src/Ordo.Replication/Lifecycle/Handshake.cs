@@ -48,7 +48,7 @@ public sealed record Handshake(
 
 /// <summary>The reason why a peer connection must be closed after the handshake.</summary>
 /// <param name="IsTransient">Whether the rejection is expected and does not indicate a problem with the peer.</param>
-/// <param name="ShouldNotifyLeader">
-/// Whether the leader must still process the handshake, because the peer is waiting to join or to be replaced.
+/// <param name="ShouldNotifyMember">
+/// Whether the member must still process the handshake, because the peer is waiting to join or to be replaced.
 /// </param>
-public sealed record HandshakeRejection(string Reason, bool IsTransient = false, bool ShouldNotifyLeader = false);
+public sealed record HandshakeRejection(string Reason, bool IsTransient = false, bool ShouldNotifyMember = false);

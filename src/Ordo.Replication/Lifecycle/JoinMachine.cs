@@ -332,7 +332,7 @@ public sealed class JoinMachine
                 + "to let it rejoin with an empty directory. The member will then copy the data from the others "
                 + "automatically.",
             IsTransient: true,
-            ShouldNotifyLeader: true
+            ShouldNotifyMember: true
         );
 
     private static HandshakeRejection CreateNoClusterRejection(MemberId member) =>
@@ -414,7 +414,7 @@ public sealed class JoinMachine
             return new HandshakeRejection(
                 $"Member {handshake.From} is waiting for the cluster to let it join.",
                 IsTransient: true,
-                ShouldNotifyLeader: true
+                ShouldNotifyMember: true
             );
         }
 

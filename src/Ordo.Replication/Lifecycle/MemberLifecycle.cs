@@ -193,7 +193,7 @@ public sealed partial class MemberLifecycle
             );
         }
 
-        if (rejection is null or { ShouldNotifyLeader: true })
+        if (rejection is null or { ShouldNotifyMember: true })
         {
             Effects.Enqueue(new LifecycleEffect.PostInput(new HandshakeReceivedInput(handshake)));
         }

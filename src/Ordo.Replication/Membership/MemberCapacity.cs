@@ -26,7 +26,14 @@ internal static class MemberCapacity
             + $"Restart the member with more memory. The whole budget needs a heap of {heapMebibytes:N0} MiB.";
     }
 
+    /// <summary>Returns the capacity below which a learner cannot hold the data.</summary>
+    public static long GetMinimum(IQuotasView quotas) =>
+        Math.Min(quotas.TotalUsedBytes, MemoryBudget.GetRequiredBytes(quotas));
+
     /// <summary>Returns why a learner must stop, or null if it can still hold the data.</summary>
-    public static string? CheckCanContinue(MemberId member, long capacity, IQuotasView quotas) =>
-        quotas.TotalUsedBytes > capacity ? CheckCanJoin(member, capacity, quotas) : null;
+    public static string? CheckCanContinue(MemberId member, long capacity, long minimum) =>
+        capacity >= minimum
+            ? null
+            : $"Member {member} has too little memory. It supports a memory budget of {capacity / MiB:N1} MiB, and the "
+                + $"data needs {minimum / MiB:N1} MiB. Restart the member with as much memory as the voters have.";
 }

@@ -56,7 +56,7 @@ internal sealed class MembershipManager(
     private readonly Dictionary<MemberId, int> _maxFeatureLevelByMember = [];
     private ConfigurationProposal? _proposal;
 
-    /// <summary>The latest configuration that this member has applied.</summary>
+    /// <summary>The latest configuration that this member has adopted.</summary>
     public ClusterConfiguration Configuration { get; private set; } = configuration;
 
     private bool IsChangeInProgress => _proposal is { IsPending: true };

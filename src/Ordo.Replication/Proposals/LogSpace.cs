@@ -52,8 +52,7 @@ internal sealed class LogSpace
         IsLimited ? (long)Math.Min(GetFreeBytes(after: 0) / (4 * _memberCount), MaxUsefulBytesInFlight) : int.MaxValue;
 
     /// <summary>Whether more than half of the space is used, and a snapshot would release a good part of it.</summary>
-    public bool ShouldSaveSnapshot(long bytesSinceSnapshot) =>
-        IsLimited && _usedBytesByLatestReport > _capacityBytes / 2 && bytesSinceSnapshot > _capacityBytes / 8;
+    public bool ShouldSaveSnapshot(long bytesSinceSnapshot) => IsHalfFull && bytesSinceSnapshot > _capacityBytes / 8;
 
     /// <summary>
     /// How much of the log may be retained for members that lag behind. Nothing is, once users could be refused.
@@ -70,6 +69,8 @@ internal sealed class LogSpace
             return GetFreeBytes(after: 0) > _capacityBytes * ScarceFraction ? _capacityBytes / 2 : 0;
         }
     }
+
+    public bool IsHalfFull => IsLimited && _usedBytesByLatestReport > _capacityBytes / 2;
 
     private bool IsLimited => _capacityBytes > 0;
 

@@ -118,6 +118,7 @@ internal static class ProtobufMapper
             ResultChainHash = status.StateHash.ResultChainHash,
             MaxBudgetBytes = status.MaxBudgetBytes,
             FlushTimeMicroseconds = uint.CreateSaturating(status.FlushTime.TotalMicroseconds),
+            MinCapacityBytes = status.MinCapacityBytes,
             Problem = status.Problem ?? "",
             StoredIndex = status.StoredIndex.Value,
             SnapshotTransfer = status.SnapshotTransfer is var (received, total)
@@ -149,6 +150,7 @@ internal static class ProtobufMapper
             TimeSpan.FromMicroseconds(message.FlushTimeMicroseconds)
         )
         {
+            MinCapacityBytes = message.MinCapacityBytes,
             Problem = message.Problem.Length == 0 ? null : message.Problem,
             StoredIndex = new LogIndex(message.StoredIndex),
             SnapshotTransfer = transfer is null ? null : new(transfer.ReceivedBytes, transfer.TotalBytes),

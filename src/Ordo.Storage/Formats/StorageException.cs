@@ -15,8 +15,7 @@ public abstract class StorageException : Exception
 public abstract class CorruptFileException : StorageException
 {
     private const string RecoveryAdvice =
-        "Move the data directory aside, and replace this member with 'ordo cluster replace'. "
-        + "With the etcd backend, give the member a new ID instead.";
+        "Move the data directory aside, and replace this member with 'ordo cluster replace'.";
 
     private protected CorruptFileException(string file, long offset, string reason)
         : base(file, $"'{file}' is damaged at offset {offset}: {reason}. {RecoveryAdvice}")

@@ -115,7 +115,7 @@ public sealed class JoinMachineTests
         );
         machines[0].ApplyNewerConfiguration(pendingConfiguration);
         var joining = CreateEmptyMachine(MemberIds[1]);
-        Assert.True(machines[0].HandleHandshake(joining.CreateOutgoingHandshake(MemberIds[0]))!.ShouldNotifyLeader);
+        Assert.True(machines[0].HandleHandshake(joining.CreateOutgoingHandshake(MemberIds[0]))!.ShouldNotifyMember);
 
         machines[0]
             .ApplyNewerConfiguration(
@@ -153,7 +153,7 @@ public sealed class JoinMachineTests
         Assert.True(
             machines[0]
                 .HandleHandshake(corrupt.CreateOutgoingHandshake(MemberIds[0], default(IncarnationRecord)))!
-                .ShouldNotifyLeader
+                .ShouldNotifyMember
         );
         Assert.NotNull(
             corrupt.HandleHandshake(machines[0].CreateOutgoingHandshake(MemberIds[1], default(IncarnationRecord)))

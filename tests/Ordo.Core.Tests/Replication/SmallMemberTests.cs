@@ -1,4 +1,5 @@
 using Ordo.Primitives;
+using Ordo.Raft;
 using Ordo.StateMachine;
 
 namespace Ordo.Replication.Tests;
@@ -86,6 +87,18 @@ public sealed class SmallMemberTests
 
         _cluster.KillMemberWithPowerLoss(LearnerId);
         FillTo(2 * SmallBudget);
+    }
+
+    [Fact]
+    public void Learner_that_was_outgrown_while_it_was_away_stops_without_receiving_the_data()
+    {
+        _cluster.IsolatedMemberIds.Add(LearnerId);
+        FillTo(SmallBudget + 1);
+        _cluster.ShouldInterceptMessage = message => message is AppendRequest or LogCompacted;
+
+        _cluster.IsolatedMemberIds.Clear();
+
+        AssertTooSmall(Assert.Throws<MemberInvariantException>(() => _cluster.RunFor(1000)).Message);
     }
 
     private static void AssertTooSmall(string? message) =>

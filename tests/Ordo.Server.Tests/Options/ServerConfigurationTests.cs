@@ -19,8 +19,7 @@ public sealed class ServerConfigurationTests : IDisposable
     [InlineData("billing/x/", true)]
     [InlineData("members/", true)]
     [InlineData("billing/log/", false)]
-    [InlineData("billing/members/", false)]
-    [InlineData("billing/snapshot/1/", false)]
+    [InlineData("billing/covered/1/", false)]
     public void Etcd_prefix_must_not_lie_in_a_key_range_of_another_cluster(string prefix, bool isValid) =>
         Assert.Equal(isValid, new EtcdKeyPrefixAttribute().IsValid(prefix));
 

@@ -32,8 +32,8 @@ internal static class FileDamage
                 .ToList();
             var path = context.Random.Pick(files);
 
-            // Only Raft repairs a member, and only if the member can still read its identity.
-            mustRepairItself = context.Cluster.Backend == Backend.Raft && Path.GetFileName(path) != "member";
+            // A member repairs its log and its snapshot, but not its identity or its record of the last batch in etcd.
+            mustRepairItself = Path.GetFileName(path) is not ("member" or "etcd");
             if (!mustRepairItself)
             {
                 server.ExpectedErrors.Add(DamageError);

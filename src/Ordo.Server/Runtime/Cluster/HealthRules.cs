@@ -9,7 +9,7 @@ internal static class HealthRules
     private const double MiB = 1024 * 1024;
 
     /// <summary>On etcd, the log is trimmed only as far as this many members hold it in their snapshots.</summary>
-    private const int MembersNeededToTrim = 2;
+    public const int MembersNeededToTrim = 2;
 
     public static ClusterHealth GetHealth(ClusterStatus cluster)
     {
@@ -57,8 +57,13 @@ internal static class HealthRules
 
     private static string? FindTrimmingAdvice(ClusterStatus cluster)
     {
-        var missing = cluster.Members.Where(member => member.ShouldBeVoter && IsMissing(member)).ToList();
-        var presentCount = cluster.Members.Count(member => member.ShouldBeVoter) - missing.Count;
+        var joined = cluster
+            .Members.Where(member =>
+                member is { ShouldBeVoter: true, Role: not (MemberRole.Awaited or MemberRole.Refused) }
+            )
+            .ToList();
+        var missing = joined.FindAll(member => member.Role == MemberRole.Unreachable);
+        var presentCount = joined.Count - missing.Count;
         if (!cluster.Backend.IsExternal || missing.Count == 0 || presentCount >= MembersNeededToTrim)
         {
             return null;
@@ -68,9 +73,6 @@ internal static class HealthRules
         return $"The log cannot be trimmed without a second member, so it will fill etcd. If member {id} will not "
             + $"return, run 'ordo cluster remove {id}' or 'ordo cluster replace {id}'.";
     }
-
-    private static bool IsMissing(ClusterMemberInfo member) =>
-        member.Role is MemberRole.Unreachable or MemberRole.Awaited or MemberRole.Refused;
 
     private static bool IsWorking(ClusterMemberInfo member) => FindProblem(member) is null;
 

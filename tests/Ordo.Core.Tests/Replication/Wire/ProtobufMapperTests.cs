@@ -15,7 +15,7 @@ public sealed class ProtobufMapperTests
         new MemberId(1, Generation: 4),
         new MemberId(2),
         Guid.NewGuid(),
-        new ClusterConfiguration(Guid.NewGuid(), [new MemberEntry(new MemberId(1), Guid.NewGuid(), IsVoter: false)])
+        new ClusterConfiguration(Guid.NewGuid(), [new MemberEntry(new MemberId(1), Guid.NewGuid())])
         {
             LogBackendName = "other",
         },

@@ -6,8 +6,6 @@ namespace Ordo.Fuzzer.Targets.Files;
 /// <summary>Recovers a member from the manifest of a snapshot.</summary>
 internal sealed class SnapshotFileTarget : FuzzTarget
 {
-    private readonly byte[] _state = SnapshotTarget.Save(new OrdoState());
-
     public override IEnumerable<byte[]> CreateSeeds() => [CreateDisk().ReadAllBytes(SnapshotStore.ManifestPath)];
 
     protected override bool Execute(byte[] input)
@@ -18,10 +16,11 @@ internal sealed class SnapshotFileTarget : FuzzTarget
         return MemberRestart.CheckRecovery(disk);
     }
 
-    private MemoryDisk CreateDisk()
+    private static MemoryDisk CreateDisk()
     {
         var disk = new MemoryDisk();
-        SnapshotStore.Open(disk, SampleCluster.Owner).Save(index: 7, term: 2, writer => writer.Write(_state));
+        var state = SnapshotTarget.Save(new OrdoState());
+        SnapshotStore.Open(disk, SampleCluster.Owner).Save(index: 7, term: 2, writer => writer.Write(state));
         return disk;
     }
 }

@@ -213,7 +213,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
             throw dataLoss;
         }
 
-        await _logTrimmer.ResetRetainedRevisionAsync(_sequencer.Query(log => log.RetainedRevision));
+        await _logTrimmer.ResetCoveredRevisionAsync(_sequencer.Query(log => log.RetainedRevision));
     }
 
     private async Task FollowLogAsync()
@@ -456,7 +456,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
         }
 
         var coveredRevision = _sequencer.Query(log => log.GetCoveredRevision(result.LogStartRevision));
-        await _logTrimmer.PublishRetainedRevisionAsync(result, coveredRevision);
+        await _logTrimmer.PublishCoveredRevisionAsync(result, coveredRevision);
         if (_sequencer.Query(log => log.ShouldSaveSnapshot(result.LogStartRevision)))
         {
             _context.PostInput(new SnapshotDueInput());

@@ -23,14 +23,14 @@ internal sealed class EtcdLogTrimmer(PrefixedEtcdStore keys, LogBackendContext c
         var revisions = configuration
             .Members.Where(entry => entry is { ShouldBeVoter: true, IsWaitingToJoin: false })
             .Select(entry => result.GetCoveredRevision(entry.Id) ?? 0);
-        return revisions.OrderDescending().Take(2).Last();
+        return revisions.OrderDescending().Take(HealthRules.MembersNeededToTrim).Last();
     }
 
     /// <summary>Writes this member's revision at startup, even if etcd holds a higher one.</summary>
-    public Task ResetRetainedRevisionAsync(long revision) => keys.WriteAsync(keys.CreatePutOp(OwnKey, revision));
+    public Task ResetCoveredRevisionAsync(long revision) => keys.WriteAsync(keys.CreatePutOp(OwnKey, revision));
 
     /// <summary>Records this member's <see cref="EtcdSequencer.GetCoveredRevision"/> in etcd.</summary>
-    public Task PublishRetainedRevisionAsync(EtcdReadResult result, long revision) =>
+    public Task PublishCoveredRevisionAsync(EtcdReadResult result, long revision) =>
         result[OwnKey] is { } published && published.ValueAsNumber < revision
             ? keys.WriteIfAsync(keys.CreateUnchangedCondition(published), keys.CreatePutOp(OwnKey, revision))
             : Task.CompletedTask;
