@@ -5,7 +5,6 @@ using Ordo.CommandLine;
 using Ordo.Primitives;
 using Ordo.Replication;
 using Ordo.Server.Options;
-using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 using Ordo.Storage;
 

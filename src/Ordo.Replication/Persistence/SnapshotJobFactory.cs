@@ -1,5 +1,4 @@
 using Ordo.Raft;
-using Ordo.StateMachine;
 using Ordo.Storage;
 
 namespace Ordo.Replication;

@@ -1,6 +1,5 @@
 using System.Buffers;
 using Ordo.Primitives;
-using Ordo.Raft;
 using Ordo.Replication;
 using Ordo.Replication.Wire;
 

@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging;
 using Ordo.Primitives;
-using Ordo.Raft;
 using Ordo.Replication;
 using Ordo.Storage;
 
