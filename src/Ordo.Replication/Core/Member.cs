@@ -39,6 +39,7 @@ public sealed class Member
     private readonly LeaseExpirer _leaseExpirer;
     private readonly SnapshotSchedule _snapshotSchedule;
     private readonly SnapshotFetcher _snapshotFetcher;
+    private readonly Instant _startedAt;
     private readonly LogRetention _logRetention;
     private readonly MemberEffects _effects = new();
     private readonly SortedDictionary<MemberId, (MemberStatus Status, Instant ReceivedAt)> _peerStatuses = new(
@@ -83,6 +84,7 @@ public sealed class Member
     {
         _options = options;
         _stepTime = start;
+        _startedAt = start.Now;
         Metadata = recovered.Metadata;
         State = recovered.StateMachineState;
         _membershipManager = new MembershipManager(
@@ -774,13 +776,17 @@ public sealed class Member
         }
 
         var leader = LogBackend.Status.Leader;
-        _snapshotFetcher.Fetch(
-            needed,
-            leader.IsNone ? [.. GetRunningPeers(SilentSenderTimeout)] : [leader],
-            Now,
-            _effects
-        );
+        _snapshotFetcher.Fetch(needed, leader.IsNone ? GetPossibleSenders() : [leader], Now, _effects);
     }
+
+    /// <remarks>
+    /// Just after a start, every peer counts. The choice then does not depend on whose status arrives first, so a
+    /// restarted member returns to the peer whose snapshot it has partly received.
+    /// </remarks>
+    private List<MemberId> GetPossibleSenders() =>
+        Now - _startedAt < SilentSenderTimeout
+            ? [.. Configuration.GetPeersOf(_options.RaftOptions.Self).Select(peer => peer.Id)]
+            : [.. GetRunningPeers(SilentSenderTimeout)];
 
     private IEnumerable<MemberId> GetRunningPeers(TimeSpan timeout) =>
         _peerStatuses.Where(peer => Now - peer.Value.ReceivedAt < timeout).Select(peer => peer.Key);

@@ -37,7 +37,7 @@ internal sealed class SnapshotFetcher(MemberOptions options)
     public SnapshotTransferProgress? Progress { get; private set; }
 
     /// <summary>Sends the next request if one is due. Call it in every step in which a snapshot is needed.</summary>
-    /// <param name="senders">The running members that may have such a snapshot, sorted by ID.</param>
+    /// <param name="senders">The members that may have such a snapshot, sorted by ID.</param>
     public void Fetch(SnapshotRange needed, List<MemberId> senders, Instant now, MemberEffects effects)
     {
         Progress ??= new SnapshotTransferProgress(0, 0);
