@@ -101,8 +101,9 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
     public LifecycleEffect.Notify DescribeQuarantine(string folder) =>
         new(
             LifecycleEvent.Quarantined,
-            $"The cluster continues without the data in {Directory}, which was corrupt. The files were moved to the "
-                + $"subdirectory {folder}, which can be deleted. The member rejoins with an empty directory."
+            $"The cluster continues without the data in {Directory}. The files were moved to the "
+                + $"subdirectory {folder}. Keep them until the cluster is healthy. The member rejoins with an "
+                + "empty directory."
         );
 
     public string DescribeBackendMismatch(string createdWith) =>

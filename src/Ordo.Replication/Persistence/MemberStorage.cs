@@ -140,7 +140,7 @@ public sealed class MemberStorage : IDisposable
 
         storage.FlushLog();
 
-        // A member starts its log at the snapshot. What it had retained for peers could leave no room for the next one.
+        // A member starts its log at the snapshot. What it had retained for peers could fill the disk.
         while (storage.ReleaseOldestSegment(raftState.SnapshotIndex)) { }
 
         return storage;

@@ -47,7 +47,15 @@ public sealed partial class SnapshotStore
     public void Recover()
     {
         RecoverIncomingSnapshot();
-        DeleteUnusedFiles();
+        if (Latest is null)
+        {
+            // The manifest may have been lost, and its files may be the only copy of the state.
+            _disk.DeleteFile(NewStatePath);
+        }
+        else
+        {
+            DeleteUnusedFiles();
+        }
     }
 
     /// <summary>Writes a snapshot, and makes it the latest one.</summary>

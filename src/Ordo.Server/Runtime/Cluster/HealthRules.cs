@@ -64,7 +64,8 @@ internal static class HealthRules
             .ToList();
         var missing = joined.FindAll(member => member.Role == MemberRole.Unreachable);
         var presentCount = joined.Count - missing.Count;
-        if (!cluster.Backend.IsExternal || missing.Count == 0 || presentCount >= MembersNeededToTrim)
+        var hasState = joined.Except(missing).Any(member => member.SnapshotTransfer is null);
+        if (!cluster.Backend.IsExternal || !hasState || missing.Count == 0 || presentCount >= MembersNeededToTrim)
         {
             return null;
         }

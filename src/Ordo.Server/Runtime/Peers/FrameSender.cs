@@ -17,7 +17,7 @@ internal sealed class FrameSender(Stream stream, MemberMetrics metrics, Cancella
     /// </summary>
     private const int MaxPendingBytes = 32 * 1024 * 1024;
 
-    /// <summary>The largest buffer that is reused. It is large enough for several entries of the largest size.</summary>
+    /// <summary>The largest buffer that is reused. It holds several entries of the largest size.</summary>
     private const int MaxRetainedBufferBytes = 4 * 1024 * 1024;
 
     private readonly Lock _lock = new();

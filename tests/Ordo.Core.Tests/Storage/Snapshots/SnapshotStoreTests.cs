@@ -36,6 +36,18 @@ public sealed class SnapshotStoreTests
     }
 
     [Fact]
+    public void Files_survive_a_start_without_their_manifest()
+    {
+        var disk = new MemoryDisk();
+        var saved = SnapshotStore.Open(disk, default).Save(index: 1, term: 1, writer => writer.Write([1]));
+        disk.DeleteFile(SnapshotStore.ManifestPath);
+
+        SnapshotStore.Open(disk, default).Recover();
+
+        Assert.Equal([saved.StateFile.Path], disk.ListFiles());
+    }
+
+    [Fact]
     public void Older_snapshot_cannot_replace_a_newer_one() =>
         Assert.Throws<ArgumentOutOfRangeException>(() => Save(_store, 0, NewState));
 
