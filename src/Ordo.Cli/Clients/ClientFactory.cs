@@ -172,7 +172,7 @@ internal static class ClientFactory
         }
 
         return connection.HasExplicitServers
-            ? "Check the address, and that the members are running."
+            ? "Check the address, or start a cluster with 'ordo up'."
             : "Start a cluster with 'ordo up', or name one with --server.";
     }
 }
