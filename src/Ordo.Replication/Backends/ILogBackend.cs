@@ -108,7 +108,7 @@ public interface ILogBackend
 
     /// <summary>Returns why the cluster could not continue with these voters, or null if it could.</summary>
     /// <param name="voters">The voters of a new configuration.</param>
-    /// <param name="unreachable">Those of the voters that this member has not heard from recently.</param>
+    /// <param name="unreachable">Those of the voters that have not contacted this member recently.</param>
     Failure? CheckCanContinueWith(IReadOnlyList<MemberId> voters, IReadOnlyList<MemberId> unreachable);
 
     /// <summary>Proposes a cluster configuration. Returns false if the backend cannot accept a change now.</summary>

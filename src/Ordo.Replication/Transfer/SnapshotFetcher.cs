@@ -11,7 +11,7 @@ namespace Ordo.Replication;
 /// </remarks>
 internal sealed class SnapshotFetcher(MemberOptions options)
 {
-    /// <summary>Another sender has other files, so one failure is no reason to change it.</summary>
+    /// <summary>Another sender has other files, so changing it restarts the transfer.</summary>
     private const int MaxFailuresPerSender = 4;
 
     private const int MinChunkBytes = 64 * 1024;
