@@ -142,11 +142,14 @@ internal sealed class ClusterDirectory(string path)
             settings["etcd"] = new JsonObject { ["prefix"] = $"ordo-{Name}/" };
         }
 
-        var etcd = settings["etcd"]
-            ?? throw CommandException.Usage(
+        if ((string?)settings["backend"] != "etcd" || settings["etcd"] is not { } etcd)
+        {
+            throw CommandException.Usage(
                 $"The cluster in '{path}' uses Raft, and cannot change its backend. Omit --etcd, or use a new "
                     + "directory and restore a backup."
             );
+        }
+
         etcd["servers"] = new JsonArray([.. servers.Select(server => JsonValue.Create(server))]);
     }
 

@@ -37,7 +37,7 @@ internal static class ConfigureCommand
             Description =
                 "Store the log in these etcd servers instead of running Raft. Later runs keep this choice, and add "
                 + "etcd-ca.pem, etcd-client.pem and etcd-client.key to the bundles if you put them into the directory.",
-            HelpName = "HOST:PORT,...",
+            HelpName = "[https://]HOST:PORT,...",
         };
         var command = new CliCommand(
             "configure",

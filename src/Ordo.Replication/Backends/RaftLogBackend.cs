@@ -301,6 +301,7 @@ internal sealed class RaftLogBackend : ILogBackend
                 Raft.OnFollowerForwarding(from);
                 break;
             case ForwardedCommands forwarded:
+                // An empty message only probes for lost commands. A follower whose disk has stalled keeps sending them.
                 if (forwarded.Commands.Count > 0)
                 {
                     Raft.OnFollowerForwarding(from);

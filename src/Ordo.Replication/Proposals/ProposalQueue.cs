@@ -219,11 +219,13 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
             return;
         }
 
-        _leaderRejectionReason = rejection.Reason;
-
-        // The leader rejects every message that follows a gap. Only the first of these rejections causes a resend.
-        if (rejection.HasMissingCommands && rejection.Attempt == _attempt)
+        if (!rejection.HasMissingCommands)
         {
+            _leaderRejectionReason = rejection.Reason;
+        }
+        else if (rejection.Attempt == _attempt)
+        {
+            // The leader rejects every message that follows a gap. Only the first of these rejections causes a resend.
             ResendFrom(Math.Max(rejection.ExpectedCommandNumber, FirstPendingCommandNumber));
         }
     }

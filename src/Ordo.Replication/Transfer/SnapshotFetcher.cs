@@ -28,7 +28,7 @@ internal sealed class SnapshotFetcher(MemberOptions options)
     private bool _isStoring;
     private int _chunkBytes;
     private Instant _sentAt;
-    private TimeSpan _manifestCallTime;
+    private TimeSpan _shortestCallTime;
 
     // When the pending call times out, or when the next one may be sent.
     private Instant _dueAt = Instant.DistantPast;
@@ -89,7 +89,7 @@ internal sealed class SnapshotFetcher(MemberOptions options)
         {
             case (ManifestRequest request, ManifestReply offer) when request.Range.Contains(offer.Manifest):
                 _manifest = offer.Manifest;
-                _manifestCallTime = now - _sentAt;
+                _shortestCallTime = now - _sentAt;
                 _chunkBytes = MinChunkBytes;
                 break;
             case (ChunkRequest request, ChunkReply data) when request.Chunk == data.Chunk:
@@ -123,12 +123,17 @@ internal sealed class SnapshotFetcher(MemberOptions options)
     }
 
     /// <summary>
-    /// Keeps chunks small on a slow link, where heartbeats would wait behind them in a router's queue. The call for the
-    /// manifest, which is small, shows how much of the time is only due to distance.
+    /// Keeps chunks small on a slow link, where heartbeats would wait behind them in a router's queue. The shortest call
+    /// shows how much of the time is only due to distance.
     /// </summary>
     private void AdjustChunkSize(TimeSpan callTime)
     {
-        var isSlow = callTime - _manifestCallTime > MaxTransmissionTime;
+        if (callTime < _shortestCallTime)
+        {
+            _shortestCallTime = callTime;
+        }
+
+        var isSlow = callTime - _shortestCallTime > MaxTransmissionTime;
         _chunkBytes = Math.Clamp(
             isSlow ? _chunkBytes / 2 : _chunkBytes * 5 / 4,
             MinChunkBytes,

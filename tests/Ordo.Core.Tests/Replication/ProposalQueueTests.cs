@@ -47,6 +47,21 @@ public sealed class ProposalQueueTests
         Assert.NotNull(_queue.EnqueueOrReject(extra, _state));
     }
 
+    [Fact]
+    public void Leader_that_reports_a_gap_still_has_a_full_disk()
+    {
+        var sender = _light.TokenPrincipal;
+        var next = new SubmitCommandInput(new ResultRecordingCallback(), NextId, null, Instant.DistantFuture, sender);
+        var rejection = new ForwardRejected(1, Attempt: 0, 1, HasMissingCommands: false, "The disk is full.");
+        Submit(sender, NextId);
+        Propose();
+
+        _queue.HandleLeaderRejection(rejection);
+        _queue.HandleLeaderRejection(rejection with { HasMissingCommands = true, Reason = null });
+
+        Assert.Equal(rejection.Reason, _queue.EnqueueOrReject(next, _state)?.Reason);
+    }
+
     [Theory]
     [InlineData("keep-alive", 6)]
     [InlineData("large message", 3)]
@@ -210,7 +225,7 @@ public sealed class ProposalQueueTests
         Assert.Null(Run(_light.TokenPrincipal, new RenewLeasesCommand([1])).Failure);
     }
 
-    private static MemberOptions CreateOptions() =>
+    internal static MemberOptions CreateOptions() =>
         new()
         {
             InitialConfiguration = ClusterConfiguration.CreateInitial(

@@ -128,17 +128,20 @@ public sealed class SnapshotFetcherTests
     }
 
     [Theory]
-    [InlineData(1_250_000, 64 * 1024, 160 * 1024)]
-    [InlineData(125_000_000, SnapshotChunk.MaxLength, SnapshotChunk.MaxLength)]
-    public void Chunks_are_large_only_on_a_fast_link(double bytesPerSecond, int minBytes, int maxBytes)
+    [InlineData(1_250_000, 0, 64 * 1024, 160 * 1024)]
+    [InlineData(1_250_000, 100, 64 * 1024, 240 * 1024)]
+    [InlineData(125_000_000, 100, SnapshotChunk.MaxLength, SnapshotChunk.MaxLength)]
+    public void Chunks_are_large_only_on_a_fast_link(double bytesPerSecond, int roundTripMs, int minBytes, int maxBytes)
     {
-        var call = RequestFirstChunk();
+        // The first call also waits for TCP, TLS and the handshake.
+        var roundTrip = TimeSpan.FromMilliseconds(roundTripMs);
+        var call = RequestFirstChunk(manifestCallTime: 4 * roundTrip);
         List<int> lengths = [];
         while (lengths.Count < 40)
         {
             var chunk = Assert.IsType<ChunkRequest>(call.Request).Chunk;
             lengths.Add(chunk.Length);
-            _now += TimeSpan.FromSeconds(chunk.Length / bytesPerSecond);
+            _now += roundTrip + TimeSpan.FromSeconds(chunk.Length / bytesPerSecond);
             Assert.True(IsAccepted(call, Data with { Chunk = chunk }));
             _fetcher.OnStored(Stored with { MissingChunk = Chunk with { Length = SnapshotChunk.MaxLength } });
             call = Fetch()!;
@@ -147,9 +150,11 @@ public sealed class SnapshotFetcherTests
         Assert.All(lengths.Skip(20), length => Assert.InRange(length, minBytes, maxBytes));
     }
 
-    private SnapshotCall RequestFirstChunk()
+    private SnapshotCall RequestFirstChunk(TimeSpan manifestCallTime = default)
     {
-        Assert.True(IsAccepted(Fetch(after: Options.ResendTimeout)!, new ManifestReply(Manifest)));
+        var call = Fetch(after: Options.ResendTimeout)!;
+        _now += manifestCallTime;
+        Assert.True(IsAccepted(call, new ManifestReply(Manifest)));
         _fetcher.OnStored(Stored);
         return Fetch()!;
     }

@@ -192,8 +192,6 @@ internal sealed class PrefixedEtcdStore(EtcdConnection etcd, string prefix)
     public RequestOp CreatePutOp(string name, long number) =>
         CreatePutOp(name, number.ToString(CultureInfo.InvariantCulture));
 
-    public RequestOp CreateDeleteOp(string name) => CreateDeleteOp(EtcdKeyRange.ForKeyOrPrefix(name));
-
     public RequestOp CreateDeleteOp(EtcdKeyRange range) =>
         new()
         {

@@ -102,7 +102,7 @@ function addMember() {
 function promoteMember({ id }) {
   openDialog({
     title: `Promote member ${id}`,
-    description: 'The learner becomes a voter, and counts toward the quorum.',
+    description: 'The learner becomes a voter, which is a full member of the cluster.',
     submitText: 'Promote',
     run: async () => {
       await send('POST', `${membersPath}/${id}/promote`);
@@ -139,9 +139,10 @@ function removeMember({ id }, cluster) {
     return;
   }
   const remaining = cluster.members.filter(member => member.id !== id);
+  const { working } = countVoters(remaining);
   openDialog({
     title: `Remove member ${id}`,
-    description: usesRaft(cluster) ? describeQuorum(remaining) : `This leaves ${plural(remaining.length, 'member')}.`,
+    description: usesRaft(cluster) ? describeQuorum(remaining) : `This leaves ${plural(working, 'working member')}.`,
     confirmText: `${id}`,
     submitText: 'Remove',
     run: async () => {
