@@ -64,6 +64,12 @@ public sealed class Member
     /// </summary>
     private LogIndex? _pendingRepairUpToIndex;
 
+    /// <summary>
+    /// Whether to save a snapshot without waiting for that index. The index may be committed only after a peer has
+    /// caught up, and the peer may need the corrupt file for that.
+    /// </summary>
+    private bool _isImmediateRepairDue;
+
     // The feature level of the latest snapshot, even if that snapshot is still being saved.
     private int _snapshotFeatureLevel;
     private long _leaderChangeCount;
@@ -380,8 +386,12 @@ public sealed class Member
             case SnapshotSavedInput saved:
                 HandleSnapshotSaved(saved);
                 break;
-            case DiskCorruptionFoundInput or SnapshotDueInput:
-                _hasCorruptFile |= input is DiskCorruptionFoundInput;
+            case DiskCorruptionFoundInput:
+                _hasCorruptFile = true;
+                _isImmediateRepairDue = true;
+                _pendingRepairUpToIndex = LogBackend.Status.LastIndex;
+                break;
+            case SnapshotDueInput:
                 _pendingRepairUpToIndex = LogBackend.Status.LastIndex;
                 break;
             case SnapshotRequestInput request:
@@ -689,7 +699,8 @@ public sealed class Member
     /// </remarks>
     private void SaveSnapshotIfDue()
     {
-        var isRepair = AppliedIndex > default(LogIndex) && SnapshotCoversCorruption(AppliedIndex);
+        var isRepair =
+            AppliedIndex > default(LogIndex) && (_isImmediateRepairDue || SnapshotCoversCorruption(AppliedIndex));
         var isDue =
             isRepair
             || (!_options.LogBackend.StoresLogLocally && _snapshotSchedule.IsOverdue(State.Quotas.TotalUsedBytes, Now))
@@ -702,6 +713,7 @@ public sealed class Member
         }
 
         _isSavingSnapshot = true;
+        _isImmediateRepairDue = false;
         _snapshotFeatureLevel = State.ClusterFeatureLevel;
         _snapshotSchedule.Reset();
         _effects.SnapshotToSave = new SnapshotToSave(AppliedIndex, _appliedTerm, State.CreateSnapshot(), isRepair);

@@ -123,8 +123,8 @@ internal sealed class SnapshotFetcher(MemberOptions options)
     }
 
     /// <summary>
-    /// Keeps chunks small on a slow link, where heartbeats would wait behind them in a router's queue. The shortest call
-    /// shows how much of the time is only due to distance.
+    /// Keeps chunks small on a slow link, where heartbeats would wait behind them in a router's queue. The shortest
+    /// call shows how much of the time is only due to distance.
     /// </summary>
     private void AdjustChunkSize(TimeSpan callTime)
     {

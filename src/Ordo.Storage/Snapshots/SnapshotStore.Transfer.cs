@@ -138,7 +138,7 @@ public sealed partial class SnapshotStore
     }
 
     /// <summary>Makes the incoming snapshot the latest one, once no chunk is missing.</summary>
-    public void CompleteReceive() => Publish(IncomingManifestPath, Incoming!);
+    public void CompleteReceive() => Publish(Incoming!);
 
     /// <summary>Frees the space of partly written and partly received snapshots.</summary>
     public void DiscardUnfinishedSnapshots()

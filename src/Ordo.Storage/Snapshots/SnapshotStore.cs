@@ -67,8 +67,7 @@ public sealed partial class SnapshotStore
             var state = WriteStateFile(writeState);
             _disk.RenameFile(NewStatePath, state.Path);
             var manifest = new SnapshotManifest(index, term, [state]);
-            SaveManifest(NewManifestPath, manifest);
-            Publish(NewManifestPath, manifest);
+            Publish(manifest);
             return manifest;
         }
         catch (DiskFullException)
@@ -155,10 +154,11 @@ public sealed partial class SnapshotStore
         return writer.Complete(SnapshotFile.StateName);
     }
 
-    private void Publish(string path, SnapshotManifest manifest)
+    private void Publish(SnapshotManifest manifest)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(manifest.LastIncludedIndex, Latest?.LastIncludedIndex ?? 0);
-        _disk.RenameFile(path, ManifestPath);
+        SaveManifest(NewManifestPath, manifest);
+        _disk.RenameFile(NewManifestPath, ManifestPath);
         _latest = manifest;
         DeleteUnusedFiles();
     }

@@ -231,6 +231,15 @@ internal sealed class ThreeMemberCluster
         return callback;
     }
 
+    /// <summary>Flips a bit in each file of a member's snapshots that holds state.</summary>
+    public void DamageSnapshots(MemberId id, int offset)
+    {
+        foreach (var path in _disks[id].ListFiles().Where(path => Path.GetExtension(path) == ".snap"))
+        {
+            _disks[id].FlipBits(path, offset, 1);
+        }
+    }
+
     public void EnqueueInput(MemberId id, MemberInput input) => _pendingInputsByMember[id].Add(input);
 
     public void RunUntil(Func<bool> condition, int timeoutMs = 20_000)

@@ -131,8 +131,8 @@ internal sealed partial class SnapshotJobRunner(
         EventId = 83,
         Level = LogLevel.Warning,
         Message = "Restarting the snapshot transfer, because the partly received snapshot or the log after it is no "
-            + "longer available. If this happens again, reduce the writes to half of this member's network speed. "
-            + "On etcd, also raise etcd:maxBytes."
+            + "longer available. If this repeats with the same sender, reduce the writes to half of this member's "
+            + "network speed. On etcd, also raise etcd:maxBytes."
     )]
     private partial void LogTransferRestarted();
 

@@ -100,6 +100,18 @@ public sealed class SnapshotTransferTests
         Assert.Equal(1, InstallCount);
     }
 
+    [Fact]
+    public void Leader_repairs_its_snapshot_although_it_cannot_commit_without_the_receiver()
+    {
+        StartTransfer(2 * WrittenBytesPerMillisecond);
+        _cluster.DamageSnapshots(_leader, offset: 2_000_000);
+        var third = _cluster.Configuration.GetPeersOf(_leader).Single(peer => peer.Id != _follower);
+        _cluster.KillMemberWithPowerLoss(third.Id);
+        _cluster.SubmitCommand(_leader, Publish);
+
+        CatchUp();
+    }
+
     private void StartTransfer(int bytesPerMillisecond)
     {
         _cluster.RunUntilSilentPeersTimeOut();

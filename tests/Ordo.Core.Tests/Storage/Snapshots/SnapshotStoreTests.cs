@@ -183,6 +183,17 @@ public sealed class SnapshotStoreTests
     }
 
     [Fact]
+    public void Damaged_incoming_manifest_never_becomes_the_latest_one()
+    {
+        _store.BeginReceive(_old with { LastIncludedIndex = 5 });
+        _disk.FlipBits("snapshot/manifest.incoming", 30, 1);
+
+        _store.CompleteReceive();
+
+        Assert.Equal(5, OpenStore(_disk).Latest!.LastIncludedIndex);
+    }
+
+    [Fact]
     public void Saved_snapshot_ends_a_transfer_only_if_it_is_as_new()
     {
         ReceiveThreeChunks(NewState);
