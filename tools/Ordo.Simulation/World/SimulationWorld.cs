@@ -412,18 +412,30 @@ internal sealed partial class SimulationWorld
     }
 
     /// <summary>Waits until the clients have stopped and all members are voters with the same state.</summary>
+    /// <remarks>
+    /// If the network reorders messages that each hold one entry, a follower accepts only the first few entries of each
+    /// read from the leader's disk. It then gets more time, for as long as its lag keeps shrinking.
+    /// </remarks>
     public void WaitForConvergence()
     {
-        var deadline = EventQueue.Now + ConvergenceTimeout;
-        while (
-            EventQueue.Now < deadline
-            && !Checkers.LivenessChecker.HasConverged(CountActiveClientsAndMemberFaults(), GetAppliedIndexes())
-        )
+        var isCatchUpSlow = !Profile.NetworkProfile.PreservesOrder && Profile.MaxAppendBytes == 1;
+        long? previousLag;
+        do
         {
-            RunUntil(EventQueue.Now + TimeSpan.FromMilliseconds(100));
-        }
+            previousLag = GetLag();
+            var deadline = EventQueue.Now + ConvergenceTimeout;
+            while (
+                EventQueue.Now < deadline
+                && !Checkers.LivenessChecker.HasConverged(CountActiveClientsAndMemberFaults(), GetAppliedIndexes())
+            )
+            {
+                RunUntil(EventQueue.Now + TimeSpan.FromMilliseconds(100));
+            }
+        } while (isCatchUpSlow && GetLag() < previousLag);
 
         Checkers.LivenessChecker.CheckConverged(CountActiveClientsAndMemberFaults(), GetAppliedIndexes());
+
+        long? GetLag() => GetAppliedIndexes().Max() - GetAppliedIndexes().Min();
     }
 
     /// <summary>Checks that each member has every retained message that a client has published.</summary>
