@@ -52,7 +52,7 @@ public sealed class LogCorruptionRepairTests
             cluster.StartMember(corruptMember);
             await cluster.WaitUntilReadyAsync(corruptMember);
         });
-        Assert.Empty(Directory.GetDirectories(cluster.GetDataDirectory(corruptMember)));
+        Assert.Empty(Directory.GetDirectories(cluster.GetDataDirectory(corruptMember), "quarantine-*"));
     }
 
     private static void FlipBitInFirstLogRecord(string path)

@@ -387,9 +387,7 @@ public sealed class Member
                 HandleSnapshotSaved(saved);
                 break;
             case DiskCorruptionFoundInput:
-                _hasCorruptFile = true;
-                _isImmediateRepairDue = true;
-                _pendingRepairUpToIndex = LogBackend.Status.LastIndex;
+                StartRepair();
                 break;
             case SnapshotDueInput:
                 _pendingRepairUpToIndex = LogBackend.Status.LastIndex;
@@ -407,7 +405,6 @@ public sealed class Member
                 _snapshotFetcher.OnEnded(retryAt: Now + _options.StatusBroadcastInterval);
                 break;
             case SnapshotInstalledInput installed:
-                _snapshotFetcher.OnEnded(retryAt: Now);
                 HandleSnapshotInstalled(installed);
                 break;
             case TransferLeadershipInput transfer:
@@ -719,6 +716,13 @@ public sealed class Member
         _effects.SnapshotToSave = new SnapshotToSave(AppliedIndex, _appliedTerm, State.CreateSnapshot(), isRepair);
     }
 
+    private void StartRepair()
+    {
+        _hasCorruptFile = true;
+        _isImmediateRepairDue = true;
+        _pendingRepairUpToIndex = LogBackend.Status.LastIndex;
+    }
+
     /// <summary>
     /// Returns whether a snapshot at <paramref name="index"/> would complete a pending repair. The snapshot must
     /// include every log entry that may be corrupt on disk.
@@ -805,6 +809,7 @@ public sealed class Member
 
     private void HandleSnapshotInstalled(SnapshotInstalledInput installed)
     {
+        _snapshotFetcher.OnEnded(retryAt: Now);
         if (
             !LogBackend.TryInstallSnapshot(
                 installed.Index,
