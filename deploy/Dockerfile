@@ -1,6 +1,6 @@
 # Build this image in the folder of an unpacked release: docker build -t ordo .
 FROM mcr.microsoft.com/dotnet/runtime-deps:10.0
-COPY ordo /usr/local/bin/
+COPY ordo librocksdb.so /usr/local/bin/
 COPY LICENSE THIRD-PARTY-NOTICES /usr/share/doc/ordo/
 RUN install --directory --owner=$APP_UID --mode=700 /data
 USER $APP_UID

@@ -7,16 +7,16 @@ tests:
     interval: 6h
     input_series:
       # The quota is full on day 25.
-      - { series: 'ordo_quota_used_percent{job="ordo", instance="a", quota="memory", user="shop"}', values: "0+1x100" }
+      - { series: 'ordo_quota_used_percent{job="ordo", instance="a", quota="disk", user="shop"}', values: "0+1x100" }
     alert_rule_test:
       - { alertname: OrdoQuotaFilling, eval_time: 10d }
       - alertname: OrdoQuotaFilling
         eval_time: 11d12h
         exp_alerts:
-          - exp_labels: { job: ordo, quota: memory, user: shop, severity: ticket }
+          - exp_labels: { job: ordo, quota: disk, user: shop, severity: ticket }
             exp_annotations:
-              summary: "The quota memory of user shop in cluster ordo is 46% used, and is predicted to be full within 14 days."
-              action: "Run 'ordo cluster quotas' as an admin to see what is growing. Archive or remove it, or raise the limit."
+              summary: "The quota disk of user shop in cluster ordo is 46% used, and is predicted to be full within 14 days."
+              action: "Run 'ordo cluster quotas' as an admin to see what is growing. Expire or trim it, or raise the limit."
 
   - name: A young series and short-lived data raise no alert
     interval: 6h

@@ -157,7 +157,7 @@ groups:
           summary: >-
             The quota {{ $labels.quota }} of {{ with $labels.user }}user {{ . }} in {{ end }}cluster {{ $labels.job }}
             is {{ $value | printf "%.0f" }}% used, and is predicted to be full within 14 days.
-          action: "Run 'ordo cluster quotas' as an admin to see what is growing. Archive or remove it, or raise the limit."
+          action: "Run 'ordo cluster quotas' as an admin to see what is growing. Expire or trim it, or raise the limit."
 
       - alert: OrdoCertificateExpires
         expr: ordo_certificate_expiry_seconds - time() < 14 * 86400

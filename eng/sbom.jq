@@ -1,5 +1,5 @@
-# Adds two kinds of components to a CycloneDX document, because they are not in NuGet's dependency graph: the .NET
-# runtime packs, which are the positional arguments, and the JavaScript libraries of the web console.
+# Adds the components that NuGet's dependency graph lacks to a CycloneDX document: the .NET runtime packs, which are the
+# positional arguments, the JavaScript libraries of the web console, and the contents of the native RocksDB library.
 
 def component($type; $registry; $name; $version; $license):
   "pkg:\($registry)/\($name)@\($version)" as $purl
@@ -15,7 +15,15 @@ def console_libraries:
   | capture("^(?<name>\\S+) (?<version>\\S+) \\(npm, (?<license>\\S+)\\)")
   | component("library"; "npm"; .name; .version; .license);
 
-[runtime_packs, console_libraries] as $added
+# The RocksDB package does not state the versions of these libraries.
+def native_libraries:
+  $native_licenses
+  | split("\n")[]
+  | capture("^(?<name>\\S+) \\(native, (?<id>\\S+)\\)")
+  | "pkg:generic/\(.name)" as $purl
+  | { type: "library", "bom-ref": $purl, name, $purl, scope: "required", licenses: [{ license: { id } }] };
+
+[runtime_packs, console_libraries, native_libraries] as $added
 | .metadata.component["bom-ref"] as $program
 | .components += $added
 | (.dependencies[] | select(.ref == $program) | .dependsOn) += [$added[].purl]

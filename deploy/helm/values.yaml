@@ -27,11 +27,11 @@ admin:
 checkSecrets: true
 
 storage:
-  # A member needs space for three copies of its data, plus 100 MB.
+  # A quarter of this size becomes the disk budget for registers and idempotency keys.
   size: 10Gi
   className: ""
 
-# The memory budget for data follows from the memory limit. 2Gi holds about four million document numbers.
+# The memory budget for data follows from the memory limit.
 resources:
   requests: { cpu: 500m, memory: 2Gi }
   limits: { memory: 2Gi }
@@ -76,14 +76,16 @@ monitoring:
   labels: {}
 
 backup:
-  # Adds a CronJob that writes backups to a volume. It loads each one before it deletes an old one.
+  # Adds a CronJob that writes backups to a volume. It verifies each one before it deletes an old one.
   enabled: false
   # A Secret whose key "token" belongs to a user with the backup permission. The default is NAME-backup.
   secretName: ""
   schedule: "0 2 * * *"
-  keep: 14
+  keep: 7
   storage:
-    size: 10Gi
+    # Each backup is as large as the data of a member. The job needs space for one more than it keeps, and its node
+    # needs ephemeral storage for one.
+    size: 30Gi
     className: ""
 
 # Further settings for ordo.json. They are stored in a ConfigMap, so they must not be secret.

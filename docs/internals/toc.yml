@@ -2,6 +2,8 @@
   href: architecture.md
 - name: Invariants
   href: invariants.md
+- name: History on disk
+  href: history.md
 - name: File and wire formats
   href: formats.md
 - name: Design decisions

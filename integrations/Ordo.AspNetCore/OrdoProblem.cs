@@ -66,7 +66,7 @@ internal sealed record OrdoProblem(int Status, string Code, string Detail)
             OrdoErrorCode.NotFound => "The number, period or other item does not exist. Check the request.",
             OrdoErrorCode.FormatMismatch => "The date, series or number does not fit the format. Check the request.",
             OrdoErrorCode.NumberVoided => "The number is void and can no longer be used.",
-            OrdoErrorCode.NumberArchived => "The number is archived and can no longer be changed.",
+            OrdoErrorCode.NumberTrimmed => "The number is no longer in the register.",
             OrdoErrorCode.Exhausted => "The next number would exceed a limit of its sequence, so none was issued.",
             OrdoErrorCode.OffsetMismatch or OrdoErrorCode.VersionMismatch =>
                 "The data has changed in the meantime. Read it again, and then retry.",

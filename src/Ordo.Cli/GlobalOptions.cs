@@ -92,8 +92,9 @@ internal static class GlobalOptions
                 ContextFile.Load()
             );
 
-        /// <inheritdoc cref="ClientFactory.ConnectAsync(ConnectionSettings)"/>
-        public Task<OrdoClient> ConnectAsync() => ClientFactory.ConnectAsync(parsed.GetConnection());
+        /// <inheritdoc cref="ClientFactory.ConnectAsync(ConnectionSettings, bool)"/>
+        public Task<OrdoClient> ConnectAsync(bool useSession = false) =>
+            ClientFactory.ConnectAsync(parsed.GetConnection(), useSession);
     }
 
     /// <remarks>An empty value is rejected, so that an unset shell variable cannot select another cluster.</remarks>

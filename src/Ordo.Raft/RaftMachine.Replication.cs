@@ -24,6 +24,7 @@ public sealed partial class RaftMachine
     public bool CanAcceptProposals =>
         Role == RaftRole.Leader
         && _leadershipTransferTarget.IsNone
+        && !IsBacklogFull
         && _uncommittedBytes <= _options.MaxUncommittedBytes;
 
     /// <summary>
@@ -302,7 +303,9 @@ public sealed partial class RaftMachine
 
         // No commit waits for entries that are already committed, so those are acknowledged only once they are applied.
         // A follower that catches up would otherwise receive a long log faster than it can remove it from memory.
-        return index > CommitIndex ? index : LogIndex.Max(_lastIndexAckedToLeader, LogIndex.Min(index, _lastApplied));
+        // A follower that does not apply must still keep up with the log, because a quorum may need it.
+        var wantsMore = (index > CommitIndex || ApplyMode != ApplyMode.Running) && !IsBacklogFull;
+        return wantsMore ? index : LogIndex.Max(_lastIndexAckedToLeader, LogIndex.Min(index, _lastApplied));
     }
 
     private void HandleAppendAccepted(MemberId from, AppendAccepted reply)

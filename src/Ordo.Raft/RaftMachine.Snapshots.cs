@@ -17,8 +17,11 @@ public sealed partial class RaftMachine
     // On a follower, the most recent message of this kind in the current term.
     private LogCompacted? _leaderLog;
 
+    // An index that peers have reported as committed in this term or an earlier one. The log may end before it.
+    private LogIndex _peerCommitIndex;
+
     /// <summary>
-    /// The range in which a snapshot must end for this follower to continue, or null if it needs none. The caller
+    /// The range in which a snapshot must end for this member to continue, or null if it needs none. The caller
     /// fetches such a snapshot, and calls <see cref="TryInstallSnapshot"/>.
     /// </summary>
     /// <remarks>
@@ -26,10 +29,37 @@ public sealed partial class RaftMachine
     /// committed in a later term. This member would acknowledge them to a leader in between, whose log differs. For the
     /// same reason, the current term must be durable before the snapshot is.
     /// </remarks>
-    public (LogIndex Min, LogIndex Max)? NeededSnapshot =>
-        _leaderLog is { } log && CommitIndex < log.StartIndex && _flushedHardStateVersion == _hardStateVersion
-            ? (log.StartIndex, log.LeaderCommit)
-            : null;
+    public (LogIndex Min, LogIndex Max)? NeededSnapshot
+    {
+        get
+        {
+            if (_flushedHardStateVersion != _hardStateVersion)
+            {
+                return null;
+            }
+
+            if (_leaderLog is { } log && CommitIndex < log.StartIndex)
+            {
+                return (log.StartIndex, log.LeaderCommit);
+            }
+
+            return ApplyMode == ApplyMode.AwaitingRepair
+                ? (LogIndex.Max(_lastApplied, new LogIndex(1)), LogIndex.Max(CommitIndex, _peerCommitIndex))
+                : null;
+        }
+    }
+
+    /// <summary>
+    /// Records that a peer had applied an index while it was in a term. A member can then repair its state even if it
+    /// receives no more entries.
+    /// </summary>
+    public void OnPeerApplied(LogIndex index, Term peerTerm)
+    {
+        if (peerTerm <= Term)
+        {
+            _peerCommitIndex = LogIndex.Max(_peerCommitIndex, index);
+        }
+    }
 
     /// <summary>
     /// Discards the applied entries up to an index, which a durable snapshot must include. The caller may then delete
@@ -48,12 +78,17 @@ public sealed partial class RaftMachine
 
     /// <summary>Advances the log to a received snapshot, which must already be durable.</summary>
     /// <param name="members">The membership at that index, or null to use <see cref="RaftOptions.Voters"/>.</param>
-    /// <returns>False if the index is already applied. The caller must then keep its current state.</returns>
+    /// <returns>False if the snapshot is too old. The caller must then keep its current state.</returns>
     public bool TryInstallSnapshot(LogIndex index, Term term, Membership? members = null)
     {
-        if (index <= _lastApplied)
+        if (index < _lastApplied || (index == _lastApplied && ApplyMode != ApplyMode.AwaitingRepair))
         {
             return false;
+        }
+
+        if (Role == RaftRole.Leader && index >= _termStartIndex)
+        {
+            BecomeFollower(Term, MemberId.None); // A leader's caller relies on applying each entry of the term.
         }
 
         if (_log.ContainsEntry(index, term))
@@ -69,6 +104,7 @@ public sealed partial class RaftMachine
 
         CommitIndex = LogIndex.Max(CommitIndex, index);
         _lastApplied = index;
+        _unappliedBytes = _log.MeasureEntries(index + 1, CommitIndex);
         _logStartIndex = index;
         _lastIndexMatchingLeader = LogIndex.Max(_lastIndexMatchingLeader, index);
         _isAppendAckDue = true;

@@ -20,6 +20,18 @@ public enum RaftRole
     Leader,
 }
 
+/// <summary>Whether a member applies committed entries. It stores the log and votes in every mode.</summary>
+public enum ApplyMode
+{
+    Running,
+
+    /// <summary>The member will continue with its next entry later.</summary>
+    Paused,
+
+    /// <summary>The member's state is unusable. It needs a snapshot at or after its last applied entry.</summary>
+    AwaitingRepair,
+}
+
 /// <summary>The Raft state that a member reads from disk at startup.</summary>
 /// <param name="SnapshotIndex">The last entry that the snapshot covers, or 0 if there is no snapshot.</param>
 /// <param name="Membership">
@@ -75,6 +87,7 @@ public sealed partial class RaftMachine
     private Instant _now;
     private MemberId _votedFor;
     private LogIndex _lastApplied;
+    private long _unappliedBytes; // The size of the committed entries after _lastApplied.
     private long _hardStateVersion;
     private long _flushedHardStateVersion;
     private long _flushingHardStateVersion;
@@ -101,6 +114,7 @@ public sealed partial class RaftMachine
 
         CommitIndex = LogIndex.Max(recovery.SnapshotIndex, LogIndex.Min(recovery.CommitIndex, _log.LastIndex));
         _lastApplied = recovery.SnapshotIndex;
+        _unappliedBytes = _log.MeasureEntries(_lastApplied + 1, CommitIndex);
         _logStartIndex = recovery.SnapshotIndex;
         ResetElectionTimer();
         if (_voters.Count == 1 && IsVoter)
@@ -113,6 +127,8 @@ public sealed partial class RaftMachine
     public Term Term { get; private set; }
 
     public RaftRole Role { get; private set; }
+
+    public ApplyMode ApplyMode { get; set; }
 
     /// <summary>The current leader, or <see cref="MemberId.None"/> if it is unknown.</summary>
     public MemberId Leader { get; private set; }
@@ -146,7 +162,10 @@ public sealed partial class RaftMachine
 
     private TimeSpan CurrentFlushDuration => _isPersistInFlight ? _now - _persistStartedAt : TimeSpan.Zero;
 
-    private LogIndex MaxAppliableIndex => LogIndex.Min(CommitIndex, _log.FlushedIndex);
+    private LogIndex MaxAppliableIndex =>
+        ApplyMode == ApplyMode.Running ? LogIndex.Min(CommitIndex, _log.FlushedIndex) : _lastApplied;
+
+    private bool IsBacklogFull => _unappliedBytes > _options.MaxUnappliedBytes;
 
     /// <summary>Advances the time and fires the timers that are due.</summary>
     public void Tick(Instant now)
@@ -313,6 +332,7 @@ public sealed partial class RaftMachine
     {
         _effects.CommittedEntries.RemoveRange(_effects.CommittedEntries.Count - count, count);
         _lastApplied -= count;
+        _unappliedBytes += _log.MeasureEntries(_lastApplied + 1, _lastApplied + count);
     }
 
     /// <summary>Clears the effects returned by <see cref="EndStep"/>.</summary>
@@ -476,6 +496,7 @@ public sealed partial class RaftMachine
             );
         }
 
+        _unappliedBytes += _log.MeasureEntries(CommitIndex + 1, index);
         CommitIndex = LogIndex.Max(CommitIndex, index);
     }
 
@@ -491,6 +512,7 @@ public sealed partial class RaftMachine
             _lastApplied += 1;
             _effects.CommittedEntries.Add(_log[_lastApplied]);
             bytes += _log[_lastApplied].Command.Length;
+            _unappliedBytes -= _log[_lastApplied].EstimatedBytes;
         }
     }
 }

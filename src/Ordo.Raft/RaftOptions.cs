@@ -75,6 +75,12 @@ public sealed record RaftOptions
     public int MaxUncommittedBytes { get; init; } = 64 * 1024 * 1024;
 
     /// <summary>
+    /// How many bytes of committed entries may wait in memory to be applied. Above this limit, a leader accepts no
+    /// proposals, and a follower acknowledges no further entries.
+    /// </summary>
+    public int MaxUnappliedBytes { get; init; } = 32 * 1024 * 1024;
+
+    /// <summary>
     /// The maximum number of entries to apply in one step. Applying the default number takes a few milliseconds.
     /// </summary>
     public int MaxAppliedEntriesPerStep { get; init; } = 4096;

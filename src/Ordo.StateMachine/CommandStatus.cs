@@ -51,7 +51,7 @@ public enum CommandStatus
 
     /// <summary>
     /// The client repeated a request after confirming that it had received the response. The session no longer stores
-    /// that response. A response is also withheld once its document numbers are archived, because they may be void.
+    /// that response. A response is also withheld once its document numbers are trimmed, because they may be void.
     /// </summary>
     ResponseDiscarded = 18,
 
@@ -103,6 +103,9 @@ public enum CommandStatus
     /// <summary>The text is not a number of the sequence. The payload is <see cref="UnrecognizedNumber"/>.</summary>
     InvalidNumber = 40,
 
+    /// <summary>The sequence has a register, whose idempotency keys cannot be expired.</summary>
+    KeysArePermanent = 41,
+
     /// <summary>The command needs a register of document numbers, but the sequence issues plain IDs.</summary>
     RegisterNotFound = 48,
 
@@ -137,19 +140,10 @@ public enum CommandStatus
     /// </summary>
     NumberAmbiguous = 55,
 
-    /// <summary>The document number was moved to an archive file, so the register no longer holds it.</summary>
-    NumberArchived = 56,
-
-    /// <summary>
-    /// The register cannot be removed, because it still holds numbers. An operator must first move them to an archive
-    /// file.
-    /// </summary>
+    /// <summary>The register has entries. Only a purge deletes it, and only if their periods are closed.</summary>
     RegisterNotEmpty = 58,
 
-    /// <summary>
-    /// Another request voided or archived numbers after the client began to read the register. The client must read the
-    /// register again.
-    /// </summary>
+    /// <summary>The register was trimmed or recreated after the client began to read it.</summary>
     RegisterChanged = 59,
 
     /// <summary>
@@ -192,6 +186,15 @@ public enum CommandStatus
     /// <see cref="DistantNumber"/>.
     /// </summary>
     NumberTooFarAhead = 71,
+
+    /// <summary>A <see cref="TrimRegisterCommand"/> has deleted the entries of the period.</summary>
+    PeriodTrimmed = 72,
+
+    /// <summary>A period to trim is open. The payload is <see cref="RetainedPeriod"/>.</summary>
+    PeriodNotClosed = 73,
+
+    /// <summary>A period to trim is within its key retention. The payload is <see cref="RetainedPeriod"/>.</summary>
+    KeysStillRetained = 74,
 
     /// <summary>The topic does not exist.</summary>
     TopicNotFound = 80,

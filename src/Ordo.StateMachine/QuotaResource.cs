@@ -1,6 +1,6 @@
 namespace Ordo.StateMachine;
 
-/// <summary>A kind of data in the state. All kinds but the void reserve share the <see cref="MemoryBudget"/>.</summary>
+/// <summary>A kind of data in the state. All kinds use memory. Keys and registers also use the disk budget.</summary>
 /// <remarks>Encoded command results contain the numeric values of this enum. Add new resources at the end.</remarks>
 public enum QuotaResource
 {
@@ -10,7 +10,7 @@ public enum QuotaResource
     Keys,
 
     /// <summary>
-    /// The registers of document numbers, with their periods, formats and voids. Only the entries count as records.
+    /// The registers of document numbers, with their periods and formats. Each request and each void is one record.
     /// </summary>
     Registers,
 
@@ -34,10 +34,4 @@ public enum QuotaResource
 
     /// <summary>The nodes of the tree. Only their bytes are counted.</summary>
     Tree,
-
-    /// <summary>The voids that were recorded while their user had no space left in the budget.</summary>
-    VoidReserve,
-
-    /// <summary>The idempotency keys of archived document numbers, until their retention ends.</summary>
-    ArchivedKeys,
 }

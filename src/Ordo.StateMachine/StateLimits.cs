@@ -10,9 +10,9 @@ namespace Ordo.StateMachine;
 public sealed record StateLimits
 {
     /// <summary>
-    /// The limit of a table that may grow with the members' memory. It keeps counts from overflowing.
+    /// The limit of a table that may grow with the budgets. Computing a percentage of it cannot overflow.
     /// </summary>
-    internal const int LimitedByMemory = 1_000_000_000;
+    internal const long LimitedByBudget = 1L << 50;
 
     public static StateLimits Default { get; } = new();
 
@@ -21,12 +21,6 @@ public sealed record StateLimits
     /// limit, the copy takes a few milliseconds.
     /// </summary>
     public int MaxSequences { get; init; } = 100_000;
-
-    /// <summary>The maximum number of idempotency keys.</summary>
-    public int MaxIdempotencyKeys { get; init; } = LimitedByMemory;
-
-    /// <summary>The maximum number of register entries.</summary>
-    public int MaxRetainedRegisterNumbers { get; init; } = LimitedByMemory;
 
     /// <summary>The maximum number of open sessions. An idle session uses about 300 bytes.</summary>
     public int MaxSessions { get; init; } = 65_536;
@@ -75,10 +69,10 @@ public sealed record StateLimits
     public int MaxMessagesExpiredPerCommand { get; init; } = 64;
 
     /// <summary>
-    /// The maximum number of expired idempotency keys that are removed before each command. A command adds fewer keys
-    /// than this, so expired keys do not accumulate.
+    /// The maximum number of buckets of expired idempotency keys that are removed before each command. A command adds
+    /// at most one bucket, so expired ones do not accumulate.
     /// </summary>
-    public int MaxIdempotencyKeysExpiredPerCommand { get; init; } = 64;
+    public int MaxKeyBucketsExpiredPerCommand { get; init; } = 64;
 
     /// <summary>
     /// The maximum number of expired sessions that are removed before each command. The limit keeps the cleanup from
@@ -86,20 +80,15 @@ public sealed record StateLimits
     /// </summary>
     public int MaxSessionsExpiredPerCommand { get; init; } = 16;
 
-    /// <summary>The number of archived register entries after which a command stops removing them.</summary>
-    public int MaxEntriesPurgedPerCommand { get; init; } = 4096;
-
     internal long GetMaxCount(QuotaResource resource) =>
         resource switch
         {
             QuotaResource.Sequences => MaxSequences,
-            QuotaResource.Keys => MaxIdempotencyKeys,
-            QuotaResource.Registers => MaxRetainedRegisterNumbers,
             QuotaResource.Sessions => MaxSessions,
             QuotaResource.Responses => MaxStoredResponses,
             QuotaResource.Topics or QuotaResource.Consumers => MaxTopics,
             QuotaResource.Leases => MaxLeases,
             QuotaResource.Locks => MaxLockClaims,
-            _ => LimitedByMemory,
+            _ => LimitedByBudget,
         };
 }

@@ -15,7 +15,17 @@ public sealed class DocumentNumberParserTests
     [InlineData("A{id}", "number;line1\nA1;\"x\nA9\"\nB2,50\n\"A3", "A1|B2|\"A3")]
     [InlineData("'+{id}", "'+1\n''+2", "'+1|'+2")]
     public void Numbers_are_found_in_lists_and_tables(string formats, string text, string expected) =>
-        Assert.Equal(expected.Split('|'), new DocumentNumberParser(formats.Split('|')).Parse(text));
+        Assert.Equal(expected.Split('|'), new DocumentNumberParser(formats.Split('|')).Parse(new StringReader(text)));
+
+    [Fact]
+    public void Quoted_line_breaks_are_recognized_throughout_a_long_file()
+    {
+        var numbers = Enumerable.Range(1, 4000).Select(id => $"A{id}").ToList();
+        var note = string.Concat(Enumerable.Repeat("\nA0", 300));
+        using var file = new StringReader(string.Concat(numbers.Select(number => $"{number},\"{note}\"\r\n")));
+
+        Assert.Equal(numbers, new DocumentNumberParser(["A{id}"]).Parse(file));
+    }
 
     [Theory]
     [InlineData(false)]
@@ -24,6 +34,6 @@ public sealed class DocumentNumberParserTests
     {
         var csv = new RegisterCsvFormat(semicolons, HasByteOrderMark: true);
         var text = csv.Header + csv.FormatLine(["+A,-\";=1", "2026"]);
-        Assert.Equal(["+A,-\";=1"], new DocumentNumberParser(["+A,-\";={id}"]).Parse(text));
+        Assert.Equal(["+A,-\";=1"], new DocumentNumberParser(["+A,-\";={id}"]).Parse(new StringReader(text)));
     }
 }

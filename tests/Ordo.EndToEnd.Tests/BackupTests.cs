@@ -75,7 +75,12 @@ public sealed class BackupTests(SharedMember shared)
             Assert.Equal(id, (await cluster.GetMemberClient(id).NextIdsAsync("invoices")).FirstIssuedId);
         }
 
+        // The backup causes a snapshot, so that the key is in the survivor's history files.
         var survivor = await cluster.WaitForLeaderIdAsync();
+        var leader = cluster.GetMemberClient(survivor);
+        const string KeyedRequest = "v1/sequences/tickets/next?idempotencyKey=k";
+        await leader.SendAsync(HttpMethod.Post, KeyedRequest);
+        await leader.SendAsync(HttpMethod.Get, "v1/cluster/backup");
         (
             await TestChildProcess.RunOrdoAsync(
                 cluster.WorkingDirectory,
@@ -100,6 +105,7 @@ public sealed class BackupTests(SharedMember shared)
         await up.WaitForOutputLineAsync(line => line.Contains("\"ready\"", StringComparison.Ordinal));
         using var restored = new MemberHttpClient(2, restoredAddress);
         Assert.Contains("sequence-suspended", (await restored.NextIdsAsync("invoices")).Body, StringComparison.Ordinal);
+        Assert.Equal(1, (await restored.SendAsync(HttpMethod.Post, KeyedRequest)).FirstIssuedId);
 
         // The survivor knows a higher ID than the file does.
         (await restored.ResumeAsync(["invoices,1"])).AssertSuccess();
@@ -172,6 +178,11 @@ public sealed class BackupTests(SharedMember shared)
             TestContext.Current.CancellationToken
         );
         (await RestoreAsync("cut", "new")).AssertFailedWithOneErrorLine(1, "truncated or corrupt");
+        File.WriteAllBytes(
+            Path.Combine(cluster.WorkingDirectory, "flipped"),
+            [.. backupBytes[..^1], (byte)(backupBytes[^1] ^ 1)]
+        );
+        (await RestoreAsync("flipped", "new")).AssertFailedWithOneErrorLine(1, "truncated or corrupt");
         (await RestoreAsync("foreign", "new")).AssertFailedWithOneErrorLine(1, "not an Ordo backup");
         (await RestoreAsync("missing", "new")).AssertFailedWithOneErrorLine(1, "missing");
         Assert.False(Directory.Exists(Path.Combine(cluster.WorkingDirectory, "new")));
@@ -197,6 +208,24 @@ public sealed class BackupTests(SharedMember shared)
     }
 
     [Fact]
+    public async Task Damaged_history_fails_the_backup()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
+        await cluster.RunOrdoAndGetOutputAsync("next", "tickets", "--key", "k");
+        await cluster.RunOrdoAndGetOutputAsync("backup", "intact.backup", "--verify");
+        var table = Directory.GetFiles(cluster.WorkingDirectory, "*.sst", SearchOption.AllDirectories)[0];
+        await using (var file = new FileStream(table, FileMode.Open, FileAccess.Write, FileShare.ReadWrite))
+        {
+            await file.WriteAsync("damage"u8.ToArray(), TestContext.Current.CancellationToken);
+        }
+
+        var result = await cluster.RunOrdoAsync("backup", "damaged.backup");
+
+        result.AssertFailedWithOneErrorLine(ExitCodes.Unavailable, "damaged");
+        Assert.Empty(Directory.GetFiles(cluster.WorkingDirectory, "damaged.*"));
+    }
+
+    [Fact]
     public async Task Restore_lists_users_and_drops_them_on_request()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
@@ -206,7 +235,7 @@ public sealed class BackupTests(SharedMember shared)
             line.Contains("open to everyone", StringComparison.Ordinal)
         );
 
-        var (_, state) = ReadBackup("open.backup");
+        var state = new OrdoState();
         AccessRule[] admin = [new(Permission.Admin, "")];
         ClusterRestore.ApplyUserChanges(
             state,
@@ -215,7 +244,7 @@ public sealed class BackupTests(SharedMember shared)
         );
         await using (var file = File.Create(Path.Combine(cluster.WorkingDirectory, "users.backup")))
         {
-            BackupFile.Write(Guid.NewGuid(), state.CreateSnapshot(), file.Write);
+            BackupFile.Write(Guid.NewGuid(), state, file.Write);
         }
 
         var report = await RestoreAsync("users.backup", "all");
@@ -238,16 +267,8 @@ public sealed class BackupTests(SharedMember shared)
             line.Contains("no user 'typo'", StringComparison.Ordinal)
         );
 
-        (Guid, OrdoState) ReadBackup(string name)
-        {
-            using var file = File.OpenRead(Path.Combine(cluster.WorkingDirectory, name));
-            return BackupFile.Read(file);
-        }
-
         IReadOnlyList<AccessUser> ReadUsers(string dataDirectory) =>
-            DataDirectories
-                .RecoverStateIncludingUncommitted(Path.Combine(cluster.WorkingDirectory, dataDirectory, "member-1"))
-                .State.AccessControl.Users;
+            ReadWorkingState(Path.Combine(cluster.WorkingDirectory, dataDirectory, "member-1")).AccessControl.Users;
 
         Task<ProcessResult> RunRestoreAsync(string backupFile, string dataDirectory, params string[] extraArguments) =>
             TestChildProcess.RunOrdoAsync(
@@ -310,11 +331,7 @@ public sealed class BackupTests(SharedMember shared)
         Assert.True(DataDirectories.HasPendingRestore(firstMemberDirectory));
 
         await RestoreClusterAndGetAddressAsync(cluster.WorkingDirectory, "restore", "ordo.backup");
-        Assert.True(
-            DataDirectories
-                .RecoverStateIncludingUncommitted(firstMemberDirectory)
-                .State.Sequences.TryGet("invoices", out _)
-        );
+        Assert.True(ReadWorkingState(firstMemberDirectory).Sequences.TryGet("invoices", out _));
     }
 
     [Fact]
@@ -344,6 +361,13 @@ public sealed class BackupTests(SharedMember shared)
                 .Select(file => Path.GetRelativePath(cluster.WorkingDirectory, file))
                 .Order(StringComparer.Ordinal)
         );
+    }
+
+    private static OrdoState ReadWorkingState(string memberDirectory)
+    {
+        using var folder = new TemporaryFolder();
+        using var import = new SnapshotImport(new PosixDisk(folder.Path), DataDirectories.OpenHistoryStore);
+        return DataDirectories.RecoverStateIncludingUncommitted(memberDirectory, import).State;
     }
 
     /// <summary>

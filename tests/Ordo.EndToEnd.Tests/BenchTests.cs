@@ -54,18 +54,19 @@ public sealed class BenchTests
         Assert.Empty(Directory.GetFileSystemEntries(Path.Combine(folder.Path, "data")));
     }
 
-    [Fact]
+    [Theory]
     [Part(TestPart.Benchmarks)]
     [Kind(TestKind.Exclusive)]
-    public async Task Benchmarks_a_running_cluster_and_removes_its_sequences()
+    [InlineData("--count", "10")]
+    [InlineData("--keys", "--documents")]
+    public async Task Benchmarks_a_running_cluster_and_removes_its_sequences(params string[] options)
     {
         await using var cluster = await OrdoUpCluster.StartAsync();
         var servers = string.Join(',', cluster.MemberClients.Select(member => member.ApiAddress));
         var output = await cluster.RunOrdoAndGetOutputAsync([
             .. ShortRunArguments,
             "6",
-            "--count",
-            "10",
+            .. options,
             "--server",
             servers,
         ]);
@@ -130,7 +131,11 @@ public sealed class BenchTests
             (await cluster.RunOrdoAndGetOutputAsync("seq", "ls")).Count > 1
         );
         Assert.Equal(1, await bench.TerminateAndWaitAsync());
-        Assert.Contains("was interrupted", Assert.Single(bench.ErrorLines), StringComparison.Ordinal);
+        Assert.Collection(
+            bench.ErrorLines,
+            line => Assert.Contains("writes to an existing cluster", line, StringComparison.Ordinal),
+            line => Assert.Contains("was interrupted", line, StringComparison.Ordinal)
+        );
         Assert.Equal(["name  last  step  state"], await cluster.RunOrdoAndGetOutputAsync("seq", "ls"));
     }
 

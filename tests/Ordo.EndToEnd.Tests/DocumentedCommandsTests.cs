@@ -101,7 +101,7 @@ public sealed partial class DocumentedCommandsTests
     [InlineData("lock-takeover", "--takeovers 1", "shutdown request")]
     [InlineData("failover", "--rounds 1", "frozen")]
     [InlineData("scale", "--max-members 3 --rounds 1 --seconds 0.1", "No ID was lost")]
-    [InlineData("full-cluster", "--container-mib 512 --rounds 1", "ready s")]
+    [InlineData("history", "--container-mib 512 --count 500000", "returned their numbers")]
     [InlineData("topic-capacity", "--mebibytes 4 --turnovers 1", "ready s")]
     public async Task Documented_long_benchmarks_run_with_smaller_loads(
         string name,

@@ -53,7 +53,7 @@ public sealed class EntityFrameworkOperationsTests : IDisposable
         await using var cluster = await OrdoServeCluster.StartAsync(members: 1, prepare: prepared =>
         {
             prepared.SetConfigSection("access", new JsonObject { ["adminToken"] = adminToken });
-            prepared.SetConfigSection("quotas", new JsonObject { ["memoryBytes"] = 128L << 20 });
+            prepared.SetConfigSection("quotas", new JsonObject { ["diskBytes"] = 1L << 20 });
         });
         await using var admin = CreateClient(cluster.GetMemberClient(1), adminToken);
         await admin.Admin.CreateUserAsync(
@@ -81,23 +81,22 @@ public sealed class EntityFrameworkOperationsTests : IDisposable
 
         var filler = admin.GetSequence("filler");
         await filler.CreateAsync(new SequenceOptions { Format = "F{id}" }, TestCancellationToken);
-        await Assert.ThrowsAsync<OrdoRejectedException>(() => FillAsync(count: 1000));
-        await Assert.ThrowsAsync<OrdoRejectedException>(() => FillAsync(count: 30));
-        await Assert.ThrowsAsync<OrdoRejectedException>(() => FillAsync(count: 1));
+        await Assert.ThrowsAsync<OrdoRejectedException>(() =>
+            Task.WhenAll(Enumerable.Range(0, 100).Select(_ => FillAsync()))
+        );
+        await Assert.ThrowsAsync<OrdoRejectedException>(FillAsync);
         var second = await SaveAsync(application, month: 2);
-        await WaitForErrorAsync(application, second, "memory");
-        var page = await filler
-            .ListEntryPagesAsync(cancellationToken: TestCancellationToken)
-            .FirstAsync(TestCancellationToken);
-        await filler.ArchiveAllEntriesAsync(page.Position!.Value, cancellationToken: TestCancellationToken);
+        await WaitForErrorAsync(application, second, "disk");
+        await filler.ClosePeriodAsync("all", TestCancellationToken);
+        await filler.TrimAsync("all", TestCancellationToken);
         Assert.Equal("2026/02/2", await WaitForNumberAsync(application, second));
 
-        async Task FillAsync(int count)
+        async Task FillAsync()
         {
             for (var request = 0; request < 10_000; request++)
             {
                 await user.GetSequence(filler.Name)
-                    .NextNumbersAsync(first.IssuedOn, count, cancellationToken: TestCancellationToken);
+                    .NextNumberAsync(first.IssuedOn, cancellationToken: TestCancellationToken);
             }
         }
     }

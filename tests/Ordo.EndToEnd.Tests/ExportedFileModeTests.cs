@@ -9,20 +9,15 @@ public sealed class ExportedFileModeTests(SharedMember shared)
     private const UnixFileMode OwnerReadWrite = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
     [Fact]
-    public async Task Only_the_owner_can_access_archives_and_backups()
+    public async Task Only_the_owner_can_access_backups()
     {
         var cluster = await shared.GetClusterAsync();
-        var sequence = SharedMember.CreateUniqueName();
         using var folder = new TemporaryFolder();
-        await cluster.RunOrdoAndGetOutputAsync("seq", "create", sequence, "--format", "INV-{id}");
-        await cluster.RunOrdoAndGetOutputAsync("next", sequence, "--date", "2026-06-01");
         File.WriteAllText(folder["again.backup"], "An older backup with the default mode.");
 
-        await cluster.RunOrdoAndGetOutputAsync("seq", "register", sequence, "--archive", folder["archive.csv"]);
         await cluster.RunOrdoAndGetOutputAsync("backup", folder["again.backup"]);
         await cluster.RunOrdoAndGetOutputAsync("backup", folder["backups/first.backup"]);
 
-        Assert.Equal(OwnerReadWrite, File.GetUnixFileMode(folder["archive.csv"]));
         Assert.Equal(OwnerReadWrite, File.GetUnixFileMode(folder["again.backup"]));
         Assert.Equal(OwnerReadWrite | UnixFileMode.UserExecute, File.GetUnixFileMode(folder["backups"]));
     }

@@ -97,7 +97,7 @@ public sealed class InvoiceNumberRegisterTests(SharedMember shared)
     }
 
     [Fact]
-    public async Task Series_can_be_exported_for_Excel_archived_and_checked()
+    public async Task Series_can_be_exported_for_Excel_trimmed_and_checked()
     {
         var cluster = await shared.GetClusterAsync();
         var sequence = SharedMember.CreateUniqueName();
@@ -108,9 +108,10 @@ public sealed class InvoiceNumberRegisterTests(SharedMember shared)
             @"number;period;.*\nB-1;all;1;[^\n]*$",
             await RunAsync($"seq register {sequence} --series B --csv --semicolons")
         );
-        await RunAsync($"seq register {sequence} --archive {sequence}.csv");
+        await RunAsync($"seq close {sequence} all");
+        await RunAsync($"seq trim {sequence} --through all --yes");
 
-        // Both IDs of series A are archived, but series B has never issued the ID 2.
+        // Both IDs of series A are trimmed, but series B has never issued the ID 2.
         await File.WriteAllTextAsync(
             Path.Combine(cluster.WorkingDirectory, $"{sequence}-issued.csv"),
             "A-2\nB-1\nB-2\n",
@@ -156,106 +157,6 @@ public sealed class InvoiceNumberRegisterTests(SharedMember shared)
             .Where(line => line.Contains("unknown", StringComparison.Ordinal))
             .Select(line => line.Split(' ')[0]);
         Assert.Equal(["INV-2026-003", "INV-2026-004", "INV-2027-001"], lost);
-    }
-
-    [Fact]
-    public async Task Archiving_to_a_full_disk_removes_nothing()
-    {
-        var cluster = await shared.GetClusterAsync();
-        var sequence = SharedMember.CreateUniqueName();
-        await cluster.RunOrdoAndGetOutputAsync("seq", "create", sequence, "--format", "T{id}");
-        for (var i = 0; i < 6; i++)
-        {
-            await cluster.RunOrdoAndGetOutputAsync(
-                "next",
-                sequence,
-                "--date",
-                "2026-12-31",
-                "--count",
-                "1000",
-                "--key",
-                new string('k', 199) + i
-            );
-        }
-
-        var path = Directory.CreateDirectory(Path.Combine(cluster.WorkingDirectory, "small")).FullName;
-        using (TmpfsDisk.MountAt(path, mebibytes: 1))
-        {
-            (
-                await cluster.RunOrdoAsync("seq", "register", sequence, "--archive", $"small/{sequence}.csv")
-            ).AssertFailedWithOneErrorLine(1, $"'small/{sequence}.csv' was not written, and nothing was deleted");
-            Assert.Empty(Directory.GetFileSystemEntries(path));
-        }
-
-        Assert.Equal(
-            [$"archived 6000 numbers in {sequence}.csv"],
-            await cluster.RunOrdoAndGetOutputAsync("seq", "register", sequence, "--archive", $"{sequence}.csv")
-        );
-        (
-            await cluster.RunOrdoAsync("seq", "register", sequence, "--archive", $"{sequence}.csv")
-        ).AssertFailedWithOneErrorLine(1, $"'{sequence}.csv' already exists");
-        Assert.Equal(
-            6001,
-            (
-                await File.ReadAllLinesAsync(
-                    Path.Combine(cluster.WorkingDirectory, $"{sequence}.csv"),
-                    TestCancellationToken
-                )
-            ).Length
-        );
-        Assert.Equal(["T6001"], await cluster.RunOrdoAndGetOutputAsync("next", sequence, "--date", "2026-12-31"));
-    }
-
-    [Fact]
-    public async Task Concurrent_archive_commands_lose_no_number()
-    {
-        var cluster = await shared.GetClusterAsync();
-        var sequence = SharedMember.CreateUniqueName();
-        await cluster.RunOrdoAndGetOutputAsync("seq", "create", sequence, "--format", "T{id}");
-        await cluster.RunOrdoAndGetOutputAsync("next", sequence, "--date", "2026-12-31", "--count", "1000");
-        var results = await Task.WhenAll(
-            Enumerable
-                .Range(0, 2)
-                .Select(_ => cluster.RunOrdoAsync("seq", "register", sequence, "--archive", $"{sequence}.csv"))
-        );
-        Assert.Contains(results, archive => archive.ExitCode == 0);
-        Assert.Equal(
-            1001,
-            (
-                await File.ReadAllLinesAsync(
-                    Path.Combine(cluster.WorkingDirectory, $"{sequence}.csv"),
-                    TestCancellationToken
-                )
-            ).Length
-        );
-        Assert.Empty(Directory.GetFiles(cluster.WorkingDirectory, $"*{sequence}*.partial"));
-        await File.WriteAllLinesAsync(
-            Path.Combine(cluster.WorkingDirectory, $"{sequence}.txt"),
-            Enumerable.Range(1, 1000).Select(id => $"T{id}"),
-            TestCancellationToken
-        );
-        (
-            await cluster.RunOrdoAsync(
-                "seq",
-                "check",
-                sequence,
-                "--issued",
-                $"{sequence}.txt",
-                "--archive",
-                $"{sequence}.csv"
-            )
-        ).AssertSuccess();
-        (
-            await cluster.RunOrdoAsync(
-                "seq",
-                "check",
-                sequence,
-                "--issued",
-                $"{sequence}.txt",
-                "--archive",
-                $"{sequence}.txt"
-            )
-        ).AssertFailedWithOneErrorLine(1, $"'{sequence}.txt' is not a register archive");
     }
 
     [Fact]

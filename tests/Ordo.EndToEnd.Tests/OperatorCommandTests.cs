@@ -81,8 +81,9 @@ public sealed class OperatorCommandTests
             ExitCodes.Rejected,
             "'job'"
         );
-        (await RunAsync("seq register a --archive a.csv")).AssertSuccess();
-        Assert.Contains("archived", await GetNoticeAsync("seq register a"), StringComparison.Ordinal);
+        (await RunAsync("seq close a all")).AssertSuccess();
+        (await RunAsync("seq trim a --through all --yes")).AssertSuccess();
+        Assert.Contains("trimmed", await GetNoticeAsync("seq register a"), StringComparison.Ordinal);
 
         Task<ProcessResult> RunAsync(string command) => cluster.RunOrdoAsync(command.Split(' '));
 
@@ -213,7 +214,7 @@ public sealed class OperatorCommandTests
             "topic publish events hello",
             "seq create a --format A{id}",
             "next a --date 2026-01-01",
-            "seq register a --archive a.csv",
+            "seq register a",
             "seq advance a --after A5",
             "seq create b",
             "seq advance b --after 5",

@@ -55,10 +55,6 @@ public sealed class OutputFileTests(SharedMember shared)
         RunAsync(
             """
             mkfifo member.pem
-            ordo seq create $NAME --format 'N{id}'
-            ordo next $NAME --date 2026-06-01
-            fails_with 'needs a file' ordo seq register $NAME --archive member.pem
-            ordo seq register $NAME --csv | grep ^N1
             fails_with 'not a regular file' ordo certs create --out .
             ORDO_CONTEXT_FILE=member.pem fails_with 'not a regular file' ordo context create local
             test -p member.pem -a "$(echo member.*)" = member.pem
@@ -136,7 +132,6 @@ public sealed class OutputFileTests(SharedMember shared)
         var environment = new Dictionary<string, string>(cluster.ClientEnvironmentVariables)
         {
             ["ORDO"] = Repository.OrdoExecutablePath,
-            ["NAME"] = SharedMember.CreateUniqueName(),
         };
         string[] command = [.. launcher, "/bin/bash", "-c", $"{prelude}\n{script}"];
 

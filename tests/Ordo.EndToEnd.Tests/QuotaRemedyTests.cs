@@ -3,6 +3,7 @@ using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Ordo.Client;
 
 namespace Ordo.EndToEnd.Tests;
 
@@ -11,6 +12,7 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
 {
     private const string AdminToken = "a-token-of-more-than-20";
     private const int MaxRequests = 20_000;
+    private const long DiskBytes = 1L << 20;
 
     /// <summary>A heap of this size has a budget of 8 MiB.</summary>
     private const long SmallHeapBytes = 128L << 20;
@@ -38,60 +40,73 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
         await AssertAcceptedAsync(PublishAsync);
     }
 
-    [Theory]
-    [InlineData("{yyyy}-{id} --period year", "seq archive --all --to old --close-before 2021-01-01")]
-    [InlineData("R-{id}", "seq register invoices --archive old.csv")]
-    public async Task Document_numbers_can_be_archived(string format, string command)
-    {
-        await RunAsync($"seq create invoices --format {format}");
-        await RunAsync("user update admin --quota-percent 1");
-        Assert.Contains("ordo seq archive", await FillAsync(_ => IssueAsync("2020-05-01")), StringComparison.Ordinal);
-
-        await RunAsync(command);
-
-        // The archived entries are purged in the background.
-        await Eventually.TrueAsync("a number is issued", async () => IsAccepted(await IssueAsync("2021-05-01")));
-
-        Task<MemberHttpResponse> IssueAsync(string date) =>
-            PostJsonAsync("sequences/invoices/next", new { date, idempotencyKey = Guid.NewGuid() });
-    }
-
     [Fact]
-    public async Task A_full_open_period_is_reported_and_can_be_archived()
+    public async Task Document_numbers_can_be_trimmed()
     {
         await RunAsync("seq create invoices --format {yyyy}-{id} --period year");
         await RunAsync("user update admin --quota-percent 1");
-        Assert.Contains("ordo seq archive", await FillAsync(_ => IssueAsync()), StringComparison.Ordinal);
+        Assert.Contains("ordo seq trim", await FillAsync(_ => IssueAsync("2020-05-01")), StringComparison.Ordinal);
         await Eventually.TrueAsync("the health check reports the full quota", async () =>
             (await RunAsync("cluster health")).Contains("are being rejected", StringComparison.Ordinal)
         );
+        Assert.Equal(ExitCodes.Rejected, (await TryRunAsync("seq trim invoices --through 2020 --yes")).ExitCode);
+        await RunAsync("seq close invoices 2020");
+        (await TryRunAsync("seq trim invoices --through 2020")).AssertFailedWithOneErrorLine(2, "--yes");
 
-        var output = await RunAsync("seq archive --all --to old --close-before 2020-05-01");
-        Assert.Contains("'ordo seq register invoices --archive FILE'", output, StringComparison.Ordinal);
-        await RunAsync("seq register invoices --archive old.csv");
+        await RunAsync("seq trim invoices --through 2020 --yes");
 
-        await Eventually.TrueAsync("a number is issued", async () => IsAccepted(await IssueAsync()));
+        await AssertAcceptedAsync(_ => IssueAsync("2021-05-01"));
+        Assert.Equal(ExitCodes.Rejected, (await TryRunAsync("seq reopen invoices 2020")).ExitCode);
 
-        Task<MemberHttpResponse> IssueAsync() =>
-            PostJsonAsync("sequences/invoices/next", new { date = "2020-05-01", idempotencyKey = Guid.NewGuid() });
+        Task<MemberHttpResponse> IssueAsync(string date) => PostJsonAsync("sequences/invoices/next", new { date });
     }
 
-    [Fact]
-    public async Task Keys_are_freed_with_their_sequence_but_not_by_a_shorter_retention()
+    [Theory]
+    [InlineData("seq")]
+    [InlineData("topic")]
+    public async Task Keys_that_fill_the_disk_budget_block_nothing_else_and_can_be_expired(string kind)
     {
-        await RunAsync("user update admin --quota-percent 1");
-        Assert.Contains("Wait for keys to expire", await FillAsync(NextAsync), StringComparison.Ordinal);
+        const string nextInvoice = "next invoices --date 2026-05-01 --key order-1";
+        await RunAsync("seq create invoices --format R-{id}");
+        await using var client = new OrdoClient(
+            new OrdoClientOptions
+            {
+                Endpoints = [_cluster.GetMemberClient(1).ApiAddress],
+                Token = AdminToken,
+                Timeout = Eventually.DefaultTimeout,
+            }
+        );
+        var rejection = await Assert.ThrowsAsync<OrdoRejectedException>(() =>
+            Parallel.ForAsync(0, 10 * MaxRequests, new ParallelOptions { MaxDegreeOfParallelism = 200 }, SendKeyAsync)
+        );
+        Assert.Contains($"ordo {kind} expire-keys", rejection.Message, StringComparison.Ordinal);
+        Assert.Matches(@"\(cluster\) +disk ", await RunAsync("cluster quotas"));
 
-        await RunAsync("seq update tickets --key-retention 1s");
-        Assert.Equal("quota-exceeded", (await NextAsync(MaxRequests)).ErrorCode);
-        Assert.Null((await PostAsync("sequences/tickets/next")).ErrorCode);
+        Assert.Equal("1", await RunAsync("next tickets"));
+        Assert.Equal("1", await RunAsync("topic publish events hello"));
+        Assert.Equal("R-1", await RunAsync(nextInvoice));
+        (await TryRunAsync($"{kind} expire-keys filler")).AssertFailedWithOneErrorLine(2, "--yes");
+        Assert.Equal(ExitCodes.Rejected, (await TryRunAsync("seq expire-keys invoices --yes")).ExitCode);
+        Assert.Equal(ExitCodes.Rejected, (await TryRunAsync("next tickets --key new")).ExitCode);
 
-        await RunAsync("seq delete tickets --purge --yes");
-        await RunAsync("seq create tickets");
-        await AssertAcceptedAsync(NextAsync);
+        await RunAsync($"{kind} expire-keys filler --yes");
 
-        Task<MemberHttpResponse> NextAsync(int attempt) =>
-            PostJsonAsync("sequences/tickets/next", new { idempotencyKey = $"key-{attempt}" });
+        Assert.Equal("2", await RunAsync("next tickets --key new"));
+        Assert.Equal("R-1", await RunAsync(nextInvoice));
+
+        async ValueTask SendKeyAsync(int attempt, CancellationToken _)
+        {
+            // A canceled call could still take effect after the loop has ended.
+            var (key, stop) = ($"key-{attempt}", TestContext.Current.CancellationToken);
+            if (kind == "seq")
+            {
+                await client.GetSequence("filler").NextAsync(key, stop);
+            }
+            else
+            {
+                await client.GetTopic("filler").PublishAsync(new NewMessage(default, ""), key, cancellationToken: stop);
+            }
+        }
     }
 
     [Fact]
@@ -188,7 +203,10 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
         _cluster = await OrdoServeCluster.StartAsync(members: 1, prepare: cluster =>
         {
             cluster.SetConfigSection("access", new JsonObject { ["adminToken"] = AdminToken });
-            cluster.SetConfigSection("quotas", new JsonObject { ["memoryBytes"] = heapBytes });
+            cluster.SetConfigSection(
+                "quotas",
+                new JsonObject { ["memoryBytes"] = heapBytes, ["diskBytes"] = DiskBytes }
+            );
         });
         _http.BaseAddress = new Uri($"http://{_cluster.GetMemberClient(1).ApiAddress}/v1/");
         _http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", AdminToken);

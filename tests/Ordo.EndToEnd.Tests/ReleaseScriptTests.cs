@@ -105,7 +105,8 @@ public sealed class ReleaseScriptTests(ReleaseFixture release) : IDisposable
 
         await RunProgramAsync(ordo, "cluster", "configure", "127.0.0.1", "--out", "prod");
         await RunProgramAsync("cmp", ordo, "prod/member-1/ordo");
-        await VerifyProgramAsync(ordo);
+        await RunProgramAsync("chmod", "+x", "prod/member-1/ordo");
+        await VerifyProgramAsync(_folder["prod/member-1/ordo"]);
         await RunEndToEndTestsAsync(ordo);
     }
 
@@ -201,6 +202,7 @@ public sealed class ReleaseScriptTests(ReleaseFixture release) : IDisposable
         }
 
         Assert.True(File.Exists(_folder[$"{name}/LICENSE"]));
+        Assert.Single(Directory.GetFiles(_folder[name], "*rocksdb*"));
         Assert.Equal(
             platform.StartsWith("linux", StringComparison.Ordinal),
             File.Exists(_folder[$"{name}/helm/alerts.yml"])
@@ -226,7 +228,17 @@ public sealed class ReleaseScriptTests(ReleaseFixture release) : IDisposable
 
         Assert.Equal(Version, (string?)sbom["metadata"]!["component"]!["version"]);
         Assert.Equal(runtimePacks, namesByType["framework"]);
-        string[] libraries = ["System.CommandLine", "Google.Protobuf", "OpenTelemetry.Api", "preact", "uplot", "htm"];
+        string[] libraries =
+        [
+            "System.CommandLine",
+            "Google.Protobuf",
+            "OpenTelemetry.Api",
+            "preact",
+            "uplot",
+            "htm",
+            "RocksDB",
+            "LZ4",
+        ];
         Assert.All(libraries, library => Assert.Contains(library, namesByType["library"]));
         Assert.DoesNotContain("Microsoft.NET.ILLink.Tasks", namesByType["library"]);
     }

@@ -22,7 +22,7 @@ public sealed class ShellCompletionTests
     [InlineData("ordo ne", "next")]
     [InlineData(
         "ordo seq ",
-        "advance archive check close create delete get list ls register reopen resume rm set show update void"
+        "advance check close create delete expire-keys get list ls register reopen resume rm set show trim update void"
     )]
     [InlineData("ordo next invoices --cou", "--count")]
     [InlineData("ordo next --pre", "--preview")]
@@ -66,7 +66,7 @@ public sealed class ShellCompletionTests
     [InlineData("~/ordo ne", "next")]
     [InlineData(
         "~/ordo seq ",
-        "advance archive check close create delete get list ls register reopen resume rm set show update void"
+        "advance check close create delete expire-keys get list ls register reopen resume rm set show trim update void"
     )]
     public async Task Bash_completes_when_the_program_is_given_by_path(string line, string expected)
     {

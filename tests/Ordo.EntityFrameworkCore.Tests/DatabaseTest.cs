@@ -56,6 +56,15 @@ public abstract class DatabaseTest(PostgresFixture? postgres) : IAsyncLifetime
     protected static void AssertSaveFails(string message, DbContext context) =>
         AssertFails(message, () => context.SaveChanges());
 
+    /// <summary>Closes 2026, lets the key retention pass, and deletes the entries.</summary>
+    protected static async Task TrimFirstYearAsync(OrdoTestMember member)
+    {
+        var sequence = member.Client.GetSequence("invoices");
+        await sequence.ClosePeriodAsync("2026");
+        member.AdvanceTime(TimeSpan.FromDays(31));
+        await sequence.TrimAsync("2026");
+    }
+
     /// <summary>A callback that writes the number to an outbox.</summary>
     protected static async Task AddNoteAsync(Invoice invoice, Billing context, CancellationToken cancellationToken) =>
         await context.AddAsync(new Note(invoice.Number!), cancellationToken);

@@ -5,16 +5,29 @@ namespace Ordo.EntityFrameworkCore.Tests;
 public abstract class ReconciliationTests(PostgresFixture? postgres) : DatabaseTest(postgres)
 {
     [Fact]
-    public async Task Hidden_pending_and_archived_documents_are_no_discrepancy()
+    public async Task Hidden_pending_and_trimmed_documents_are_no_discrepancy()
     {
         await App.SaveAsync(new Invoice());
         await App.SaveAsync(new Invoice());
-        await Sequence.ArchiveAllEntriesAsync((await Sequence.ListEntryPagesAsync().FirstAsync()).Position!.Value);
-        await App.SaveAsync(new Invoice { IsHidden = true });
+        await TrimFirstYearAsync(Member);
+        await App.SaveAsync(new Invoice { IssuedOn = NextYear, IsHidden = true });
         await App.SaveAsync(new Invoice { IsDraft = true });
         Member.Faults.DropResponses();
-        await App.SaveAsync(new Invoice());
+        await App.SaveAsync(new Invoice { IssuedOn = NextYear });
         Assert.Empty(await ReconcileAsync(App));
+    }
+
+    [Fact]
+    public async Task Register_is_compared_across_batches()
+    {
+        await App.SaveAsync(new Invoice { IssuedOn = NextYear });
+        var lost = await Sequence.NextNumbersAsync(NextYear, 1000);
+        await App.SaveAsync(new Invoice { IssuedOn = NextYear });
+
+        Assert.Equal(
+            lost.Select(number => number.Number).Order(StringComparer.Ordinal),
+            (await ReconcileAsync(App)).Select(found => found.Number)
+        );
     }
 
     [Fact]
@@ -55,7 +68,7 @@ public abstract class ReconciliationTests(PostgresFixture? postgres) : DatabaseT
         );
 
         await sequence.NextNumberAsync(new DateOnly(2026, 1, 1));
-        await sequence.ArchiveAllEntriesAsync((await sequence.ListEntryPagesAsync().FirstAsync()).Position!.Value);
+        await TrimFirstYearAsync(other);
         Assert.Equal([("2027-1", missing)], await ReconcileAsync(application));
     }
 

@@ -121,7 +121,7 @@ public abstract class RecoveryTests(PostgresFixture? postgres) : DatabaseTest(po
     public async Task Sequence_that_was_deleted_in_use_is_checked_again()
     {
         await App.SaveAsync(new Invoice());
-        await Sequence.ArchiveAllEntriesAsync((await Sequence.ListEntryPagesAsync().FirstAsync()).Position!.Value);
+        await TrimFirstYearAsync(Member);
         await Sequence.DeleteAsync();
         await App.SaveAsync(new Invoice());
 
@@ -132,7 +132,7 @@ public abstract class RecoveryTests(PostgresFixture? postgres) : DatabaseTest(po
     public async Task Sequence_that_was_recreated_without_a_format_keeps_documents_pending()
     {
         await App.SaveAsync(new Invoice());
-        await Sequence.ArchiveAllEntriesAsync((await Sequence.ListEntryPagesAsync().FirstAsync()).Position!.Value);
+        await TrimFirstYearAsync(Member);
         await Sequence.PurgeAsync();
         await Sequence.CreateAsync();
 
@@ -335,7 +335,7 @@ public abstract class RecoveryTests(PostgresFixture? postgres) : DatabaseTest(po
     public async Task Deleted_sequence_is_not_created_again()
     {
         await Sequence.NextNumberAsync(new DateOnly(2026, 1, 1), "issued-elsewhere");
-        await Sequence.ArchiveAllEntriesAsync((await Sequence.ListEntryPagesAsync().FirstAsync()).Position!.Value);
+        await TrimFirstYearAsync(Member);
         await Sequence.DeleteAsync();
         var application = CreateApplication(numbering => numbering.For<Invoice>().CreateWith(Yearly));
         await AssertStatusAsync(await application.SaveAsync(new Invoice()), NumberState.Pending, "deleted");

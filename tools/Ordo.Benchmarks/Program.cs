@@ -41,7 +41,7 @@ try
         ("tree-memory", TreeMemoryBench.CreateCommand),
         ("tree-watchers", TreeWatchersBench.CreateCommand),
         ("zookeeper-failover", SessionFailoverBench.CreateCommand),
-        (FullClusterBench.CommandName, FullClusterBench.CreateCommand),
+        (HistoryBench.CommandName, HistoryBench.CreateCommand),
         (TopicCapacityBench.CommandName, TopicCapacityBench.CreateCommand),
         (LeaderProcess.CommandName, LeaderProcess.CreateCommand),
         (SequencerBench.CommandName, SequencerBench.CreateCommand),

@@ -205,7 +205,7 @@ internal sealed class FaultRun(RunOptions options, History history, Cluster clus
             var copy = Path.Combine(options.OutputDirectory, host.Name);
             host.Server.Command = null;
             await host.Server.RestartAsync(Signal.Kill, () =>
-                TestChildProcess.RunCheckedAsync("cp", "-rT", "--sparse=always", host.Disk.DataDirectory, copy)
+                TestChildProcess.RunCheckedAsync("cp", "-rdT", "--sparse=always", host.Disk.DataDirectory, copy)
             );
         }
     }

@@ -54,6 +54,8 @@ internal static class Schedule
     [
         new("flip-bit", 4, FileDamage.FlipBitAsync),
         new("truncate", 3, FileDamage.TruncateAsync),
+        new("delete-file", 2, FileDamage.DeleteAsync),
+        new("bit-rot", 2, FileDamage.RotAsync),
         new("resize", 3, Membership.ResizeAsync),
         new("replace", 1, Membership.ReplaceAsync),
         new(Initialization.ActionName, 1, Initialization.RepeatByMistakeAsync),

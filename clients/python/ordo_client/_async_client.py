@@ -40,8 +40,7 @@ class AsyncOrdoClient(BaseClient):
             sequence: The name of the sequence, which has 1 to 200 letters, digits, ".", "_", ":" or "-".
             must_exist: Whether a missing sequence is rejected with "sequence-not-found" instead of being created.
             idempotency_key: 1 to 200 visible ASCII characters. The same call with the same key gets the same result,
-                even in another process. A key lasts 7 days by default. That of a document number also lasts until the
-                number is archived.
+                even in another process. A key lasts 7 days by default. That of a document number does not expire.
             fence: The `fence` of a lock that must still be held when the cluster applies the write.
         """
         body = {"mustExist": check.boolean("must_exist", must_exist)}

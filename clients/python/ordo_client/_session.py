@@ -13,7 +13,7 @@ STORED_REJECTIONS = frozenset(
         "exhausted",
         "format-mismatch",
         "not-found",
-        "number-archived",
+        "number-trimmed",
         "number-voided",
         "period-closed",
         "sequence-deleted",

@@ -6,7 +6,7 @@ export const storedRejections = new Set([
   'exhausted',
   'format-mismatch',
   'not-found',
-  'number-archived',
+  'number-trimmed',
   'number-voided',
   'period-closed',
   'sequence-deleted',

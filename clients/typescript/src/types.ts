@@ -37,7 +37,7 @@ export interface WriteOptions extends CallOptions {
 export interface IdempotentWriteOptions extends WriteOptions {
   /**
    * 1 to 200 visible ASCII characters. The same call with the same key gets the same result, even in another process.
-   * A key lasts 7 days by default. That of a document number also lasts until the number is archived.
+   * A key lasts 7 days by default. That of a document number does not expire.
    */
   idempotencyKey?: string;
   /** Whether a missing sequence or topic is rejected instead of created. Document numbers never create a sequence. */

@@ -40,13 +40,16 @@ spec:
               env:
                 - { name: ORDO_SERVER, value: "https://{{ include "ordo.serviceHost" . }}:7410" }
                 - { name: ORDO_CA, value: /secrets/tls/ca.crt }
+                - { name: TMPDIR, value: /scratch }
                 - name: ORDO_TOKEN
                   valueFrom:
                     secretKeyRef: { name: {{ include "ordo.secretName" (list . "backup") }}, key: token }
               volumeMounts:
                 - { name: backups, mountPath: /backups }
+                - { name: scratch, mountPath: /scratch }
                 - { name: ca, mountPath: /secrets/tls, readOnly: true }
           volumes:
+            - { name: scratch, emptyDir: {} }
             - name: backups
               persistentVolumeClaim: { claimName: {{ include "ordo.name" . }}-backups }
             # The job must not get the members' key, with which it could act as a member.

@@ -5,49 +5,51 @@ namespace Ordo.EntityFrameworkCore;
 
 /// <summary>Compares the register of one sequence with the rows that name that sequence.</summary>
 /// <remarks>
-/// The register is read first. A row commits before its number is requested, so the later query finds the row of every
-/// entry, at least as a pending one. A row that is newer than the read is looked up in Ordo. Neither direction needs a
-/// grace period.
+/// Each side is read in batches, which are looked up in the other side. A row commits before its number is requested,
+/// so a later query finds the row of every entry, at least as a pending one. Neither direction needs a grace period.
 /// </remarks>
 internal sealed class SequenceReconciler(DbContext context, ISequence sequence, CancellationToken cancellationToken)
 {
-    private readonly Dictionary<string, RegisterEntry> _unmatchedEntries = new(StringComparer.Ordinal);
-    private readonly HashSet<string?> _waitingKeys = new(StringComparer.Ordinal);
+    /// <summary>Each entry becomes a parameter of a query.</summary>
+    private const int EntriesPerBatch = 500;
+    private const int RowsPerBatch = 10_000;
+
+    private readonly HashSet<string> _numbersWithoutRow = new(StringComparer.Ordinal);
     private readonly List<Discrepancy> _discrepancies = [];
 
     /// <summary>
-    /// The highest ID of each period and series that is known to be archived. All lower IDs are then archived too, so
+    /// The highest ID of each period and series that is known to be trimmed. All lower IDs are then trimmed too, so
     /// an old year costs one lookup.
     /// </summary>
-    private readonly Dictionary<(Period Period, string? Series), long> _archivedIds = [];
+    private readonly Dictionary<(Period Period, string? Series), long> _trimmedIds = [];
 
     private RegisterInfo? _register;
 
     public async Task<List<Discrepancy>> RunAsync()
     {
-        await LoadRegisterAsync().ConfigureAwait(false);
-        var name = sequence.Name;
-        var records = context.QueryRecordsAsync(rows =>
-            rows.Where(row => row.Sequence == name).OrderByDescending(row => row.Id)
-        );
-        await foreach (var row in records.WithCancellation(cancellationToken).ConfigureAwait(false))
+        _register = (await sequence.GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false))?.Register;
+        var entryBatches = ListEntriesAsync(filter: null).Chunk(EntriesPerBatch);
+        await foreach (var entries in entryBatches.WithCancellation(cancellationToken).ConfigureAwait(false))
         {
-            if (row.Number is null)
-            {
-                _waitingKeys.Add($"{row.Key}");
-            }
-            else if (await CompareAsync(row, row.Number).ConfigureAwait(false) is { } kind)
-            {
-                Report(row.Number, kind);
-            }
+            await CheckEntriesAsync(entries).ConfigureAwait(false);
         }
 
-        foreach (var entry in _unmatchedEntries.Values)
+        // An imported number has no ID, and is older than the register.
+        var name = sequence.Name;
+        var rowBatches = context
+            .QueryRecordsAsync(rows =>
+                rows.Where(row => row.Sequence == name && row.Number != null && row.Id != null)
+                    .OrderByDescending(row => row.Id)
+            )
+            .Chunk(RowsPerBatch);
+        await foreach (var batch in rowBatches.WithCancellation(cancellationToken).ConfigureAwait(false))
         {
-            if (entry.VoidReason is null && !_waitingKeys.Contains(entry.IdempotencyKey))
-            {
-                Report(entry.Number, DiscrepancyKind.MissingInDatabase);
-            }
+            await CheckRowsAsync(batch).ConfigureAwait(false);
+        }
+
+        foreach (var number in _numbersWithoutRow)
+        {
+            Report(number, DiscrepancyKind.MissingInDatabase);
         }
 
         return _discrepancies;
@@ -64,36 +66,84 @@ internal sealed class SequenceReconciler(DbContext context, ISequence sequence, 
         return entry.VoidReason is null ? null : DiscrepancyKind.SavedButVoid;
     }
 
-    private async Task LoadRegisterAsync()
-    {
-        _register = (await sequence.GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false))?.Register;
-        if (_register is null)
-        {
-            return;
-        }
+    private IAsyncEnumerable<RegisterEntry> ListEntriesAsync(RegisterFilter? filter) =>
+        _register is null
+            ? AsyncEnumerable.Empty<RegisterEntry>()
+            : sequence.ListEntriesAsync(filter, cancellationToken: cancellationToken);
 
-        await foreach (
-            var entry in sequence.ListEntriesAsync(cancellationToken: cancellationToken).ConfigureAwait(false)
-        )
+    /// <summary>Compares entries with the rows that have their numbers.</summary>
+    private async Task CheckEntriesAsync(RegisterEntry[] entries)
+    {
+        // The waiting rows are read first, so that the second query finds a row that gets its number in between.
+        var waitingKeys = await FindWaitingKeysAsync(entries).ConfigureAwait(false);
+        var name = sequence.Name;
+        var numbers = entries.Select(entry => entry.Number).ToList();
+        var numbered = await context
+            .QueryRecordsAsync(rows => rows.Where(row => row.Sequence == name && numbers.Contains(row.Number!)))
+            .ToLookupAsync(row => row.Number!, StringComparer.Ordinal, cancellationToken)
+            .ConfigureAwait(false);
+        foreach (var entry in entries)
         {
-            _unmatchedEntries[entry.Number] = entry;
+            foreach (var row in numbered[entry.Number])
+            {
+                if (Compare(row, entry) is { } kind)
+                {
+                    Report(entry.Number, kind);
+                }
+            }
+
+            var isWaiting = entry.IdempotencyKey is { } key && waitingKeys.Contains(key);
+            if (entry.VoidReason is null && !isWaiting && !numbered.Contains(entry.Number))
+            {
+                _numbersWithoutRow.Add(entry.Number);
+            }
         }
     }
 
-    private async Task<DiscrepancyKind?> CompareAsync(NumberingRecord row, string number)
+    private ValueTask<HashSet<string>> FindWaitingKeysAsync(RegisterEntry[] entries)
     {
-        if (_unmatchedEntries.Remove(number, out var entry))
+        var name = sequence.Name;
+        var keys = entries
+            .Select(entry => Guid.TryParse(entry.IdempotencyKey, out var key) ? key : (Guid?)null)
+            .Where(key => key is not null)
+            .ToList();
+        return context
+            .QueryRecordsAsync(rows =>
+                rows.Where(row => row.Sequence == name && row.Number == null && keys.Contains(row.Key))
+            )
+            .Select(row => $"{row.Key}")
+            .ToHashSetAsync(StringComparer.Ordinal, cancellationToken);
+    }
+
+    /// <summary>Looks up the rows whose numbers the register does not list.</summary>
+    private async Task CheckRowsAsync(NumberingRecord[] rows)
+    {
+        var unlisted = rows.Select(row => row.Number!).ToHashSet(StringComparer.Ordinal);
+        var filter = new RegisterFilter { FromId = rows.Min(row => row.Id), ToId = rows.Max(row => row.Id) };
+        await foreach (var entry in ListEntriesAsync(filter).WithCancellation(cancellationToken).ConfigureAwait(false))
         {
-            return Compare(row, entry);
+            unlisted.Remove(entry.Number);
         }
 
+        foreach (var row in rows)
+        {
+            var number = row.Number!;
+            if (unlisted.Contains(number) && await LookUpAsync(row, number).ConfigureAwait(false) is { } kind)
+            {
+                Report(number, kind);
+            }
+        }
+    }
+
+    private async Task<DiscrepancyKind?> LookUpAsync(NumberingRecord row, string number)
+    {
         if (row is not { Id: { } id, Date: { } date })
         {
-            return null; // An imported number is older than the register.
+            return null;
         }
 
         var counter = (Period.Containing(date, _register), row.Series);
-        if (_archivedIds.TryGetValue(counter, out var archivedId) && id <= archivedId)
+        if (_trimmedIds.TryGetValue(counter, out var trimmedId) && id <= trimmedId)
         {
             return null;
         }
@@ -101,16 +151,16 @@ internal sealed class SequenceReconciler(DbContext context, ISequence sequence, 
         try
         {
             // After a restore of Ordo, the entry can show another month or day than the row. A lookup accepts both.
-            entry = await sequence
+            var entry = await sequence
                 .ListEntriesAsync(new RegisterFilter { Number = number }, cancellationToken: cancellationToken)
                 .SingleAsync(cancellationToken)
                 .ConfigureAwait(false);
-            _unmatchedEntries.Remove(entry.Number);
+            _numbersWithoutRow.Remove(entry.Number);
             return Compare(row, entry);
         }
-        catch (OrdoRejectedException error) when (error.ErrorCode == OrdoErrorCode.NumberArchived)
+        catch (OrdoRejectedException error) when (error.ErrorCode == OrdoErrorCode.NumberTrimmed)
         {
-            _archivedIds[counter] = id;
+            _trimmedIds[counter] = id;
             return null;
         }
         catch (OrdoRejectedException error)

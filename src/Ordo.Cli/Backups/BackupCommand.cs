@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Ordo.Cli.Clients;
@@ -54,7 +53,7 @@ internal static class BackupCommand
         {
             Description =
                 "Load each backup as a restore would, before it replaces an older one. That needs about as much memory "
-                + "as a member. Otherwise, only the checksum of a file is verified.",
+                + "as a member, and space for a copy in TMPDIR. Otherwise, only the checksums are verified.",
         };
         var command = new CliCommand(
             "backup",
@@ -244,7 +243,7 @@ internal static class BackupCommand
         {
             using var client = ClientFactory.CreateForCommand(connection);
             await ClientFactory.ConnectAsync(client, connection, stop);
-            using var progress = new DownloadProgress();
+            using var progress = new BackupProgress("downloading", stop);
             return await client.Admin.BackupAsync(output, progress, stop);
         }
         catch (OrdoException failure)
@@ -285,11 +284,12 @@ internal static class BackupCommand
             var bytes = await DownloadAsync(job.Connection, output.Stream, stop);
             if (job.ShouldLoad)
             {
-                VerifyBackupCommand.Load(output.Stream, file);
+                VerifyBackupCommand.Load(output.Stream, file, stop);
             }
             else
             {
-                BackupFile.ReadVerifiedClusterId(output.Stream);
+                using var progress = new BackupProgress("checking", stop);
+                BackupFile.ReadVerifiedClusterId(output.Stream, progress.Report);
             }
 
             output.Commit();
@@ -299,24 +299,5 @@ internal static class BackupCommand
         {
             throw new CommandException($"No backup was written to '{file}': {failure.Message}");
         }
-    }
-
-    private sealed class DownloadProgress : IProgress<long>, IDisposable
-    {
-        private static readonly TimeSpan Interval = TimeSpan.FromSeconds(0.5);
-
-        private readonly ProgressLine _line = new();
-        private long _lastShownAt = Stopwatch.GetTimestamp();
-
-        public void Report(long value)
-        {
-            if (Stopwatch.GetElapsedTime(_lastShownAt) > Interval)
-            {
-                _lastShownAt = Stopwatch.GetTimestamp();
-                _line.Show($"{value / 1_000_000} MB");
-            }
-        }
-
-        public void Dispose() => _line.Dispose();
     }
 }

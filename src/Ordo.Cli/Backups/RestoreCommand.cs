@@ -29,10 +29,13 @@ internal static class RestoreCommand
                 "ordo restore ordo.backup --config ordo.json --member 1 --data /var/lib/ordo"
             ),
             file,
-            (_, path, _) =>
+            (_, path, import, _) =>
             {
-                using var backup = File.OpenRead(path);
-                return BackupFile.Read(backup);
+                using var input = File.OpenRead(path);
+                using var progress = new BackupProgress("unpacking", CancellationToken.None);
+                var backup = BackupFile.Read(input, import, onProgress: progress.Report);
+                progress.VerifyHistory(backup.State);
+                return backup;
             }
         );
     }
@@ -62,15 +65,20 @@ internal static class RestoreCommand
             acceptDataLoss,
         };
         command.IsOffline = true;
-        return WithRestoreAction(command, directory, (parsed, path, users) =>
-            SurvivingMember.Read(path, parsed.GetValue(acceptDataLoss), dropsAllUsers: users.NewAdminToken is not null)
+        return WithRestoreAction(command, directory, (parsed, path, import, users) =>
+            SurvivingMember.Read(
+                path,
+                import,
+                parsed.GetValue(acceptDataLoss),
+                dropsAllUsers: users.NewAdminToken is not null
+            )
         );
     }
 
     private static CliCommand WithRestoreAction(
         CliCommand command,
         Argument<string> source,
-        Func<ParseResult, string, RestoreDropUserOptions.UserChanges, (Guid, OrdoState)> read
+        Func<ParseResult, string, SnapshotImport, RestoreDropUserOptions.UserChanges, (Guid, OrdoState)> read
     )
     {
         var data = new Option<string>("--data")
@@ -132,7 +140,12 @@ internal static class RestoreCommand
 
             var sourcePath = parsed.GetRequiredValue(source);
             var userChanges = users.Parse(parsed);
-            Restore(() => read(parsed, sourcePath, userChanges), CreateTarget, userChanges, parsed.WantsJson);
+            Restore(
+                import => read(parsed, sourcePath, import, userChanges),
+                CreateTarget,
+                userChanges,
+                parsed.WantsJson
+            );
 
             RestoreTarget CreateTarget() =>
                 path is null
@@ -147,7 +160,7 @@ internal static class RestoreCommand
     }
 
     private static void Restore(
-        Func<(Guid Cluster, OrdoState State)> read,
+        Func<SnapshotImport, (Guid Cluster, OrdoState State)> read,
         Func<RestoreTarget> createTarget,
         RestoreDropUserOptions.UserChanges users,
         bool json
@@ -161,9 +174,9 @@ internal static class RestoreCommand
             var target = createTarget();
             target.EnsureEmptyOrInterruptedRestore();
             IReadOnlyList<string> unknownUsers = [];
-            var (sourceClusterId, state, configuration) = target.WriteRestoredCluster(() =>
+            var (sourceClusterId, state, configuration) = target.WriteRestoredCluster(import =>
             {
-                var (cluster, backup) = read();
+                var (cluster, backup) = read(import);
                 var now = DateTimeOffset.UtcNow;
                 unknownUsers = users.ApplyTo(backup, now);
                 var others = target
@@ -225,6 +238,7 @@ internal static class RestoreCommand
                         or InvalidDataException
                         or StateCorruptException
                         or SnapshotFormatException
+                        or HistoryReadException
                         or MemberInvariantException
                         or StorageException
                         or ConfigurationException

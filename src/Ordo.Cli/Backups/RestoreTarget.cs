@@ -103,20 +103,23 @@ internal sealed record RestoreTarget(
     /// If this callback fails, the directory is left as it was before.
     /// </param>
     public (Guid SourceClusterId, OrdoState State, ClusterConfiguration Configuration) WriteRestoredCluster(
-        Func<(Guid SourceClusterId, OrdoState State, ClusterConfiguration Configuration)> prepare
+        Func<SnapshotImport, (Guid SourceClusterId, OrdoState State, ClusterConfiguration Configuration)> prepare
     )
     {
-        var created = new[] { FirstMemberDataDirectory, Path.GetFullPath(DataDirectory) }
-            .Distinct()
-            .Where(path => !Directory.Exists(path))
-            .ToList();
+        string[] innermostFirst =
+        [
+            Path.Combine(FirstMemberDataDirectory, IDisk.SnapshotPrefix),
+            FirstMemberDataDirectory,
+            Path.GetFullPath(DataDirectory),
+        ];
+        var created = innermostFirst.Distinct().Where(path => !Directory.Exists(path)).ToList();
         using var restore = DataDirectories.BeginRestore(
             PosixDisk.CreateDirectory(FirstMemberDataDirectory),
             FirstMemberDataDirectory
         );
         try
         {
-            var prepared = prepare();
+            var prepared = prepare(restore.Import);
             restore.WriteMemberFiles(new MemberId(FirstMemberId), prepared.Configuration, prepared.State);
             if (ConfigPathToWrite is not null)
             {
@@ -131,7 +134,7 @@ internal sealed record RestoreTarget(
             if (restore.TryCancel())
             {
                 restore.Dispose();
-                created.ForEach(Directory.Delete);
+                created.FindAll(Directory.Exists).ForEach(Directory.Delete);
             }
 
             throw;

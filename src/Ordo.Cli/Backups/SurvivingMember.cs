@@ -1,4 +1,5 @@
 using Ordo.CommandLine;
+using Ordo.Replication;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 
@@ -12,9 +13,15 @@ namespace Ordo.Cli.Backups;
 internal static class SurvivingMember
 {
     /// <exception cref="CommandException">An option is missing. The message says what would be lost.</exception>
-    public static (Guid ClusterId, OrdoState State) Read(string path, bool acceptsDataLoss, bool dropsAllUsers)
+    public static (Guid ClusterId, OrdoState State) Read(
+        string path,
+        SnapshotImport target,
+        bool acceptsDataLoss,
+        bool dropsAllUsers
+    )
     {
-        var (cluster, state) = DataDirectories.RecoverStateIncludingUncommitted(path);
+        using var progress = new BackupProgress("copying", CancellationToken.None);
+        var (cluster, state) = DataDirectories.RecoverStateIncludingUncommitted(path, target, progress.Report);
         var users = state.AccessControl.Users;
 
         // The initial state may have a first admin who was deleted long ago. On etcd, even the state of a member that
@@ -38,6 +45,7 @@ internal static class SurvivingMember
             throw Refuse($"{access} If no other member or backup is newer, add --accept-data-loss.");
         }
 
+        progress.VerifyHistory(state);
         return (cluster.ClusterId, state);
 
         CommandException Refuse(string advice) => new($"Nothing was restored: {DescribeLoss(path, state)} {advice}");

@@ -4,7 +4,9 @@ using System.Text.Json.Serialization;
 using Ordo.Cli.Commands;
 using Ordo.CommandLine;
 using Ordo.Replication;
+using Ordo.Server.Runtime;
 using Ordo.StateMachine;
+using Ordo.Storage;
 
 namespace Ordo.Cli.Backups;
 
@@ -23,7 +25,7 @@ internal static partial class VerifyBackupCommand
         };
         var command = new CliCommand(
             "verify",
-            "Checks that a backup can be loaded, and lists its contents. It needs no cluster and changes nothing.",
+            "Checks that a backup can be loaded, and lists its contents. It needs space for a copy in TMPDIR.",
             "ordo backup verify ordo.backup"
         )
         {
@@ -52,10 +54,13 @@ internal static partial class VerifyBackupCommand
             throw new CommandException($"There is no file '{file}'.");
         }
 
-        using var progress = new ProgressLine();
-        progress.Show($"checking {file.Length / 1_000_000} MB");
+        using var stop = new ShutdownSignals();
         using var input = file.OpenRead();
-        var (clusterId, state) = Load(input, $"{file}");
+        return Load(input, $"{file}", stop.ShutdownToken);
+    }
+
+    private static BackupContents Describe(Guid clusterId, OrdoState state, long bytes)
+    {
         var sequences = state
             .Sequences.List("", int.MaxValue)
             .Select(sequence => new SequenceSummary(
@@ -73,28 +78,54 @@ internal static partial class VerifyBackupCommand
         return new BackupContents(
             clusterId,
             JsonOutput.FormatTime(DateTimeOffset.FromUnixTimeMilliseconds(state.ClusterTimeMs)),
-            input.Length,
+            bytes,
             [.. sequences],
             [.. state.Sequences.EnumerateDeletedNames()],
             [.. topics],
             [.. state.AccessControl.Users.Select(user => user.Name)],
-            state.Registers.RetainedNumberCount,
-            state.IdempotencyKeyCount,
+            state.HistoryCounts.Records,
+            state.HistoryCounts.ExpiringKeys,
             state.Tree.NodeCount
         );
     }
 
-    /// <summary>Loads a backup as a restore would.</summary>
-    public static (Guid ClusterId, OrdoState State) Load(Stream input, string file)
+    /// <summary>Loads a backup as a restore would, in a temporary directory.</summary>
+    public static BackupContents Load(Stream input, string file, CancellationToken stop)
     {
+        DirectoryInfo? directory = null;
         try
         {
-            return BackupFile.Read(input);
+            directory = Directory.CreateTempSubdirectory("ordo-verify-");
+            using var progress = new BackupProgress("unpacking", stop);
+            using var import = new SnapshotImport(new PosixDisk(directory.FullName), DataDirectories.OpenHistoryStore);
+            var backup = BackupFile.Read(input, import, onProgress: progress.Report);
+            progress.VerifyHistory(backup.State);
+            return Describe(backup.ClusterId, backup.State, input.Length);
         }
         catch (Exception failure)
-            when (failure is InvalidDataException or StateCorruptException or SnapshotFormatException)
+            when (failure
+                    is InvalidDataException
+                        or StateCorruptException
+                        or SnapshotFormatException
+                        or HistoryReadException
+            )
         {
             throw new CommandException($"'{file}' cannot be restored. {failure.Message}");
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            throw new CommandException(
+                $"'{file}' could not be unpacked. {failure.Message} To use another directory, set TMPDIR."
+            );
+        }
+        catch (Exception failure)
+            when (failure is MemberInvariantException or StorageException or OperationCanceledException)
+        {
+            throw new CommandException($"'{file}' was not checked. {failure.Message}");
+        }
+        finally
+        {
+            directory?.Delete(recursive: true);
         }
     }
 
@@ -110,7 +141,7 @@ internal static partial class VerifyBackupCommand
             $"{item.Name}: last offset {item.LastOffset}, {item.MessageCount} retained"
         );
         PrintList("users", backup.Users, name => name);
-        output.WriteLine($"register entries: {backup.RegisterEntryCount}");
+        output.WriteLine($"requests and voids in registers: {backup.RegisterRecordCount}");
         output.WriteLine($"idempotency keys outside registers: {backup.IdempotencyKeyCount}");
         output.WriteLine($"tree nodes, including built-in ones: {backup.NodeCount}");
     }
@@ -129,7 +160,7 @@ internal static partial class VerifyBackupCommand
         }
     }
 
-    private sealed record BackupContents(
+    internal sealed record BackupContents(
         Guid ClusterId,
         string? Time,
         long Bytes,
@@ -137,14 +168,14 @@ internal static partial class VerifyBackupCommand
         IReadOnlyList<string> DeletedSequences,
         IReadOnlyList<TopicSummary> Topics,
         IReadOnlyList<string> Users,
-        int RegisterEntryCount,
-        int IdempotencyKeyCount,
+        long RegisterRecordCount,
+        long IdempotencyKeyCount,
         int NodeCount
     );
 
-    private sealed record SequenceSummary(string Name, long LastId, string? LastNumber);
+    internal sealed record SequenceSummary(string Name, long LastId, string? LastNumber);
 
-    private sealed record TopicSummary(string Name, long MessageCount, long LastOffset);
+    internal sealed record TopicSummary(string Name, long MessageCount, long LastOffset);
 
     [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
     [JsonSerializable(typeof(BackupContents))]

@@ -103,7 +103,14 @@ internal static class BenchCommand
             1,
             SequenceRules.MaxIdsPerCommand
         );
-
+        var keys = new Option<bool>("--keys")
+        {
+            Description = "Send a random idempotency key of 36 characters with each request.",
+        };
+        var documents = new Option<bool>("--documents")
+        {
+            Description = "Request document numbers instead of plain IDs.",
+        };
         var command = new CliCommand(
             "next",
             "Measures the throughput and latency of ID requests, and checks that no ID is lost or duplicated. "
@@ -111,11 +118,14 @@ internal static class BenchCommand
                 + "To measure an existing cluster, pass --server or --context.",
             "ordo bench next",
             "ordo bench next --callers 1,64,256 --duration 5s",
+            "ordo bench next --keys --documents",
             "ordo bench next --callers 64 --server 127.0.0.1:7410,7420,7430 --json"
         )
         {
             members,
             count,
+            keys,
+            documents,
         };
         command.Validators.Add(result =>
         {
@@ -129,10 +139,15 @@ internal static class BenchCommand
         });
         return WithBenchmarkAction(command, defaultRounds: 1, async (parsed, options, json, stop) =>
         {
-            var idsPerRequest = (int)(parsed.GetValue(count) ?? 1);
+            var benchmark = new NextIdBenchmark(
+                options,
+                (int)(parsed.GetValue(count) ?? 1),
+                parsed.GetValue(keys),
+                parsed.GetValue(documents)
+            );
             var result = NamesCluster(parsed.CommandResult)
-                ? await NextIdBenchmark.RunAsync(options, parsed.GetConnection(), idsPerRequest, stop)
-                : await NextIdBenchmark.RunAsync(options, (int)(parsed.GetValue(members) ?? 3), idsPerRequest, stop);
+                ? await benchmark.RunAsync(parsed.GetConnection(), stop)
+                : await benchmark.RunAsync((int)(parsed.GetValue(members) ?? 3), stop);
             Action<BenchmarkSeries> write = json ? NextIdBenchmarkReport.WriteJson : NextIdBenchmarkReport.WriteText;
             write(result);
             result.ThrowIfIdViolations();

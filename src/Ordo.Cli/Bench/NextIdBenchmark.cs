@@ -8,15 +8,10 @@ namespace Ordo.Cli.Bench;
 /// Measures the throughput and latency of requests for IDs. The cluster responds to a request only after a quorum has
 /// flushed it to disk.
 /// </summary>
-internal static class NextIdBenchmark
+internal sealed class NextIdBenchmark(BenchOptions options, int idsPerRequest, bool sendsKeys, bool requestsDocuments)
 {
     /// <summary>Measures a temporary cluster, and deletes it afterward.</summary>
-    public static async Task<BenchmarkSeries> RunAsync(
-        BenchOptions options,
-        int memberCount,
-        int idsPerRequest,
-        CancellationToken stop
-    )
+    public async Task<BenchmarkSeries> RunAsync(int memberCount, CancellationToken stop)
     {
         using var progress = new ProgressLine();
         progress.Show("starting the members");
@@ -29,8 +24,9 @@ internal static class NextIdBenchmark
         try
         {
             var benchMembers = BenchMember.FromCluster(cluster);
-            await using var load = new OrdoWorkload(benchMembers, idsPerRequest);
-            return await MeasureAsync(options, benchMembers, load, idsPerRequest, progress, stop);
+            await using var load = new OrdoWorkload(benchMembers, idsPerRequest, sendsKeys, requestsDocuments);
+            await CheckMembersAsync(benchMembers, load, stop);
+            return await MeasureAsync(load, progress, stop);
         }
         finally
         {
@@ -39,12 +35,7 @@ internal static class NextIdBenchmark
     }
 
     /// <summary>Measures an existing cluster, and deletes the benchmark's sequences even after a failure.</summary>
-    public static async Task<BenchmarkSeries> RunAsync(
-        BenchOptions options,
-        ConnectionSettings connection,
-        int idsPerRequest,
-        CancellationToken stop
-    )
+    public async Task<BenchmarkSeries> RunAsync(ConnectionSettings connection, CancellationToken stop)
     {
         (await ClientFactory.ConnectAsync(connection)).Dispose(); // Fails quickly if no server listens.
         using var progress = new ProgressLine();
@@ -54,10 +45,15 @@ internal static class NextIdBenchmark
                 Connection = connection with { Servers = [server] },
             })
             .ToList();
-        await using var load = new OrdoWorkload(members, idsPerRequest);
+        await using var load = new OrdoWorkload(members, idsPerRequest, sendsKeys, requestsDocuments);
+        await CheckMembersAsync(members, load, stop);
+        var storage = sendsKeys || requestsDocuments ? ", and uses the disk budget until it ends" : "";
+        StandardError.WriteLine(
+            $"warning: The benchmark writes to an existing cluster. It slows down other clients{storage}."
+        );
         try
         {
-            return await MeasureAsync(options, members, load, idsPerRequest, progress, stop);
+            return await MeasureAsync(load, progress, stop);
         }
         finally
         {
@@ -66,12 +62,9 @@ internal static class NextIdBenchmark
         }
     }
 
-    private static async Task<BenchmarkSeries> MeasureAsync(
-        BenchOptions options,
+    private static async Task CheckMembersAsync(
         IReadOnlyList<BenchMember> members,
         OrdoWorkload load,
-        int idsPerRequest,
-        ProgressLine progress,
         CancellationToken stop
     )
     {
@@ -84,7 +77,10 @@ internal static class NextIdBenchmark
                 "Measure members whose data is on a real disk"
             );
         }
+    }
 
+    private async Task<BenchmarkSeries> MeasureAsync(OrdoWorkload load, ProgressLine progress, CancellationToken stop)
+    {
         var series = new BenchmarkSeries("ordo", load, idsPerRequest);
         await BenchmarkSeries.RunInterleavedAsync(options, [series], progress, stop);
         return series;

@@ -27,9 +27,12 @@ internal sealed record BenchMember(ApiServerAddress ApiAddress, int? ProcessId)
 /// <summary>
 /// Puts load on an Ordo cluster. Each client has one member as its endpoint, and leaves it only if that member fails.
 /// </summary>
-internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPerRequest)
-    : IBenchmarkWorkload,
-        IAsyncDisposable
+internal sealed class OrdoWorkload(
+    IReadOnlyList<BenchMember> members,
+    int idsPerRequest,
+    bool sendsKeys = false,
+    bool requestsDocuments = false
+) : IBenchmarkWorkload, IAsyncDisposable
 {
     private const string DiskInfoMetricPrefix = "ordo_disk_info{fstype=\"";
 
@@ -47,6 +50,9 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
         .. members.Select(member => ClientFactory.CreateWithSessions(member.Connection)),
     ];
 
+    private readonly DateOnly _documentDate = DateOnly.FromDateTime(DateTime.Today);
+
+    private Task _registerCreation = Task.CompletedTask;
     private ISequence[] _sequenceHandlesByMember = [];
     private int _runCount;
 
@@ -104,12 +110,26 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
         [
             .. _clients.Select(client => client.GetSequence($"{_sequenceNamePrefix}-{_runCount}")),
         ];
+        if (requestsDocuments)
+        {
+            var options = new SequenceOptions { Format = "B-{yyyy}-{id}", Period = NumberPeriod.Year };
+            _registerCreation = _sequenceHandlesByMember[0].CreateAsync(options);
+        }
     }
 
-    public ValueTask<long> RequestIdsAsync(int member) =>
-        idsPerRequest == 1
-            ? _sequenceHandlesByMember[member].NextAsync()
-            : GetVerifiedFirstIdAsync(_sequenceHandlesByMember[member].NextRangeAsync(idsPerRequest), idsPerRequest);
+    public ValueTask<long> RequestIdsAsync(int member)
+    {
+        var sequence = _sequenceHandlesByMember[member];
+        var key = sendsKeys ? Guid.NewGuid().ToString() : null;
+        if (requestsDocuments)
+        {
+            return RequestNumbersAsync(sequence, key);
+        }
+
+        return idsPerRequest == 1
+            ? sequence.NextAsync(key)
+            : GetVerifiedFirstIdAsync(sequence.NextRangeAsync(idsPerRequest, key), idsPerRequest);
+    }
 
     public MemberResourceUsage GetTotalMemberResourceUsage()
     {
@@ -173,7 +193,13 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
             var name = $"{_sequenceNamePrefix}-{run}";
             try
             {
-                await _clients[0].GetSequence(name).PurgeAsync(timeout.Token);
+                var sequence = _clients[0].GetSequence(name);
+                if (requestsDocuments && await sequence.GetAsync(cancellationToken: timeout.Token) is not null)
+                {
+                    await sequence.ClosePeriodAsync($"{_documentDate.Year}", timeout.Token);
+                }
+
+                await sequence.PurgeAsync(timeout.Token);
             }
             catch (Exception failure) when (failure is OrdoException or OperationCanceledException)
             {
@@ -199,6 +225,13 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
         ids is { Step: 1 } && ids.Count == count
             ? ids.First
             : throw new CommandException($"Requested {count} consecutive IDs, but received {ids}.");
+
+    private async ValueTask<long> RequestNumbersAsync(ISequence sequence, string? key)
+    {
+        await _registerCreation;
+        var numbers = await sequence.NextNumbersAsync(_documentDate, idsPerRequest, key);
+        return GetVerifiedFirstId(new IdRange(numbers[0].Id, numbers[^1].Id), idsPerRequest);
+    }
 
     private static async ValueTask<long> GetVerifiedFirstIdAsync(ValueTask<IdRange> request, int count) =>
         GetVerifiedFirstId(await request, count);

@@ -43,6 +43,10 @@ internal sealed class ClusterDirectory(string path)
 
     private string IdPath => Path.Combine(path, "id");
 
+    /// <summary>Returns the path of the native library that belongs to a Linux program.</summary>
+    public static string GetLibraryPath(string program) =>
+        Path.Combine(Path.GetDirectoryName(program)!, "librocksdb.so");
+
     public string GetBundlePath(ClusterFileMember member) => Path.Combine(path, $"member-{member.Id}");
 
     public string ReadAdminToken() => File.ReadAllText(TokenPath).Trim();
@@ -188,7 +192,9 @@ internal sealed class ClusterDirectory(string path)
         );
 
         Copy(File.OpenRead(Ca.CertificatePath), Path.Combine(bundle, "ca.pem"));
-        Copy(File.OpenRead(program), Path.Combine(bundle, "ordo"));
+        var bundledProgram = Path.Combine(bundle, "ordo");
+        Copy(File.OpenRead(program), bundledProgram);
+        Copy(File.OpenRead(GetLibraryPath(program)), GetLibraryPath(bundledProgram));
         foreach (var name in EmbeddedFiles)
         {
             Copy(typeof(ClusterDirectory).Assembly.GetManifestResourceStream(name)!, Path.Combine(bundle, name));

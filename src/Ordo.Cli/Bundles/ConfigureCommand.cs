@@ -82,6 +82,12 @@ internal static class ConfigureCommand
         }
 
         var programPath = FindProgram(program);
+        var libraryPath = ClusterDirectory.GetLibraryPath(programPath);
+        if (!File.Exists(libraryPath))
+        {
+            throw CommandException.Usage($"'{libraryPath}' is missing. Unpack the whole release archive.");
+        }
+
         CheckContextName(directory, isNewCluster: previous.Count == 0);
 
         directory.Write(members, programPath, etcdServers);

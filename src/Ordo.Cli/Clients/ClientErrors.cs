@@ -1,6 +1,5 @@
 using Ordo.Client;
 using Ordo.CommandLine;
-using Ordo.StateMachine;
 
 namespace Ordo.Cli.Clients;
 
@@ -21,18 +20,6 @@ internal static class ClientErrors
             _ => message,
         };
     }
-
-    /// <summary>Generates an idempotency key, so that a retried request takes effect only once.</summary>
-    public static string NewIdempotencyKey() => $"{IdempotencyKeyRules.ShortLivedPrefix}{Guid.NewGuid():N}";
-
-    /// <summary>
-    /// Adds the generated idempotency key to the error message. The user can safely repeat the command with that key.
-    /// </summary>
-    public static CommandException WithGeneratedKey(OrdoOutcomeUnknownException failure, string key) =>
-        RequestFailedException.From(
-            failure,
-            $"{GetMessage(failure)} The idempotency key is {key}. It expires within an hour."
-        );
 
     public static CommandException SequenceNotFound(string name) =>
         new RequestFailedException(OrdoErrorCode.SequenceNotFound, $"There is no sequence '{name}'.");

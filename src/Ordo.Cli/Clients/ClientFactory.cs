@@ -20,14 +20,14 @@ internal static class ClientFactory
     private static readonly TimeSpan MaxBackoff = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Returns a connected client for a command that makes a few calls.</summary>
-    /// <remarks>
-    /// A client session is a record that the cluster keeps to deduplicate retries. This client opens no sessions, so a
-    /// killed command leaves none behind. Commands also keep working when the cluster has reached its session limit.
-    /// </remarks>
+    /// <param name="useSession">
+    /// Whether to open a client session, which makes it safe to retry a write without an idempotency key. It costs two
+    /// more writes, and a killed command leaves it behind until it expires or is evicted.
+    /// </param>
     /// <exception cref="OrdoException">No member is reachable, or the credentials are invalid.</exception>
-    public static async Task<OrdoClient> ConnectAsync(ConnectionSettings connection)
+    public static async Task<OrdoClient> ConnectAsync(ConnectionSettings connection, bool useSession = false)
     {
-        var client = CreateForCommand(connection);
+        var client = CreateForCommand(connection, useSession);
         try
         {
             await ConnectAsync(client, connection);
@@ -69,14 +69,14 @@ internal static class ClientFactory
 
     /// <summary>
     /// Creates a client for a command that makes a few calls, but does not connect it. See
-    /// <see cref="ConnectAsync(ConnectionSettings)"/>.
+    /// <see cref="ConnectAsync(ConnectionSettings, bool)"/>.
     /// </summary>
-    public static OrdoClient CreateForCommand(ConnectionSettings connection) =>
+    public static OrdoClient CreateForCommand(ConnectionSettings connection, bool useSession = false) =>
         Create(
             connection,
             new OrdoClientOptions
             {
-                UseSessions = false,
+                UseSessions = useSession,
                 Timeout = CallTimeout,
                 StallTimeout = StallTimeout,
                 // A command gives up soon after a failed attempt, so a slow handshake should not count as one.

@@ -26,7 +26,8 @@ internal static class QuotasCommand
         };
         var command = new CliCommand(
             "quotas",
-            "Shows how full the cluster is, which kinds of data fill it, and which users own that data.",
+            "Shows how full the memory and disk budgets are, which kinds of data fill them, and which users own that "
+                + "data. Keys and registers are on disk, and the other kinds are in memory.",
             "ordo cluster quotas"
         )
         {

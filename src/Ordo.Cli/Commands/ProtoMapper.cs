@@ -58,7 +58,7 @@ internal static partial class ProtoMapper
     [MapProperty("ResumeCursor.TopicId", nameof(Proto.Problem.TopicId))]
     public static partial void CopyCursor(OrdoOffsetOutOfRangeException source, Proto.Problem target);
 
-    /// <param name="hasKey">Whether the user has chosen an idempotency key. A generated key is not reported.</param>
+    /// <param name="hasKey">Whether the request had an idempotency key.</param>
     public static Proto.NextResponse ToProto(this IdRange ids, string name, bool hasKey)
     {
         var response = new Proto.NextResponse

@@ -49,23 +49,12 @@ internal sealed class PendingFile : IDisposable
     public FileStream Stream { get; }
 
     /// <summary>Gives the file its name, atomically and durably.</summary>
-    /// <param name="overwrite">Whether an existing file is replaced. Otherwise, it is an error.</param>
     /// <exception cref="IOException">The file did not get its name.</exception>
     /// <exception cref="CommandException">The file has its name, but the name may not be on disk.</exception>
-    public void Commit(bool overwrite = true)
+    public void Commit()
     {
         Stream.FlushToDisk();
-
-        // On Unix, File.Move checks for an existing file and renames in two steps. Creating a link is one step.
-        if (!overwrite && !OperatingSystem.IsWindows() && UnixFiles.TryLink(_partialPath, _path))
-        {
-            File.Delete(_partialPath);
-        }
-        else
-        {
-            File.Move(_partialPath, _path, overwrite);
-        }
-
+        File.Move(_partialPath, _path, overwrite: true);
         try
         {
             new PosixDisk(Path.GetDirectoryName(_path)!).FlushDirectory();

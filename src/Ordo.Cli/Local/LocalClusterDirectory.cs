@@ -2,6 +2,7 @@ using Ordo.CommandLine;
 using Ordo.Replication;
 using Ordo.Server.Options;
 using Ordo.Server.Runtime;
+using Ordo.StateMachine;
 using Ordo.Storage;
 
 namespace Ordo.Cli.Local;
@@ -31,6 +32,13 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
         {
             var options = ServerConfiguration.Read(configPath, [new("member", $"{member.Id}")]).ToOptions();
             options.IsInitializedByHost = NeedsInitialization;
+            if (options.DiskBytes == 0)
+            {
+                // The members share one volume.
+                var volumeBytes = new PosixDisk(Path.GetDirectoryName(configPath)!).TotalBytes;
+                options.DiskBytes = DiskBudget.FromVolumeSize(volumeBytes / cluster.Members.Count);
+            }
+
             return options;
         }
         catch (ConfigurationException failure)

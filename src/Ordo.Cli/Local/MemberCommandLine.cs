@@ -4,7 +4,8 @@ using Ordo.Server.Options;
 namespace Ordo.Cli.Local;
 
 /// <summary>The command line that runs one member of a local cluster as a process of its own.</summary>
-internal sealed class MemberCommandLine(string configPath, bool isInitializedByParent = false)
+/// <param name="diskBytes">The disk budget of each child process.</param>
+internal sealed class MemberCommandLine(string configPath, long diskBytes, bool isInitializedByParent = false)
 {
     /// <summary>A hidden option of <c>ordo serve</c>. The member logs no advice about its empty directory.</summary>
     public const string NoInitAdviceOptionName = "--no-init-advice";
@@ -18,7 +19,11 @@ internal sealed class MemberCommandLine(string configPath, bool isInitializedByP
             isInitializedByParent ? [.. GetArguments(member), NoInitAdviceOptionName] : GetArguments(member),
             Console.Error.WriteLine,
             isQuiet,
-            ChildRuntimeSettings.OptimizeWithoutDelay,
+            environment =>
+            {
+                ChildRuntimeSettings.OptimizeWithoutDelay(environment);
+                environment["ORDO_QUOTAS__DISKBYTES"] = $"{diskBytes}";
+            },
             executable
         );
 

@@ -12,7 +12,6 @@ internal sealed class TemporaryCluster(LocalClusterDirectory folder, string? exe
     /// <summary>How long a member may take to become ready. On an idle machine, it needs about 0.3 seconds.</summary>
     private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(60);
 
-    private readonly MemberCommandLine _commandLine = new(folder.ConfigPath);
     private readonly ConcurrentDictionary<int, MemberProcess> _processes = [];
 
     public IReadOnlyList<ClusterFileMember> Members => folder.ClusterFile.Members;
@@ -72,7 +71,8 @@ internal sealed class TemporaryCluster(LocalClusterDirectory folder, string? exe
     {
         try
         {
-            _processes[member.Id] = MemberProcess.Start(_commandLine, member, isQuiet: true, executable);
+            var commandLine = new MemberCommandLine(folder.ConfigPath, folder.LoadMemberOptions(member).DiskBytes);
+            _processes[member.Id] = MemberProcess.Start(commandLine, member, isQuiet: true, executable);
         }
         catch (LocalMemberStartException failure)
         {

@@ -151,8 +151,8 @@ internal static class UpCommand
         using var stop = new ShutdownSignals(() =>
             StandardError.WriteLine($"stopping; the data stays in {Path.GetDirectoryName(folder.ConfigPath)}")
         );
-        var commandLine = new MemberCommandLine(folder.ConfigPath, folder.NeedsInitialization);
         var options = folder.LoadMemberOptions(folder.ClusterFile.Members[0]);
+        var commandLine = new MemberCommandLine(folder.ConfigPath, options.DiskBytes, folder.NeedsInitialization);
         using var loggers = ServerLogging.CreateLoggerFactory(options.LogLevel, TimeProvider.System);
         await using var traces = processes ? null : TraceExporter.Start(options);
         Func<ClusterFileMember, Task<IRunningMember>> start = processes

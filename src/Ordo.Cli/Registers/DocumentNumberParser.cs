@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Ordo.CommandLine;
 using Ordo.StateMachine;
 
 namespace Ordo.Cli.Registers;
@@ -11,6 +12,7 @@ namespace Ordo.Cli.Registers;
 /// </remarks>
 internal sealed partial class DocumentNumberParser
 {
+    private const int MaxRowLength = 1_000_000;
     private const string QuotedText = """(?:[^"]|"")*""";
     private const string PlainText = @"[^,;\t\r\n]*";
 
@@ -34,15 +36,33 @@ internal sealed partial class DocumentNumberParser
     }
 
     /// <summary>Returns the number of each row. A value without a digit is treated as a header and skipped.</summary>
-    public IEnumerable<string> Parse(string text)
+    /// <exception cref="CommandException">A row is too long.</exception>
+    public IEnumerable<string> Parse(TextReader reader) =>
+        ReadRows(reader).Select(GetNumber).Where(number => number.Any(char.IsAsciiDigit));
+
+    private IEnumerable<Match> ReadRows(TextReader reader)
     {
-        for (var row = _row.Match(text); row.Success; row = row.NextMatch())
+        var buffer = new char[MaxRowLength];
+        var (text, position, hasMore) = ("", 0, true);
+        while (hasMore || position < text.Length)
         {
-            var number = GetNumber(row);
-            if (number.Any(char.IsAsciiDigit))
+            // A quoted column can span lines, so the text must always reach to the end of the longest possible row.
+            if (hasMore && text.Length - position < MaxRowLength)
             {
-                yield return number;
+                var count = reader.ReadBlock(buffer, 0, buffer.Length);
+                hasMore = count == buffer.Length;
+                text = string.Concat(text.AsSpan(position), buffer.AsSpan(0, count));
+                position = 0;
             }
+
+            var row = _row.Match(text, position);
+            if (row.Length >= MaxRowLength)
+            {
+                throw new CommandException($"A row has {MaxRowLength:N0} characters or more. Export only the numbers.");
+            }
+
+            position = row.Index + row.Length;
+            yield return row;
         }
     }
 

@@ -3,10 +3,11 @@ using Ordo.Cli.Clients;
 using Ordo.Cli.Commands;
 using Ordo.Client;
 using Ordo.CommandLine;
+using Proto = Ordo.Protocol.V1;
 
 namespace Ordo.Cli.Registers;
 
-/// <summary>The subcommands of <c>ordo seq</c> that void numbers, and close and reopen periods.</summary>
+/// <summary>The subcommands of <c>ordo seq</c> that void numbers, and close, reopen and trim periods.</summary>
 internal static class RegisterCommands
 {
     public static CliCommand CreateVoidCommand()
@@ -79,6 +80,45 @@ internal static class RegisterCommands
         CreatePeriodCommand("reopen", "Lets a closed period issue numbers again.", "open", (sequence, period) =>
             sequence.ReopenPeriodAsync(period)
         );
+
+    public static CliCommand CreateTrimCommand()
+    {
+        var name = CreateNameArgument();
+        var through = CommonOptions.Text("--through", "PERIOD", "The last period to trim, such as 2015.");
+        through.Required = true;
+        var yes = CommonOptions.Yes();
+        var command = new CliCommand(
+            "trim",
+            "Permanently deletes the entries and idempotency keys of a period and all earlier ones. The periods must "
+                + "be closed and past the key retention, and can never be reopened.",
+            "ordo seq trim invoices --through 2015"
+        )
+        {
+            name,
+            through,
+            yes,
+        };
+        command.SetAction(async parsed =>
+        {
+            var (target, period) = (parsed.GetRequiredValue(name), parsed.GetRequiredValue(through));
+            if (!parsed.GetValue(yes))
+            {
+                Confirmation.ConfirmDeletion(
+                    $"the entries through {period} of the sequence '{target}'",
+                    "name",
+                    target
+                );
+            }
+
+            using var client = await parsed.ConnectAsync();
+            var count = await client.GetSequence(target).TrimAsync(period);
+            parsed.PrintResult(
+                count == 1 ? $"trimmed 1 period of {target}" : $"trimmed {count} periods of {target}",
+                new Proto.TrimRegisterResponse { PeriodCount = (uint)count }
+            );
+        });
+        return command;
+    }
 
     public static Argument<string> CreateNameArgument() =>
         NameArgument.ForSequence("The name of a sequence that was created with --format.");

@@ -1,3 +1,4 @@
+using Ordo.Cli.Commands;
 using Ordo.Client;
 using Ordo.StateMachine;
 
@@ -9,52 +10,84 @@ namespace Ordo.Cli.Registers;
 internal sealed record RegisterDiscrepancy(string Number, string Date, string IdempotencyKey, string Description);
 
 /// <summary>Compares the numbers in a register with the numbers on the user's documents, such as invoices.</summary>
-internal sealed class RegisterReconciliation(IEnumerable<string> documentNumbers)
+/// <remarks>Add all documents, then compare all entries, and then classify the unmatched numbers.</remarks>
+internal sealed class RegisterReconciliation
 {
-    private readonly Dictionary<string, int> _unmatchedDocumentCountsByNumber = documentNumbers
-        .CountBy(number => number, StringComparer.Ordinal)
-        .ToDictionary(StringComparer.Ordinal);
+    public const int MaxListedDifferences = 100_000;
+
+    private readonly RegisterInfo _register;
+    private readonly string? _periodFilter;
+    private readonly PeriodRule _rule;
+    private readonly FormatSchedule _schedule;
+    private readonly List<NumberFormat> _formats;
+    private readonly Dictionary<(string Name, string Series), RegisterPeriodInfo> _periods;
+    private readonly DocumentNumberSet _unmatched = new();
+    private readonly Dictionary<string, HashSet<DateOnly>> _documentDatesByPeriod = [];
     private readonly List<RegisterDiscrepancy> _differences = [];
 
-    /// <summary>The rows that have no date, and whose text is on no document.</summary>
-    private readonly List<RegisterCsvRow> _undatedRows = [];
+    /// <param name="periodFilter">The only period to compare, or null for all.</param>
+    public RegisterReconciliation(RegisterInfo register, string? periodFilter)
+    {
+        _register = register;
+        _periodFilter = periodFilter;
+        _rule = register.GetPeriodRule();
+        _schedule = new FormatSchedule(_rule, register.Formats.Select(entry => (entry.FromPeriod ?? "", entry.Format)));
+        _formats = [.. register.Formats.Select(entry => NumberFormat.Parse(entry.Format, _rule))];
+        _periods = register.Periods.ToDictionary(period => (period.Name, period.Series ?? ""));
+    }
 
+    /// <summary>The first differences, up to <see cref="MaxListedDifferences"/>.</summary>
     public IReadOnlyList<RegisterDiscrepancy> Differences => _differences;
 
-    public int RegisterRowCount { get; private set; }
+    public long DifferenceCount { get; private set; }
 
-    public int VoidedNumberCount { get; private set; }
+    public long EntryCount { get; private set; }
 
-    public int UncomparedArchivedNumberCount { get; private set; }
+    public long VoidedCount { get; private set; }
+
+    /// <summary>How many document numbers cannot be compared, because their entries were trimmed.</summary>
+    public long TrimmedCount { get; private set; }
 
     /// <summary>
     /// How many document numbers come before the start of the register. An example is invoice 17 if the register
     /// started at 100.
     /// </summary>
-    public int OlderThanRegisterCount { get; private set; }
+    public long OlderThanRegisterCount { get; private set; }
 
-    public void CompareRowWithDocuments(RegisterCsvRow row)
+    public void AddDocument(string text)
     {
-        RegisterRowCount++;
-        VoidedNumberCount += row.IsVoid ? 1 : 0;
-        if (row.Date.Length == 0 && !_unmatchedDocumentCountsByNumber.ContainsKey(row.Number))
+        if (_schedule.ParseNumber(text) is not { } number)
         {
-            _undatedRows.Add(row);
+            ClassifyUnmatched(text, _formats.Select(format => format.ParseNumber(text)).FirstOrDefault(IsParsed));
+            return;
         }
-        else
+
+        var period = GetPeriodName(number.Date);
+        if (IsSelected(period))
         {
-            Compare(row, row.Number);
+            if (!_documentDatesByPeriod.TryGetValue(period, out var dates))
+            {
+                dates = _documentDatesByPeriod[period] = [];
+            }
+
+            dates.Add(number.Date);
+            _unmatched.Add(number);
         }
+
+        static bool IsParsed(ParsedNumber? result) => result is not null;
     }
 
-    private void Compare(RegisterCsvRow row, string documentNumber)
+    public void Compare(RegisterEntry entry)
     {
-        var occurrences = _unmatchedDocumentCountsByNumber.Remove(documentNumber, out var count) ? count : 0;
-        var description = (row.IsVoid, occurrences) switch
+        var isVoid = entry.VoidedAt is not null || entry.VoidReason is not null;
+        EntryCount++;
+        VoidedCount += isVoid ? 1 : 0;
+        var (text, occurrences) = RemoveDocuments(entry);
+        var description = (isVoid, occurrences) switch
         {
             (true, 0) or (false, 1) => null,
-            (true, _) => $"void ({row.VoidReason}), but issued",
-            (false, 0) => row.Date.Length == 0
+            (true, _) => $"void ({entry.VoidReason}), but issued",
+            (false, 0) => entry.Date is null
                 ? "not issued on any of your documents; the date and idempotency key are unknown, because the "
                     + "cluster was restored from a backup that lacks this number, or the sequence was advanced"
                 : "not issued",
@@ -62,77 +95,91 @@ internal sealed class RegisterReconciliation(IEnumerable<string> documentNumbers
         };
         if (description is not null)
         {
-            _differences.Add(new RegisterDiscrepancy(documentNumber, row.Date, row.IdempotencyKey, description));
+            AddDifference(new(text, JsonOutput.FormatDate(entry.Date) ?? "", entry.IdempotencyKey ?? "", description));
         }
     }
 
-    /// <summary>
-    /// Determines why each remaining document number is missing from the register. The number was archived, comes
-    /// before the start of the register, or was never issued.
-    /// </summary>
-    /// <param name="periodFilter">The only period that was compared; null for all.</param>
-    public void ClassifyUnmatchedNumbers(RegisterInfo register, string? periodFilter)
+    public void ClassifyUnmatchedNumbers()
     {
-        var rule = register.GetPeriodRule();
-        CompareUndatedRows(register, rule);
-        var formats = register.Formats.Select(entry => NumberFormat.Parse(entry.Format, rule)).ToList();
-        var periods = register.Periods.ToDictionary(period => (period.Name, period.Series ?? ""));
-        var firstPeriod = register.Periods is [var first, ..] ? first.Name : null;
-        foreach (var number in _unmatchedDocumentCountsByNumber.Keys.Order(StringComparer.Ordinal))
+        foreach (var number in _unmatched.Numbers)
         {
-            var parsed = formats
-                .Select(format => format.ParseNumber(number))
-                .FirstOrDefault(result => result is not null);
-            var (date, series, id) = parsed.GetValueOrDefault();
-            var period = parsed is null ? null : rule.GetPeriodName(rule.GetPeriodStartDate(date));
-            if (periodFilter is not null && period is not null && period != periodFilter)
+            ClassifyUnmatched(Format(number), number);
+        }
+    }
+
+    /// <summary>Returns the text on the documents that have an entry's number, and how many there are.</summary>
+    private (string Text, long Count) RemoveDocuments(RegisterEntry entry)
+    {
+        if (_schedule.ParseNumber(entry.Number) is not { } number)
+        {
+            return (entry.Number, 0);
+        }
+
+        var count = _unmatched.Remove(number);
+        if (count == 0 && entry.Date is null && _documentDatesByPeriod.TryGetValue(entry.Period, out var dates))
+        {
+            // A month or day in the text of an undated entry is only a guess.
+            foreach (var date in dates)
             {
-                continue;
+                var candidate = number with { Date = date };
+                count = _unmatched.Remove(candidate);
+                if (count > 0)
+                {
+                    return (Format(candidate), count);
+                }
+            }
+        }
+
+        return (entry.Number, count);
+    }
+
+    /// <summary>A number without an entry was trimmed, is older than the register, or was never issued.</summary>
+    private void ClassifyUnmatched(string text, ParsedNumber? number)
+    {
+        if (number is var (date, series, id))
+        {
+            var period = GetPeriodName(date);
+            if (!IsSelected(period))
+            {
+                return;
             }
 
             // A series that has no numbers yet starts at the start ID of its period.
-            var known = period is null
-                ? null
-                : periods.GetValueOrDefault((period, series)) ?? periods.GetValueOrDefault((period, ""));
+            var known = _periods.GetValueOrDefault((period, series)) ?? _periods.GetValueOrDefault((period, ""));
             var isBeforeFirstPeriod =
-                period is not null
-                && register.OmittedPeriodCount == 0
-                && string.CompareOrdinal(period, firstPeriod) < 0;
+                _register is { OmittedPeriodCount: 0, Periods: [var first, ..] }
+                && string.CompareOrdinal(period, first.Name) < 0;
             if (isBeforeFirstPeriod || id < known?.Start)
             {
                 OlderThanRegisterCount++;
+                return;
             }
-            else if (id < known?.FirstRetainedId)
+
+            if (known is { Trimmed: true } && id <= known.LastId)
             {
-                UncomparedArchivedNumberCount++;
-            }
-            else
-            {
-                _differences.Add(new RegisterDiscrepancy(number, "", "", "issued, but not in the register"));
+                TrimmedCount++;
+                return;
             }
         }
+
+        AddDifference(new RegisterDiscrepancy(text, "", "", "issued, but not in the register"));
     }
 
-    /// <summary>Compares by period, series and ID, because a month or day in an undated row is only a guess.</summary>
-    private void CompareUndatedRows(RegisterInfo register, PeriodRule rule)
+    private void AddDifference(RegisterDiscrepancy difference)
     {
-        var formats = new FormatSchedule(
-            rule,
-            register.Formats.Select(entry => (entry.FromPeriod ?? "", entry.Format))
-        );
-        var documents = _unmatchedDocumentCountsByNumber.Keys.ToLookup(Identify);
-        foreach (var row in _undatedRows)
+        if (++DifferenceCount <= MaxListedDifferences)
         {
-            var document = Identify(row.Number) is { } number ? documents[number].FirstOrDefault() : null;
-            Compare(row, document ?? row.Number);
+            _differences.Add(difference);
         }
-
-        ParsedNumber? Identify(string text) =>
-            formats.ParseNumber(text) is { } number
-                ? number with
-                {
-                    Date = rule.GetPeriodStartDate(number.Date),
-                }
-                : null;
     }
+
+    private bool IsSelected(string period) => _periodFilter is null || period == _periodFilter;
+
+    private string GetPeriodName(DateOnly date) => _rule.GetPeriodName(_rule.GetPeriodStartDate(date));
+
+    private string Format(ParsedNumber number) =>
+        _schedule
+            .GetFormat(_rule.GetPeriodStartDate(number.Date))
+            .CreateTemplateForDate(number.Date, number.Series)
+            .Format(number.Id);
 }

@@ -1,4 +1,3 @@
-using System.CommandLine;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Ordo.Cli.Clients;
@@ -21,84 +20,52 @@ internal static partial class SeqCheckCommand
                 + "Use - for standard input."
         );
         issued.Required = true;
-        var archives = new Option<string[]>("--archive")
-        {
-            Description =
-                "Also compare the numbers in this CSV file, which was written by 'ordo seq archive' or "
-                + "'ordo seq register --archive'. For a directory, compare all its *.csv files. Can be repeated.",
-            HelpName = "PATH",
-            AllowMultipleArgumentsPerToken = false,
-        };
         var period = CommonOptions.Text("--period", "PERIOD", "Compare only the numbers of one period, such as 2026.");
         var command = new CliCommand(
             "check",
             "Compares the numbers that a sequence issued with the numbers on your documents. Lists the differences, "
                 + "and exits with code 1 if there are any.",
             "ordo seq check invoices --issued issued.csv",
-            "ordo seq check invoices --issued issued.csv --archive archive/invoices",
             "psql -Atc 'select number from invoices' | ordo seq check invoices --issued -"
         )
         {
             name,
             issued,
-            archives,
             period,
         };
         command.SetAction(async parsed =>
         {
             var periodFilter = parsed.GetValue(period);
-            var documents = await ReadTextAsync(parsed.GetRequiredValue(issued));
-
             using var client = await parsed.ConnectAsync();
             var sequence = client.GetSequence(parsed.GetRequiredValue(name));
-            var formats = (await sequence.GetAsync())?.Register?.Formats ?? [];
-            var parser = new DocumentNumberParser([.. formats.Select(entry => entry.Format)]);
-            var reconciliation = new RegisterReconciliation(parser.Parse(documents));
-            var pages = sequence.ListEntryPagesAsync(new RegisterFilter { Period = periodFilter });
+
+            // Report a missing register or an invalid period before reading a long file.
+            var filter = new RegisterFilter { Period = periodFilter };
+            await sequence.ListEntryPagesAsync(filter with { Limit = 1 }).FirstOrDefaultAsync();
+            var register = (await sequence.GetAsync())?.Register ?? throw ClientErrors.SequenceNotFound(sequence.Name);
+            var reconciliation = new RegisterReconciliation(register, periodFilter);
+            ReadDocuments(parsed.GetRequiredValue(issued), register, reconciliation);
+            var pages = sequence.ListEntryPagesAsync(filter).WithProgressAsync();
             await foreach (var entry in pages.SelectMany(page => page.Entries))
             {
-                reconciliation.CompareRowWithDocuments(RegisterCsvRow.From(entry));
+                reconciliation.Compare(entry);
             }
 
-            var archivedRows = (parsed.GetValue(archives) ?? [])
-                .SelectMany(ListArchiveFiles)
-                .SelectMany(RegisterCsvFile.ReadArchive);
-            foreach (var row in archivedRows.Where(row => periodFilter is null || row.Period == periodFilter))
-            {
-                reconciliation.CompareRowWithDocuments(row);
-            }
-
-            var register = (await sequence.GetAsync())?.Register ?? throw ClientErrors.SequenceNotFound(sequence.Name);
-            reconciliation.ClassifyUnmatchedNumbers(register, periodFilter);
+            reconciliation.ClassifyUnmatchedNumbers();
             PrintReconciliation(reconciliation, parsed.WantsJson);
-            return reconciliation.Differences.Count == 0 ? 0 : CommandException.FailureExitCode;
+            return reconciliation.DifferenceCount == 0 ? 0 : CommandException.FailureExitCode;
         });
         return command;
-    }
-
-    /// <summary>Subdirectories are not searched, because they hold the archives of other sequences.</summary>
-    private static IEnumerable<string> ListArchiveFiles(string path)
-    {
-        if (!Directory.Exists(path))
-        {
-            return [path];
-        }
-
-        var files = Directory.GetFiles(path, "*.csv");
-        return files.Length > 0
-            ? files.Order(StringComparer.Ordinal)
-            : throw new CommandException(
-                $"The directory '{path}' has no *.csv files. Pass the directory of one sequence, such as DIR/NAME."
-            );
     }
 
     private static void PrintReconciliation(RegisterReconciliation reconciliation, bool json)
     {
         var result = new CheckJson(
-            reconciliation.RegisterRowCount,
-            reconciliation.VoidedNumberCount,
-            reconciliation.UncomparedArchivedNumberCount,
+            reconciliation.EntryCount,
+            reconciliation.VoidedCount,
+            reconciliation.TrimmedCount,
             reconciliation.OlderThanRegisterCount,
+            reconciliation.DifferenceCount,
             reconciliation.Differences
         );
         if (json)
@@ -118,32 +85,35 @@ internal static partial class SeqCheckCommand
             table.WriteToConsole();
         }
 
-        var archived =
-            result.ArchivedCount > 0
-                ? $"; {result.ArchivedCount} issued numbers are archived and were not compared"
-                : "";
+        var trimmed =
+            result.TrimmedCount > 0 ? $"; {result.TrimmedCount} issued numbers were trimmed and were not compared" : "";
         var older =
             result.OlderThanRegisterCount > 0
                 ? $"; {result.OlderThanRegisterCount} of your documents have numbers from before the start of the "
                     + "register and were not compared"
                 : "";
-        var summary = result.Differences.Count switch
+        var summary = result.DifferenceCount switch
         {
             0 => result.EntryCount == 0 ? "nothing was compared" : "all accounted for",
             1 => "1 difference",
+            > RegisterReconciliation.MaxListedDifferences =>
+                $"{result.DifferenceCount} differences, of which the first {result.Differences.Count} are listed",
             var count => $"{count} differences",
         };
-        StandardError.WriteLine(
-            $"{RegisterCsvFile.FormatNumberCount(result.EntryCount)}, {result.VoidedCount} of them void; "
-                + $"{summary}{archived}{older}"
-        );
+        var numbers = result.EntryCount == 1 ? "1 number" : $"{result.EntryCount} numbers";
+        StandardError.WriteLine($"{numbers}, {result.VoidedCount} of them void; {summary}{trimmed}{older}");
     }
 
-    private static async Task<string> ReadTextAsync(string file)
+    private static void ReadDocuments(string file, RegisterInfo register, RegisterReconciliation reconciliation)
     {
+        var parser = new DocumentNumberParser([.. register.Formats.Select(entry => entry.Format)]);
         try
         {
-            return await (file == "-" ? StandardInput.Reader.ReadToEndAsync() : File.ReadAllTextAsync(file));
+            using var reader = new StreamReader(file == "-" ? Console.OpenStandardInput() : File.OpenRead(file));
+            foreach (var number in parser.Parse(reader).WithProgress())
+            {
+                reconciliation.AddDocument(number);
+            }
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
@@ -152,10 +122,11 @@ internal static partial class SeqCheckCommand
     }
 
     private sealed record CheckJson(
-        int EntryCount,
-        int VoidedCount,
-        int ArchivedCount,
-        int OlderThanRegisterCount,
+        long EntryCount,
+        long VoidedCount,
+        long TrimmedCount,
+        long OlderThanRegisterCount,
+        long DifferenceCount,
         IReadOnlyList<RegisterDiscrepancy> Differences
     );
 

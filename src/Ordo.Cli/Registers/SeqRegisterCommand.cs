@@ -2,11 +2,12 @@ using System.CommandLine;
 using Ordo.Cli.Commands;
 using Ordo.Client;
 using Ordo.CommandLine;
+using Ordo.Server.Features;
 using Proto = Ordo.Protocol.V1;
 
 namespace Ordo.Cli.Registers;
 
-/// <summary><c>ordo seq register</c>: lists the entries of a register, or moves them to a file.</summary>
+/// <summary><c>ordo seq register</c>: lists or exports the entries of a register.</summary>
 internal static class SeqRegisterCommand
 {
     private const int CsvBufferSize = 16 * 1024;
@@ -15,11 +16,7 @@ internal static class SeqRegisterCommand
     public static CliCommand Create()
     {
         var name = RegisterCommands.CreateNameArgument();
-        var period = CommonOptions.Text(
-            "--period",
-            "PERIOD",
-            "Show or archive only the numbers of this period, such as 2026."
-        );
+        var period = CommonOptions.Text("--period", "PERIOD", "Show only the numbers of this period, such as 2026.");
         var fromDate = CommonOptions.Date("--from-date", "The first document date to show.");
         var toDate = CommonOptions.Date("--to-date", "The last document date to show.");
         var number = new Option<string>("--number")
@@ -45,21 +42,13 @@ internal static class SeqRegisterCommand
             Description = "With --csv: separate fields with semicolons, for Excel in regions with a decimal comma.",
         };
         var series = new SeriesOption("Show only the numbers of this series.");
-        var archive = CommonOptions.Text(
-            "--archive",
-            "FILE",
-            "Write all numbers in this sequence's register to a new CSV file, and then delete them from the "
-                + "register. With --period, move only the numbers of that period. This frees space for new numbers. "
-                + "'ordo cluster quotas' shows how full the registers are."
-        );
         var command = new CliCommand(
             "register",
-            "Lists the numbers that a sequence with a format has issued, except archived ones. Shows each "
+            "Lists the numbers that a sequence with a format has issued, except trimmed ones. Shows each "
                 + "number with its document date, its idempotency key, and whether it is void and why.",
             "ordo seq register invoices --period 2026",
             "ordo seq register invoices --number INV-2026-01236",
-            "ordo seq register invoices --period 2026 --csv > invoices-2026.csv",
-            "ordo seq register invoices --period 2025 --archive invoices-2025.csv"
+            "ordo seq register invoices --period 2026 --csv > invoices-2026.csv"
         )
         {
             name,
@@ -67,11 +56,9 @@ internal static class SeqRegisterCommand
             csv,
             bom,
             semicolons,
-            archive,
         };
         Option[] filters = [fromDate, toDate, number, series, key, voided, descending, limit, after];
         Array.ForEach(filters, command.Add);
-        command.RejectCombination(archive, [csv, .. filters]);
         command.RejectCombination(csv, GlobalOptions.Json);
         command.RequireFor(csv, bom, semicolons);
         command.SetAction(async parsed =>
@@ -91,29 +78,11 @@ internal static class SeqRegisterCommand
             };
             using var client = await parsed.ConnectAsync();
             var sequence = client.GetSequence(parsed.GetRequiredValue(name));
-            if (parsed.GetValue(archive) is { } file)
-            {
-                var archived = await RegisterArchiver.ArchiveAsync(sequence, filter.Period, file);
-                parsed.PrintResult(
-                    archived.Summary,
-                    new Proto.ArchiveEntriesResponse { ArchivedCount = archived.ArchivedCount }
-                );
-                return;
-            }
-
             var pages = sequence.ListEntryPagesAsync(filter);
+            pages = Console.IsOutputRedirected ? pages.WithProgressAsync() : pages;
             if (parsed.GetValue(csv))
             {
-                // CSV is always UTF-8, regardless of the console's encoding.
-                await using var csvOutput = new StreamWriter(StandardOutput.OpenStream(), bufferSize: CsvBufferSize);
-                var format = new StateMachine.RegisterCsvFormat(parsed.GetValue(semicolons), parsed.GetValue(bom));
-                var (_, _, nextAfter) = await RegisterCsvFile.WriteAsync(pages, csvOutput, format);
-                await csvOutput.FlushAsync();
-                if (nextAfter is not null)
-                {
-                    PrintContinuation(nextAfter);
-                }
-
+                await PrintCsvAsync(pages, new(parsed.GetValue(semicolons), parsed.GetValue(bom)));
                 return;
             }
 
@@ -128,6 +97,36 @@ internal static class SeqRegisterCommand
             }
         });
         return command;
+    }
+
+    /// <summary>Prints the CSV of the HTTP API. Nothing is printed if the read fails before its first page.</summary>
+    private static async Task PrintCsvAsync(
+        IAsyncEnumerable<RegisterEntryPage> pages,
+        StateMachine.RegisterCsvFormat format
+    )
+    {
+        // CSV is always UTF-8, regardless of the console's encoding.
+        await using var output = new StreamWriter(StandardOutput.OpenStream(), bufferSize: CsvBufferSize);
+        RegisterEntryPage? lastPage = null;
+        await foreach (var page in pages)
+        {
+            if (lastPage is null)
+            {
+                await output.WriteAsync(format.Header);
+            }
+
+            lastPage = page;
+            foreach (var entry in page.Entries)
+            {
+                await output.WriteAsync(format.FormatLine(RegisterCsv.ToFields(entry.ToProto())));
+            }
+        }
+
+        await output.FlushAsync();
+        if (lastPage?.NextAfter is { } nextAfter)
+        {
+            PrintContinuation(nextAfter);
+        }
     }
 
     private static async Task PrintTableAsync(
@@ -165,8 +164,8 @@ internal static class SeqRegisterCommand
         else if (isEmpty)
         {
             var hint =
-                await sequence.GetAsync() is { Register: { } register } && MayHaveArchivedNumbers(register)
-                    ? $" They may have been archived. To check, run 'ordo seq get {sequence.Name}'."
+                await sequence.GetAsync() is { Register: { } register } && MayHaveTrimmedNumbers(register)
+                    ? $" They may have been trimmed. To check, run 'ordo seq get {sequence.Name}'."
                     : "";
             StandardError.WriteLine($"the register has no matching numbers.{hint}");
         }
@@ -175,10 +174,10 @@ internal static class SeqRegisterCommand
     private static void PrintContinuation(string nextAfter) =>
         StandardError.WriteLine($"more numbers may follow. To continue, use --after '{nextAfter}'.");
 
-    private static bool MayHaveArchivedNumbers(RegisterInfo register) =>
-        register.OmittedPeriodCount > 0 || register.Periods.Any(period => period.FirstRetainedId > period.Start);
+    private static bool MayHaveTrimmedNumbers(RegisterInfo register) =>
+        register.OmittedPeriodCount > 0 || register.Periods.Any(period => period.Trimmed);
 
-    /// <summary>Prints one response. Entries are written as they arrive, because there can be a million.</summary>
+    /// <summary>Prints one response. Entries are written as they arrive, because there can be millions.</summary>
     private static async Task PrintJsonAsync(IAsyncEnumerable<RegisterEntryPage> pages, TextWriter output)
     {
         const string opening = "{\"entries\":[";

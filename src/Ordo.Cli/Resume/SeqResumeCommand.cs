@@ -136,7 +136,7 @@ internal static partial class SeqResumeCommand
         try
         {
             using var reader = new StreamReader(path == "-" ? Console.OpenStandardInput() : File.OpenRead(path));
-            return ResumePlan.Create(sequences, UsedNumbersFile.ReadRows(reader), all);
+            return ResumePlan.Create(sequences, UsedNumbersFile.ReadRows(reader).WithProgress(), all);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Ordo.Cli.Clients;
 using Ordo.Cli.Commands;
 using Ordo.Cli.Registers;
 using Ordo.Client;
@@ -25,7 +24,7 @@ internal static class NextIdsCliCommand
         );
         var key = CommonOptions.IdempotencyKey(
             "An idempotency key. Repeating the command with the same key prints the same IDs. By default, keys "
-                + "are kept for 7 days, and the key of a document number also until that number is archived."
+                + "are kept for 7 days, and the key of a document number until its period is trimmed."
         );
         var date = CommonOptions.Date(
             "--date",
@@ -105,7 +104,7 @@ internal static class NextIdsCliCommand
         ParseResult parsed,
         Func<IOrdoClient, ISequence> getSequence,
         int count,
-        string? userKey,
+        string? key,
         DateOnly? date
     )
     {
@@ -113,14 +112,14 @@ internal static class NextIdsCliCommand
         // compilation at startup, which matters because scripts run this command in loops.
         AppContext.SetSwitch("System.Diagnostics.Metrics.Meter.IsSupported", false);
         AppContext.SetSwitch("System.Net.Http.EnableActivityPropagation", false);
-        var client = await parsed.ConnectAsync();
+        var hasKey = key is not null;
+        var client = await parsed.ConnectAsync(useSession: !hasKey);
 
-        // On Windows, disposing of the client deletes the temporary key file of its certificate. On other systems, skip
-        // the disposal, because the process is about to exit. Closing an HTTP/2 connection is slow, since .NET captures
-        // a stack trace when it does so.
-        using var disposal = OperatingSystem.IsWindows() ? client : null;
+        // Disposing of the client closes its session, and on Windows deletes the temporary key file of its certificate.
+        // Otherwise, skip the disposal, because the process is about to exit. Closing an HTTP/2 connection is slow,
+        // since .NET captures a stack trace when it does so.
+        await using var disposal = !hasKey || OperatingSystem.IsWindows() ? client : null;
         var sequence = getSequence(client);
-        var key = userKey ?? ClientErrors.NewIdempotencyKey();
         var info = await GetIfPermittedAsync(sequence);
         if (info is { Format: not null } && IsInteractive())
         {
@@ -128,33 +127,25 @@ internal static class NextIdsCliCommand
             date ??= DateOnly.FromDateTime(DateTime.Today);
         }
 
-        var hasKey = userKey is not null;
-        try
+        if (date is { } day)
         {
-            if (date is { } day)
+            var numbers = await sequence.NextNumbersAsync(day, count, key);
+            PrintNumbers(parsed, sequence.Name, numbers, hasKey);
+            if (!parsed.WantsJson)
             {
-                var numbers = await sequence.NextNumbersAsync(day, count, key);
-                PrintNumbers(parsed, sequence.Name, numbers, hasKey);
-                if (!parsed.WantsJson)
-                {
-                    ReportIfRedated(numbers[0], day, hasKey);
-                }
-            }
-            else
-            {
-                var ids = await sequence.NextRangeAsync(count, key);
-                if (info is null && ids.First == 1)
-                {
-                    // This notice reveals a misspelled name.
-                    StandardError.WriteLine($"created the sequence '{sequence.Name}', which did not exist");
-                }
-
-                parsed.PrintResult(string.Join('\n', ids), ids.ToProto(sequence.Name, hasKey));
+                ReportIfRedated(numbers[0], day, hasKey);
             }
         }
-        catch (OrdoOutcomeUnknownException failure) when (!hasKey)
+        else
         {
-            throw ClientErrors.WithGeneratedKey(failure, key);
+            var ids = await sequence.NextRangeAsync(count, key);
+            if (info is null && ids.First == 1)
+            {
+                // This notice reveals a misspelled name.
+                StandardError.WriteLine($"created the sequence '{sequence.Name}', which did not exist");
+            }
+
+            parsed.PrintResult(string.Join('\n', ids), ids.ToProto(sequence.Name, hasKey));
         }
     }
 

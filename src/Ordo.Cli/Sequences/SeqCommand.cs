@@ -23,12 +23,18 @@ internal static class SeqCommand
             CreateUpdateCommand(),
             CreateAdvanceCommand(),
             SeqResumeCommand.Create(),
+            ExpireKeysCommand.Create(
+                NameArgument.ForSequence("A sequence without a format. The keys of document numbers never expire."),
+                "gets new IDs",
+                "ordo seq expire-keys tickets",
+                (client, name) => client.GetSequence(name).ExpireKeysAsync()
+            ),
             CreateDeleteCommand(),
             SeqRegisterCommand.Create(),
             RegisterCommands.CreateVoidCommand(),
             RegisterCommands.CreateCloseCommand(),
             RegisterCommands.CreateReopenCommand(),
-            SeqArchiveCommand.Create(),
+            RegisterCommands.CreateTrimCommand(),
             SeqCheckCommand.Create(),
         };
 
@@ -103,7 +109,7 @@ internal static class SeqCommand
         var name = CreateNameArgument();
         var retention = CreateKeyRetentionOption(
             "How long new idempotency keys are kept. Existing keys keep their retention. The key of a document "
-                + "number also lasts until that number is archived."
+                + "number lasts until its period is trimmed."
         );
         var format = CommonOptions.Text(
             "--format",
@@ -200,7 +206,7 @@ internal static class SeqCommand
         {
             Description =
                 "Also forget the name, even if the sequence was deleted earlier. It can then start over and "
-                + "repeat its numbers.",
+                + "repeat its numbers. This also deletes the entries of a register whose periods are closed.",
         };
         var command = new CliCommand(
             "delete",

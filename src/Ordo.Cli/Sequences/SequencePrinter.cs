@@ -67,18 +67,10 @@ internal static class SequencePrinter
         foreach (var period in register.Periods)
         {
             var last = period.LastNumber is null ? $"begins with {period.Start}" : $"last {period.LastNumber}";
-            var archivedCount = period.FirstRetainedId - period.Start;
-
-            // The cluster does not know how many of the archived numbers are void.
-            var counts = archivedCount switch
-            {
-                <= 0 => $"{period.VoidedCount} void",
-                _ when period.FirstRetainedId > period.LastId => $"{archivedCount} archived",
-                _ => $"{archivedCount} archived, {period.VoidedCount} void among the unarchived",
-            };
+            var trimmed = period.Trimmed ? ", trimmed" : "";
             var closed = period.ClosedAt is { } closedAt ? $", closed on {closedAt.UtcDateTime:yyyy-MM-dd}" : "";
             var series = period.Series is null ? "" : $", series {period.Series}";
-            yield return $"{period.Name}{series}: {last}, {counts}{closed}";
+            yield return $"{period.Name}{series}: {last}, {period.VoidedCount} void{closed}{trimmed}";
         }
     }
 

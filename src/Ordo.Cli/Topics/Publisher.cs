@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Ordo.Cli.Clients;
 using Ordo.Cli.Commands;
 using Ordo.Client;
 using Ordo.CommandLine;
@@ -14,23 +13,15 @@ internal sealed class Publisher(ParseResult parsed, ITopic topic, NewMessage tem
     private long? _expectedOffset = firstExpectedOffset;
     private bool _isOutputClosed;
 
-    public async Task PublishAsync(IEnumerable<ReadOnlyMemory<byte>> messages, string? userKey)
+    public async Task PublishAsync(IEnumerable<ReadOnlyMemory<byte>> messages, string? key)
     {
-        var key = userKey ?? ClientErrors.NewIdempotencyKey();
-        try
-        {
-            var offsets = await topic.PublishAsync(
-                [.. messages.Select(data => template with { Data = data })],
-                key,
-                expectedOffset: _expectedOffset
-            );
-            _expectedOffset += offsets.Count;
-            PrintOffsets(offsets, hasKey: userKey is not null);
-        }
-        catch (OrdoOutcomeUnknownException failure) when (userKey is null)
-        {
-            throw ClientErrors.WithGeneratedKey(failure, key);
-        }
+        var offsets = await topic.PublishAsync(
+            [.. messages.Select(data => template with { Data = data })],
+            key,
+            expectedOffset: _expectedOffset
+        );
+        _expectedOffset += offsets.Count;
+        PrintOffsets(offsets, hasKey: key is not null);
     }
 
     public async Task PublishLinesAsync(Stream input, string? key)

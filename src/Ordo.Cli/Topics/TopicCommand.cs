@@ -31,6 +31,12 @@ internal static class TopicCommand
             CreateUpdateCommand(),
             CreateSkipCommand(),
             CreateTrimCommand(),
+            ExpireKeysCommand.Create(
+                CreateNameArgument(),
+                "publishes a duplicate",
+                "ordo topic expire-keys events",
+                (client, name) => client.GetTopic(name).ExpireKeysAsync()
+            ),
             CreateDeleteCommand(),
         };
 

@@ -75,7 +75,7 @@ internal static class TopicPublishCommand
             {
                 Headers = ParseHeaders(parsed.GetValue(headers) ?? []),
             };
-            using var client = await parsed.ConnectAsync();
+            await using var client = await parsed.ConnectAsync(useSession: parsed.GetValue(key) is null);
             var topic = client.GetTopic(parsed.GetRequiredValue(name), parsed.GetValue(mustExist));
             var publisher = new Publisher(
                 parsed,

@@ -179,7 +179,7 @@ internal static class UserCommand
     private static Option<long?> CreateQuotaOption() =>
         CliOptions.IntegerOption(
             "--quota-percent",
-            "Limit the user to this percentage of the memory budget and of each maximum count. A new user has 100, "
+            "Limit the user to this percentage of each budget and of each maximum count. A new user has 100, "
                 + "which means no limit of its own.",
             1,
             100

@@ -234,6 +234,7 @@ public interface IOrdoAdmin
     /// <remarks>
     /// The backup is a consistent snapshot of the cluster at one moment. A member sends at most 25 MB/s, and the
     /// client's timeout applies to each chunk instead of the whole call. If the call fails, discard what was written.
+    /// The member ends a backup whose destination accepts less than 30 MB in five minutes.
     /// </remarks>
     /// <param name="destination">Receives the backup. It is neither flushed nor closed.</param>
     /// <param name="progress">Receives the number of bytes written so far, after each chunk.</param>

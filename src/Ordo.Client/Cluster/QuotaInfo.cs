@@ -18,10 +18,10 @@ public sealed record QuotaInfo
     /// <summary>How many items the quota allows, or null if it does not limit their number.</summary>
     public long? MaxCount { get; init; }
 
-    /// <summary>The memory in use, in bytes.</summary>
+    /// <summary>The disk space in use for the disk quotas, keys and registers, and otherwise the memory.</summary>
     public long Bytes { get; init; }
 
-    /// <summary>The maximum memory in bytes, or null if the resource has no memory limit of its own.</summary>
+    /// <summary>The maximum number of bytes, or null if the resource has no such limit of its own.</summary>
     public long? MaxBytes { get; init; }
 
     /// <summary>The usage relative to the limit, or 0 without a limit. It can exceed 100.</summary>
@@ -35,7 +35,7 @@ public enum QuotaKind
     /// <summary>No value was set.</summary>
     Unspecified = 0,
 
-    /// <summary>All kinds of data together.</summary>
+    /// <summary>All data in memory.</summary>
     Memory = 1,
 
     /// <summary>
@@ -82,9 +82,11 @@ public enum QuotaKind
     /// <summary>The nodes of the tree.</summary>
     Tree = 15,
 
-    /// <summary>The voids that were recorded while their user had no memory left.</summary>
-    VoidReserve = 16,
+    /// <summary>The history on disk, which consists of registers and idempotency keys.</summary>
+    Disk = 16,
 
-    /// <summary>The idempotency keys of archived document numbers.</summary>
-    ArchivedKeys = 17,
+    /// <summary>
+    /// The same usage, with the lower limit at which the keys of plain sequences and topics are rejected.
+    /// </summary>
+    LowPriorityDisk = 17,
 }

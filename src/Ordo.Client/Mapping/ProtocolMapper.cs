@@ -64,7 +64,6 @@ internal static partial class ProtocolMapper
     public static RegisterEntryPage ToModel(this V1.ListEntriesResponse source) =>
         Map(source) with
         {
-            Position = source.HasPosition ? (long)source.Position : null,
             NextAfter = source.HasNextAfter ? source.NextAfter : null,
         };
 

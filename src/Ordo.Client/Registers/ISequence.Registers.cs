@@ -7,7 +7,7 @@ public partial interface ISequence
     /// <remarks>
     /// The format must contain <c>{series}</c>. Each series has its own counter, which begins with its first number.
     /// The handle issues, previews and reads the numbers of its series. Everything else applies to the whole sequence,
-    /// including idempotency keys, voiding, closing and archiving. Requesting IDs without a date from the handle throws
+    /// including idempotency keys, voiding, closing and trimming. Requesting IDs without a date from the handle throws
     /// <see cref="InvalidOperationException"/>.
     /// </remarks>
     /// <param name="series">
@@ -38,12 +38,12 @@ public partial interface ISequence
 
     /// <summary>Lists the entries of the register, as they all were at the same moment.</summary>
     /// <remarks>The entries arrive in pages. The client's timeout applies to each page separately.</remarks>
-    /// <param name="filter">The entries to read, or null for all that are not archived.</param>
+    /// <param name="filter">The entries to read, or null for all.</param>
     /// <param name="readLevel">The consistency of the read.</param>
     /// <param name="cancellationToken">Cancels the enumeration.</param>
     /// <returns>The entries, ordered by period, series and ID.</returns>
     /// <exception cref="OrdoRejectedException">
-    /// The register, period or number does not exist, or entries were archived during the read.
+    /// The register, period or number does not exist, or entries were trimmed during the read.
     /// </exception>
     /// <exception cref="OrdoUnavailableException">
     /// No member responded in time, or the read was interrupted. Start again, because it cannot be resumed.
@@ -55,8 +55,8 @@ public partial interface ISequence
     );
 
     /// <summary>
-    /// Lists the same entries as <see cref="ListEntriesAsync"/> in pages. A page also has the position that archiving
-    /// needs, and says where to continue after a limit.
+    /// Lists the same entries as <see cref="ListEntriesAsync"/> in pages. A page also says where to continue after a
+    /// limit.
     /// </summary>
     /// <returns>At least one page.</returns>
     /// <inheritdoc cref="ListEntriesAsync"/>
@@ -75,28 +75,19 @@ public partial interface ISequence
     /// <exception cref="OrdoOutcomeUnknownException">The change may have taken effect. A retry is safe.</exception>
     Task ClosePeriodAsync(string period, CancellationToken cancellationToken = default);
 
-    /// <summary>Lets a closed period issue numbers again.</summary>
+    /// <summary>Lets a closed period issue numbers again, unless it was trimmed.</summary>
     /// <inheritdoc cref="ClosePeriodAsync"/>
     Task ReopenPeriodAsync(string period, CancellationToken cancellationToken = default);
 
-    /// <summary>Deletes the entries of a period that you have listed and stored elsewhere.</summary>
-    /// <param name="position">
-    /// The <see cref="RegisterEntryPage.Position"/> of the read. Numbers that were issued later stay in the register.
-    /// </param>
-    /// <param name="period">The period that you have listed.</param>
+    /// <summary>Permanently deletes the entries, voids and idempotency keys of a period and all earlier ones.</summary>
+    /// <remarks>These periods keep their counters and formats, and can never issue a number again.</remarks>
+    /// <param name="throughPeriod">The last period to delete, such as <c>2026</c>.</param>
     /// <param name="cancellationToken">Ends the wait. The entries may still be deleted.</param>
-    /// <returns>The number of entries that were deleted.</returns>
+    /// <returns>The number of periods whose entries were deleted.</returns>
     /// <exception cref="OrdoRejectedException">
-    /// Nothing was deleted. The code <see cref="OrdoErrorCode.RegisterChanged"/> means that a number was voided after
-    /// you read the register.
+    /// Nothing was deleted. For example, a period with entries is open, or has keys within their retention.
     /// </exception>
     /// <exception cref="OrdoUnavailableException">Nothing was deleted.</exception>
-    /// <exception cref="OrdoOutcomeUnknownException">The entries may have been deleted. Keep your copy.</exception>
-    Task<long> ArchiveEntriesAsync(long position, string period, CancellationToken cancellationToken = default);
-
-    /// <summary>
-    /// Deletes the entries of all periods. First list them without a filter, and store them elsewhere.
-    /// </summary>
-    /// <inheritdoc cref="ArchiveEntriesAsync"/>
-    Task<long> ArchiveAllEntriesAsync(long position, CancellationToken cancellationToken = default);
+    /// <exception cref="OrdoOutcomeUnknownException">The entries may have been deleted. A retry is safe.</exception>
+    Task<int> TrimAsync(string throughPeriod, CancellationToken cancellationToken = default);
 }

@@ -37,14 +37,6 @@ public sealed record RegisterEntryPage
     /// <summary>The entries. A page can be empty even if more pages follow.</summary>
     public IReadOnlyList<RegisterEntry> Entries { get; init; } = [];
 
-    /// <summary>
-    /// The position in the cluster's log at which the register was read. It is the same in all pages of one read. Pass
-    /// it to <see cref="ISequence.ArchiveEntriesAsync"/>, so that numbers issued after the read are not deleted. It is
-    /// null if the read had a limit or any filter other than the period, because archiving would then delete entries
-    /// that you have not read.
-    /// </summary>
-    public long? Position { get; init; }
-
     /// <summary>The value for <see cref="RegisterFilter.After"/> if more entries may follow, or null.</summary>
     public string? NextAfter { get; init; }
 }

@@ -26,12 +26,6 @@ public sealed record RegisterInfo
 
     /// <summary>How many earlier entries are missing from <see cref="Periods"/>.</summary>
     public int OmittedPeriodCount { get; init; }
-
-    /// <summary>
-    /// Every period that has unarchived numbers in any series, oldest first. Unlike <see cref="Periods"/>, this list is
-    /// always complete.
-    /// </summary>
-    public IReadOnlyList<UnarchivedPeriodInfo> UnarchivedPeriods { get; init; } = [];
 }
 
 /// <summary>One of the formats of a register.</summary>
@@ -59,10 +53,10 @@ public sealed record RegisterPeriodInfo
     /// <summary>The last formatted number, or null if there is none.</summary>
     public string? LastNumber { get; init; }
 
-    /// <summary>IDs below this one have been archived.</summary>
-    public long FirstRetainedId { get; init; }
+    /// <summary>Whether the entries were deleted. The period can then never issue a number again.</summary>
+    public bool Trimmed { get; init; }
 
-    /// <summary>How many of the retained numbers are void.</summary>
+    /// <summary>How many of the numbers are void.</summary>
     public long VoidedCount { get; init; }
 
     /// <summary>When the period was closed, or null while it is open.</summary>
@@ -72,14 +66,4 @@ public sealed record RegisterPeriodInfo
     /// The series, or null. In a register with series, an entry without one has only the settings of the whole period.
     /// </summary>
     public string? Series { get; init; }
-}
-
-/// <summary>A period that has unarchived numbers.</summary>
-public sealed record UnarchivedPeriodInfo
-{
-    /// <summary>The name of the period, such as <c>2026</c>, <c>2026-12</c> or <c>2026-12-31</c>.</summary>
-    public required string Name { get; init; }
-
-    /// <summary>Whether the period is closed to new numbers.</summary>
-    public bool Closed { get; init; }
 }

@@ -127,14 +127,23 @@ internal sealed partial class SequenceHandle
             cancellationToken
         );
 
-    public Task<long> ArchiveEntriesAsync(
-        long position,
-        string period,
-        CancellationToken cancellationToken = default
-    ) => ArchiveAsync(new ArchiveEntriesRequest { Position = (ulong)position, Period = period }, cancellationToken);
-
-    public Task<long> ArchiveAllEntriesAsync(long position, CancellationToken cancellationToken = default) =>
-        ArchiveAsync(new ArchiveEntriesRequest { Position = (ulong)position, AllPeriods = true }, cancellationToken);
+    public async Task<int> TrimAsync(string throughPeriod, CancellationToken cancellationToken = default)
+    {
+        var reply = await client
+            .WriteInvoker.InvokeAsync(
+                static (member, request, call) => member.Registers.TrimRegisterAsync(request, call),
+                new TrimRegisterRequest
+                {
+                    Name = name,
+                    Fence = Fence,
+                    ThroughPeriod = throughPeriod,
+                },
+                static (request, session) => request.Session = session,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return (int)reply.PeriodCount;
+    }
 
     private NextRequest CreateNumberRequest(DateOnly date, int count, string? idempotencyKey)
     {
@@ -162,21 +171,5 @@ internal sealed partial class SequenceHandle
             )
             .ConfigureAwait(false);
         return reply.ToModel();
-    }
-
-    private async Task<long> ArchiveAsync(ArchiveEntriesRequest request, CancellationToken cancellationToken)
-    {
-        ArgumentOutOfRangeException.ThrowIfNegative((long)request.Position, "position");
-        request.Name = name;
-        request.Fence = Fence;
-        var reply = await client
-            .WriteInvoker.InvokeAsync(
-                static (member, request, call) => member.Registers.ArchiveEntriesAsync(request, call),
-                request,
-                static (request, session) => request.Session = session,
-                cancellationToken
-            )
-            .ConfigureAwait(false);
-        return reply.ArchivedCount;
     }
 }

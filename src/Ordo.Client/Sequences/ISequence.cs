@@ -116,7 +116,7 @@ public partial interface ISequence
     /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
     /// <returns>The number that was voided.</returns>
     /// <exception cref="OrdoRejectedException">
-    /// The number is already void, is archived, or was never issued.
+    /// The number is already void, was trimmed, or was never issued.
     /// </exception>
     /// <exception cref="OrdoUnavailableException">The timeout expired, and nothing happened.</exception>
     /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect.</exception>
@@ -211,6 +211,15 @@ public partial interface ISequence
         CancellationToken cancellationToken = default
     );
 
+    /// <summary>Expires all idempotency keys of the sequence now, to free disk space.</summary>
+    /// <remarks>A retry with one of these keys then receives new IDs.</remarks>
+    /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
+    /// <returns>A task that completes when the keys have expired.</returns>
+    /// <exception cref="OrdoRejectedException">The sequence does not exist, or has a format.</exception>
+    /// <exception cref="OrdoUnavailableException">The timeout expired, and nothing happened.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect.</exception>
+    Task ExpireKeysAsync(CancellationToken cancellationToken = default);
+
     /// <summary>Deletes the sequence and its idempotency keys.</summary>
     /// <remarks>
     /// The cluster remembers the name, and rejects requests for IDs with <see cref="OrdoErrorCode.SequenceDeleted"/>.
@@ -219,7 +228,7 @@ public partial interface ISequence
     /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
     /// <returns>False if the sequence did not exist.</returns>
     /// <exception cref="OrdoRejectedException">
-    /// The sequence is a register with numbers that are not archived.
+    /// The sequence is a register with entries. A purge deletes those too, but only if their periods are closed.
     /// </exception>
     /// <exception cref="OrdoUnavailableException">The timeout expired, and nothing happened.</exception>
     /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect.</exception>

@@ -21,7 +21,7 @@ public readonly record struct IdRange(long First, long Last, long Step = 1) : IR
     public bool Replayed { get; init; }
 
     /// <summary>Gets when the retention of the idempotency key ends, or null if the request had no key.</summary>
-    /// <remarks>The key of a document number also lasts until that number is archived.</remarks>
+    /// <remarks>The key of a document number lasts beyond this time, until an admin trims its period.</remarks>
     public DateTimeOffset? KeyExpiresAt { get; init; }
 
     /// <summary>Gets the number of IDs in the range.</summary>

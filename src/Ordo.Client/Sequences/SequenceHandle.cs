@@ -100,6 +100,14 @@ internal sealed partial class SequenceHandle(OrdoClient client, string name, boo
         return reply.ToModel();
     }
 
+    public Task ExpireKeysAsync(CancellationToken cancellationToken = default) =>
+        client.WriteInvoker.InvokeAsync(
+            static (member, request, call) => member.Sequences.ExpireSequenceKeysAsync(request, call),
+            new ExpireSequenceKeysRequest { Name = name, Fence = Fence },
+            static (request, session) => request.Session = session,
+            cancellationToken
+        );
+
     public Task<bool> DeleteAsync(CancellationToken cancellationToken = default) =>
         DeleteAsync(purge: false, cancellationToken);
 

@@ -187,6 +187,15 @@ public interface ITopic
         CancellationToken cancellationToken = default
     );
 
+    /// <summary>Expires all idempotency keys of the topic now, to free disk space.</summary>
+    /// <remarks>A retry with one of these keys then publishes its messages again.</remarks>
+    /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
+    /// <returns>A task that completes when the keys have expired.</returns>
+    /// <exception cref="OrdoRejectedException">The topic does not exist.</exception>
+    /// <exception cref="OrdoUnavailableException">The timeout expired, and nothing happened.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect.</exception>
+    Task ExpireKeysAsync(CancellationToken cancellationToken = default);
+
     /// <summary>Deletes the topic with its messages, consumers and checkpoints.</summary>
     /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
     /// <returns>False if the topic did not exist.</returns>

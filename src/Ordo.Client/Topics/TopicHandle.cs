@@ -192,6 +192,14 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
         return reply.ToModel();
     }
 
+    public Task ExpireKeysAsync(CancellationToken cancellationToken = default) =>
+        client.WriteInvoker.InvokeAsync(
+            static (member, request, call) => member.Topics.ExpireTopicKeysAsync(request, call),
+            new ExpireTopicKeysRequest { Name = name, Fence = Fence },
+            static (request, session) => request.Session = session,
+            cancellationToken
+        );
+
     public Task<bool> DeleteAsync(CancellationToken cancellationToken = default) =>
         Rejections.TryAsync(
             client.WriteInvoker.InvokeAsync(

@@ -13,7 +13,7 @@ public sealed record UserInfo
     public required UserPermissions Permissions { get; init; }
 
     /// <summary>
-    /// The user's limit, in percent of the memory budget and of each maximum count. 100 means no limit of its own.
+    /// The user's limit, in percent of each budget and of each maximum count. 100 means no limit of its own.
     /// </summary>
     public int QuotaPercent { get; init; }
 

@@ -13,7 +13,7 @@ public sealed record UserOptions
     public required UserPermissions Permissions { get; init; }
 
     /// <summary>
-    /// The user's limit, from 1 to 100 percent of the memory budget and of each maximum count. The default is 100.
+    /// The user's limit, from 1 to 100 percent of each budget and of each maximum count. The default is 100.
     /// </summary>
     public int? QuotaPercent { get; init; }
 

@@ -49,9 +49,6 @@ public static partial class UnixFiles
     public static bool TrySetAccess(SafeFileHandle file, uint userId, uint groupId, UnixFileMode permissions) =>
         Fchown(file, userId, groupId) == 0 && Fchmod(file, permissions) == 0;
 
-    /// <summary>Gives a file a second name. Fails if that name exists, or the file system has no hard links.</summary>
-    public static bool TryLink(string path, string newPath) => Link(path, newPath) == 0;
-
     public static uint GetEffectiveUserId() => Geteuid();
 
     private static UnixFileStatus? GetLinuxStatus(string path, bool followLink) =>
@@ -79,9 +76,6 @@ public static partial class UnixFiles
 
     [LibraryImport("libc", EntryPoint = "realpath", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial string? RealPath(string path, nint buffer);
-
-    [LibraryImport("libc", EntryPoint = "link", StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int Link(string path, string newPath);
 
     [LibraryImport("libc", EntryPoint = "fcntl")]
     private static partial int Fcntl(int descriptor, int command);

@@ -61,7 +61,7 @@ internal static class ErrorTable
             OrdoErrorCode.FormatMismatch => Stored("format-mismatch", 400, InvalidArgument),
             OrdoErrorCode.PeriodClosed => Stored("period-closed", 409, FailedPrecondition),
             OrdoErrorCode.NumberVoided => Stored("number-voided", 409, FailedPrecondition),
-            OrdoErrorCode.NumberArchived => Stored("number-archived", 409, FailedPrecondition),
+            OrdoErrorCode.NumberTrimmed => Stored("number-trimmed", 409, FailedPrecondition),
             OrdoErrorCode.RegisterChanged => Stored("register-changed", 409, FailedPrecondition),
 
             // Leases and locks.

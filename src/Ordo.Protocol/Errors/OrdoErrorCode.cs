@@ -51,8 +51,8 @@ public enum OrdoErrorCode
     /// <remarks>Update it, or choose another name.</remarks>
     AlreadyExists = 9,
 
-    /// <summary>The node has children, or the register has entries that are not archived.</summary>
-    /// <remarks>Delete the children or archive the entries first.</remarks>
+    /// <summary>The node has children, or the register has entries.</summary>
+    /// <remarks>Delete the children or trim the register first.</remarks>
     NotEmpty = 10,
 
     /// <summary>
@@ -71,7 +71,7 @@ public enum OrdoErrorCode
     SessionNotFound = 12,
 
     /// <summary>
-    /// The response is no longer stored. The client has acknowledged it, or its document numbers have been archived.
+    /// The response is no longer stored. The client has acknowledged it, or its document numbers have been trimmed.
     /// This attempt was not executed, but the outcome of earlier attempts is unknown.
     /// </summary>
     /// <remarks>Do not send this request number again.</remarks>
@@ -124,23 +124,19 @@ public enum OrdoErrorCode
     FormatMismatch = 20,
 
     /// <summary>The document date is in a period that an admin has closed to new numbers.</summary>
-    /// <remarks>
-    /// Use another date, or reopen the period. If this is a retry, look for the key in the archive first.
-    /// </remarks>
+    /// <remarks>Use another date, or reopen the period. A trimmed period cannot reopen.</remarks>
     PeriodClosed = 21,
 
     /// <summary>The number is void, or a number that was issued for the idempotency key is void.</summary>
     /// <remarks>If the document still needs a number, request one with a new key.</remarks>
     NumberVoided = 22,
 
-    /// <summary>The number has been archived and is no longer in the register.</summary>
-    /// <remarks>Look it up in the archive file.</remarks>
-    NumberArchived = 23,
+    /// <summary>An admin has trimmed the period of the number, so the register no longer has its entry.</summary>
+    /// <remarks>Look it up in an earlier export or backup.</remarks>
+    NumberTrimmed = 23,
 
-    /// <summary>
-    /// The numbers cannot be archived, because the register changed after you read it. Your copy is out of date.
-    /// </summary>
-    /// <remarks>Read and save the register again, and then repeat the archive request.</remarks>
+    /// <summary>The register was trimmed or deleted while you were reading it.</summary>
+    /// <remarks>Read it again from the start.</remarks>
     RegisterChanged = 24,
 
     /// <summary>The lease is unknown, has expired, was ended, or belongs to another user.</summary>

@@ -56,6 +56,12 @@ public interface ILogBackend
     void BeginStep(StepTime time);
 
     /// <summary>
+    /// Reports whether the member applies entries. While it does not, the backend must limit the entries that it holds
+    /// in memory, and must not request steps for them.
+    /// </summary>
+    void SetApplyMode(ApplyMode mode);
+
+    /// <summary>
     /// Handles an input that the member does not consume itself, such as the result of requested I/O.
     /// </summary>
     void HandleInput(MemberInput input);
@@ -98,9 +104,7 @@ public interface ILogBackend
     void ReleaseEntries(LogIndex index);
 
     /// <summary>Continues the log after a snapshot that came from another member and is now durable.</summary>
-    /// <returns>
-    /// False if the member has already applied the entry at that index. The member must then keep its current state.
-    /// </returns>
+    /// <returns>False if the snapshot is too old. The member must then keep its current state.</returns>
     bool TryInstallSnapshot(LogIndex index, Term term, ClusterConfiguration configuration);
 
     /// <summary>Returns why this member cannot change the cluster configuration now, or null if it can.</summary>

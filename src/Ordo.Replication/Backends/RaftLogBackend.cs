@@ -126,8 +126,10 @@ internal sealed class RaftLogBackend : ILogBackend
     /// <summary>
     /// Whether this member leads, has applied all entries of earlier terms, and knows the cluster time.
     /// </summary>
-    private bool IsReadyLeader =>
-        IsLeader && _deduplicator.IsAcceptingInTerm(Raft.Term) && _clusterClock.IsQuorumTimeCurrent(Now);
+    private bool IsReadyLeader => IsLeaderWithCurrentState && _clusterClock.IsQuorumTimeCurrent(Now);
+
+    private bool IsLeaderWithCurrentState =>
+        IsLeader && Raft.ApplyMode != ApplyMode.AwaitingRepair && _deduplicator.IsAcceptingInTerm(Raft.Term);
 
     private bool CanAcceptCommands => IsReadyLeader && Raft.CanAcceptProposals && _hasFreeDiskSpace;
 
@@ -138,6 +140,8 @@ internal sealed class RaftLogBackend : ILogBackend
         _stepTime = time;
         Raft.Tick(Now);
     }
+
+    public void SetApplyMode(ApplyMode mode) => Raft.ApplyMode = mode;
 
     public void HandleInput(MemberInput input)
     {
@@ -308,6 +312,7 @@ internal sealed class RaftLogBackend : ILogBackend
             case MemberStatus status:
                 var isFromLeader = from == Raft.Leader && status.Role == ConsensusRole.Leader;
                 _clusterClock.HandlePeerTimeReport(from, status.ClusterTimeReport, isFromLeader, _stepTime);
+                Raft.OnPeerApplied(status.AppliedIndex, status.Term);
                 break;
         }
     }
@@ -335,7 +340,7 @@ internal sealed class RaftLogBackend : ILogBackend
     /// </summary>
     private void UpdateClusterTime(OrdoState state)
     {
-        if (!IsLeader || !_deduplicator.IsAcceptingInTerm(Raft.Term))
+        if (!IsLeaderWithCurrentState)
         {
             return;
         }

@@ -1,7 +1,6 @@
 using Ordo.Primitives;
 using Ordo.Replication.Wire;
 using Ordo.StateMachine;
-using Ordo.Storage;
 
 namespace Ordo.Replication;
 
@@ -78,32 +77,6 @@ public static class ClusterRestore
                 throw new MemberInvariantException(error);
             }
         }
-    }
-
-    /// <summary>Writes the snapshot and the empty log of the first member to an empty directory.</summary>
-    /// <param name="disk">The directory.</param>
-    /// <param name="firstMember">The first member.</param>
-    /// <param name="configuration">The result of <see cref="PrepareNewCluster"/>.</param>
-    /// <param name="state">The state that was passed to <see cref="PrepareNewCluster"/>.</param>
-    /// <param name="options">The options of the log.</param>
-    /// <param name="random">Random bits for the ID of the member's first process start (incarnation).</param>
-    /// <returns>The identity of the directory, which the caller must save.</returns>
-    public static DirectoryIdentity WriteDataDirectory(
-        IDisk disk,
-        MemberId firstMember,
-        ClusterConfiguration configuration,
-        OrdoState state,
-        WalOptions options,
-        uint random
-    )
-    {
-        var entry = configuration.FindMember(firstMember)!;
-        var identity = new StorageIdentity(configuration.ClusterId, entry.Id);
-        SnapshotStore
-            .Open(disk, identity)
-            .Save(index: 1, SnapshotTerm, writer => state.CreateSnapshot().WriteTo(writer.Write));
-        MemberStorage.Open(disk, identity, options, random, modules: state.Modules).Dispose(); // Creates the log.
-        return new DirectoryIdentity(entry.Id, entry.DirectoryId, configuration) { HasEverStarted = true };
     }
 
     private static ClusterConfiguration CreateInitialConfiguration(

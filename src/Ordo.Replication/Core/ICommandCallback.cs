@@ -46,6 +46,7 @@ public interface IStateReadCallback
 {
     /// <summary>Reads the state. All events up to <see cref="IStateView.Position"/> have been delivered.</summary>
     /// <param name="state">Read-only access to the live state. Do not use it after this call returns.</param>
+    /// <exception cref="HistoryReadException">The member then also calls <see cref="OnFailed"/>.</exception>
     void OnReadReady(IStateView state);
 
     void OnFailed(in Failure failure);

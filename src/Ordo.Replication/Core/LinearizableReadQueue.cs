@@ -130,7 +130,7 @@ public sealed class LinearizableReadQueue(ulong incarnation, MemberOptions optio
         FailExpiredConfirmedReads(now, effects);
     }
 
-    public void FailAll(MemberEffects effects)
+    public void FailAll(string reason, MemberEffects effects)
     {
         foreach (
             var read in _readsAwaitingBarrierRequest
@@ -138,8 +138,13 @@ public sealed class LinearizableReadQueue(ulong incarnation, MemberOptions optio
                 .Concat(_confirmedReadsAwaitingApply.UnorderedItems.Select(item => item.Element))
         )
         {
-            effects.ReadFailures.Add((read.Callback, new Failure(FailureKind.Unavailable, Member.StoppingMessage)));
+            effects.ReadFailures.Add((read.Callback, new Failure(FailureKind.Unavailable, reason)));
         }
+
+        _readsAwaitingBarrierRequest.Clear();
+        _inFlightBatches.Clear();
+        _confirmedReadsAwaitingApply.Clear();
+        Count = 0;
     }
 
     private void FailExpiredConfirmedReads(Instant now, MemberEffects effects)

@@ -27,6 +27,10 @@ public sealed class Member
     internal const string DiskFullMessage =
         "The disk of this member is full. Free some disk space, or send the request to another member.";
 
+    private const string HistoryDamagedMessage =
+        "The history on this member's disk is damaged. Send the request to another member, or restore a backup if "
+        + "no member is intact.";
+
     private const string BehindMessage =
         "This member has not caught up with the others. If that lasts, check its disk, processor and network.";
 
@@ -35,7 +39,7 @@ public sealed class Member
     private readonly LinearizableReadQueue _reads;
     private readonly StateHashChecker _stateHashChecker;
     private readonly MembershipManager _membershipManager;
-    private readonly MemoryBudgetProposer _budgetProposer;
+    private readonly BudgetProposer _budgetProposer;
     private readonly LeaseExpirer _leaseExpirer;
     private readonly SnapshotSchedule _snapshotSchedule;
     private readonly SnapshotFetcher _snapshotFetcher;
@@ -66,7 +70,7 @@ public sealed class Member
 
     /// <summary>
     /// Whether to save a snapshot without waiting for that index. The index may be committed only after a peer has
-    /// caught up, and the peer may need the corrupt file for that.
+    /// caught up, and the peer may need a new snapshot for that.
     /// </summary>
     private bool _isImmediateRepairDue;
 
@@ -104,7 +108,7 @@ public sealed class Member
         _snapshotFetcher = new SnapshotFetcher(options);
         _logRetention = new LogRetention(recovered.RaftState.SnapshotIndex);
         _ownEntry = Configuration.FindMember(options.RaftOptions.Self);
-        _budgetProposer = new MemoryBudgetProposer(options.MaxBudgetBytes);
+        _budgetProposer = new BudgetProposer(options.MaxBudgetBytes, options.MaxDiskBudgetBytes);
         _stateHashChecker = new StateHashChecker { ParticipatingMemberCount = Configuration.Voters.Count };
         Incarnation = recovered.IncarnationRecord.Incarnation;
         FlushedRecordNumber = recovered.IncarnationRecord.RecordNumber;
@@ -119,7 +123,13 @@ public sealed class Member
         AppliedIndex = recovered.RaftState.SnapshotIndex;
         _appliedTerm = recovered.RaftState.SnapshotTerm;
         _nextStatusBroadcastAt = Now;
+        if (recovered.HistoryDamage is { } damage)
+        {
+            OnHistoryDamaged(damage);
+        }
     }
+
+    public static Failure HistoryDamagedFailure { get; } = new(FailureKind.Unavailable, HistoryDamagedMessage);
 
     /// <summary>
     /// The ID of this process start. Every command that the member submits carries it, so that commands from different
@@ -147,6 +157,30 @@ public sealed class Member
 
     public ConsensusRole Role => LogBackend.Status.Role;
 
+    /// <summary>What is wrong with this member's history, or null if no damage is known.</summary>
+    public string? HistoryDamage { get; private set; }
+
+    /// <summary>
+    /// Whether the member waits for a peer's snapshot to replace its damaged history. <see cref="State"/> may contain a
+    /// half-applied command, and must not be used.
+    /// </summary>
+    public bool IsAwaitingRepair { get; private set; }
+
+    /// <summary>The health of the backend, combined with this member's ability to apply entries.</summary>
+    public LogBackendHealth Health
+    {
+        get
+        {
+            if (!IsAwaitingRepair && !IsPausedByFullDisk)
+            {
+                return LogBackend.Health;
+            }
+
+            var reason = IsAwaitingRepair ? HistoryDamagedMessage : DiskFullMessage;
+            return new LogBackendHealth(LogBackend.Health.Outage, reason, reason, IsStalled: true);
+        }
+    }
+
     /// <inheritdoc cref="ProposalQueue.BusyRejectionCount"/>
     public long BusyRejectionCount => _proposals.BusyRejectionCount;
 
@@ -163,13 +197,18 @@ public sealed class Member
             );
         }
 
+        var damageFoundByRead = _effects.HistoryDamage;
         _effects.Clear();
         ProcessedInputCount = 0;
         _stepTime = time;
         LogBackend.BeginStep(time);
+        if (damageFoundByRead is not null)
+        {
+            OnHistoryDamaged(damageFoundByRead);
+        }
 
-        // Propose the budget before handling the inputs, so that it applies even to the first client command.
-        ProposeMemoryBudget();
+        // Propose the budgets before handling the inputs, so that they apply even to the first client command.
+        ProposeBudgets();
         foreach (var input in inputs)
         {
             HandleInput(input);
@@ -206,10 +245,11 @@ public sealed class Member
         LogBackend.EndStep(appliedCount, _effects);
         _isInStep = false;
         _reads.ReleaseReadsUpToAppliedIndex(AppliedIndex, _effects);
-        var shouldExpireLeases = LogBackend.ShouldExpireLeases && LogBackend.Health.Problem is null && !_isDraining;
+        var shouldExpireLeases = LogBackend.ShouldExpireLeases && Health.Problem is null && !_isDraining;
         _leaseExpirer.EndStep(Now, shouldExpireLeases, State, _effects);
         SaveSnapshotIfDue();
-        if (LogBackend.Health is { IsStalled: true, CommandRejection: { } reason })
+        UpdateApplyMode();
+        if (Health is { IsStalled: true, CommandRejection: { } reason })
         {
             _proposals.FailAll(reason, _effects);
 
@@ -217,7 +257,7 @@ public sealed class Member
             _proposedFeatureLevel = 0;
         }
 
-        _proposals.HandleTimeouts(Now, LogBackend.Health.Outage, State, _effects);
+        _proposals.HandleTimeouts(Now, Health.Outage, State, _effects);
         _reads.HandleTimeouts(Now, _effects);
         if (LogBackend.ShouldPublishStatus || _hasPublishedProblem != (Problem is not null))
         {
@@ -237,7 +277,8 @@ public sealed class Member
     {
         get
         {
-            if (_savedSnapshotIndex >= _finalSnapshotIndex || _hasFinalSnapshotFailed)
+            var isFinalSnapshotSkipped = IsAwaitingRepair && _finalSnapshotIndex is not null;
+            if (_savedSnapshotIndex >= _finalSnapshotIndex || _hasFinalSnapshotFailed || isFinalSnapshotSkipped)
             {
                 return ShutdownProgress.FinalSnapshotEnded;
             }
@@ -251,8 +292,7 @@ public sealed class Member
     /// Whether this member is currently unable to receive or store new log entries. Other members may still make
     /// progress.
     /// </summary>
-    public bool IsCutOffFromUpdates =>
-        !_hasFreeDiskSpace || LogBackend.Health is { IsAvailable: false } or { IsStalled: true };
+    public bool IsCutOffFromUpdates => !_hasFreeDiskSpace || Health is { IsAvailable: false } or { IsStalled: true };
 
     /// <summary>Stops the member permanently, and fails all pending requests.</summary>
     /// <param name="midStep">Whether the last step was interrupted. If so, its undelivered results are kept.</param>
@@ -265,7 +305,7 @@ public sealed class Member
 
         _membershipManager.OnLeaderChanged(_effects);
         _proposals.FailAll(StoppingMessage, _effects);
-        _reads.FailAll(_effects);
+        _reads.FailAll(StoppingMessage, _effects);
         return _effects;
     }
 
@@ -276,7 +316,7 @@ public sealed class Member
             Term = LogBackend.Status.Term,
             Role = Role,
             LeaderId = LogBackend.Status.Leader,
-            BackendHealth = LogBackend.Health,
+            BackendHealth = Health,
             Problem = Problem,
             AppliedIndex = AppliedIndex,
             FlushTime = _flushTime,
@@ -289,11 +329,14 @@ public sealed class Member
         };
 
     /// <summary>Returns the members that keep the budget from rising, as none is known to support more.</summary>
-    public IEnumerable<MemberId> GetMembersThatLimitBudget() =>
-        CurrentAndFutureVoters.Where(voter => (GetBudgetCapacity(voter) ?? 0) <= State.Quotas.BudgetBytes);
+    public IEnumerable<MemberId> GetMembersThatLimitBudget(BudgetKind kind)
+    {
+        var budget = kind == BudgetKind.Memory ? State.Quotas.Memory : State.Quotas.Disk;
+        return CurrentAndFutureVoters.Where(voter => (GetCapacity(voter, kind) ?? 0) <= budget.Bytes);
+    }
 
     /// <summary>Whether the backend is available and all entries known to be committed are applied.</summary>
-    public bool IsCaughtUp => LogBackend.Health.IsAvailable && AppliedIndex >= LogBackend.Status.CommitIndex;
+    public bool IsCaughtUp => !IsAwaitingRepair && Health.IsAvailable && AppliedIndex >= LogBackend.Status.CommitIndex;
 
     /// <summary>The member's counters. Unlike <see cref="GetInfo"/>, this does not copy the peers' statuses.</summary>
     public MemberStats Statistics => CreateStatistics(LogBackend.Status);
@@ -310,18 +353,35 @@ public sealed class Member
             AppliedIndex.Value,
             (long)State.Position,
             _proposals.Count,
-            _hasFreeDiskSpace,
-            IsBackendHealthy: LogBackend.Health.Problem is null
+            _hasFreeDiskSpace && !IsPausedByFullDisk,
+            IsBackendHealthy: Health.Problem is null
         );
 
     /// <inheritdoc cref="LocalMemberInfo.Problem"/>
-    private string? Problem =>
-        LogBackend.Health.Problem ?? (_lagDetector.IsBehind(AppliedIndex) ? BehindMessage : null);
+    private string? Problem => Health.Problem ?? (_lagDetector.IsBehind(AppliedIndex) ? BehindMessage : null);
 
     private IEnumerable<MemberId> CurrentAndFutureVoters =>
         Configuration.Members.Where(entry => entry.ShouldBeVoter).Select(entry => entry.Id);
 
     private Instant Now => _stepTime.Now;
+
+    /// <summary>The size with which the interval between snapshots grows.</summary>
+    private long ScheduledStateBytes => _options.ScaleSnapshotIntervalWithStateSize ? State.WorkingStateBytes : 0;
+
+    private bool IsHistoryFull => _snapshotSchedule.IsHistoryFull(State.History, ScheduledStateBytes);
+
+    private bool IsPausedByFullDisk => _snapshotSchedule.RetryAt is not null && !IsAwaitingRepair && IsHistoryFull;
+
+    /// <remarks>While the log is replayed, the data directory can have a newer configuration than the state.</remarks>
+    private bool HasOtherVoters
+    {
+        get
+        {
+            var initial = _options.InitialConfiguration;
+            var newest = initial.Version > Configuration.Version ? initial : Configuration;
+            return newest.Voters.Any(voter => voter != _options.RaftOptions.Self);
+        }
+    }
 
     private void HandleInput(MemberInput input)
     {
@@ -361,6 +421,9 @@ public sealed class Member
             case HandshakeReceivedInput received:
                 HandleHandshake(received.Handshake);
                 break;
+            case MembershipChangeInput change when IsAwaitingRepair:
+                _effects.CommandFailures.Add((change.Callback, HistoryDamagedFailure));
+                break;
             case MembershipChangeInput change
                 when LogBackend.CheckCanChangeMembership() is null
                     && !State.AccessControl.IsAllowed(change.Principal, Permission.Admin, ""):
@@ -383,17 +446,41 @@ public sealed class Member
                 LogBackend.HandleInput(input);
                 _hasFreeDiskSpace = freeSpace.HasFreeSpace;
                 break;
+            case TransferLeadershipInput transfer:
+                LogBackend.TransferLeadership(transfer.To);
+                break;
+            case DrainInput:
+                _isDraining = true;
+                LogBackend.TransferLeadership();
+                break;
+            case SaveFinalSnapshotInput:
+                _finalSnapshotIndex = AppliedIndex;
+                _pendingRepairUpToIndex = LogBackend.Status.LastIndex;
+                break;
+            default:
+                HandleSnapshotOrBackendInput(input);
+                break;
+        }
+    }
+
+    private void HandleSnapshotOrBackendInput(MemberInput input)
+    {
+        switch (input)
+        {
             case SnapshotSavedInput saved:
                 HandleSnapshotSaved(saved);
                 break;
             case DiskCorruptionFoundInput:
                 StartRepair();
                 break;
+            case SnapshotDueInput { IsImmediate: true }:
+                _isImmediateRepairDue = true;
+                break;
             case SnapshotDueInput:
                 _pendingRepairUpToIndex = LogBackend.Status.LastIndex;
                 break;
             case SnapshotRequestInput request:
-                _effects.SnapshotRequestsToServe.Add(request);
+                ServeSnapshotRequest(request);
                 break;
             case SnapshotReplyInput reply:
                 _snapshotFetcher.OnReply(reply.Call, reply.Reply, Now, _effects);
@@ -407,16 +494,10 @@ public sealed class Member
             case SnapshotInstalledInput installed:
                 HandleSnapshotInstalled(installed);
                 break;
-            case TransferLeadershipInput transfer:
-                LogBackend.TransferLeadership(transfer.To);
-                break;
-            case DrainInput:
-                _isDraining = true;
-                LogBackend.TransferLeadership();
-                break;
-            case SaveFinalSnapshotInput:
-                _finalSnapshotIndex = AppliedIndex;
-                _pendingRepairUpToIndex = LogBackend.Status.LastIndex;
+            case HistoryDamagedInput damage:
+                // An only voter continues, and a new snapshot can replace a file that is missing from the old one.
+                _isImmediateRepairDue |= !HasOtherVoters && !_isSavingSnapshot && damage.Summary != HistoryDamage;
+                OnHistoryDamaged(damage.Summary);
                 break;
             default:
                 LogBackend.HandleInput(input);
@@ -426,7 +507,7 @@ public sealed class Member
 
     private void HandleSubmit(SubmitCommandInput submit)
     {
-        if (LogBackend.Health.CommandRejection is { } reason)
+        if (Health.CommandRejection is { } reason)
         {
             _effects.CommandFailures.Add((submit.Callback, new Failure(FailureKind.Unavailable, reason)));
         }
@@ -452,17 +533,17 @@ public sealed class Member
         }
     }
 
-    private void ProposeMemoryBudget()
+    private void ProposeBudgets()
     {
         if (_ownEntry is not { IsVoter: true })
         {
             return;
         }
 
-        var smallest = Now >= _nextStatusBroadcastAt && IsCaughtUp ? GetSmallestBudgetCapacity() : null;
+        var smallest = Now >= _nextStatusBroadcastAt && IsCaughtUp ? GetSmallestCapacities() : null;
         if (
-            LogBackend.Health.CommandRejection is not null
-            || _budgetProposer.TryStartProposal(State.Quotas.BudgetBytes, smallest) is not { } command
+            Health.CommandRejection is not null
+            || _budgetProposer.TryStartProposal(State.Quotas, smallest) is not { } command
         )
         {
             return;
@@ -487,19 +568,32 @@ public sealed class Member
     }
 
     /// <summary>
-    /// Returns the largest budget that every current and future voter has enough memory for, or null until they have
-    /// all reported their capacity.
+    /// Returns the largest budgets that every current and future voter supports, or null until they have all reported
+    /// their capacities.
     /// </summary>
-    private long? GetSmallestBudgetCapacity()
+    private (long Memory, long Disk)? GetSmallestCapacities()
     {
-        var capacities = CurrentAndFutureVoters.Select(GetBudgetCapacity).ToList();
-        return capacities.Contains(null) ? null : capacities.Min();
+        return GetSmallest(BudgetKind.Memory) is { } memory && GetSmallest(BudgetKind.Disk) is { } disk
+            ? (memory, disk)
+            : null;
+
+        long? GetSmallest(BudgetKind kind)
+        {
+            var capacities = CurrentAndFutureVoters.Select(voter => GetCapacity(voter, kind)).ToList();
+            return capacities.Contains(null) ? null : capacities.Min();
+        }
     }
 
-    private long? GetBudgetCapacity(MemberId member) =>
-        member == _options.RaftOptions.Self
-            ? _options.MaxBudgetBytes
-            : _peerStatuses.GetValueOrDefault(member).Status?.MaxBudgetBytes;
+    private long? GetCapacity(MemberId member, BudgetKind kind)
+    {
+        if (member == _options.RaftOptions.Self)
+        {
+            return kind == BudgetKind.Memory ? _options.MaxBudgetBytes : _options.MaxDiskBudgetBytes;
+        }
+
+        var status = _peerStatuses.GetValueOrDefault(member).Status;
+        return kind == BudgetKind.Memory ? status?.MaxBudgetBytes : status?.MaxDiskBudgetBytes;
+    }
 
     /// <summary>Stops a learner that the state has outgrown, before it runs out of memory.</summary>
     /// <remarks>
@@ -524,11 +618,11 @@ public sealed class Member
 
     private void HandleRead(ReadInput read)
     {
-        if (read.IsLocal)
+        if (read.IsLocal && !IsAwaitingRepair)
         {
             _effects.ReadsToRun.Add(read.Callback);
         }
-        else if (LogBackend.Health.ReadRejection is { } reason)
+        else if (Health.ReadRejection is { } reason)
         {
             _effects.ReadFailures.Add((read.Callback, new Failure(FailureKind.Unavailable, reason)));
         }
@@ -548,7 +642,15 @@ public sealed class Member
         }
 
         _membershipManager.OnHandshake(handshake, Now);
-        _membershipManager.ProposeAutomaticChange(LogBackend, State, Now);
+        ProposeAutomaticChange();
+    }
+
+    private void ProposeAutomaticChange()
+    {
+        if (!IsAwaitingRepair)
+        {
+            _membershipManager.ProposeAutomaticChange(LogBackend, State, Now);
+        }
     }
 
     private void HandlePeerStatus(MemberId from, MemberStatus status)
@@ -563,8 +665,16 @@ public sealed class Member
         _disconnectedPeers.Remove(from);
         _lagDetector.OnPeerApplied(status.AppliedIndex, Now);
         _appliedIndexAtPeerStatus[from] = AppliedIndex;
+        if (status.IsAwaitingRepair)
+        {
+            // No membership change may rely on a peer that does not hold the state.
+            _membershipManager.OnPeerDisconnected(from);
+            _stateHashChecker.RemovePeer(from);
+            return;
+        }
+
         _membershipManager.RecordMemberSeen(from, Now);
-        if (entry.IsVoter)
+        if (entry.IsVoter && !IsAwaitingRepair)
         {
             StopIfOutgrown(status);
             _stateHashChecker.HandlePeerHash(from, status.AppliedIndex, status.StateHash, AppliedIndex, State);
@@ -580,14 +690,67 @@ public sealed class Member
         var workBefore = State.WorkDone;
         var workLimit = workBefore + _options.MaxWorkPerStep;
         var count = 0;
-        while (count < entries.Count && State.WorkDone < workLimit)
+        while (count < entries.Count && State.WorkDone < workLimit && !IsAwaitingRepair && !IsHistoryFull)
         {
-            ApplyEntry(entries[count]);
-            count++;
+            try
+            {
+                ApplyEntry(entries[count]);
+                count++;
+            }
+            catch (HistoryReadException damage)
+            {
+                AbandonState(damage.Message);
+            }
         }
 
         _snapshotSchedule.CountWork(State.WorkDone - workBefore);
+        if (State.History.DeletedBytes > 0)
+        {
+            _snapshotSchedule.OnHistoryDeleted(Now);
+        }
+
         return count;
+    }
+
+    private void UpdateApplyMode()
+    {
+        var modeIfIntact = IsHistoryFull ? ApplyMode.Paused : ApplyMode.Running;
+        LogBackend.SetApplyMode(IsAwaitingRepair ? ApplyMode.AwaitingRepair : modeIfIntact);
+    }
+
+    /// <summary>Handles damage that has not affected a command. An only voter keeps serving what it can read.</summary>
+    private void OnHistoryDamaged(string damage)
+    {
+        if (IsAwaitingRepair)
+        {
+            return;
+        }
+
+        HistoryDamage = damage;
+        if (HasOtherVoters)
+        {
+            AbandonState(damage);
+        }
+    }
+
+    /// <summary>Stops using the state until a peer's snapshot replaces it. The log and the vote remain valid.</summary>
+    private void AbandonState(string damage)
+    {
+        HistoryDamage = damage;
+        IsAwaitingRepair = true;
+        UpdateApplyMode();
+        _nextStatusBroadcastAt = Now;
+        _effects.RetractResults(HistoryDamagedFailure);
+        _proposals.FailAll(HistoryDamagedMessage, _effects);
+        _proposedFeatureLevel = 0;
+        _reads.FailAll(HistoryDamagedMessage, _effects);
+        if (!HasOtherVoters)
+        {
+            throw new MemberInvariantException(
+                $"The history of this member is damaged, and no other voter has a copy. {damage} Keep the data "
+                    + "directory, and restore a backup."
+            );
+        }
     }
 
     private void ApplyEntry(RaftEntry entry)
@@ -698,13 +861,8 @@ public sealed class Member
     {
         var isRepair =
             AppliedIndex > default(LogIndex) && (_isImmediateRepairDue || SnapshotCoversCorruption(AppliedIndex));
-        var isDue =
-            isRepair
-            || (!_options.LogBackend.StoresLogLocally && _snapshotSchedule.IsOverdue(State.Quotas.TotalUsedBytes, Now))
-            || _snapshotSchedule.IsDue(_options.ScaleSnapshotIntervalWithStateSize ? State.Quotas.TotalUsedBytes : 0)
-            || _proposals.LogSpace.ShouldSaveSnapshot(_snapshotSchedule.AppliedBytes)
-            || State.ClusterFeatureLevel > _snapshotFeatureLevel;
-        if (_isSavingSnapshot || !isDue)
+        var isDue = isRepair || State.ClusterFeatureLevel > _snapshotFeatureLevel || IsScheduledSnapshotDue();
+        if (_isSavingSnapshot || IsAwaitingRepair || !isDue)
         {
             return;
         }
@@ -713,7 +871,30 @@ public sealed class Member
         _isImmediateRepairDue = false;
         _snapshotFeatureLevel = State.ClusterFeatureLevel;
         _snapshotSchedule.Reset();
-        _effects.SnapshotToSave = new SnapshotToSave(AppliedIndex, _appliedTerm, State.CreateSnapshot(), isRepair);
+        _effects.SnapshotToSave = SnapshotToSave.Capture(AppliedIndex, _appliedTerm, State, isRepair);
+    }
+
+    private bool IsScheduledSnapshotDue()
+    {
+        if (_snapshotSchedule.RetryAt is { } retryAt)
+        {
+            return Now >= retryAt;
+        }
+
+        return _snapshotSchedule.IsDue(ScheduledStateBytes)
+            || _snapshotSchedule.IsDueForHistory(State.History, ScheduledStateBytes, Now)
+            || (!_options.LogBackend.StoresLogLocally && _snapshotSchedule.IsOverdue(State.WorkingStateBytes, Now))
+            || _proposals.LogSpace.ShouldSaveSnapshot(_snapshotSchedule.AppliedBytes);
+    }
+
+    /// <remarks>A peer with damaged history may need a newer snapshot. It keeps asking until one is saved.</remarks>
+    private void ServeSnapshotRequest(SnapshotRequestInput input)
+    {
+        _effects.SnapshotRequestsToServe.Add(input);
+        if (input.Request is ManifestRequest { Range.MinIndex: var index } && _snapshotSchedule.RetryAt is null)
+        {
+            _isImmediateRepairDue |= !_isSavingSnapshot && _savedSnapshotIndex < index && index <= AppliedIndex;
+        }
     }
 
     private void StartRepair()
@@ -733,6 +914,14 @@ public sealed class Member
     private void HandleSnapshotSaved(SnapshotSavedInput saved)
     {
         _isSavingSnapshot = false;
+        _snapshotSchedule.OnSnapshotEnded(saved.Succeeded, Now);
+        State.History.ReleaseStoredTails();
+        UpdateApplyMode();
+        if (saved.IsHistoryDamaged && IsHistoryFull && HistoryDamage is { } damage)
+        {
+            AbandonState(damage); // An only voter would otherwise pause forever.
+        }
+
         var isRepair = SnapshotCoversCorruption(saved.Index);
         if (saved.Succeeded)
         {
@@ -742,14 +931,12 @@ public sealed class Member
         }
         else
         {
-            _snapshotSchedule.OnSnapshotFailed(Now);
-
             // The next start catches up from the previous snapshot, as after a crash.
             _hasFinalSnapshotFailed |= saved.Index >= _finalSnapshotIndex;
         }
 
         // Retain nothing for peers if the disk is full or the log may be corrupt.
-        ReleaseLog(canRetain: saved.Succeeded && !_hasCorruptFile);
+        ReleaseLog(canRetain: (saved.Succeeded || saved.IsHistoryDamaged) && !_hasCorruptFile);
         if (isRepair)
         {
             // If the snapshot failed, the background file verification reports the corruption again.
@@ -772,7 +959,10 @@ public sealed class Member
             .Append(_savedSnapshotIndex)
             .Min();
         var limitBytes = Math.Min(
-            LogRetention.GetLimit(State.Quotas.TotalUsedBytes, _options.SnapshotIntervalBytes),
+            LogRetention.GetLimit(
+                State.WorkingStateBytes + State.Quotas.Disk.UsedBytes,
+                _options.SnapshotIntervalBytes
+            ),
             Math.Min(_options.MaxRetainedLogBytes, _proposals.LogSpace.MaxRetainedBytes)
         );
         if (_logRetention.Release(storedIndex, canRetain && _hasFreeDiskSpace ? limitBytes : 0))
@@ -782,7 +972,7 @@ public sealed class Member
         }
     }
 
-    /// <remarks>A leader always has a snapshot that fits its log. Without one, any peer may have it.</remarks>
+    /// <remarks>An intact leader has a snapshot that fits its log. Without one, any peer may have it.</remarks>
     private void FetchSnapshotIfNeeded()
     {
         if (LogBackend.NeededSnapshot is not { } needed)
@@ -792,7 +982,9 @@ public sealed class Member
         }
 
         var leader = LogBackend.Status.Leader;
-        _snapshotFetcher.Fetch(needed, leader.IsNone ? GetPossibleSenders() : [leader], Now, _effects);
+        var canLeaderSend = !leader.IsNone && leader != _options.RaftOptions.Self && IsPeerIntact(leader);
+        List<MemberId> senders = canLeaderSend ? [leader] : GetPossibleSenders().FindAll(IsPeerIntact);
+        _snapshotFetcher.Fetch(needed, senders, Now, _effects);
     }
 
     /// <remarks>
@@ -803,6 +995,8 @@ public sealed class Member
         Now - _startedAt < SilentSenderTimeout
             ? [.. Configuration.GetPeersOf(_options.RaftOptions.Self).Select(peer => peer.Id)]
             : [.. GetRunningPeers(SilentSenderTimeout)];
+
+    private bool IsPeerIntact(MemberId peer) => _peerStatuses.GetValueOrDefault(peer).Status?.IsAwaitingRepair != true;
 
     private IEnumerable<MemberId> GetRunningPeers(TimeSpan timeout) =>
         _peerStatuses.Where(peer => Now - peer.Value.ReceivedAt < timeout).Select(peer => peer.Key);
@@ -818,9 +1012,13 @@ public sealed class Member
             )
         )
         {
+            _effects.HistoryStoresToClose.Add(installed.State.History.Store);
             return;
         }
 
+        _effects.HistoryStoresToClose.Add(State.History.Store);
+        IsAwaitingRepair = false;
+        HistoryDamage = null;
         _proposals.CompleteFromSnapshot(installed.State, _effects);
         _savedSnapshotIndex = installed.Index;
         State = installed.State;
@@ -829,10 +1027,21 @@ public sealed class Member
         AppliedIndex = installed.Index;
         _appliedTerm = installed.Term;
         _snapshotSchedule.Reset();
+        _snapshotSchedule.OnSnapshotEnded(succeeded: true, Now);
+        UpdateApplyMode();
         _logRetention.OnSnapshotSaved(installed.Index);
         ReleaseLog(canRetain: false); // The older entries do not lead up to the snapshot.
         UpdateClusterConfiguration();
     }
+
+    /// <summary>Returns the running voter that is best suited to lead, or none.</summary>
+    private MemberId FindSuccessor() =>
+        GetRunningPeers(3 * _options.StatusBroadcastInterval)
+            .Where(peer => Configuration.Voters.Contains(peer) && IsPeerIntact(peer))
+            .Except(_disconnectedPeers)
+            .OrderBy(peer => _peerStatuses[peer].Status.Problem is not null)
+            .ThenByDescending(peer => _peerStatuses[peer].Status.AppliedIndex.Value)
+            .FirstOrDefault();
 
     private void RunPeriodicTasks()
     {
@@ -842,32 +1051,37 @@ public sealed class Member
         }
 
         _nextStatusBroadcastAt = Now + _options.StatusBroadcastInterval;
-        if (_pendingRepairUpToIndex is null && Now >= _nextScrubAt)
+        if (_pendingRepairUpToIndex is null && !IsAwaitingRepair && Now >= _nextScrubAt)
         {
             _nextScrubAt = Now + ScrubInterval;
             _effects.ShouldScrub = true;
         }
 
-        if (!_hasFreeDiskSpace)
+        if ((!_hasFreeDiskSpace || IsPausedByFullDisk || IsAwaitingRepair) && FindSuccessor() is { IsNone: false } peer)
         {
-            // A member with a full disk should not lead. Keep trying, because a leadership transfer can fail.
-            LogBackend.TransferLeadership();
+            // Such a member should not lead. Keep trying, because a transfer can fail. The member also still wins an
+            // election if it has the longest log, which it must pass on.
+            LogBackend.TransferLeadership(peer);
         }
 
         ReleaseLog(canRetain: true);
-        _membershipManager.ProposeAutomaticChange(LogBackend, State, Now);
+        ProposeAutomaticChange();
+        var storedIndex = _options.LogBackend.StoresLogLocally ? AppliedIndex : _savedSnapshotIndex;
         var status = new MemberStatus(
             Role,
             AppliedIndex,
             ClusterTimeReport: default,
             new IncarnationRecord(Incarnation, FlushedRecordNumber),
-            State.Hash,
+            IsAwaitingRepair ? default : State.Hash,
             _options.MaxBudgetBytes,
             _flushTime
         )
         {
             MinCapacityBytes = MemberCapacity.GetMinimum(State.Quotas),
-            StoredIndex = _options.LogBackend.StoresLogLocally ? AppliedIndex : _savedSnapshotIndex,
+            MaxDiskBudgetBytes = _options.MaxDiskBudgetBytes,
+            IsAwaitingRepair = IsAwaitingRepair,
+            Term = LogBackend.Status.Term,
+            StoredIndex = IsAwaitingRepair ? default : storedIndex,
             SnapshotTransfer = _snapshotFetcher.Progress,
             Problem = Problem,
         };

@@ -41,6 +41,9 @@ public sealed class MemberEffects
     /// </summary>
     public SnapshotToSave? SnapshotToSave { get; set; }
 
+    /// <summary>The stores of replaced or rejected states. They are closed after any pending snapshot.</summary>
+    public List<IHistoryReader?> HistoryStoresToClose { get; } = [];
+
     /// <summary>
     /// Whether to verify the next part of the member's files. Report corruption with
     /// <see cref="DiskCorruptionFoundInput"/>.
@@ -69,6 +72,9 @@ public sealed class MemberEffects
 
     /// <summary>The time at which the member needs its next step, even if no input arrives.</summary>
     public Instant NextStepAt { get; set; }
+
+    /// <summary>Why a read of the history has failed outside a command. The next step starts the repair.</summary>
+    internal string? HistoryDamage { get; set; }
 
     /// <summary>
     /// Delivers the step's events to the listener. Then invokes the callbacks of completed commands, failed requests
@@ -100,7 +106,7 @@ public sealed class MemberEffects
 
         while (_invokedCallbackCounts.ReadsToRun < ReadsToRun.Count)
         {
-            ReadsToRun[_invokedCallbackCounts.ReadsToRun++].OnReadReady(state);
+            RunRead(ReadsToRun[_invokedCallbackCounts.ReadsToRun++], state);
         }
 
         while (_invokedCallbackCounts.ReadFailures < ReadFailures.Count)
@@ -108,6 +114,34 @@ public sealed class MemberEffects
             var (callback, failure) = ReadFailures[_invokedCallbackCounts.ReadFailures++];
             callback.OnFailed(failure);
         }
+    }
+
+    /// <summary>Runs a read, and fails it if the history is damaged.</summary>
+    public void RunRead(IStateReadCallback read, IStateView state)
+    {
+        try
+        {
+            read.OnReadReady(state);
+        }
+        catch (HistoryReadException damage)
+        {
+            HistoryDamage = damage.Message;
+            read.OnFailed(Member.HistoryDamagedFailure);
+        }
+    }
+
+    /// <summary>
+    /// Discards what this step has reported about a state that has become unusable. Listeners cannot process events
+    /// without the state, and a result must not overtake its events.
+    /// </summary>
+    internal void RetractResults(Failure failure)
+    {
+        var unknown = new Failure(FailureKind.OutcomeUnknown, $"{failure.Reason} The command may have taken effect.");
+        CommandResults.ForEach(result => CommandFailures.Add((result.Callback, unknown)));
+        ReadsToRun.ForEach(read => ReadFailures.Add((read, failure)));
+        CommandResults.Clear();
+        ReadsToRun.Clear();
+        Events.Clear();
     }
 
     internal void Clear()
@@ -123,6 +157,7 @@ public sealed class MemberEffects
         ReadsToRun.Clear();
         ReadFailures.Clear();
         SnapshotToSave = null;
+        HistoryStoresToClose.Clear();
         ShouldScrub = false;
         LogToRelease = null;
         EntriesToRead.Clear();
@@ -130,12 +165,24 @@ public sealed class MemberEffects
         SnapshotCallToSend = null;
         SnapshotReplyToStore = null;
         NewConfiguration = null;
+        HistoryDamage = null;
     }
 }
 
 /// <summary>A request to save a snapshot of the state after the log entry at <paramref name="Index"/>.</summary>
 /// <param name="IsRepair">Whether to overwrite an existing snapshot at the same index, which may be corrupt.</param>
-public sealed record SnapshotToSave(LogIndex Index, Term Term, StateSnapshot StateSnapshot, bool IsRepair = false);
+public sealed record SnapshotToSave(
+    LogIndex Index,
+    Term Term,
+    StateSnapshot StateSnapshot,
+    HistoryUpdate History,
+    bool IsRepair = false
+)
+{
+    /// <summary>Captures the working state and freezes the history's tail, both at the state's position.</summary>
+    public static SnapshotToSave Capture(LogIndex index, Term term, OrdoState state, bool isRepair = false) =>
+        new(index, term, state.CreateSnapshot(), state.FreezeHistory(), isRepair);
+}
 
 /// <summary>The status that a member periodically sends to its peers.</summary>
 /// <param name="LastFlushedRecord">
@@ -163,6 +210,15 @@ public sealed record MemberStatus(
 
     /// <summary>The smallest memory budget that a learner must support to hold this member's state.</summary>
     public long MinCapacityBytes { get; init; }
+
+    /// <inheritdoc cref="MemberOptions.MaxDiskBudgetBytes"/>
+    public long MaxDiskBudgetBytes { get; init; } = DiskBudget.MaxBytes;
+
+    /// <summary>Whether the member's history is damaged. It then reports no hash and no stored index.</summary>
+    public bool IsAwaitingRepair { get; init; }
+
+    /// <summary>The member's current term.</summary>
+    public Term Term { get; init; }
 
     /// <inheritdoc cref="LocalMemberInfo.SnapshotTransfer"/>
     public SnapshotTransferProgress? SnapshotTransfer { get; init; }

@@ -67,14 +67,23 @@ public sealed record LogRecordPersistedInput(long PersistId, ulong RecordNumber,
 public sealed record FreeSpaceChangedInput(bool HasFreeSpace) : MemberInput;
 
 /// <summary>An attempt to save a snapshot has ended. If it failed, the log must not be truncated.</summary>
-public sealed record SnapshotSavedInput(LogIndex Index, bool Succeeded) : MemberInput;
+public sealed record SnapshotSavedInput(LogIndex Index, bool Succeeded) : MemberInput
+{
+    /// <summary>Whether damaged history caused the failure. Otherwise, the disk was full.</summary>
+    public bool IsHistoryDamaged { get; init; }
+}
+
+/// <summary>A file of the history is damaged or missing. Only a peer or a backup has its content.</summary>
+/// <param name="Summary">A sentence that describes the damage and its location.</param>
+public sealed record HistoryDamagedInput(string Summary) : MemberInput;
 
 /// <summary>A file is corrupt. The state in memory is intact, so a new snapshot can replace the file.</summary>
 /// <param name="Summary">A sentence that describes the corruption and its location.</param>
 public sealed record DiskCorruptionFoundInput(string Summary) : MemberInput;
 
 /// <summary>Requests a snapshot that covers at least all entries that have been applied.</summary>
-public sealed record SnapshotDueInput : MemberInput;
+/// <param name="IsImmediate">Whether to skip waiting for the rest of the log, which may never be committed.</param>
+public sealed record SnapshotDueInput(bool IsImmediate = false) : MemberInput;
 
 /// <summary>Entries have been read from the disk for a follower.</summary>
 public sealed record EntriesReadInput(MemberId To, RaftLog Entries) : MemberInput;
@@ -96,8 +105,9 @@ public sealed record SnapshotReplyStoredInput(
 /// <summary>A peer's snapshot is now durable on this member. The input carries the state loaded from it.</summary>
 public sealed record SnapshotInstalledInput(LogIndex Index, Term Term, OrdoState State) : MemberInput;
 
-/// <summary>The incoming snapshot is obsolete, or does not fit on the disk.</summary>
-public sealed record SnapshotDiscardedInput(bool IsDiskFull) : MemberInput;
+/// <summary>The incoming snapshot is obsolete or unreadable, or does not fit on the disk.</summary>
+/// <param name="Damage">Why the snapshot is unreadable, or null.</param>
+public sealed record SnapshotDiscardedInput(bool IsDiskFull, string? Damage = null) : MemberInput;
 
 /// <summary>Asks a leader to transfer leadership to the given member, or by default to the best candidate.</summary>
 public sealed record TransferLeadershipInput(MemberId To = default) : MemberInput;

@@ -45,8 +45,8 @@ public sealed record MemberOptions
     public int MaxForwardedBatchBytes { get; init; } = 512 * 1024;
 
     /// <summary>
-    /// How many bytes of log entries the member applies between snapshots. With the default, replaying these entries at
-    /// startup takes less than a second.
+    /// How many bytes of log entries the member applies between snapshots, and how many bytes of history it collects in
+    /// memory. See <see cref="SnapshotSchedule"/>.
     /// </summary>
     public long SnapshotIntervalBytes { get; init; } = 16L * 1024 * 1024;
 
@@ -61,6 +61,9 @@ public sealed record MemberOptions
     /// voters.
     /// </summary>
     public long MaxBudgetBytes { get; init; } = MemoryBudget.DefaultBytes;
+
+    /// <summary>The largest disk budget that the member supports. The lowest value among the voters counts.</summary>
+    public long MaxDiskBudgetBytes { get; init; } = DiskBudget.MaxBytes;
 
     /// <summary>
     /// The most log that is retained for peers that lag behind, however large the state is. See

@@ -6,7 +6,10 @@ namespace Ordo.Replication;
 /// <summary>
 /// The nondeterministic values that <see cref="MemberLifecycle"/> needs. The simulator derives them from its seed.
 /// </summary>
-public sealed record MemberEnvironment(Func<Guid> NewGuid, Func<ulong> NextRandom, Func<DateTimeOffset> GetUtcNow);
+public sealed record MemberEnvironment(Func<Guid> NewGuid, Func<ulong> NextRandom, Func<DateTimeOffset> GetUtcNow)
+{
+    public HistoryStoreFactory OpenHistoryStore { get; init; } = SimpleHistoryStore.Open;
+}
 
 /// <summary>The settings of a <see cref="MemberLifecycle"/>.</summary>
 public sealed record LifecycleOptions

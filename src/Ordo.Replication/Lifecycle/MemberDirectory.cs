@@ -123,7 +123,8 @@ public sealed class MemberDirectory : IDisposable
             (uint)_environment.NextRandom(),
             IncarnationRecord.GetBaseIncarnation(Identity.MemberIdWithGeneration),
             modules,
-            Identity.Configuration.AdminTokenHash
+            Identity.Configuration.AdminTokenHash,
+            _environment.OpenHistoryStore
         );
     }
 

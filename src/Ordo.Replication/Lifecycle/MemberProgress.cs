@@ -64,7 +64,7 @@ public sealed class MemberProgress
     public void OnStepEnded(Member member)
     {
         var lastIndex = member.LogBackend.Status.LastIndex;
-        BackendHealth = member.LogBackend.Health;
+        BackendHealth = member.Health;
         _clusterFeatureLevel = member.State.ClusterFeatureLevel;
         _users = member.State.AccessControl.Users;
 

@@ -1,4 +1,5 @@
 using Ordo.Primitives;
+using Ordo.Raft;
 using Ordo.StateMachine;
 using Ordo.Storage;
 
@@ -18,14 +19,20 @@ public sealed class PendingRestore : IDisposable
     private readonly IDisk _disk;
     private readonly StorageLock _directoryLock;
     private readonly MemberEnvironment _environment;
-    private bool _canCancel;
+    private readonly bool _isFirstAttempt;
+    private bool _mayHaveMemberFiles;
 
-    private PendingRestore(IDisk disk, StorageLock storageLock, MemberEnvironment environment)
+    private PendingRestore(IDisk disk, StorageLock storageLock, MemberEnvironment environment, bool isFirstAttempt)
     {
         _disk = disk;
         _directoryLock = storageLock;
         _environment = environment;
+        _isFirstAttempt = isFirstAttempt;
+        Import = new SnapshotImport(disk, environment.OpenHistoryStore);
     }
+
+    /// <summary>Receives the files of the backup.</summary>
+    public SnapshotImport Import { get; }
 
     /// <summary>The message for a directory that still contains the marker file.</summary>
     public static string FormatUnfinishedRestoreError(string path) =>
@@ -43,28 +50,37 @@ public sealed class PendingRestore : IDisposable
     /// <exception cref="StorageException">Another process uses the directory.</exception>
     public static PendingRestore Begin(IDisk disk, string path, MemberEnvironment environment)
     {
-        var restore = new PendingRestore(disk, StorageLock.Acquire(disk), environment);
+        var storageLock = StorageLock.Acquire(disk);
         try
         {
-            restore.CreateMarker(path);
-            return restore;
+            var isFirstAttempt = !disk.ListFiles().Contains(MarkerFileName);
+            if (isFirstAttempt)
+            {
+                CreateMarker(disk, path);
+            }
+            else
+            {
+                ClearEarlierAttempt(disk, environment);
+            }
+
+            disk.FlushDirectory();
+            return new PendingRestore(disk, storageLock, environment, isFirstAttempt);
         }
         catch
         {
-            restore.Dispose();
+            storageLock.Dispose();
             throw;
         }
     }
 
-    /// <summary>
-    /// Writes the member's files. First moves any existing files into a quarantine folder.
-    /// </summary>
+    /// <summary>Writes the member's snapshot, empty log and identity, and closes the history of the state.</summary>
     /// <param name="firstMember">
     /// The member that starts with the restored data. The other members join later with empty directories.
     /// </param>
     /// <param name="configuration">The result of <see cref="ClusterRestore.PrepareNewCluster"/>.</param>
     /// <param name="state">
-    /// The state that was passed to <see cref="ClusterRestore.PrepareNewCluster"/>.
+    /// The state that was passed to <see cref="ClusterRestore.PrepareNewCluster"/>. Its history must be in
+    /// <see cref="Import"/> or in memory.
     /// </param>
     /// <param name="walOptions">The options of the log, or null for the defaults.</param>
     public void WriteMemberFiles(
@@ -74,25 +90,35 @@ public sealed class PendingRestore : IDisposable
         WalOptions? walOptions = null
     )
     {
-        _canCancel = false;
-        var folder = MemberDirectory.NewQuarantineFolderName(_environment);
-        foreach (var name in _disk.ListFiles().Where(name => name is not (StorageLock.FileName or MarkerFileName)))
+        if (state.History.Store is null)
         {
-            _disk.QuarantineFile(name, folder);
+            Import.AttachHistory(state, []);
         }
 
-        _disk.FlushDirectory();
-        var random = (uint)_environment.NextRandom();
+        var entry = configuration.FindMember(firstMember)!;
+        var identity = new StorageIdentity(configuration.ClusterId, entry.Id);
+        var snapshot = SnapshotToSave.Capture(new LogIndex(1), new Term(ClusterRestore.SnapshotTerm), state);
+        StateFiles.Save(SnapshotStore.Open(_disk, identity), snapshot);
+        Import.Dispose();
+
+        // Opening the storage creates the log.
+        _mayHaveMemberFiles = true;
+        using var storage = MemberStorage.Open(
+            _disk,
+            identity,
+            walOptions ?? new WalOptions(),
+            (uint)_environment.NextRandom(),
+            modules: state.Modules,
+            openHistoryStore: _environment.OpenHistoryStore
+        );
+        if (storage.RecoveredState.HistoryDamage is { } damage)
+        {
+            throw new HistoryReadException(damage);
+        }
+
         MemberDirectory.SaveIdentity(
             _disk,
-            ClusterRestore.WriteDataDirectory(
-                _disk,
-                firstMember,
-                configuration,
-                state,
-                walOptions ?? new WalOptions(),
-                random
-            )
+            new DirectoryIdentity(entry.Id, entry.DirectoryId, configuration) { HasEverStarted = true }
         );
     }
 
@@ -104,41 +130,71 @@ public sealed class PendingRestore : IDisposable
     }
 
     /// <summary>
-    /// Cancels the restore by deleting the marker file and the lock file. Does nothing if the directory may already
-    /// contain restored data.
+    /// Deletes the files of a failed restore, unless it has begun to write the log. The marker of an earlier attempt
+    /// remains.
     /// </summary>
-    /// <returns>Whether the restore was canceled.</returns>
+    /// <returns>Whether the marker was deleted.</returns>
     public bool TryCancel()
     {
-        if (_canCancel)
+        if (_mayHaveMemberFiles)
+        {
+            return false;
+        }
+
+        Import.Dispose();
+        DeleteSnapshotFiles(_disk);
+        if (_isFirstAttempt)
         {
             _disk.DeleteFile(MarkerFileName);
             _disk.DeleteFile(StorageLock.FileName);
             _disk.FlushDirectory();
         }
 
-        return _canCancel;
+        return _isFirstAttempt;
     }
 
-    public void Dispose() => _directoryLock.Dispose();
-
-    private void CreateMarker(string path)
+    public void Dispose()
     {
-        var names = _disk.ListFiles();
-        if (!names.Contains(MarkerFileName))
-        {
-            var hasData = names.Any(name => name is not (StorageLock.FileName or MemberDirectory.IdentityFileName));
-            if (hasData || MemberDirectory.LoadIdentity(_disk) is { Configuration: not null })
-            {
-                throw new MemberInvariantException(
-                    $"{path} is in use: it already contains files. Restore into an empty directory."
-                );
-            }
+        Import.Dispose();
+        _directoryLock.Dispose();
+    }
 
-            _disk.CreateFile(MarkerFileName).Dispose();
-            _canCancel = true;
+    private static void CreateMarker(IDisk disk, string path)
+    {
+        var hasData = disk.ListFiles()
+            .Any(name => name is not (StorageLock.FileName or MemberDirectory.IdentityFileName));
+        if (hasData || MemberDirectory.LoadIdentity(disk) is { Configuration: not null })
+        {
+            throw new MemberInvariantException(
+                $"{path} is in use: it already contains files. Restore into an empty directory."
+            );
         }
 
-        _disk.FlushDirectory();
+        disk.CreateFile(MarkerFileName).Dispose();
+    }
+
+    /// <summary>Frees the space of a partial copy. Files that could belong to a member are only moved aside.</summary>
+    private static void ClearEarlierAttempt(IDisk disk, MemberEnvironment environment)
+    {
+        if (!WriteAheadLog.Exists(disk))
+        {
+            DeleteSnapshotFiles(disk);
+        }
+
+        var folder = MemberDirectory.NewQuarantineFolderName(environment);
+        foreach (var name in disk.ListFiles().Where(name => name is not (StorageLock.FileName or MarkerFileName)))
+        {
+            disk.QuarantineFile(name, folder);
+        }
+    }
+
+    private static void DeleteSnapshotFiles(IDisk disk)
+    {
+        foreach (var name in disk.ListFiles().Where(IDisk.IsSnapshotFile))
+        {
+            disk.DeleteFile(name);
+        }
+
+        disk.FlushDirectory();
     }
 }

@@ -6,7 +6,7 @@ namespace Ordo.Replication;
 /// <summary>Decides whether a member that does not vote has enough memory for the cluster's data.</summary>
 /// <remarks>
 /// The capacity of a member is the largest memory budget that fits in its heap. A voter needs no such check, because
-/// its <see cref="MemoryBudgetProposer"/> keeps the budget within its capacity.
+/// its <see cref="BudgetProposer"/> keeps the budget within its capacity.
 /// </remarks>
 internal static class MemberCapacity
 {
@@ -20,15 +20,15 @@ internal static class MemberCapacity
             return null;
         }
 
-        var heapMebibytes = Math.Ceiling(MemoryBudget.ToHeapSize(quotas.BudgetBytes) / MiB);
+        var heapMebibytes = Math.Ceiling(MemoryBudget.ToHeapSize(quotas.Memory.Bytes) / MiB);
         return $"Member {member} has too little memory. It supports a memory budget of {capacity / MiB:N0} MiB, and "
-            + $"the cluster already uses {quotas.TotalUsedBytes / MiB:N0} of {quotas.BudgetBytes / MiB:N0} MiB. "
+            + $"the cluster already uses {quotas.Memory.UsedBytes / MiB:N0} of {quotas.Memory.Bytes / MiB:N0} MiB. "
             + $"Restart the member with more memory. The whole budget needs a heap of {heapMebibytes:N0} MiB.";
     }
 
     /// <summary>Returns the capacity below which a learner cannot hold the data.</summary>
     public static long GetMinimum(IQuotasView quotas) =>
-        Math.Min(quotas.TotalUsedBytes, MemoryBudget.GetRequiredBytes(quotas));
+        Math.Min(quotas.Memory.UsedBytes, MemoryBudget.GetRequiredBytes(quotas));
 
     /// <summary>Returns why a learner must stop, or null if it can still hold the data.</summary>
     public static string? CheckCanContinue(MemberId member, long capacity, long minimum) =>

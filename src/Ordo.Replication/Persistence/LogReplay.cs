@@ -107,4 +107,8 @@ public sealed record RecoveredState(
     OrdoState StateMachineState,
     IncarnationRecord IncarnationRecord,
     MemberMetadata Metadata
-);
+)
+{
+    /// <summary>Why the history could not be opened, or null. Every read of such a history fails.</summary>
+    public string? HistoryDamage { get; init; }
+}

@@ -13,16 +13,20 @@ namespace Ordo.Replication;
 public sealed class MemberStorage : IDisposable
 {
     /// <summary>
-    /// The number of bytes that the background file verification (scrub) reads in one batch. With one batch every two
+    /// The fewest bytes that the background file verification (scrub) reads in one batch. With one batch every two
     /// seconds, it reads 1 MiB per second.
     /// </summary>
-    private const int ScrubBatchBytes = 2 * 1024 * 1024;
+    private const int MinScrubBatchBytes = 2 * 1024 * 1024;
+
+    /// <summary>A large snapshot gets larger batches, so that verifying it takes about six hours.</summary>
+    private const int MaxScrubBatchesPerSnapshot = 10_000;
 
     /// <summary>The scrub uses small reads, so that it does not delay a flush for long.</summary>
     private const int ScrubBufferBytes = 64 * 1024;
 
     private readonly IDisk _disk;
     private readonly ModuleSet _modules;
+    private readonly HistoryStoreFactory _openHistoryStore;
     private readonly WriteAheadLog _wal;
     private readonly SparseLogIndex _logIndex = new();
     private readonly int _maxRecordPayloadBytes;
@@ -35,6 +39,9 @@ public sealed class MemberStorage : IDisposable
     private IEnumerator<int>? _scrubEnumerator;
     private byte[]? _scrubBuffer;
 
+    // There are two from the installation of a snapshot until the member has chosen between the states.
+    private volatile IHistoryStore[] _historyStores = [];
+
     private MemberStorage(
         IDisk disk,
         StorageIdentity identity,
@@ -42,10 +49,12 @@ public sealed class MemberStorage : IDisposable
         uint random,
         ulong baseIncarnation,
         ModuleSet modules,
-        string adminTokenHash
+        string adminTokenHash,
+        HistoryStoreFactory openHistoryStore
     )
     {
         _modules = modules;
+        _openHistoryStore = openHistoryStore;
         _disk = disk;
         _maxRecordPayloadBytes = options.MaxPayloadBytes;
 
@@ -102,7 +111,8 @@ public sealed class MemberStorage : IDisposable
         uint random,
         ulong baseIncarnation = 0,
         ModuleSet? modules = null,
-        string adminTokenHash = ""
+        string adminTokenHash = "",
+        HistoryStoreFactory? openHistoryStore = null
     )
     {
         var storage = new MemberStorage(
@@ -112,7 +122,8 @@ public sealed class MemberStorage : IDisposable
             random,
             baseIncarnation,
             modules ?? OrdoModules.Default,
-            adminTokenHash
+            adminTokenHash,
+            openHistoryStore ?? SimpleHistoryStore.Open
         );
         var raftState = storage.RecoveredState.RaftState;
         var last =
@@ -143,11 +154,21 @@ public sealed class MemberStorage : IDisposable
         // A member starts its log at the snapshot. What it had retained for peers could fill the disk.
         while (storage.ReleaseOldestSegment(raftState.SnapshotIndex)) { }
 
-        return storage;
+        try
+        {
+            storage.RecoverHistory(storage.RecoveredState.StateMachineState);
+            return storage;
+        }
+        catch
+        {
+            storage.Dispose();
+            throw;
+        }
     }
 
     /// <summary>Reads the latest snapshot and the log entries after it, without changing the directory.</summary>
-    public static (OrdoState State, ReadOnlyMemory<RaftEntry> Entries) Read(
+    /// <remarks>The state has no history store yet. Attach one before applying the entries.</remarks>
+    public static (OrdoState State, ReadOnlyMemory<RaftEntry> Entries, SnapshotStore Snapshots) Read(
         IDisk disk,
         StorageIdentity identity,
         string adminTokenHash
@@ -161,7 +182,7 @@ public sealed class MemberStorage : IDisposable
             replay.ReplayRecord(DecodeRecord(record.RecordNumber, record.Payload));
         }
 
-        return (state, replay.BuildRaftState(identity.Member).Entries);
+        return (state, replay.BuildRaftState(identity.Member).Entries, snapshots);
     }
 
     /// <summary>
@@ -244,7 +265,12 @@ public sealed class MemberStorage : IDisposable
         _scrubEnumerator = null;
         try
         {
-            for (var read = 0; read < ScrubBatchBytes; read += progress.Current)
+            Snapshots.VerifyFilesExist();
+            var batchBytes = Math.Max(
+                MinScrubBatchBytes,
+                (Snapshots.Latest?.TotalBytes ?? 0) / MaxScrubBatchesPerSnapshot
+            );
+            for (var read = 0L; read < batchBytes; read += progress.Current)
             {
                 if (!progress.MoveNext())
                 {
@@ -258,7 +284,7 @@ public sealed class MemberStorage : IDisposable
         {
             // The file was probably deleted because it is obsolete. The next pass checks the remaining files.
         }
-        catch (CorruptFileException exception) when (!_disk.ListFiles().Contains(exception.FileName))
+        catch (CorruptFileException exception) when (IsObsolete(exception.FileName))
         {
             // This is not real corruption. The file was removed from the log during the read, and may have been
             // overwritten as a new segment.
@@ -268,32 +294,59 @@ public sealed class MemberStorage : IDisposable
             _wal.MarkSegmentCorrupt(exception.FileName);
             throw;
         }
+        finally
+        {
+            if (_scrubEnumerator is null)
+            {
+                progress.Dispose();
+            }
+        }
     }
+
+    /// <inheritdoc cref="IHistoryStore.ReclaimSpace"/>
+    public bool ReclaimHistorySpace() => _historyStores is [var store] && store.ReclaimSpace();
 
     /// <summary>Verifies a state against its hash to detect memory corruption, and saves it as a snapshot.</summary>
     public void SaveSnapshot(SnapshotToSave snapshot, CancellationToken stop = default)
     {
         if (IsCoveredBySnapshot(snapshot.IsRepair ? snapshot.Index + 1 : snapshot.Index))
         {
-            // A peer's snapshot was installed while this job was queued. That snapshot is at least as new.
+            // A peer's snapshot was installed while this job was queued. That snapshot is at least as new. The member
+            // may continue with its own state, so its tails must still leave the memory.
             snapshot.StateSnapshot.VerifyContentHash();
+            StateFiles.SaveHistory(Snapshots, snapshot.History, stop);
             return;
         }
 
-        Snapshots.Save(snapshot.Index.Value, snapshot.Term.Value, writer => snapshot.StateSnapshot.WriteTo(chunk =>
-            {
-                stop.ThrowIfCancellationRequested();
-                writer.Write(chunk);
-            }));
+        StateFiles.Save(Snapshots, snapshot, stop);
     }
 
     /// <summary>Loads a snapshot that has been received completely, and makes it the latest one.</summary>
     public OrdoState InstallIncomingSnapshot(CancellationToken stop = default)
     {
         // Load it first, so that a snapshot which this version cannot read never replaces a valid one.
-        var state = LoadState(Snapshots, Snapshots.Incoming!.StateFile, _modules, stop);
-        Snapshots.CompleteReceive();
-        return state;
+        var state = StateFiles.Load(Snapshots, Snapshots.Incoming!.StateFile, _modules, stop);
+        AttachHistoryStore(state, Snapshots.Incoming);
+        try
+        {
+            Snapshots.CompleteReceive();
+            return state;
+        }
+        catch (DiskFullException)
+        {
+            CloseHistoryStore(state.History.Store);
+            throw;
+        }
+    }
+
+    /// <summary>Closes the store of a state that is no longer used. Call it on the thread that saves.</summary>
+    public void CloseHistoryStore(IHistoryReader? reader)
+    {
+        if (reader is IHistoryStore store)
+        {
+            _historyStores = [.. _historyStores.Where(other => other != store)];
+            store.Dispose();
+        }
     }
 
     /// <summary>
@@ -338,6 +391,7 @@ public sealed class MemberStorage : IDisposable
     {
         _scrubEnumerator?.Dispose();
         _wal.Dispose();
+        Array.ForEach(_historyStores, CloseHistoryStore);
     }
 
     private static LogRecord DecodeRecord(ulong number, ReadOnlyMemory<byte> payload) =>
@@ -348,33 +402,35 @@ public sealed class MemberStorage : IDisposable
         );
 
     /// <summary>Loads the latest snapshot, or returns the initial state if no snapshot exists.</summary>
-    private static OrdoState LoadLatestState(SnapshotStore snapshots, ModuleSet modules, string adminTokenHash)
-    {
-        if (snapshots.Latest is not { StateFile: var file })
-        {
-            return OrdoState.CreateInitial(modules, adminTokenHash);
-        }
+    private static OrdoState LoadLatestState(SnapshotStore snapshots, ModuleSet modules, string adminTokenHash) =>
+        snapshots.Latest is { } latest
+            ? StateFiles.Load(snapshots, latest.StateFile, modules)
+            : OrdoState.CreateInitial(modules, adminTokenHash);
 
-        snapshots.Verify(file);
-        return LoadState(snapshots, file, modules, CancellationToken.None);
+    private void RecoverHistory(OrdoState state)
+    {
+        try
+        {
+            AttachHistoryStore(state, Snapshots.Latest);
+        }
+        catch (HistoryReadException damage)
+        {
+            state.History.AttachStore(new DamagedHistoryStore(damage.Message));
+            _recoveredState = RecoveredState with { HistoryDamage = damage.Message };
+        }
     }
 
-    private static OrdoState LoadState(
-        SnapshotStore snapshots,
-        SnapshotFile file,
-        ModuleSet modules,
-        CancellationToken stop
-    )
+    private void AttachHistoryStore(OrdoState state, SnapshotManifest? manifest)
     {
-        var loader = new StateSnapshotLoader(modules);
-        foreach (var bytes in snapshots.Read(file))
-        {
-            stop.ThrowIfCancellationRequested();
-            loader.LoadChunk(bytes.Span);
-        }
-
-        return loader.Complete();
+        var store = _openHistoryStore(Snapshots, manifest?.HistoryFiles ?? []);
+        _historyStores = [.. _historyStores, store];
+        state.History.AttachStore(store);
+        var history = state.FreezeHistory();
+        store.SetRetention(history.Retention, history.Counts);
     }
+
+    private bool IsObsolete(string path) =>
+        !_disk.ListFiles().Contains(path) && Snapshots.Latest?.Files.Any(file => file.Path == path) != true;
 
     private bool IsCoveredBySnapshot(LogIndex index) => Snapshots.Latest?.LastIncludedIndex >= index.Value;
 

@@ -1,4 +1,5 @@
 using Ordo.Raft;
+using Ordo.StateMachine;
 using Ordo.Storage;
 
 namespace Ordo.Replication;
@@ -37,6 +38,16 @@ public sealed class SnapshotJobFactory(
         {
             yield return () => report(Store(reply));
         }
+
+        foreach (var store in effects.HistoryStoresToClose)
+        {
+            yield return () => storage.CloseHistoryStore(store);
+        }
+
+        if (effects.HistoryStoresToClose.Count > 0 || (effects.ShouldScrub && storage.Snapshots.HasReleasedFiles))
+        {
+            yield return storage.Snapshots.DeleteUnusedFiles;
+        }
     }
 
     /// <summary>
@@ -52,6 +63,11 @@ public sealed class SnapshotJobFactory(
             yield return () =>
             {
                 ReadOrReportCorruption(storage.ScrubNextBatch);
+                if (storage.ReclaimHistorySpace())
+                {
+                    report(new SnapshotDueInput());
+                }
+
                 _isScrubbing = false;
             };
         }
@@ -74,13 +90,17 @@ public sealed class SnapshotJobFactory(
 
     /// <summary>
     /// Reads from a file, and notifies the member if the file is corrupt. The member then saves a new snapshot from
-    /// memory, which any peer that was waiting for the file fetches instead.
+    /// memory, which any peer that was waiting for the file fetches instead. Damaged history needs a peer's copy.
     /// </summary>
     private void ReadOrReportCorruption(Action read)
     {
         try
         {
             read();
+        }
+        catch (CorruptSnapshotException exception) when (exception.IsHistory)
+        {
+            report(new HistoryDamagedInput(exception.MessageWithoutAdvice));
         }
         catch (CorruptFileException exception)
         {
@@ -98,6 +118,13 @@ public sealed class SnapshotJobFactory(
         {
             // The log is kept until a later snapshot succeeds.
             report(new SnapshotSavedInput(snapshot.Index, Succeeded: false));
+            return;
+        }
+        catch (HistoryReadException damage)
+        {
+            storage.Snapshots.DeleteUnusedFiles();
+            report(new HistoryDamagedInput(damage.Message));
+            report(new SnapshotSavedInput(snapshot.Index, Succeeded: false) { IsHistoryDamaged = true });
             return;
         }
 
@@ -132,15 +159,16 @@ public sealed class SnapshotJobFactory(
         {
             switch (reply)
             {
+                // A snapshot at the same index repairs a damaged history.
                 case ManifestReply { Manifest: var manifest }
-                    when manifest.LastIncludedIndex > (snapshots.Latest?.LastIncludedIndex ?? 0):
+                    when manifest.LastIncludedIndex >= (snapshots.Latest?.LastIncludedIndex ?? 1):
                     snapshots.BeginReceive(manifest);
                     return ContinueOrInstall(isRestart: previous?.Files.SequenceEqual(manifest.Files) == false);
                 case ChunkReply data when previous is not null:
                     snapshots.WriteChunk(data.Chunk, data.Bytes.Span);
                     return ContinueOrInstall(isRestart: false);
                 default:
-                    // A snapshot of this member has overtaken the incoming one, or has needed its space.
+                    // A snapshot of this member has overtaken the incoming one.
                     return new SnapshotDiscardedInput(IsDiskFull: false);
             }
         }
@@ -149,12 +177,18 @@ public sealed class SnapshotJobFactory(
             snapshots.DiscardUnfinishedSnapshots();
             return new SnapshotDiscardedInput(IsDiskFull: true);
         }
+        catch (Exception damage) when (damage is HistoryReadException or CorruptSnapshotException)
+        {
+            snapshots.DiscardUnfinishedSnapshots();
+            var summary = (damage as CorruptSnapshotException)?.MessageWithoutAdvice ?? damage.Message;
+            return new SnapshotDiscardedInput(IsDiskFull: false, summary);
+        }
     }
 
     private MemberInput ContinueOrInstall(bool isRestart)
     {
         var manifest = storage.Snapshots.Incoming!;
-        if (storage.Snapshots.FindMissingChunk() is { } missing)
+        if (storage.Snapshots.FindMissingChunk(stop) is { } missing)
         {
             var progress = new SnapshotTransferProgress(storage.Snapshots.ReceivedBytes, manifest.TotalBytes);
             return new SnapshotReplyStoredInput(missing, progress, isRestart);

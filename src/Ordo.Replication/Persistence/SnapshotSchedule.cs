@@ -5,12 +5,12 @@ namespace Ordo.Replication;
 
 /// <summary>Decides when a member saves its next snapshot.</summary>
 /// <remarks>
-/// A snapshot writes the whole state. The log may therefore grow in proportion to the state, which keeps the cost per
+/// A snapshot writes the working state. The log may therefore grow in proportion to that, which keeps the cost per
 /// command constant. However, replaying the log after a crash is much slower than loading a snapshot. A snapshot is
 /// therefore also due after a fixed number of bytes or a fixed amount of work. For a very large state, those two limits
 /// grow with the state too, and so does the time of a restart.
 /// </remarks>
-/// <param name="minBytes">How much the log must grow before <see cref="IsDue"/> is true.</param>
+/// <param name="minBytes">The interval for a small state, in bytes of the log or of the history's tail.</param>
 internal sealed class SnapshotSchedule(MemberId self, long minBytes)
 {
     private const long QuicklyReplayedBytes = 256L * 1024 * 1024;
@@ -26,11 +26,30 @@ internal sealed class SnapshotSchedule(MemberId self, long minBytes)
 
     private const int MinOverdueSeconds = 10;
 
+    /// <summary>Lets the default interval end after about two seconds of work, such as reads of the disk.</summary>
+    private const int WorkPerIntervalByte = 120;
+
+    /// <summary>The tails together then need at most as much memory as a large working state.</summary>
+    private const int StateBytesPerTailByte = 2;
+
+    /// <summary>Each failed snapshot can leave a frozen tail, which every lookup must search.</summary>
+    private const int MaxFrozenTails = 4;
+
+    // Deleted history waits this long for a snapshot, or longer if these snapshots would use more bandwidth.
+    private const int MinReclaimSeconds = 30;
+    private const int ReclaimBytesPerSecond = 8 * 1024 * 1024;
+
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
+
     private long _replayWork;
     private Instant? _unsavedSince;
+    private Instant? _deletedSince;
 
     /// <summary>The size of the entries that were applied since the last snapshot.</summary>
     public long AppliedBytes { get; private set; }
+
+    /// <summary>When to repeat the last snapshot, or null unless it has failed.</summary>
+    public Instant? RetryAt { get; private set; }
 
     public void OnApplied(int entryBytes, Instant now)
     {
@@ -42,11 +61,14 @@ internal sealed class SnapshotSchedule(MemberId self, long minBytes)
     /// <summary>Counts an increase of <see cref="OrdoState.WorkDone"/>, which a replay would repeat.</summary>
     public void CountWork(long work) => _replayWork += work;
 
-    public void OnSnapshotFailed(Instant now) => _unsavedSince ??= now;
+    public void OnSnapshotEnded(bool succeeded, Instant now) => RetryAt = succeeded ? null : now + RetryDelay;
+
+    public void OnHistoryDeleted(Instant now) => _deletedSince ??= now;
 
     public void Reset()
     {
         _unsavedSince = null;
+        _deletedSince = null;
         AppliedBytes = 0;
         _replayWork = 0;
     }
@@ -55,7 +77,27 @@ internal sealed class SnapshotSchedule(MemberId self, long minBytes)
     {
         var maxBytes = Math.Clamp(QuicklyReplayedBytes, stateBytes / StateBytesPerLogByte, stateBytes);
         var maxWork = Math.Max(QuicklyReplayedWork, stateBytes * ReplayWorkPerStateByte);
-        return AppliedBytes >= minBytes && (AppliedBytes >= Stagger(maxBytes) || _replayWork >= Stagger(maxWork));
+        var hasIntervalPassed = Math.Max(AppliedBytes, _replayWork / WorkPerIntervalByte) >= minBytes;
+        return hasIntervalPassed && (AppliedBytes >= Stagger(maxBytes) || _replayWork >= Stagger(maxWork));
+    }
+
+    /// <summary>Returns whether the store must take the tail, or learn which items it may drop.</summary>
+    public bool IsDueForHistory(HistoryLayers history, long stateBytes, Instant now) =>
+        history.TailBytes >= GetTailLimit(stateBytes)
+        || IsHistoryFull(history, stateBytes)
+        || now - _deletedSince >= TimeSpan.FromSeconds(Math.Max(MinReclaimSeconds, stateBytes / ReclaimBytesPerSecond));
+
+    /// <summary>Returns whether applying must pause until a snapshot has moved history from memory to disk.</summary>
+    public bool IsHistoryFull(HistoryLayers history, long stateBytes)
+    {
+        var frozen = history.FrozenTails;
+        var bytes = history.TailBytes;
+        for (var i = 0; i < frozen.Count; i++)
+        {
+            bytes += frozen[i].Items.SizeBytes;
+        }
+
+        return frozen.Count >= MaxFrozenTails || bytes / 2 >= GetTailLimit(stateBytes);
     }
 
     /// <summary>
@@ -67,6 +109,8 @@ internal sealed class SnapshotSchedule(MemberId self, long minBytes)
         var maxSeconds = Math.Max(MinOverdueSeconds, stateBytes / OverdueBytesPerSecond);
         return _unsavedSince is { } since && now - since >= TimeSpan.FromSeconds(Stagger(maxSeconds));
     }
+
+    private long GetTailLimit(long stateBytes) => Math.Max(minBytes, Stagger(stateBytes / StateBytesPerTailByte));
 
     /// <summary>
     /// Gives members with consecutive IDs different fractions of a limit, from 9/16 to 16/16. They then rarely write a

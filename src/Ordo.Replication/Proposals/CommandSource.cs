@@ -36,7 +36,7 @@ internal readonly record struct CommandSource(ulong UserId, CommandClass Class)
         var command = input.Command;
         if (input.Principal == Principal.System)
         {
-            if (command is RaiseFeatureLevelCommand or SetMemoryBudgetCommand)
+            if (command is RaiseFeatureLevelCommand or SetBudgetsCommand)
             {
                 return new CommandSource(SystemUserId, CommandClass.Prerequisite);
             }

@@ -269,15 +269,8 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
             }
 
             // A client concludes from ResponseDiscarded that this attempt was not executed, which may be false here.
-            if (
-                state.TryFindStoredResult(
-                    covered.Input.SessionRequestId,
-                    covered.Input.Command,
-                    covered.Input.Principal,
-                    out var result
-                )
-                && result.Status != CommandStatus.ResponseDiscarded
-            )
+            var stored = FindStoredResult(covered.Input, state, effects);
+            if (stored is { Status: not CommandStatus.ResponseDiscarded } result)
             {
                 effects.CommandResults.Add((covered.Input.Callback, result, state.Position));
             }
@@ -358,6 +351,23 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
     /// </summary>
     private static long GetWindowShare(SourceQueue queue, long window) =>
         Math.Min(queue.FirstWork, window - (window / 4));
+
+    private static CommandResult? FindStoredResult(SubmitCommandInput input, OrdoState state, MemberEffects effects)
+    {
+        try
+        {
+            if (state.TryFindStoredResult(input.SessionRequestId, input.Command, input.Principal, out var result))
+            {
+                return result;
+            }
+        }
+        catch (HistoryReadException damage)
+        {
+            effects.HistoryDamage = damage.Message;
+        }
+
+        return null;
+    }
 
     private void ResendFrom(ulong commandNumber)
     {

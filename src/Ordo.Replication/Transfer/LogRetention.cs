@@ -22,7 +22,7 @@ internal sealed class LogRetention(LogIndex snapshotIndex)
 
     public bool HasRetainedEntries => _snapshots.Count > 0;
 
-    /// <summary>Returns how many bytes are worth retaining.</summary>
+    /// <summary>Returns how many bytes are worth retaining for a state, whose size includes its history.</summary>
     /// <remarks>
     /// When a transfer starts, the log after its snapshot can already be as large as the state. On a link that is twice
     /// as fast as the writes, the log grows by as much again until the receiver has both. A peer that is even further

@@ -119,6 +119,9 @@ internal static class ProtobufMapper
             MaxBudgetBytes = status.MaxBudgetBytes,
             FlushTimeMicroseconds = uint.CreateSaturating(status.FlushTime.TotalMicroseconds),
             MinCapacityBytes = status.MinCapacityBytes,
+            MaxDiskBudgetBytes = status.MaxDiskBudgetBytes,
+            IsAwaitingRepair = status.IsAwaitingRepair,
+            Term = status.Term.Value,
             Problem = status.Problem ?? "",
             StoredIndex = status.StoredIndex.Value,
             SnapshotTransfer = status.SnapshotTransfer is var (received, total)
@@ -135,7 +138,9 @@ internal static class ProtobufMapper
 
         var transfer = message.SnapshotTransfer;
         var isTransferInvalid = transfer?.ReceivedBytes < 0 || transfer?.ReceivedBytes > transfer?.TotalBytes;
-        if (!MemoryBudget.IsValid(message.MaxBudgetBytes) || message.StoredIndex < 0 || isTransferInvalid)
+        var areBudgetsValid =
+            MemoryBudget.IsValid(message.MaxBudgetBytes) && DiskBudget.IsValid(message.MaxDiskBudgetBytes);
+        if (!areBudgetsValid || message.StoredIndex < 0 || message.Term < 0 || isTransferInvalid)
         {
             return null;
         }
@@ -151,6 +156,9 @@ internal static class ProtobufMapper
         )
         {
             MinCapacityBytes = message.MinCapacityBytes,
+            MaxDiskBudgetBytes = message.MaxDiskBudgetBytes,
+            IsAwaitingRepair = message.IsAwaitingRepair,
+            Term = new Term(message.Term),
             Problem = message.Problem.Length == 0 ? null : message.Problem,
             StoredIndex = new LogIndex(message.StoredIndex),
             SnapshotTransfer = transfer is null ? null : new(transfer.ReceivedBytes, transfer.TotalBytes),

@@ -10,10 +10,10 @@ namespace Ordo.Server.Features;
 /// </summary>
 internal static class CommandErrors
 {
-    public static OperationError FromResult(in CommandResult result, Command command, BudgetLimit? budget = null)
+    public static OperationError FromResult(in CommandResult result, Command command, BudgetLimits? budgets = null)
     {
         var name = command.TargetName;
-        var error = FindCommon(result, command, name, budget)
+        var error = FindCommon(result, command, name, budgets)
             ?? UserErrors.Find(result, command)
             ?? SessionErrors.Find(result, command)
             ?? SequenceErrors.Find(result, command, name)
@@ -31,14 +31,14 @@ internal static class CommandErrors
         in CommandResult result,
         Command command,
         string name,
-        BudgetLimit? budget
+        BudgetLimits? budgets
     ) =>
         result.Status switch
         {
             CommandStatus.FeatureLevelTooLow => OperationError.Unavailable(
                 "This request needs a feature that the cluster has not enabled yet. Retry in a moment."
             ),
-            CommandStatus.QuotaExceeded => Quota(result.GetPayload<ExceededQuota>(), budget),
+            CommandStatus.QuotaExceeded => Quota(result.GetPayload<ExceededQuota>(), budgets),
             CommandStatus.ConfigurationMismatch => new(
                 OrdoErrorCode.ConfigurationMismatch,
                 DescribeMismatch(result, command, name)
@@ -46,12 +46,12 @@ internal static class CommandErrors
             _ => null,
         };
 
-    private static OperationError Quota(ExceededQuota exceeded, BudgetLimit? budget) =>
+    private static OperationError Quota(ExceededQuota exceeded, BudgetLimits? budgets) =>
         new(
             exceeded.Resource == QuotaResource.Responses
                 ? OrdoErrorCode.ResponseQuotaExceeded
                 : OrdoErrorCode.QuotaExceeded,
-            QuotaAdvice.FormatRejection(exceeded, budget)
+            QuotaAdvice.FormatRejection(exceeded, budgets)
         );
 
     private static string DescribeMismatch(in CommandResult result, Command? command, string name)

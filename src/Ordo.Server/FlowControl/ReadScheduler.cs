@@ -32,7 +32,7 @@ internal sealed class ReadScheduler(TimeProvider clock, Action wakeEventLoop)
         SynchronizationContext.Current is Flow flow ? new ScheduledRead(this, flow, read) : read;
 
     /// <summary>Runs the reads for one step, and requests another step if time runs out.</summary>
-    public void RunReads(IStateView state)
+    public void RunReads(IStateView state, MemberEffects effects)
     {
         long? startedAt = null;
         while (TakeRunnableFlow() is var (flow, reads))
@@ -41,7 +41,7 @@ internal sealed class ReadScheduler(TimeProvider clock, Action wakeEventLoop)
             var hasTime = true;
             while (hasTime && reads.TryDequeue(out var read))
             {
-                read.OnReadReady(state);
+                effects.RunRead(read, state);
                 hasTime = clock.GetElapsedTime(startedAt.Value) < TimePerStep;
             }
 

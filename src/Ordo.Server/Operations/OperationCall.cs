@@ -99,7 +99,7 @@ internal sealed class OperationCall(OperationHost host, Caller caller, DateTime 
 
         return result.Status == CommandStatus.Ok
             ? result
-            : CommandErrors.FromResult(result, command, Member.Metrics.Features.Budget);
+            : CommandErrors.FromResult(result, command, Member.Metrics.Features.Budgets);
     }
 
     /// <summary>

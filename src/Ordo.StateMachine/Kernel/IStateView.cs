@@ -26,10 +26,11 @@ public interface IStateView
     /// <summary>The <see cref="FeatureLevel"/> that the cluster has enabled.</summary>
     int ClusterFeatureLevel { get; }
 
-    /// <summary>
-    /// The number of idempotency keys outside register entries, including expired ones that have not been removed yet.
-    /// </summary>
-    int IdempotencyKeyCount { get; }
+    /// <summary>The size of the history. An expired key counts for up to an eighth of its retention.</summary>
+    HistoryCounts HistoryCounts { get; }
+
+    /// <summary>The cluster time from which a command would free expired keys, or null if no key expires.</summary>
+    long? NextKeyExpiryAtMs { get; }
 
     IAccessView AccessControl { get; }
 

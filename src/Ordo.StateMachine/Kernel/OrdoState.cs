@@ -27,7 +27,7 @@ public sealed class OrdoState : IStateView
     private readonly ByteWriter _scratch = new();
     private readonly CoreModule _core;
     private readonly QuotaTable _quotas;
-    private readonly IdempotencyKeyStore _idempotencyKeys;
+    private readonly HistoryModule _history;
     private readonly SessionTable _sessions;
     private readonly AccessTable _access;
     private readonly StateModule[] _modules;
@@ -48,12 +48,13 @@ public sealed class OrdoState : IStateView
         Modules = modules;
         _core = new CoreModule(_tracker, modules.MaxFeatureLevel);
         _quotas = new QuotaTable(_tracker, limits);
-        _idempotencyKeys = new IdempotencyKeyStore(_tracker, limits, _quotas);
+        _history = new HistoryModule(_tracker, limits, _core);
         _sessions = new SessionTable(_tracker, limits, _quotas, Registry.Results);
         _access = new AccessTable(_tracker, _sessions);
 
-        var services = new ModuleServices(_tracker, limits, _quotas, _idempotencyKeys, _access);
-        _modules = [_core, _quotas, _access, _sessions, .. modules.CreateModules(services)];
+        var keys = new IdempotencyKeyStore(_history, _quotas);
+        var services = new ModuleServices(_tracker, limits, _quotas, _history, keys, _access);
+        _modules = [_core, _quotas, _history, _access, _sessions, .. modules.CreateModules(services)];
         Array.ForEach(_modules, Registry.AddModule);
     }
 
@@ -73,7 +74,18 @@ public sealed class OrdoState : IStateView
     public int ClusterFeatureLevel => _core.ClusterFeatureLevel;
 
     /// <inheritdoc/>
-    public int IdempotencyKeyCount => _idempotencyKeys.TotalKeyCount;
+    public HistoryCounts HistoryCounts => _history.Counts;
+
+    /// <inheritdoc/>
+    public long? NextKeyExpiryAtMs => _history.NextExpiryAtMs;
+
+    /// <summary>Where the register entries and idempotency keys are. A <see cref="StateSnapshot"/> omits them.</summary>
+    public HistoryLayers History => _history.Layers;
+
+    /// <summary>The part of the used memory budget that a <see cref="StateSnapshot"/> contains.</summary>
+    public long WorkingStateBytes =>
+        Quotas.Memory.UsedBytes
+        - ((HistoryCounts.PermanentKeys + HistoryCounts.ExpiringKeys) * UsageBucket.IndexBytesPerKey);
 
     /// <inheritdoc/>
     public IAccessView AccessControl => _access;
@@ -119,6 +131,7 @@ public sealed class OrdoState : IStateView
     /// <param name="entry">The encoded command.</param>
     /// <param name="events">The list to which the events of the command are appended, or null.</param>
     /// <exception cref="MalformedCommandException">The bytes are not a valid command. Nothing changed.</exception>
+    /// <exception cref="HistoryReadException">The command may be half applied. Discard the state.</exception>
     public ApplyResult Apply(ReadOnlySpan<byte> entry, List<StateEvent>? events = null)
     {
         WorkDoneBeforeLastCommand = WorkDone;
@@ -256,12 +269,19 @@ public sealed class OrdoState : IStateView
     /// <inheritdoc/>
     public StateSnapshot CreateSnapshot() => new(this);
 
+    /// <summary>Captures the history that must be saved with a snapshot of the current state.</summary>
+    public HistoryUpdate FreezeHistory() => _history.Freeze();
+
+    /// <summary>
+    /// Reads all records and permanent keys, and compares them with their counts and hashes in the working state. This
+    /// finds any that are missing or changed, such as the key of a register entry.
+    /// </summary>
+    /// <param name="onProgress">Receives the number of items that have been read, after each item.</param>
+    /// <exception cref="HistoryReadException">The history is damaged or incomplete.</exception>
+    public void VerifyHistory(Action<long>? onProgress = null) => _history.Verify(onProgress);
+
     /// <summary>Completes a state after all records of its snapshot have been loaded.</summary>
-    internal void FinishLoading()
-    {
-        _idempotencyKeys.FinishLoading();
-        Array.ForEach(_modules, static module => module.FinishLoading());
-    }
+    internal void FinishLoading() => Array.ForEach(_modules, static module => module.FinishLoading());
 
     private bool TryFindStoredResults(BatchCommand batch, Principal principal, out CommandResult result)
     {
@@ -319,7 +339,6 @@ public sealed class OrdoState : IStateView
 
     private CommandResult ExecuteCommand(Principal sender, in EncodedCommand command, CommandContext context)
     {
-        _idempotencyKeys.RemoveExpired(context.ClusterTimeMs);
         foreach (var module in _modules)
         {
             module.RemoveExpired(context);

@@ -11,6 +11,7 @@ internal sealed class WorkMeter
     private const int WorkPerRecord = 256;
     private const int WorkPerScannedItem = 32;
     private const int WorkPerParsedByte = 8;
+    private const int WorkPerDiskRead = 20_000;
 
     public long Total { get; private set; }
 
@@ -22,6 +23,9 @@ internal sealed class WorkMeter
 
     /// <summary>Counts bytes that were encoded, decoded or validated.</summary>
     public void CountParsing(long byteCount) => Total += byteCount * WorkPerParsedByte;
+
+    /// <summary>Counts a read of the history that may have reached the disk.</summary>
+    public void CountDiskRead() => Total += WorkPerDiskRead;
 
     /// <summary>Counts bytes that were hashed or copied.</summary>
     public void CountBytes(long count) => Total += count;

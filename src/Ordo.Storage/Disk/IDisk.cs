@@ -25,6 +25,9 @@ public interface IDisk
     /// </summary>
     long FreeBytes { get; }
 
+    /// <summary>The size of the volume in bytes.</summary>
+    long TotalBytes { get; }
+
     /// <summary>Returns the names of all files in ordinal order.</summary>
     IReadOnlyList<string> ListFiles();
 
@@ -93,4 +96,11 @@ public interface IDiskFile : IDisposable
 
 /// <summary>The disk is full, or the user's disk quota is exhausted.</summary>
 public sealed class DiskFullException(string file, Exception? inner = null)
-    : IOException($"No space left on the disk for '{file}'.", inner);
+    : IOException($"No space left on the disk for '{file}'.", inner)
+{
+    private const int WindowsDiskFullHResult = unchecked((int)0x80070070);
+
+    /// <summary>Returns whether a failure of the file system means that the disk is full.</summary>
+    public static bool IsDiskFull(IOException failure) =>
+        failure is DiskFullException or { HResult: WindowsDiskFullHResult } || Libc.IsDiskFull(failure.HResult);
+}

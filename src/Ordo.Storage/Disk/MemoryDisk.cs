@@ -22,6 +22,8 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
     /// </summary>
     public long CapacityBytes { get; set; } = capacityBytes;
 
+    public long TotalBytes => CapacityBytes;
+
     public long FreeBytes
     {
         get

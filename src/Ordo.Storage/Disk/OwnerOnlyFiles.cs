@@ -21,6 +21,7 @@ public static class OwnerOnlyFiles
         "wal-*",
         "spare-*",
         "snapshot",
+        PosixDisk.HistoryDirectoryName,
     ];
 
     /// <summary>Creates a file with mode 600 and opens it for reading and writing.</summary>

@@ -9,22 +9,28 @@ namespace Ordo.Storage;
 /// </remarks>
 public sealed class PosixDisk : IDisk
 {
+    /// <summary>The subdirectory of the live history. Each start discards its files, and they are not listed.</summary>
+    public const string HistoryDirectoryName = "history";
+
     private const FileShare ShareAll = FileShare.ReadWrite | FileShare.Delete;
 
     /// <summary>Windows can block the name of a deleted file that is open, so the file is renamed first.</summary>
     private const string DeletedSuffix = ".deleted";
-    private readonly string _directoryPath;
 
     /// <summary>Wraps a directory, which must exist before the first operation.</summary>
     public PosixDisk(string directory)
     {
         ArgumentException.ThrowIfNullOrEmpty(directory);
-        _directoryPath = Path.GetFullPath(directory);
+        DirectoryPath = Path.GetFullPath(directory);
     }
 
-    public long FreeBytes => new DriveInfo(_directoryPath).AvailableFreeSpace;
+    public string DirectoryPath { get; }
 
-    private string SnapshotDirectoryPath => Path.Combine(_directoryPath, IDisk.SnapshotPrefix.TrimEnd('/'));
+    public long TotalBytes => new DriveInfo(DirectoryPath).TotalSize;
+
+    public long FreeBytes => new DriveInfo(DirectoryPath).AvailableFreeSpace;
+
+    private string SnapshotDirectoryPath => Path.Combine(DirectoryPath, IDisk.SnapshotPrefix.TrimEnd('/'));
 
     /// <summary>Opens a directory, and durably creates it and its parents if they are missing.</summary>
     /// <param name="directory">The path of the directory.</param>
@@ -32,13 +38,13 @@ public sealed class PosixDisk : IDisk
     public static PosixDisk CreateDirectory(string directory, bool ownerOnly = true)
     {
         var disk = new PosixDisk(directory);
-        CreateDirectoryDurably(Path.TrimEndingDirectorySeparator(disk._directoryPath), ownerOnly);
+        CreateDirectoryDurably(Path.TrimEndingDirectorySeparator(disk.DirectoryPath), ownerOnly);
         return disk;
     }
 
     public IReadOnlyList<string> ListFiles()
     {
-        var names = ListFiles(_directoryPath);
+        var names = ListFiles(DirectoryPath);
         if (Directory.Exists(SnapshotDirectoryPath))
         {
             names.AddRange(ListFiles(SnapshotDirectoryPath).Select(name => IDisk.SnapshotPrefix + name));
@@ -109,9 +115,9 @@ public sealed class PosixDisk : IDisk
 
     public void QuarantineFile(string name, string folder)
     {
-        var target = Path.Combine(_directoryPath, folder, name);
+        var target = Path.Combine(DirectoryPath, folder, name);
         var targetDirectory = Path.GetDirectoryName(target)!;
-        CreateDirectoryDurably(Path.Combine(_directoryPath, folder), ownerOnly: true);
+        CreateDirectoryDurably(Path.Combine(DirectoryPath, folder), ownerOnly: true);
         CreateDirectoryDurably(targetDirectory, ownerOnly: true);
         RunMappingAccessDeniedToIOException(GetPath(name), path =>
         {
@@ -123,7 +129,7 @@ public sealed class PosixDisk : IDisk
 
     public void FlushDirectory()
     {
-        FileFlush.FlushDirectory(_directoryPath);
+        FileFlush.FlushDirectory(DirectoryPath);
         if (Directory.Exists(SnapshotDirectoryPath))
         {
             FileFlush.FlushDirectory(SnapshotDirectoryPath);
@@ -147,7 +153,7 @@ public sealed class PosixDisk : IDisk
         }
     }
 
-    public override string ToString() => _directoryPath;
+    public override string ToString() => DirectoryPath;
 
     private static List<string> ListFiles(string directory) =>
         RunMappingAccessDeniedToIOException(directory, path =>
@@ -208,7 +214,7 @@ public sealed class PosixDisk : IDisk
 
     private string GetPath(string name) =>
         Path.GetFileName(name) is { Length: > 0 } file && (name == file || name == IDisk.SnapshotPrefix + file)
-            ? Path.Combine(_directoryPath, name)
+            ? Path.Combine(DirectoryPath, name)
             : throw new ArgumentException(
                 $"'{name}' is not a valid file name. Specify a name without a directory.",
                 nameof(name)

@@ -5,8 +5,6 @@ namespace Ordo.Storage;
 /// <summary>One open file of a <see cref="PosixDisk"/>.</summary>
 internal sealed class PosixFile(SafeFileHandle handle, string name) : IDiskFile
 {
-    private const int WindowsDiskFullHResult = unchecked((int)0x80070070);
-
     public long Length => RandomAccess.GetLength(handle);
 
     public int Read(long offset, Span<byte> buffer)
@@ -32,7 +30,7 @@ internal sealed class PosixFile(SafeFileHandle handle, string name) : IDiskFile
         {
             RandomAccess.Write(handle, bytes, offset);
         }
-        catch (IOException failure) when (IsDiskFull(failure))
+        catch (IOException failure) when (DiskFullException.IsDiskFull(failure))
         {
             throw new DiskFullException(name, failure);
         }
@@ -46,7 +44,7 @@ internal sealed class PosixFile(SafeFileHandle handle, string name) : IDiskFile
         {
             RandomAccess.SetLength(handle, length);
         }
-        catch (IOException failure) when (IsDiskFull(failure))
+        catch (IOException failure) when (DiskFullException.IsDiskFull(failure))
         {
             throw new DiskFullException(name, failure);
         }
@@ -62,7 +60,4 @@ internal sealed class PosixFile(SafeFileHandle handle, string name) : IDiskFile
     }
 
     public void Dispose() => handle.Dispose();
-
-    private static bool IsDiskFull(IOException failure) =>
-        Libc.IsDiskFull(failure.HResult) || failure.HResult == WindowsDiskFullHResult;
 }

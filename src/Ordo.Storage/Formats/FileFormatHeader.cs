@@ -13,11 +13,11 @@ internal sealed record FileFormatHeader(ulong Magic, uint Version)
 
     public static readonly FileFormatHeader WalSegmentFormat = new(
         BinaryPrimitives.ReadUInt64LittleEndian("ORDO-WAL"u8),
-        13
+        14
     );
     public static readonly FileFormatHeader AtomicFileFormat = new(
         BinaryPrimitives.ReadUInt64LittleEndian("ORDOFILE"u8),
-        6
+        7
     );
 
     public void Write(Span<byte> header)

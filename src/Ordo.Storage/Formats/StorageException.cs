@@ -40,7 +40,14 @@ public sealed class CorruptLogException(string file, long offset, string reason)
 
 /// <summary>A snapshot is damaged.</summary>
 public sealed class CorruptSnapshotException(string file, long offset, string reason)
-    : CorruptFileException(file, offset, reason);
+    : CorruptFileException(file, offset, reason)
+{
+    internal CorruptSnapshotException(SnapshotFile file, long offset, string reason)
+        : this(file.Path, offset, reason) => IsHistory = file.Name != SnapshotFile.StateName;
+
+    /// <summary>Whether the file holds history, which a member cannot write again from its memory.</summary>
+    public bool IsHistory { get; }
+}
 
 /// <summary>A small file, such as the member's identity, is damaged.</summary>
 public sealed class CorruptAtomicFileException(string file, long offset, string reason)

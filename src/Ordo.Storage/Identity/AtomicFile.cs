@@ -9,7 +9,7 @@ namespace Ordo.Storage;
 public static class AtomicFile
 {
     /// <summary>The maximum content size. It is small because the whole file is read into memory.</summary>
-    public const int MaxBytes = 64 * 1024;
+    public const int MaxBytes = 1024 * 1024;
 
     private const int HeaderSize = FileFormatHeader.Size + 8;
 

@@ -1,3 +1,4 @@
+using System.IO.Hashing;
 using Ordo.Primitives;
 
 namespace Ordo.Storage;
@@ -6,7 +7,7 @@ namespace Ordo.Storage;
 public sealed record SnapshotManifest(long LastIncludedIndex, long LastIncludedTerm, IReadOnlyList<SnapshotFile> Files)
 {
     // With these limits, a manifest fits in an AtomicFile, and the sum of the sizes cannot overflow.
-    private const int MaxFiles = 1000;
+    public const int MaxFiles = 16_000;
     private const int MaxNameLength = 32;
     private const long MaxFileBytes = 1L << 40;
 
@@ -14,6 +15,8 @@ public sealed record SnapshotManifest(long LastIncludedIndex, long LastIncludedT
 
     /// <summary>The file with the state that a member keeps in memory.</summary>
     public SnapshotFile StateFile => Files.First(file => file.Name == SnapshotFile.StateName);
+
+    public IReadOnlyList<SnapshotFile> HistoryFiles => [.. Files.Where(file => file.Name != SnapshotFile.StateName)];
 
     public void Write(ByteWriter writer)
     {
@@ -48,11 +51,13 @@ public sealed record SnapshotManifest(long LastIncludedIndex, long LastIncludedT
     }
 
     private static bool IsWithinLimits(SnapshotFile file) =>
-        file is { Name.Length: <= MaxNameLength, SizeBytes: > 0 and <= MaxFileBytes } && file.Name.All(char.IsAscii);
+        file is { Name.Length: > 0 and <= MaxNameLength, SizeBytes: > 0 and <= MaxFileBytes }
+        && char.IsAsciiLetterOrDigit(file.Name[0])
+        && file.Name.All(character => char.IsAsciiLetterOrDigit(character) || character is '.' or '-');
 }
 
 /// <summary>One file of a snapshot. It is never empty, and its content never changes.</summary>
-/// <param name="Name">What the file is to its snapshot. The name is never used as a path.</param>
+/// <param name="Name">What the file is to its snapshot. In a valid manifest, it is safe as a file name.</param>
 /// <param name="Checksum">The XXH128 hash of the content, which identifies the file on every member.</param>
 public sealed record SnapshotFile(string Name, long SizeBytes, UInt128 Checksum)
 {
@@ -67,6 +72,22 @@ public sealed record SnapshotFile(string Name, long SizeBytes, UInt128 Checksum)
         writer.WriteVarInt64(SizeBytes);
         writer.WriteUInt64((ulong)(Checksum >> 64));
         writer.WriteUInt64((ulong)(Checksum & ulong.MaxValue));
+    }
+
+    /// <summary>Computes the size and the checksum of some content, and its CRC-32C in the same pass.</summary>
+    public static (SnapshotFile File, uint Crc) Describe(string name, IDiskFile content)
+    {
+        var hash = new XxHash128();
+        var buffer = new byte[64 * 1024];
+        var (length, crc) = (0L, 0u);
+        while (content.Read(length, buffer) is > 0 and var count)
+        {
+            hash.Append(buffer.AsSpan(0, count));
+            crc = Crc32C.Compute(buffer.AsSpan(0, count), crc);
+            length += count;
+        }
+
+        return (new SnapshotFile(name, length, hash.GetCurrentHashAsUInt128()), crc);
     }
 
     public static SnapshotFile Read(ref ByteReader reader) =>

@@ -8,11 +8,13 @@ public sealed partial class SnapshotStore
     private const string IncomingManifestPath = IDisk.SnapshotPrefix + "manifest.incoming";
 
     private readonly Lock _pinLock = new();
-    private readonly Dictionary<string, long> _receivedBytesByPath = [];
+    private readonly Dictionary<UInt128, long> _receivedBytesByChecksum = [];
+    private readonly HashSet<UInt128> _verifiedChecksums = [];
     private readonly HashSet<SnapshotFile> _completelySentFiles = [];
     private SnapshotManifest? _pinned;
+    private volatile int _receivedSnapshotCount;
 
-    /// <summary>The snapshot that is being received, or null. It is always newer than <see cref="Latest"/>.</summary>
+    /// <summary>The snapshot that is being received, or null. It is never older than <see cref="Latest"/>.</summary>
     public SnapshotManifest? Incoming { get; private set; }
 
     /// <summary>How much of <see cref="Incoming"/> is on the disk.</summary>
@@ -83,20 +85,35 @@ public sealed partial class SnapshotStore
     }
 
     /// <summary>
-    /// Starts or resumes to receive a snapshot that is newer than <see cref="Latest"/>. Files and parts of files that
-    /// are already here are reused.
+    /// Starts or resumes to receive a snapshot that is not older than <see cref="Latest"/>. Files and parts of files
+    /// that are already here are reused.
     /// </summary>
     /// <exception cref="DiskFullException">The rest of the snapshot does not fit on the disk.</exception>
     public void BeginReceive(SnapshotManifest manifest)
     {
+        if (Incoming is null)
+        {
+            _verifiedChecksums.Clear();
+            _receivedBytesByChecksum.Clear();
+        }
+
         SaveManifest(IncomingManifestPath, manifest);
         Incoming = manifest;
         DeleteUnusedFiles();
-        _receivedBytesByPath.Clear();
-        foreach (var path in manifest.Files.Select(file => file.Path).Intersect(_disk.ListFiles()))
+        var existingPaths = _disk.ListFiles().ToHashSet();
+        var usedPaths = GetUsedPaths();
+        foreach (var file in manifest.Files)
         {
-            using var handle = _disk.OpenFile(path, FileAccess.Read);
-            _receivedBytesByPath[path] = handle.Length;
+            var length = existingPaths.Contains(file.Path) ? GetLength(file) : 0;
+            var isTruncated = usedPaths.Contains(file.Path) && length < file.SizeBytes;
+            if (isTruncated && (length == 0 || length != GetReceivedBytes(file)))
+            {
+                // Appending would also change the live history, which has a hard link to this file.
+                _disk.DeleteFile(file.Path);
+                length = 0;
+            }
+
+            _receivedBytesByChecksum[file.Checksum] = length;
         }
 
         if (manifest.TotalBytes - ReceivedBytes > _disk.FreeBytes)
@@ -109,10 +126,11 @@ public sealed partial class SnapshotStore
     /// Returns the next chunk to request, or null if all files are complete and match their checksums. A file that does
     /// not match is requested again.
     /// </summary>
-    public SnapshotChunk? FindMissingChunk()
+    public SnapshotChunk? FindMissingChunk(CancellationToken stop)
     {
-        var missing = Incoming!.Files.FirstOrDefault(file => GetReceivedBytes(file) < file.SizeBytes)
-            ?? Incoming.Files.FirstOrDefault(DeleteIfDamaged);
+        var missing = Incoming!.Files.FirstOrDefault(file =>
+            GetReceivedBytes(file) < file.SizeBytes || DeleteIfDamaged(file, stop)
+        );
         if (missing is null)
         {
             return null;
@@ -125,6 +143,12 @@ public sealed partial class SnapshotStore
     /// <summary>Durably writes the chunk that <see cref="FindMissingChunk"/> has returned, or its start.</summary>
     public void WriteChunk(SnapshotChunk chunk, ReadOnlySpan<byte> bytes)
     {
+        if (GetReceivedBytes(chunk.File) == chunk.File.SizeBytes)
+        {
+            return; // This member has meanwhile saved a file with the same content.
+        }
+
+        _verifiedChecksums.Remove(chunk.File.Checksum);
         var path = chunk.File.Path;
         using var handle = _disk.ListFiles().Contains(path) ? _disk.OpenFile(path) : _disk.CreateFile(path);
         handle.Write(chunk.Offset, bytes);
@@ -134,11 +158,17 @@ public sealed partial class SnapshotStore
             _disk.FlushDirectory();
         }
 
-        _receivedBytesByPath[path] = chunk.Offset + bytes.Length;
+        _receivedBytesByChecksum[chunk.File.Checksum] = chunk.Offset + bytes.Length;
     }
 
     /// <summary>Makes the incoming snapshot the latest one, once no chunk is missing.</summary>
-    public void CompleteReceive() => Publish(Incoming!);
+    public void CompleteReceive()
+    {
+        var manifest = Incoming!;
+        Incoming = null;
+        _receivedSnapshotCount++;
+        Publish(manifest);
+    }
 
     /// <summary>Frees the space of partly written and partly received snapshots.</summary>
     public void DiscardUnfinishedSnapshots()
@@ -162,6 +192,14 @@ public sealed partial class SnapshotStore
             return; // The transfer starts again.
         }
 
+        var isInstalled =
+            Incoming?.LastIncludedIndex == Latest?.LastIncludedIndex
+            && Incoming?.Files.SequenceEqual(Latest!.Files) == true;
+        if (isInstalled || Incoming?.LastIncludedIndex < Latest?.LastIncludedIndex)
+        {
+            Incoming = null;
+        }
+
         var incomingPaths = Incoming?.Files.Select(file => file.Path) ?? [];
         var latestPaths = Latest?.Files.Select(file => file.Path) ?? [];
         foreach (var path in incomingPaths.Except(latestPaths).Intersect(_disk.ListFiles()))
@@ -172,19 +210,32 @@ public sealed partial class SnapshotStore
     }
 
     private long GetReceivedBytes(SnapshotFile file) =>
-        Math.Min(file.SizeBytes, _receivedBytesByPath.GetValueOrDefault(file.Path));
+        Math.Min(file.SizeBytes, _receivedBytesByChecksum.GetValueOrDefault(file.Checksum));
 
-    private bool DeleteIfDamaged(SnapshotFile file)
+    private long GetLength(SnapshotFile file)
     {
+        using var handle = _disk.OpenFile(file.Path, FileAccess.Read);
+        return handle.Length;
+    }
+
+    private bool DeleteIfDamaged(SnapshotFile file, CancellationToken stop)
+    {
+        if (_verifiedChecksums.Contains(file.Checksum))
+        {
+            return false;
+        }
+
+        stop.ThrowIfCancellationRequested();
         try
         {
             Verify(file);
+            _verifiedChecksums.Add(file.Checksum);
             return false;
         }
         catch (CorruptSnapshotException)
         {
             _disk.DeleteFile(file.Path);
-            _receivedBytesByPath.Remove(file.Path);
+            _receivedBytesByChecksum.Remove(file.Checksum);
             return true;
         }
     }

@@ -17,6 +17,7 @@ public sealed partial class SnapshotStore
 
     private const string NewManifestPath = IDisk.SnapshotPrefix + "manifest.new";
     private const string NewStatePath = IDisk.SnapshotPrefix + "state.new";
+    private const string NewHistoryPath = IDisk.SnapshotPrefix + "history.new";
 
     /// <summary>Reads are small, so that they do not delay a flush of the log for long.</summary>
     private const int ReadBufferBytes = 64 * 1024;
@@ -33,6 +34,8 @@ public sealed partial class SnapshotStore
         _chunkBytes = chunkBytes;
         _latest = LoadManifest(ManifestPath);
     }
+
+    public IDisk Disk => _disk;
 
     /// <summary>The newest snapshot, or null if there is none yet.</summary>
     public SnapshotManifest? Latest => _latest;
@@ -59,21 +62,73 @@ public sealed partial class SnapshotStore
     }
 
     /// <summary>Writes a snapshot, and makes it the latest one.</summary>
+    /// <param name="addHistory">Puts the flushed files of the history in the directory, and returns them.</param>
     /// <exception cref="DiskFullException">The previous snapshot remains the latest one.</exception>
-    public SnapshotManifest Save(long index, long term, Action<SnapshotWriter> writeState)
+    public SnapshotManifest Save(
+        long index,
+        long term,
+        Action<SnapshotWriter> writeState,
+        Func<IReadOnlyList<SnapshotFile>>? addHistory = null
+    )
     {
+        if (Incoming?.LastIncludedIndex <= index)
+        {
+            DiscardUnfinishedSnapshots();
+        }
+
         try
         {
-            var state = WriteStateFile(writeState);
-            _disk.RenameFile(NewStatePath, state.Path);
-            var manifest = new SnapshotManifest(index, term, [state]);
+            var history = addHistory?.Invoke() ?? [];
+            var manifest = new SnapshotManifest(index, term, [AddFile(SnapshotFile.StateName, writeState), .. history]);
             Publish(manifest);
             return manifest;
         }
         catch (DiskFullException)
         {
-            DiscardUnfinishedSnapshots();
+            DeleteUnusedFiles();
             throw;
+        }
+    }
+
+    /// <summary>Writes and flushes a file for the next snapshot.</summary>
+    public SnapshotFile AddFile(string name, Action<SnapshotWriter> write)
+    {
+        var newPath = name == SnapshotFile.StateName ? NewStatePath : NewHistoryPath;
+        _disk.DeleteFile(newPath); // An interrupted write can leave it behind.
+        SnapshotFile file;
+        using (var handle = _disk.CreateFile(newPath))
+        {
+            var writer = new SnapshotWriter(handle);
+            write(writer);
+            file = writer.Complete(name);
+        }
+
+        _disk.RenameFile(newPath, file.Path);
+        if (Incoming is not null)
+        {
+            _receivedBytesByChecksum[file.Checksum] = file.SizeBytes; // The transfer may include the same content.
+        }
+
+        return file;
+    }
+
+    /// <summary>Deletes the files that no manifest, peer or hold needs.</summary>
+    public void DeleteUnusedFiles()
+    {
+        // The latest manifest must be durable before the files of its predecessor disappear.
+        _disk.FlushDirectory();
+        _hasReleasedFiles = false;
+        var used = GetUsedPaths();
+        used.Add(ManifestPath);
+        if (Incoming is not null)
+        {
+            used.Add(IncomingManifestPath);
+            used.UnionWith(Incoming.Files.Select(file => file.Path));
+        }
+
+        foreach (var path in _disk.ListFiles().Where(IDisk.IsSnapshotFile).Except(used))
+        {
+            _disk.DeleteFile(path);
         }
     }
 
@@ -95,31 +150,44 @@ public sealed partial class SnapshotStore
 
         if (handle.Length != file.SizeBytes || hash.GetCurrentHashAsUInt128() != file.Checksum)
         {
-            throw new CorruptSnapshotException(file.Path, 0, "the file does not match its size and checksum");
+            throw new CorruptSnapshotException(file, 0, "the file does not match its size and checksum");
         }
     }
 
     /// <exception cref="CorruptSnapshotException">The file is damaged or missing.</exception>
     public void Verify(SnapshotFile file) => _ = Read(file).Count();
 
+    /// <exception cref="CorruptSnapshotException">A file of the latest snapshot is missing.</exception>
+    public void VerifyFilesExist()
+    {
+        foreach (var file in (Latest?.Files ?? []).ExceptBy(_disk.ListFiles(), file => file.Path))
+        {
+            OpenToRead(file).Dispose(); // A listing can miss a file that is being replaced.
+        }
+    }
+
     /// <summary>Verifies the latest snapshot. Each iteration does one read, and returns its size.</summary>
+    /// <remarks>After a new snapshot is saved, the scrub continues with the files that both share.</remarks>
     /// <exception cref="CorruptFileException">The snapshot is damaged or unreadable.</exception>
     public IEnumerable<int> Scrub()
     {
-        var manifest = Latest;
+        var receivedCount = _receivedSnapshotCount;
         LoadManifest(ManifestPath);
-        foreach (var file in manifest?.Files ?? [])
+        foreach (var file in (Latest?.Files ?? []).Where(IsCurrent))
         {
-            // Stop if the snapshot is replaced, because a deleted file occupies disk space while it is open.
-            foreach (var bytes in Read(file).TakeWhile(_ => Latest == manifest))
+            using var handle = OpenToRead(file);
+            using var parts = Read(file).GetEnumerator();
+            while (IsCurrent(file) && parts.MoveNext())
             {
-                yield return bytes.Length;
+                yield return parts.Current.Length;
             }
 
             // Make the next scrub read from the disk.
-            using var handle = OpenToRead(file);
             handle.DropPageCache(0, file.SizeBytes);
         }
+
+        // A transfer may have replaced a damaged file that is still open here.
+        bool IsCurrent(SnapshotFile file) => receivedCount == _receivedSnapshotCount && Latest!.Files.Contains(file);
     }
 
     private static int ReadAt(SnapshotFile file, IDiskFile handle, long offset, byte[] buffer)
@@ -130,7 +198,7 @@ public sealed partial class SnapshotStore
         }
         catch (IOException failure)
         {
-            throw new CorruptSnapshotException(file.Path, offset, $"it cannot be read ({failure.Message})");
+            throw new CorruptSnapshotException(file, offset, $"it cannot be read ({failure.Message})");
         }
     }
 
@@ -142,48 +210,18 @@ public sealed partial class SnapshotStore
         }
         catch (FileNotFoundException)
         {
-            throw new CorruptSnapshotException(file.Path, 0, "the file is missing");
+            throw new CorruptSnapshotException(file, 0, "the file is missing");
         }
-    }
-
-    private SnapshotFile WriteStateFile(Action<SnapshotWriter> writeState)
-    {
-        using var file = _disk.CreateFile(NewStatePath);
-        var writer = new SnapshotWriter(file);
-        writeState(writer);
-        return writer.Complete(SnapshotFile.StateName);
     }
 
     private void Publish(SnapshotManifest manifest)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(manifest.LastIncludedIndex, Latest?.LastIncludedIndex ?? 0);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(manifest.Files.Count, SnapshotManifest.MaxFiles);
         SaveManifest(NewManifestPath, manifest);
         _disk.RenameFile(NewManifestPath, ManifestPath);
         _latest = manifest;
         DeleteUnusedFiles();
-    }
-
-    private void DeleteUnusedFiles()
-    {
-        // The latest manifest must be durable before the files of its predecessor disappear.
-        _disk.FlushDirectory();
-        if (Incoming?.LastIncludedIndex <= Latest?.LastIncludedIndex)
-        {
-            Incoming = null;
-        }
-
-        SnapshotManifest?[] manifests = [Latest, Incoming, GetPinned()];
-        var used = manifests.SelectMany(manifest => manifest?.Files ?? []).Select(file => file.Path).ToHashSet();
-        used.Add(ManifestPath);
-        if (Incoming is not null)
-        {
-            used.Add(IncomingManifestPath);
-        }
-
-        foreach (var path in _disk.ListFiles().Where(IDisk.IsSnapshotFile).Except(used))
-        {
-            _disk.DeleteFile(path);
-        }
     }
 
     private void SaveManifest(string path, SnapshotManifest manifest)

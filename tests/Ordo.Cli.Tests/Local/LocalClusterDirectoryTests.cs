@@ -18,6 +18,16 @@ public sealed class LocalClusterDirectoryTests : IDisposable
     public void Dispose() => Directory.Delete(_temporaryRootPath, recursive: true);
 
     [Fact]
+    public void Members_divide_the_default_disk_budget()
+    {
+        using var directory = LocalClusterDirectory.OpenOrCreate(DataPath, members: 3, _freeBasePort);
+
+        var options = directory.LoadMemberOptions(directory.ClusterFile.Members[0]);
+
+        Assert.Equal(new DriveInfo(DataPath).TotalSize / 12, options.DiskBytes);
+    }
+
+    [Fact]
     public void Port_in_use_leaves_no_directory_behind()
     {
         using var listener = new TcpListener(IPAddress.Loopback, _freeBasePort + 10);

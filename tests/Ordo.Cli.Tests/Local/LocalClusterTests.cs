@@ -91,7 +91,7 @@ public sealed class LocalClusterTests
             new LocalCluster(
                 Members,
                 StartMemberAsync,
-                new MemberCommandLine("ordo.json"),
+                new MemberCommandLine("ordo.json", diskBytes: 0),
                 this,
                 new ClusterStartupMonitor(Members, NeverReadyAsync, this, new TestClock()),
                 autoRestart

@@ -5,23 +5,74 @@ namespace Ordo.Cli.Tests.Registers;
 
 public sealed class RegisterReconciliationTests
 {
-    [Theory]
-    [InlineData("", "2026-06-3", 0)]
-    [InlineData("", "2026-06-4", 2)]
-    [InlineData("", "2027-07-3", 2)]
-    [InlineData("2026-07-01", "2026-06-3", 2)]
-    public void Only_a_row_without_a_date_matches_another_month(string date, string document, int differences)
+    private static readonly RegisterInfo Register = new()
     {
-        var register = new RegisterInfo
+        Period = NumberPeriod.Year,
+        Formats = [new() { Format = "{yyyy}-{MM}-{id}" }],
+    };
+
+    [Theory]
+    [InlineData(false, "2026-06-3", 0)]
+    [InlineData(false, "2026-06-4", 2)]
+    [InlineData(false, "2027-07-3", 2)]
+    [InlineData(true, "2026-06-3", 2)]
+    public void Only_a_row_without_a_date_matches_another_month(bool hasDate, string document, int differences)
+    {
+        var entry = hasDate ? CreateEntry(3) : CreateEntry(3) with { Date = null };
+
+        Assert.Equal(differences, Reconcile([document], [entry]).DifferenceCount);
+    }
+
+    [Fact]
+    public void Every_kind_of_difference_is_found_in_an_unsorted_file()
+    {
+        var entries = Enumerable.Range(1, 3000).Select(CreateEntry).ToList();
+        entries[6] = entries[6] with { VoidReason = "jam" };
+        var documents = entries.Where(entry => entry.Id != 1024).Select(entry => entry.Number).Reverse();
+
+        var result = Reconcile([.. documents, "2026-07-2047", "2026-07-3001", "2026-07-01"], entries);
+
+        Assert.Equal(
+            [
+                "2026-07-01: issued, but not in the register",
+                "2026-07-7: void (jam), but issued",
+                "2026-07-1024: not issued",
+                "2026-07-2047: issued 2 times",
+                "2026-07-3001: issued, but not in the register",
+            ],
+            result.Differences.Select(difference => $"{difference.Number}: {difference.Description}")
+        );
+    }
+
+    [Fact]
+    public void Differences_beyond_the_limit_are_only_counted()
+    {
+        const int limit = RegisterReconciliation.MaxListedDifferences;
+
+        var result = Reconcile([], Enumerable.Range(1, limit + 5).Select(CreateEntry));
+
+        Assert.Equal((limit, limit + 5L), (result.Differences.Count, result.DifferenceCount));
+    }
+
+    private static RegisterEntry CreateEntry(int id) =>
+        new()
         {
-            Period = NumberPeriod.Year,
-            Formats = [new() { Format = "{yyyy}-{MM}-{id}" }],
+            Number = $"2026-07-{id}",
+            Period = "2026",
+            Id = id,
+            Date = new DateOnly(2026, 7, 15),
         };
-        var reconciliation = new RegisterReconciliation([document]);
 
-        reconciliation.CompareRowWithDocuments(new RegisterCsvRow(["2026-07-3", "2026", "3", date, "", "", "", ""]));
-        reconciliation.ClassifyUnmatchedNumbers(register, periodFilter: null);
+    private static RegisterReconciliation Reconcile(string[] documents, IEnumerable<RegisterEntry> entries)
+    {
+        var reconciliation = new RegisterReconciliation(Register, periodFilter: null);
+        Array.ForEach(documents, reconciliation.AddDocument);
+        foreach (var entry in entries)
+        {
+            reconciliation.Compare(entry);
+        }
 
-        Assert.Equal(differences, reconciliation.Differences.Count);
+        reconciliation.ClassifyUnmatchedNumbers();
+        return reconciliation;
     }
 }

@@ -23,7 +23,6 @@ public sealed class ResumePlanTests
             Start = 1,
             LastId = 5,
             LastNumber = "A/2026/5",
-            FirstRetainedId = 1,
             Series = "A",
         }
     );

@@ -18,6 +18,7 @@ public sealed class GrpcContractTests
                 "ListSequences",
                 "UpdateSequence",
                 "DeleteSequence",
+                "ExpireSequenceKeys",
                 "GetIdempotencyKey",
                 "AdvanceSequence",
                 "ResumeSequence",

@@ -153,20 +153,21 @@ internal static class ReadmeSamples
         Assert.Equal((1, 1), (newValue, localValue));
     }
 
-    public static async Task ArchiveAsync(IOrdoClient client, Func<IReadOnlyList<RegisterEntry>, Task> saveDurably)
+    public static async Task ExportAndTrimAsync(
+        IOrdoClient client,
+        Func<IReadOnlyList<RegisterEntry>, Task> saveDurably
+    )
     {
         #region Registers
         var invoices = client.GetSequence("invoices");
         await invoices.ClosePeriodAsync("2025");
 
-        long position = 0;
         await foreach (var page in invoices.ListEntryPagesAsync(new RegisterFilter { Period = "2025" }))
         {
             await saveDurably(page.Entries);
-            position = page.Position!.Value; // It is set, because the period is the only filter.
         }
 
-        await invoices.ArchiveEntriesAsync(position, "2025"); // Rejected if a number was voided after the read.
+        await invoices.TrimAsync(throughPeriod: "2025"); // This also deletes all earlier periods.
         #endregion
     }
 }

@@ -20,7 +20,7 @@ public sealed class MemberQuotaTests
     {
         RestartMemberWithMaxBudget(MemberIds[2], SmallBudget);
 
-        _cluster.RunUntil(() => MemberIds.All(id => _cluster[id].State.Quotas.BudgetBytes == SmallBudget));
+        _cluster.RunUntil(() => MemberIds.All(id => _cluster[id].State.Quotas.Memory.Bytes == SmallBudget));
         var position = _cluster[MemberIds[0]].State.Position;
         _cluster.RunFor(3000);
 
@@ -31,19 +31,33 @@ public sealed class MemberQuotaTests
     public void Budget_rises_only_after_the_smallest_member_returns_with_more_capacity()
     {
         RestartMemberWithMaxBudget(MemberIds[2], SmallBudget);
-        _cluster.RunUntil(() => MemberIds.All(id => _cluster[id].State.Quotas.BudgetBytes == SmallBudget));
+        _cluster.RunUntil(() => MemberIds.All(id => _cluster[id].State.Quotas.Memory.Bytes == SmallBudget));
         _cluster.KillMemberWithPowerLoss(MemberIds[2]);
         RestartMemberWithMaxBudget(MemberIds[0], MemoryBudget.DefaultBytes);
         RestartMemberWithMaxBudget(MemberIds[1], MemoryBudget.DefaultBytes);
 
         _cluster.RunFor(5000);
-        Assert.Equal(SmallBudget, _cluster[MemberIds[0]].State.Quotas.BudgetBytes);
+        Assert.Equal(SmallBudget, _cluster[MemberIds[0]].State.Quotas.Memory.Bytes);
 
         _cluster.MaxBudgetByMember.Clear();
         _cluster.StartMember(MemberIds[2]);
         _cluster.RunUntil(() =>
-            MemberIds.All(id => _cluster[id].State.Quotas.BudgetBytes == MemoryBudget.DefaultBytes)
+            MemberIds.All(id => _cluster[id].State.Quotas.Memory.Bytes == MemoryBudget.DefaultBytes)
         );
+    }
+
+    [Fact]
+    public void Each_budget_follows_its_own_smallest_voter()
+    {
+        RestartMemberWithMaxBudget(MemberIds[1], SmallBudget);
+        var quotas = _cluster[MemberIds[0]].State.Quotas;
+        for (var diskBytes = 2 * SmallBudget; diskBytes <= 3 * SmallBudget; diskBytes += SmallBudget)
+        {
+            var expected = (SmallBudget, diskBytes);
+            _cluster.MaxDiskBudgetByMember[MemberIds[2]] = diskBytes;
+            RestartMemberWithMaxBudget(MemberIds[2], MemoryBudget.DefaultBytes);
+            _cluster.RunUntil(() => (quotas.Memory.Bytes, quotas.Disk.Bytes) == expected);
+        }
     }
 
     [Fact]
@@ -51,7 +65,7 @@ public sealed class MemberQuotaTests
     {
         _cluster.RunUntil(() => !_cluster.LeaderId.IsNone);
         var leader = _cluster.LeaderId;
-        Run(Enumerable.Range(0, 2000).Select(key => new NextIdsCommand("ids", IdempotencyKey: $"key-{key}")));
+        Run(Enumerable.Range(0, 2000).Select(number => new NextIdsCommand($"ids-{number}")));
         var snapshots = _cluster.TotalSnapshotsTaken;
 
         // These commands write enough log bytes for about 30 snapshots at the configured interval. However, a member

@@ -179,7 +179,7 @@ public sealed class MemberStorageTests
         {
             _snapshotIndex = index;
             var term = _model.TermAt(index)!.Value;
-            Storage.SaveSnapshot(new SnapshotToSave(index, term, new OrdoState().CreateSnapshot()));
+            Storage.SaveSnapshot(SnapshotToSave.Capture(index, term, new OrdoState()));
         }
     }
 }

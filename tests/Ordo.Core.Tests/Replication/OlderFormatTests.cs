@@ -49,12 +49,12 @@ public sealed class OlderFormatTests
     public void Backup_is_rejected_with_both_versions()
     {
         var writer = new ByteWriter();
-        BackupFile.Write(Guid.NewGuid(), new OrdoState().CreateSnapshot(), writer.WriteBytes);
+        BackupFile.Write(Guid.NewGuid(), new OrdoState(), writer.WriteBytes);
         var backup = writer.ToArray();
         "ORDOBAK1"u8.CopyTo(backup);
 
         Assert.Equal(
-            "The backup has format version 1, but this version of Ordo reads only format version 2. Restore the "
+            "The backup has format version 1, but this version of Ordo reads only format version 3. Restore the "
                 + "backup with the version of Ordo that wrote it.",
             Assert.Throws<InvalidDataException>(() => BackupFile.Read(new MemoryStream(backup))).Message
         );

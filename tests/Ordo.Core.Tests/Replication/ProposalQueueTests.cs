@@ -149,7 +149,7 @@ public sealed class ProposalQueueTests
     [Fact]
     public void No_command_overtakes_a_change_of_the_budget_or_the_feature_level()
     {
-        Flood(Principal.System, new SetMemoryBudgetCommand(MemoryBudget.DefaultBytes), count: 5);
+        Flood(Principal.System, new SetBudgetsCommand(MemoryBudget.DefaultBytes), count: 5);
         Flood(Principal.System, new RaiseFeatureLevelCommand(OrdoModules.MaxFeatureLevel), count: 5);
 
         Assert.Equal(10, CountAppliedBefore(Submit(_light.TokenPrincipal, NextId)));

@@ -28,12 +28,12 @@ public sealed class SmallMemberTests
     [Fact]
     public void Learner_lowers_the_budget_only_after_its_promotion()
     {
-        Assert.Equal(MemoryBudget.DefaultBytes, Leader.State.Quotas.BudgetBytes);
+        Assert.Equal(MemoryBudget.DefaultBytes, Leader.State.Quotas.Memory.Bytes);
 
         Assert.Null(Change(new MembershipChange.PromoteLearner(LearnerId.Value)));
 
-        _cluster.RunUntil(() => Leader.State.Quotas.BudgetBytes == SmallBudget);
-        Assert.Equal([LearnerId], Leader.GetMembersThatLimitBudget());
+        _cluster.RunUntil(() => Leader.State.Quotas.Memory.Bytes == SmallBudget);
+        Assert.Equal([LearnerId], Leader.GetMembersThatLimitBudget(BudgetKind.Memory));
     }
 
     [Fact]
@@ -116,7 +116,7 @@ public sealed class SmallMemberTests
 
     private void FillTo(long bytes)
     {
-        while (Leader.State.Quotas.TotalUsedBytes < bytes)
+        while (Leader.State.Quotas.Memory.UsedBytes < bytes)
         {
             var callback = _cluster.SubmitCommand(_cluster.LeaderId, new NextIdsCommand($"s{Leader.State.Position}"));
             _cluster.RunUntil(() => callback.Result is not null);

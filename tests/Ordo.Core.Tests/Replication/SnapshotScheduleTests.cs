@@ -14,6 +14,7 @@ public sealed class SnapshotScheduleTests
     [InlineData(1, 2048, Mebibyte, 0, 512)]
     [InlineData(1, 360, 120, 2000, 500_000)]
     [InlineData(1, 360, 5000, 498_000, 4000)]
+    [InlineData(1, 360, 60, 22_000, 83_887)]
     [InlineData(1, 2000, 120, 2000, 2 * Mebibyte)]
     public void Snapshot_is_due_at_the_limit_of_bytes_or_of_work(
         int member,
@@ -52,10 +53,6 @@ public sealed class SnapshotScheduleTests
 
         schedule.Reset();
         Assert.False(IsOverdueAt(10_000));
-
-        schedule.OnSnapshotFailed(At(10_000));
-        Assert.False(IsOverdueAt(10_000));
-        Assert.True(IsOverdueAt(10_000 + seconds));
 
         bool IsOverdueAt(int second) => schedule.IsOverdue(stateMebibytes * Mebibyte, At(second));
 

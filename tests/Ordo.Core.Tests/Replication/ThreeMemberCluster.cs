@@ -115,6 +115,8 @@ internal sealed class ThreeMemberCluster
     /// </summary>
     public Dictionary<MemberId, long> MaxBudgetByMember { get; } = [];
 
+    public Dictionary<MemberId, long> MaxDiskBudgetByMember { get; } = [];
+
     /// <summary>How many snapshots all members together have taken.</summary>
     public int TotalSnapshotsTaken { get; private set; }
 
@@ -169,6 +171,7 @@ internal sealed class ThreeMemberCluster
             },
             SnapshotIntervalBytes = _snapshotIntervalBytes,
             MaxBudgetBytes = MaxBudgetByMember.GetValueOrDefault(id, MemoryBudget.DefaultBytes),
+            MaxDiskBudgetBytes = MaxDiskBudgetByMember.GetValueOrDefault(id, DiskBudget.MaxBytes),
         };
         _runningMembers[id] = (
             new Member(options, storage.RecoveredState, (ulong)id.Value, GetStepTime(id)),
@@ -239,6 +242,20 @@ internal sealed class ThreeMemberCluster
             _disks[id].FlipBits(path, offset, 1);
         }
     }
+
+    /// <summary>Flips a bit in every byte of a member's stored history.</summary>
+    public void DamageHistory(MemberId id)
+    {
+        foreach (var path in _runningMembers[id].Storage.Snapshots.Latest!.HistoryFiles.Select(file => file.Path))
+        {
+            for (var offset = _disks[id].ReadAllBytes(path).Length - 1; offset >= 0; offset--)
+            {
+                _disks[id].FlipBits(path, offset, 1);
+            }
+        }
+    }
+
+    public MemoryDisk GetDisk(MemberId id) => _disks[id];
 
     public void EnqueueInput(MemberId id, MemberInput input) => _pendingInputsByMember[id].Add(input);
 

@@ -49,7 +49,7 @@ public sealed class AccessControlTests
         var tokenHash = Enumerable.Range(0, 32).Select(index => (byte)index).ToArray();
         _driver.Apply(new CreateUserCommand("boss", tokenHash, AdminRules));
         _driver.Apply(new UpdateUserCommand("boss", Rules: [.. ReadRules, .. AdminRules]));
-        var restored = SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes());
+        var restored = _driver.State.Reload();
         Assert.Equal(_driver.State.Hash, restored.Hash);
         Assert.Equal(tokenHash, Assert.Single(restored.AccessControl.Users).TokenHash.ToArray());
     }

@@ -8,6 +8,7 @@ public sealed class AgingTests
 {
     private const int TenantCount = 500;
     private const int BranchCount = 50;
+    private const int NumbersPerDay = 900;
     private const int MinutesPerDay = 24 * 60;
     private const long HeapBytes = 384L << 20;
     private const string Receipts = "shop.receipts";
@@ -15,7 +16,8 @@ public sealed class AgingTests
     private const string Settings = "shop.settings";
 
     // These are the only data that "Memory and quotas" in the operations guide says are kept for good.
-    private const int MaxBytesPerArchivedPeriod = 64;
+    private const int MaxBytesPerCounter = 68;
+    private const int BytesPerBucket = 512;
     private const int MaxBytesPerFormat = 1024;
 
     private static readonly DateOnly FirstDay = new(2026, 1, 1);
@@ -32,9 +34,9 @@ public sealed class AgingTests
 
     [Fact]
     [Tier(TestTier.Integration)]
-    public void No_request_is_rejected_and_only_archived_periods_and_formats_accumulate()
+    public void No_request_is_rejected_and_only_counters_formats_and_the_key_index_accumulate()
     {
-        Run(Principal.System, new SetMemoryBudgetCommand(MemoryBudget.FromHeapSize(HeapBytes)));
+        Run(Principal.System, new SetBudgetsCommand(MemoryBudget.FromHeapSize(HeapBytes)));
         _driver.CreateOrUpdateUserWithPermission("admin", Permission.Admin);
         Upgrade(FirstDay);
         Footprint? previous = null;
@@ -48,7 +50,6 @@ public sealed class AgingTests
 
             if (day is { Day: 31, Month: 12 })
             {
-                ArchiveYear(day.Year);
                 var current = Measure();
                 AssertOnlyDocumentedGrowth(previous ?? current, current, day.DayOfYear);
                 previous = current;
@@ -62,17 +63,29 @@ public sealed class AgingTests
     {
         // Counters and log positions need another byte now and then, and the amount of live data varies a little.
         const double tolerance = 1.05;
-        var newPeriodCount = TenantCount + (dayCount * (BranchCount + 1));
-        var documentedBytes = (newPeriodCount * MaxBytesPerArchivedPeriod) + MaxBytesPerFormat;
+
+        // The keys of two resources stay for less than eight days, in at most eleven buckets each.
+        const int maxKeyBytes =
+            (2 * 11 * BytesPerBucket) + (8 * (MinutesPerDay - NumbersPerDay) * UsageBucket.IndexBytesPerKey);
+        var counterBytes = (TenantCount + (dayCount * BranchCount)) * MaxBytesPerCounter;
+        var documentedBytes = counterBytes + ((TenantCount + dayCount) * BytesPerBucket) + MaxBytesPerFormat;
         foreach (var (resource, bytes) in after.BytesByResource)
         {
             var earlier = before.BytesByResource[resource];
-            var allowed = resource == QuotaResource.Registers ? earlier + documentedBytes : earlier * tolerance;
+            var allowed = resource switch
+            {
+                QuotaResource.Registers => earlier
+                    + documentedBytes
+                    + (dayCount * NumbersPerDay * UsageBucket.IndexBytesPerKey),
+                QuotaResource.Keys => maxKeyBytes,
+                _ => earlier * tolerance,
+            };
             Assert.True(bytes <= allowed, $"{resource} grew from {earlier} to {bytes} bytes in one year.");
         }
 
+        // A hash table doubles in some years, which the charges of earlier years must have covered.
         Assert.True(
-            after.HeapBytes - before.HeapBytes <= documentedBytes * tolerance,
+            after.HeapBytes - before.HeapBytes <= documentedBytes * tolerance || after.HeapBytes <= after.ChargedBytes,
             $"The heap grew from {before.HeapBytes} to {after.HeapBytes} bytes in one year."
         );
     }
@@ -81,7 +94,8 @@ public sealed class AgingTests
         new(
             Enum.GetValues<QuotaResource>()
                 .ToDictionary(kind => kind, kind => _driver.State.Quotas.GetUsage(kind).MemoryBytes),
-            QuotaTests.MeasureHeapBytes(_driver.State)
+            QuotaTests.MeasureHeapBytes(_driver.State),
+            _driver.State.WorkingStateBytes
         );
 
     /// <summary>Starts a client every minute, which sends one request. Every other client is killed.</summary>
@@ -108,6 +122,9 @@ public sealed class AgingTests
 
         RunNightlyJob(day);
         _driver.Events.Clear();
+
+        // No request refers to an earlier day, so the test needs no memory for what a member would keep on disk.
+        _driver.State.ReplaceHistory(new MemoryHistory());
     }
 
     private (Principal Sender, Command Command) CreateRequest(DateOnly day, int minute)
@@ -116,7 +133,7 @@ public sealed class AgingTests
         return minute switch
         {
             < TenantCount => (_tenants[minute], new IssueNumbersCommand(_invoiceNames[minute], day, 1, key)),
-            < 900 => (_shop, new IssueNumbersCommand(Receipts, day, 1, key, _branches[minute % BranchCount])),
+            < NumbersPerDay => (_shop, new IssueNumbersCommand(Receipts, day, 1, key, _branches[minute % BranchCount])),
             < 1200 => (_shop, new PublishCommand(Events, Event, IdempotencyKey: key)),
             < 1210 => (_shop, new PublishCommand(Settings, Event)),
             _ => (_shop, new NextIdsCommand("shop.tickets", IdempotencyKey: key)),
@@ -184,29 +201,6 @@ public sealed class AgingTests
         }
     }
 
-    /// <summary>
-    /// Closes and archives a year on its last evening, when the keys of its last week have not expired.
-    /// </summary>
-    private void ArchiveYear(int year)
-    {
-        foreach (var name in _invoiceNames.Append(Receipts))
-        {
-            foreach (var period in _driver.State.Registers.DescribeRegister(name)!.UnarchivedPeriods)
-            {
-                Assert.StartsWith($"{year}", period.Name, StringComparison.Ordinal);
-                Run(Principal.System, new ClosePeriodCommand(name, period.Name));
-                Run(Principal.System, new ArchiveNumbersCommand(name, period.Name, _driver.State.Position));
-            }
-        }
-
-        while (_driver.State.Registers.HasEntriesToPurge)
-        {
-            Run(Principal.System, new PurgeArchivedEntriesCommand());
-        }
-
-        Assert.Equal(0, _driver.State.Registers.RetainedNumberCount);
-    }
-
     private CommandResult Run(Principal sender, Command command, SessionRequestId? request = null)
     {
         var result = _driver.ApplyAs(sender, command, request);
@@ -218,5 +212,5 @@ public sealed class AgingTests
         return result;
     }
 
-    private sealed record Footprint(Dictionary<QuotaResource, long> BytesByResource, long HeapBytes);
+    private sealed record Footprint(Dictionary<QuotaResource, long> BytesByResource, long HeapBytes, long ChargedBytes);
 }

@@ -117,99 +117,52 @@ public sealed class BoundedWorkTests
     }
 
     [Fact]
-    public void Archiving_and_purging_many_numbers_fit_in_steps()
+    public void Voiding_and_trimming_many_numbers_need_little_work()
     {
         AssertOk(new CreateRegisterCommand("r", "R{id}", new PeriodRule(PeriodKind.None)));
         FillAsTwoUsers(new IssueNumbersCommand("r", Date, BatchSize));
-
-        AssertFitsInOneStep(new ArchiveNumbersCommand("r", "", _driver.State.Position - 1), QuotaResource.Registers);
-        PurgeInSteps();
-        Assert.Equal(BatchSize, _driver.State.Registers.RetainedNumberCount);
-    }
-
-    [Fact]
-    public void Purging_many_keys_and_removing_their_sequence_fit_in_steps()
-    {
-        const int keyCount = 50_000;
-        AssertOk(new CreateRegisterCommand("r", "R{id}", new PeriodRule(PeriodKind.None)));
-        for (var i = 0; i < keyCount; i++)
-        {
-            AssertOk(new IssueNumbersCommand("r", Date, IdempotencyKey: $"{i:D36}"));
-        }
-
-        AssertFitsInOneStep(new ArchiveNumbersCommand("r", "", _driver.State.Position), QuotaResource.Registers);
-        PurgeInSteps();
-        Assert.Equal(keyCount, _driver.State.IdempotencyKeyCount);
-        AssertFitsInOneStep(new DeleteSequenceCommand("r"), QuotaResource.Registers);
-    }
-
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void Purging_many_voids_fits_in_steps(bool areInOneRange)
-    {
-        const int voidCount = 50_000;
-        AssertOk(new CreateRegisterCommand("r", "R{id}", new PeriodRule(PeriodKind.None)));
-        for (var i = 0; i < (areInOneRange ? 1 : voidCount / BatchSize); i++)
-        {
-            AssertOk(new IssueNumbersCommand("r", Date, BatchSize));
-        }
-
-        AssertOk(new AdvanceSequenceCommand("r", $"R{voidCount}"));
-        for (var id = voidCount; id > 0; id--)
+        for (var id = RecordCount; id > RecordCount - 5000; id--)
         {
             Assert.InRange(MeasureWork(new VoidNumberCommand("r", $"R{id}", "unused")), 1, CommandWork.Moderate);
         }
 
-        AssertFitsInOneStep(new ArchiveNumbersCommand("r", "", _driver.State.Position), QuotaResource.Registers);
-        PurgeInSteps();
-    }
-
-    [Fact]
-    public void Archiving_and_purging_a_period_with_the_most_series_fit_in_steps()
-    {
-        CreateDailyRegister("{series}/");
-        IssueInEachSeries(dayCount: 2, SeriesRules.MaxSeriesPerRegister);
-
-        AssertFitsInOneStep(
-            new ArchiveNumbersCommand("r", "2026-01-01", _driver.State.Position),
-            QuotaResource.Registers
-        );
-        PurgeInSteps();
-        Assert.Equal(SeriesRules.MaxSeriesPerRegister, _driver.State.Registers.RetainedNumberCount);
-    }
-
-    [Fact]
-    public void A_purge_stops_after_visiting_many_series_that_keep_their_numbers()
-    {
-        const int dayCount = 10;
-        CreateDailyRegister("{series}/");
-        IssueInEachSeries(dayCount, seriesCount: 1);
-        var position = _driver.State.Position;
-        IssueInEachSeries(dayCount, seriesCount: 5000);
-
-        AssertOk(new ArchiveNumbersCommand("r", "", position));
-
-        Assert.True(_driver.State.Registers.HasEntriesToPurge);
-        PurgeInSteps();
+        AssertOk(new ClosePeriodCommand("r", "all"));
+        Assert.InRange(MeasureWork(new TrimRegisterCommand("r", "all")), 1, CommandWork.Moderate);
     }
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_year_of_daily_periods_in_50_series_is_archived_and_removed_in_steps(bool isPurged)
+    [InlineData(BatchSize, 1)]
+    [InlineData(BatchSize + 1, 12)]
+    public void A_void_resets_the_date_only_behind_a_limited_run_of_voids(int voidCount, int expectedMonth)
+    {
+        AssertOk(new CreateRegisterCommand("r", "R{id}", new PeriodRule(PeriodKind.None), IsChronological: true));
+        AssertOk(new IssueNumbersCommand("r", Date));
+        var misdatedIds = Enumerable.Range(2, voidCount).ToList();
+        misdatedIds.ForEach(_ => AssertOk(new IssueNumbersCommand("r", Date.AddMonths(11))));
+        misdatedIds.ForEach(id => AssertOk(new VoidNumberCommand("r", $"R{id}", "wrong date")));
+
+        Assert.Equal(expectedMonth, _driver.Apply(new IssueNumbersCommand("r", Date)).Ids.Template!.DocumentDate.Month);
+    }
+
+    [Theory]
+    [InlineData(365, 50)]
+    [InlineData(2, SeriesRules.MaxSeriesPerRegister)]
+    public void Many_counters_are_read_closed_trimmed_and_removed_in_steps(int dayCount, int seriesCount)
     {
         CreateDailyRegister("{series}/");
-        IssueInEachSeries(dayCount: 365, seriesCount: 50);
-
-        AssertFitsInOneStep(new ArchiveNumbersCommand("r", "", _driver.State.Position), QuotaResource.Registers);
-        if (isPurged)
+        IssueInEachSeries(dayCount, seriesCount);
+        Assert.Equal(dayCount * seriesCount, CountInSteps(new RegisterQuery()));
+        Assert.Equal(dayCount, CountInSteps(new RegisterQuery { Series = "S7", IsDescending = true }));
+        Assert.Equal(0, CountInSteps(new RegisterQuery { IsVoid = true }));
+        for (var day = 0; day < dayCount; day++)
         {
-            PurgeInSteps();
+            var close = new ClosePeriodCommand("r", $"{Date.AddDays(day):O}");
+            Assert.InRange(MeasureWork(close), 1, MemberOptions.DefaultMaxWorkPerStep);
         }
 
+        AssertFitsInOneStep(new TrimRegisterCommand("r", "2026-12-31"), QuotaResource.Registers);
         Assert.InRange(MeasureWork(new DeleteSequenceCommand("r", Purge: true)), 1, CommandWork.Moderate);
-        Assert.Equal((0, false), (_driver.State.Quotas.TotalUsedBytes, _driver.State.Registers.HasEntriesToPurge));
+        Assert.Equal((0, 0), (_driver.State.Quotas.Memory.UsedBytes, _driver.State.Quotas.Disk.UsedBytes));
     }
 
     /// <remarks>Copying a reference to each of the 18,250 periods would allocate 146,000 bytes.</remarks>
@@ -220,7 +173,6 @@ public sealed class BoundedWorkTests
         IssueInEachSeries(dayCount: 365, seriesCount: 50);
         var batch = new IssueNumbersCommand("r", Date.AddYears(1), BatchSize, Series: "S0");
         FillAsTwoUsers(batch);
-        AssertOk(new ArchiveNumbersCommand("r", "", _driver.State.Position / 2));
         _driver.State.CreateSnapshot();
 
         var allocatedBefore = GC.GetAllocatedBytesForCurrentThread();
@@ -299,8 +251,12 @@ public sealed class BoundedWorkTests
 
         AssertFitsInOneStep(new PublishCommand("t", [new MessageContent(new byte[1])]), QuotaResource.Messages);
         var quotas = _driver.State.Quotas;
-        Assert.InRange(quotas.GetMaxBytes(QuotaResource.Messages, user: null) - quotas.GetUsedBytes(user: null), 0, 64);
-        Assert.InRange(quotas.TotalUsedBytes, budgetBytes / 2, budgetBytes);
+        Assert.InRange(
+            quotas.Memory.GetMaxBytes(QuotaResource.Messages, user: null) - quotas.Memory.GetUsedBytes(user: null),
+            0,
+            64
+        );
+        Assert.InRange(quotas.Memory.UsedBytes, budgetBytes / 2, budgetBytes);
     }
 
     private void AssertOk(Command command) => Assert.Equal(CommandStatus.Ok, _driver.Apply(command).Status);
@@ -325,15 +281,19 @@ public sealed class BoundedWorkTests
         return _driver.State.WorkDone - workBefore;
     }
 
-    private void PurgeInSteps()
+    private int CountInSteps(RegisterQuery query)
     {
-        var purge = new PurgeArchivedEntriesCommand();
-        while (_driver.State.Registers.HasEntriesToPurge)
+        var (state, count) = (_driver.State, 0);
+        var page = new RegisterPage([], NextCursor: default);
+        while (!page.IsLastPage)
         {
-            Assert.InRange(MeasureWork(purge), 1, MemberOptions.DefaultMaxWorkPerStep);
+            var workBefore = state.WorkDone;
+            page = state.Registers.ReadPage("r", query, page.NextCursor, state.Position, BatchSize).Page!;
+            Assert.InRange(state.WorkDone - workBefore, 1, MemberOptions.DefaultMaxWorkPerStep);
+            count += page.Numbers.Count;
         }
 
-        AssertUsageMatchesRestart(QuotaResource.Registers);
+        return count;
     }
 
     private void FillAsTwoUsers(Command batch)

@@ -169,9 +169,9 @@ public sealed class CommandCodecTests
     public void Principal_encoding_matches_the_documented_format(PrincipalKind kind, ulong id, string hex)
     {
         var origin = new Origin(new MemberId(1), 2, 3);
-        var command = new SetMemoryBudgetCommand(5, OnlyIfLower: true);
+        var command = new SetBudgetsCommand(5, 6, OnlyIfLower: true);
         var envelope = new CommandEnvelope(origin, 0, null, command, Principal: new Principal(kind, id));
-        Assert.Equal("0102030000" + hex + "60000501", Convert.ToHexString(Encode(envelope)));
+        Assert.Equal("0102030000" + hex + "6000050601", Convert.ToHexString(Encode(envelope)));
     }
 
     [Fact]

@@ -180,9 +180,14 @@ internal static class CommandGenerators
             ),
             19 => new VoidNumberCommand(NextName(random), NextIdempotencyKey(random), "Papierstau, 2. Versuch: ©"),
             20 => new ClosePeriodCommand(NextName(random), "2026", random.NextBool(0.5)),
-            21 when random.NextBool(0.3) => new PurgeArchivedEntriesCommand(),
-            21 => new ArchiveNumbersCommand(NextName(random), random.NextBool(0.5) ? "" : "2026", random.NextUInt64()),
-            22 => new SetMemoryBudgetCommand(random.NextInRange(0, MemoryBudget.MaxBytes), random.NextBool(0.5)),
+            21 when random.NextBool(0.3) => new ExpireSequenceKeysCommand(NextName(random)),
+            21 when random.NextBool(0.5) => new ExpireTopicKeysCommand(NextName(random)),
+            21 => new TrimRegisterCommand(NextName(random), "2026"),
+            22 => new SetBudgetsCommand(
+                random.NextInRange(0, MemoryBudget.MaxBytes),
+                random.NextInRange(0, DiskBudget.MaxBytes),
+                random.NextBool(0.5)
+            ),
             23 => new TrimTopicCommand(NextName(random), NextPositiveInt64(random), random.NextUInt64()),
             24 => new UpdateRetentionCommand(
                 NextName(random),

@@ -21,7 +21,7 @@ public sealed class ConsumerAccessTests
         driver.ApplyAs(admin, create);
         var lease = driver.ApplyAs(user, new CreateLeaseCommand(1000)).GetPayload<GrantedLease>().LeaseId;
 
-        var restarted = new StateMachineDriver(SnapshotHelpers.LoadStateFromSnapshot(driver.State.ToSnapshotBytes()));
+        var restarted = driver.Restart();
 
         var ackId = new AckId(restarted.State.Consumers.Fetch("orders", "billing")!.Epoch, 1);
         Command[] commands =

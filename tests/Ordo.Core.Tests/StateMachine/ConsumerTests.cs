@@ -184,7 +184,7 @@ public sealed class ConsumerTests
     public void A_full_quota_rejects_dead_letters_but_not_other_progress()
     {
         FailNext();
-        _driver.Require(new SetMemoryBudgetCommand(0));
+        _driver.Require(new SetBudgetsCommand(0));
 
         _driver.Require(DeadLetter(NextAckId), CommandStatus.QuotaExceeded);
         _driver.Require(DeadLetter(NextAckId) with { DeadLetterTopic = "new" }, CommandStatus.QuotaExceeded);
@@ -324,7 +324,7 @@ public sealed class ConsumerTests
             Assert.True(
                 live.Apply(command) == _driver.Apply(command)
                     && live.State.Hash == _driver.State.Hash
-                    && live.State.Quotas.TotalUsedBytes == _driver.State.Quotas.TotalUsedBytes,
+                    && live.State.Quotas.Memory.UsedBytes == _driver.State.Quotas.Memory.UsedBytes,
                 $"seed {seed}, step {step}: {command}"
             );
         }

@@ -25,16 +25,4 @@ public sealed class DamagedRegisterRecordTests
 
         Assert.Equal(fails, reader.HasFailed);
     }
-
-    [Theory]
-    [InlineData(0, true)]
-    [InlineData(31, true)]
-    [InlineData(32, false)]
-    public void Key_must_be_in_a_queue_that_some_retention_selects(byte queueId, bool isValid)
-    {
-        var writer = new ByteWriter();
-        new IdempotencyRecord { QueueId = queueId }.WriteTo(writer);
-
-        Assert.Equal(isValid, IdempotencyRecord.TryRead(writer.WrittenSpan, out _));
-    }
 }

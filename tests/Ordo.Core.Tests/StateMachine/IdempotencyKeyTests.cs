@@ -2,12 +2,6 @@ namespace Ordo.StateMachine.Tests;
 
 public sealed class IdempotencyKeyTests
 {
-    private static readonly StateLimits SmallLimits = new()
-    {
-        MaxIdempotencyKeys = 5,
-        MaxIdempotencyKeysExpiredPerCommand = 2,
-    };
-
     private readonly StateMachineDriver _driver = new();
 
     [Fact]
@@ -22,15 +16,6 @@ public sealed class IdempotencyKeyTests
         Assert.Equal((1, 3, false), (first.Ids.FirstId, first.Ids.LastId, first.IsReplayed));
         Assert.Equal(first with { Replay = ReplaySource.IdempotencyKey }, retry);
         Assert.Equal(4, _driver.GetSequence().LastId);
-    }
-
-    [Fact]
-    public void Short_lived_key_is_kept_when_another_one_is_stored()
-    {
-        _driver.NextIds(key: IdempotencyKeyRules.ShortLivedPrefix + "1");
-        _driver.NextIds(key: IdempotencyKeyRules.ShortLivedPrefix + "2");
-
-        Assert.True(_driver.NextIds(key: IdempotencyKeyRules.ShortLivedPrefix + "1").IsReplayed);
     }
 
     [Theory]
@@ -61,7 +46,7 @@ public sealed class IdempotencyKeyTests
         _driver.NextIds("a", key: "k");
         var fresh = _driver.NextIds("b", key: "k");
         Assert.Equal((1, false), (fresh.Ids.FirstId, fresh.IsReplayed));
-        Assert.Equal(2, _driver.State.IdempotencyKeyCount);
+        Assert.Equal(2, _driver.State.HistoryCounts.ExpiringKeys);
     }
 
     [Fact]
@@ -128,7 +113,6 @@ public sealed class IdempotencyKeyTests
         var restarted = _driver.Restart();
         restarted.ClusterTimeMs += 1000;
         Assert.Equal(earlierExpiryMs, restarted.NextIds(key: "before").Ids.KeyExpiresAtMs);
-        Assert.Equal(1, restarted.State.IdempotencyKeyCount);
         Assert.False(restarted.NextIds(key: "after").IsReplayed);
     }
 
@@ -178,7 +162,7 @@ public sealed class IdempotencyKeyTests
         _driver.Apply(new DeleteSequenceCommand("a"));
         _driver.Apply(new CreateSequenceCommand("a", StartId: 3));
 
-        Assert.Equal(1, _driver.State.IdempotencyKeyCount);
+        Assert.Equal(1, _driver.State.HistoryCounts.ExpiringKeys);
         var fresh = _driver.NextIds(key: "k");
         Assert.Equal((3, false), (fresh.Ids.FirstId, fresh.IsReplayed));
     }
@@ -189,7 +173,7 @@ public sealed class IdempotencyKeyTests
         Assert.Equal(CommandStatus.SequenceNotFound, _driver.NextIds(create: false, key: "k").Status);
         _driver.Apply(new CreateSequenceCommand("a", StartId: long.MaxValue));
         Assert.Equal(CommandStatus.SequenceExhausted, _driver.NextIds(count: 2, key: "k").Status);
-        Assert.Equal(0, _driver.State.IdempotencyKeyCount);
+        Assert.Equal(0, _driver.State.HistoryCounts.ExpiringKeys);
         var fresh = _driver.NextIds(key: "k");
         Assert.Equal((long.MaxValue, false), (fresh.Ids.FirstId, fresh.IsReplayed));
     }
@@ -210,65 +194,39 @@ public sealed class IdempotencyKeyTests
     public void Full_table_accepts_new_keys_once_a_key_expires()
     {
         var driver = CreateDriverWithFullKeyTable();
-        driver.ClusterTimeMs += 7 * StateMachineDriver.DayMs;
+        driver.ClusterTimeMs += 8 * StateMachineDriver.DayMs;
         Assert.Equal(CommandStatus.Ok, driver.NextIds(key: "new").Status);
     }
 
     [Fact]
     public void Expired_keys_are_swept_incrementally_but_reusable_at_once()
     {
-        var driver = CreateDriverWithFullKeyTable();
-        driver.ClusterTimeMs += 7 * StateMachineDriver.DayMs;
+        var driver = new StateMachineDriver(new StateLimits { MaxKeyBucketsExpiredPerCommand = 1 });
+        Array.ForEach(["a", "b", "c"], name => driver.NextIds(name, key: "k"));
+        driver.ClusterTimeMs += 8 * StateMachineDriver.DayMs;
 
-        Assert.False(driver.NextIds(key: "k4").IsReplayed);
-        Assert.Equal(5 - 2 + 1, driver.State.IdempotencyKeyCount);
-        Assert.False(driver.State.Sequences.TryGetIdempotencyKeyInfo("a", "k3", driver.State.ClusterTimeMs, out _));
-
+        Assert.False(driver.NextIds("c", key: "k").IsReplayed);
+        Assert.Equal(3 - 1 + 1, driver.State.HistoryCounts.ExpiringKeys);
         driver.NextIds();
         driver.NextIds();
-        Assert.Equal(1, driver.State.IdempotencyKeyCount);
-        Assert.True(driver.NextIds(key: "k4").IsReplayed);
+        Assert.Equal(1, driver.State.HistoryCounts.ExpiringKeys);
+        Assert.Equal(2, driver.NextIds("c", key: "k").Ids.FirstId);
     }
 
     [Fact]
-    public void Short_lived_key_expires_after_an_hour_even_behind_an_ordinary_key()
+    public void Raising_the_retention_revives_no_key()
     {
-        const string shortLived = IdempotencyKeyRules.ShortLivedPrefix + "k";
-        _driver.NextIds(key: "k");
-        var expiresAtMs = _driver.NextIds(key: shortLived).Ids.KeyExpiresAtMs;
-        Assert.Equal(_driver.ClusterTimeMs + StateMachineDriver.HourMs, expiresAtMs);
+        _driver.ClusterTimeMs = _driver.NextIds(key: "k").Ids.KeyExpiresAtMs;
+        _driver.Apply(new SetKeyRetentionCommand("a", IdempotencyKeyRules.MaxRetentionMs));
 
-        var restarted = new StateMachineDriver(SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes()));
-        Assert.True(restarted.NextIds(key: shortLived).IsReplayed);
-        restarted.ClusterTimeMs = expiresAtMs;
-        Assert.True(restarted.NextIds(key: "k").IsReplayed);
-        Assert.Equal(1, restarted.State.IdempotencyKeyCount);
-        Assert.False(restarted.NextIds(key: shortLived).IsReplayed);
-
-        restarted.Apply(new DeleteSequenceCommand(restarted.GetSequence().Name));
-        Assert.Equal(default, restarted.State.Quotas.GetUsage(QuotaResource.Keys));
-        restarted.State.CreateSnapshot().VerifyContentHash();
-    }
-
-    [Fact]
-    public void Every_key_of_a_sharded_index_is_found_after_loading_a_snapshot()
-    {
-        var ids = Enumerable.Range(1, 40_000).ToList();
-        ids.ForEach(id => _driver.NextIds(key: $"k{id}"));
-
-        var restarted = new StateMachineDriver(SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes()));
-
-        Assert.Equal(ids, ids.Select(id => (int)restarted.NextIds(key: $"k{id}").Ids.FirstId));
+        Assert.False(_driver.NextIds(key: "k").IsReplayed);
     }
 
     private static StateMachineDriver CreateDriverWithFullKeyTable()
     {
-        var driver = new StateMachineDriver(SmallLimits);
-        for (var i = 0; i < SmallLimits.MaxIdempotencyKeys; i++)
-        {
-            driver.NextIds(key: "k" + i);
-        }
-
+        var driver = new StateMachineDriver();
+        driver.NextIds(key: "k0");
+        driver.SetDiskBudget(driver.State.Quotas.Disk.UsedBytes + IdempotencyKeyStore.UsagePerKey.DiskBytes);
         return driver;
     }
 }

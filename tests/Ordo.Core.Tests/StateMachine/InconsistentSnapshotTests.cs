@@ -1,4 +1,3 @@
-using System.Text;
 using Ordo.Primitives;
 
 namespace Ordo.StateMachine.Tests;
@@ -11,17 +10,15 @@ public sealed class InconsistentSnapshotTests
         "a",
         new PeriodRule(PeriodKind.Year),
         EnforcesDateOrder: true,
-        MaxLength: 0
+        MaxLength: 0,
+        CompleteSinceLogPosition: 1
     );
     private static readonly NumberFormatRow Format = new(default, "{yyyy}-{id}", OwnerUserId: 0);
     private static readonly NumberFormatRow SeriesFormat = Format with { FormatPattern = "{series}-{yyyy}-{id}" };
     private static readonly PeriodRow Unused = new(new PeriodKey(Day, Series: ""), StartId: 1, OwnerUserId: 0);
-    private static readonly PeriodRow Used = Unused with { LastIssuedId = 1, LastDocumentDate = Day };
-    private static readonly PeriodRow Archived = Used with { FirstStoredId = 2, LastDocumentDate = default };
+    private static readonly PeriodRow Used = Unused with { LastIssuedId = 1, LastNumberDate = Day };
     private static readonly SeriesRow Series = new(Index: 1, "X", OwnerUserId: 0);
-    private static readonly PeriodRow InSeries = Archived with { Key = new PeriodKey(Day, Series.Name) };
-    private static readonly PendingPurgeRow Purge = new(Day, LogPosition: 1);
-    private static readonly VoidedNumberRow Voided = new(NumberId: 1, 1, VoidedAtMs: 1, "typo", 0, IsInReserve: false);
+    private static readonly PeriodRow InSeries = Used with { Key = new PeriodKey(Day, Series.Name) };
     private static readonly SequenceState Active = SequenceState.Create("a", 1, 1, IdempotencyKeyRules.MinRetentionMs);
     private static readonly SequenceState Suspended = Active with { Suspension = Suspension.Suspended };
     private static readonly TopicRow Topic = new("t", Id: 1, FirstRetainedOffset: 1, default, OwnerUserId: 0);
@@ -41,58 +38,26 @@ public sealed class InconsistentSnapshotTests
         ["series is repeated"] = Registers(Yearly, SeriesFormat, Series, Series with { Index = 2 }),
         ["series differ by case"] = Registers(Yearly, SeriesFormat, Series, new SeriesRow(2, "x", 0)),
         ["empty series"] = Registers(Yearly, SeriesFormat, Series with { Name = "" }),
-        ["period is repeated"] = Registers(Yearly, Format, Archived, Used, Number(Day)),
-        ["period begins in midyear"] = Registers(Yearly, Format, Archived with { Key = new(Day.AddDays(1), "") }),
-        ["purge of future numbers"] = Registers(Yearly, Format, Purge with { LogPosition = 2 }, Used, Number(Day)),
-        ["purge is repeated"] = Registers(Yearly, Format, Purge, Purge, Used, Number(Day)),
-        ["purge of no period"] = Registers(Yearly, Format, Purge with { PeriodStartDate = Day.AddDays(1) }),
-        ["purge after its period"] = Registers(Yearly, Format, Used, Number(Day), Purge),
-        ["number in an archived period"] = Registers(Yearly, Format, Archived, Number(Day)),
-        ["void in an archived period"] = Registers(Yearly, Format, Archived, Voided),
-        ["void is repeated"] = Registers(Yearly, Format, Used, Number(Day), Voided, Voided),
-        ["request beyond the last ID"] = Registers(Yearly, Format, Used, Request("k", count: 2)),
-        ["request without a key"] = Registers(Yearly, Format, Used, Request("")),
-        ["request with an invalid key"] = Registers(Yearly, Format, Used, Request("a b")),
-        ["key expiry out of range"] = Registers(Yearly, Format, Used, Request("k", expiresAtMs: long.MaxValue)),
+        ["period is repeated"] = Registers(Yearly, Format, Used, Used),
+        ["period begins in midyear"] = Registers(Yearly, Format, Unused with { Key = new(Day.AddDays(1), "") }),
+        ["key expiry out of range"] = Registers(Yearly, Format, Used with { KeysExpireAtMs = long.MaxValue }),
         ["budget out of range"] = Budget(MemoryBudget.MaxBytes + 1),
-        ["numbers without a series"] = Registers(Yearly, SeriesFormat, Archived),
-        ["missing number"] = Registers(Yearly, Format, Used),
-        ["missing number is void"] = Registers(Yearly, Format, Used, Voided),
-        ["range beyond the last ID"] = Registers(Yearly, Format, Used, Range(2)),
-        ["empty range"] = Registers(Yearly, Format, Used, Range(0), Number(Day)),
-        ["start was lowered"] = Registers(Yearly, Format, Archived with { DeclaredStartId = 2 }),
+        ["numbers without a series"] = Registers(Yearly, SeriesFormat, Used),
+        ["start was lowered"] = Registers(Yearly, Format, Used with { DeclaredStartId = 2 }),
         ["sequence is suspended, but new names are not"] = [Section("sequences"), Suspended],
-        ["number outside its period"] = Registers(Yearly, Format, Used, Number(Day.AddYears(1))),
-        ["void time out of range"] = Registers(
-            Yearly,
-            Format,
-            Used,
-            Number(Day),
-            Voided with
-            {
-                VoidedAtMs = long.MaxValue,
-            }
-        ),
-        ["period without a successor"] = Registers(Yearly, Format, Archived with { Key = new(new(9999, 1, 1), "") }),
+        ["number outside its period"] = Registers(Yearly, Format, Used with { LastNumberDate = Day.AddYears(1) }),
+        ["more voids than numbers"] = Registers(Yearly, Format, Used with { VoidedCount = 2 }),
+        ["period without a successor"] = Registers(Yearly, Format, Unused with { Key = new(new(9999, 1, 1), "") }),
         ["date out of range"] = Registers(
-            Yearly,
-            Format,
-            Archived with
-            {
-                Key = new(new(2100, 1, 1), ""),
-                LastDocumentDate = new(2100, 1, 1),
-            }
-        ),
-        ["ID without a successor"] = Registers(
             Yearly,
             Format,
             Used with
             {
-                FirstStoredId = long.MaxValue,
-                LastIssuedId = long.MaxValue,
-            },
-            Number(Day)
+                Key = new(new(2100, 1, 1), ""),
+                LastNumberDate = new(2100, 1, 1),
+            }
         ),
+        ["ID without a successor"] = Registers(Yearly, Format, Used with { LastIssuedId = long.MaxValue }),
         ["position without a successor"] = [Section("core"), new ApplyProgressRow(ulong.MaxValue, 0, 0)],
         ["offset without a successor"] = [Section("topics"), Topic with { FirstRetainedOffset = long.MaxValue }],
         ["no child statistics"] = Tree(Root),
@@ -109,13 +74,10 @@ public sealed class InconsistentSnapshotTests
     [Fact]
     public void Accepts_the_snapshots_from_which_the_invalid_ones_are_derived()
     {
-        Load(Registers(Yearly, Format, Used, Number(Day), Voided));
-        Load(Registers(Yearly, Format, Archived));
+        Load(Registers(Yearly, Format, Used));
         Load(Registers(Yearly, SeriesFormat, Series, new SeriesRow(2, "Y", 0), Unused, InSeries));
-        Load(Registers(Yearly, Format, Purge, Used, Request("k"), Voided with { IsInReserve = true }));
         Load(Budget(MemoryBudget.MaxBytes));
         Load([Section("core"), new ApplyProgressRow(1, 0, 0), Section("topics"), Topic]);
-        Load(Registers(Yearly, Format, Used, Range(1), Voided));
         Load([Section("sequences"), Suspended, new SuspendedNamesRow(Suspension.Suspended, BackupTimeMs: 1)]);
         Load([.. Tree(Root), RootChildCount(0)]);
         Load([.. Tree(Root, Child), RootChildCount(1)]);
@@ -136,14 +98,16 @@ public sealed class InconsistentSnapshotTests
     public void Stored_range_that_ends_at_the_largest_ID_is_finite() =>
         Assert.Single(new NumberTemplate(Day, "", 1, "").FormatRange(long.MaxValue, long.MaxValue).Take(2));
 
-    private static IStateRecord[] Registers(params IStateRecord[] records) =>
+    private static IStateRecord[] Registers(params object[] records) =>
         [
             Section("core"),
             new ApplyProgressRow(1, 0, 0),
             Section("sequences"),
             Active,
             Section("registers"),
-            .. records,
+            .. records.Select(record =>
+                record is PeriodRow period ? new RawRecord(period.WriteTo) : (IStateRecord)record
+            ),
         ];
 
     private static IStateRecord[] Budget(long bytes) =>
@@ -151,7 +115,7 @@ public sealed class InconsistentSnapshotTests
             Section("quotas"),
             new RawRecord(writer =>
             {
-                writer.WriteByte(QuotaTable.BudgetRecordKind);
+                writer.WriteByte((byte)QuotaRecordKind.MemoryBudget);
                 writer.WriteVarUInt64((ulong)bytes);
             }),
         ];
@@ -161,31 +125,6 @@ public sealed class InconsistentSnapshotTests
 
     private static RawRecord RootChildCount(int count) =>
         new(writer => new ChildStatistics { Count = count }.WriteTo(writer, "/"));
-
-    private static RawRecord Number(DateOnly date) =>
-        new(writer => new IssuedNumberRow { IssuedAtLogPosition = 1, DocumentDate = date }.WriteTo(writer));
-
-    private static RawRecord Request(string key, int count = 1, long expiresAtMs = 1) =>
-        new(writer =>
-            new IssuedNumberRow
-            {
-                IssuedAtLogPosition = 1,
-                DocumentDate = Day,
-                IdempotencyKey = Encoding.ASCII.GetBytes(key),
-                RequestedCount = count,
-                KeyExpiresAtMs = expiresAtMs,
-            }.WriteTo(writer)
-        );
-
-    private static RawRecord Range(int count) =>
-        new(writer =>
-        {
-            writer.WriteByte((byte)RegisterRecordKind.NumberRange);
-            writer.WriteVarUInt64(1); // The log position.
-            writer.WriteVarUInt64((ulong)Day.DayNumber);
-            writer.WriteVarUInt64(0); // The owner.
-            writer.WriteVarUInt64((ulong)count);
-        });
 
     private static RawRecord Section(string name) =>
         new(writer =>

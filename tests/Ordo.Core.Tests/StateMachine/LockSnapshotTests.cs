@@ -131,7 +131,7 @@ public sealed class LockSnapshotTests
                 copy.ApplyAs(original.SenderPrincipal, command) == result
                     && copy.Events.SequenceEqual(original.Events)
                     && copy.State.Hash == original.State.Hash
-                    && copy.State.Quotas.TotalUsedBytes == original.State.Quotas.TotalUsedBytes,
+                    && copy.State.Quotas.Memory.UsedBytes == original.State.Quotas.Memory.UsedBytes,
                 $"seed {seed}, step {step}: {command}"
             );
         }

@@ -108,7 +108,7 @@ public sealed class LockTests
 
         _driver.Apply(new DeleteLeaseCommand(lease));
 
-        Assert.Equal((0, 0L), (_driver.State.Locks.Count, _driver.State.Quotas.TotalUsedBytes));
+        Assert.Equal((0, 0L), (_driver.State.Locks.Count, _driver.State.Quotas.Memory.UsedBytes));
     }
 
     [Fact]
@@ -127,7 +127,7 @@ public sealed class LockTests
     public void A_restore_revokes_all_leases_and_later_tokens_exceed_those_of_the_old_cluster()
     {
         var (holder, waiter) = (_driver.AddContender(), _driver.AddContender());
-        var backup = SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes());
+        var backup = _driver.State.Reload();
         for (var i = 0; i < 100; i++)
         {
             _driver.RenewLeases(waiter);
@@ -136,7 +136,7 @@ public sealed class LockTests
         _driver.ReleaseLock(holder);
 
         backup.PrepareForRestoredCluster([1], _driver.ClusterTimeMs);
-        var restored = new StateMachineDriver(SnapshotHelpers.LoadStateFromSnapshot(backup.ToSnapshotBytes()));
+        var restored = new StateMachineDriver(backup.Reload());
 
         Assert.Equal([0, 0], restored.RenewLeases(holder, waiter));
         var next = restored.AddContender();

@@ -19,16 +19,18 @@ public sealed class MemoryBudgetTests
         _admin = _driver.CreateOrUpdateUserWithPermission("admin", Permission.Admin);
         _shop = _driver.CreateOrUpdateUserWithPermission("shop", Permission.Write);
         _other = _driver.CreateOrUpdateUserWithPermission("other", Permission.Write);
-        _driver.Apply(new CreateRegisterCommand("invoices", "{series}-{yyyy}-{id}", new PeriodRule(PeriodKind.Year)));
+        _driver.Apply(
+            new CreateRegisterCommand("invoices", "{series}-{yyyy}{MM}{dd}-{id}", new PeriodRule(PeriodKind.Day))
+        );
     }
 
-    public static TheoryData<string> LowPriorityKinds => ["messages", "keys", "nodes"];
+    public static TheoryData<string> LowPriorityKinds => ["messages", "nodes"];
 
-    public static TheoryData<string> AllKinds => ["numbers", "sequences", "leases", "messages", "keys", "nodes"];
+    public static TheoryData<string> AllKinds => ["numbers", "sequences", "leases", "messages", "nodes"];
 
     /// <summary>Each kind, with counts of numbers that take about 0, 5 and 65 percent of the budget.</summary>
     public static MatrixTheoryData<string, int> AllKindsAndSizes =>
-        new(AllKinds.Select(row => row.Data), [0, 600, 8000]);
+        new(AllKinds.Select(row => row.Data), [0, 700, 9000]);
 
     private IQuotasView Quotas => _driver.State.Quotas;
 
@@ -38,7 +40,7 @@ public sealed class MemoryBudgetTests
     {
         Assert.Equal(QuotaScope.Cluster, Fill(_shop, kind).Scope);
 
-        Assert.InRange(Quotas.GetUsedBytes(_shop), 0.78 * BudgetBytes, 0.95 * BudgetBytes);
+        Assert.InRange(Quotas.Memory.GetUsedBytes(_shop), 0.78 * BudgetBytes, 0.95 * BudgetBytes);
     }
 
     [Theory]
@@ -68,8 +70,8 @@ public sealed class MemoryBudgetTests
         Add(_other, kind, count: 3);
         Assert.All([_shop, _other], user =>
             Assert.Equal(
-                Quotas.GetMaxBytes(QuotaResource.Messages, user),
-                _driver.Restart().State.Quotas.GetMaxBytes(QuotaResource.Messages, user)
+                Quotas.Memory.GetMaxBytes(QuotaResource.Messages, user),
+                _driver.Restart().State.Quotas.Memory.GetMaxBytes(QuotaResource.Messages, user)
             )
         );
     }
@@ -98,7 +100,7 @@ public sealed class MemoryBudgetTests
 
         Fill(_shop, "numbers");
 
-        Assert.InRange(Quotas.TotalUsedBytes, 0.94 * BudgetBytes, 0.95 * BudgetBytes);
+        Assert.InRange(Quotas.Memory.UsedBytes, 0.94 * BudgetBytes, 0.95 * BudgetBytes);
     }
 
     [Fact]
@@ -116,99 +118,25 @@ public sealed class MemoryBudgetTests
             Fill(limited, "numbers")
         );
 
-        Assert.InRange(Quotas.GetUsedBytes(limited), 0.09 * BudgetBytes, 0.1 * BudgetBytes);
+        Assert.InRange(Quotas.Memory.GetUsedBytes(limited), 0.09 * BudgetBytes, 0.1 * BudgetBytes);
     }
 
     [Fact]
-    public void Retries_renewals_voids_and_user_changes_work_far_above_the_budget()
+    public void Retries_renewals_and_user_changes_work_far_above_the_budget()
     {
         var request = new IssueNumbersCommand("invoices", Date, IdempotencyKey: "order-1", Series: "A");
         var issued = _driver.ApplyAs(_shop.TokenPrincipal, request);
         _driver.SenderPrincipal = _shop.TokenPrincipal;
         var lease = _driver.GrantLease();
         Fill(_shop, "numbers");
-        _driver.ApplyAs(Principal.System, new SetMemoryBudgetCommand(BudgetBytes / 2));
+        _driver.ApplyAs(Principal.System, new SetBudgetsCommand(BudgetBytes / 2));
 
         var session = _driver.OpenSession();
         Assert.Equal(issued.Ids, _driver.Apply(request, new SessionRequestId(session, 1, 1)).Ids);
         Assert.Equal([LeaseDriverExtensions.TtlMs], _driver.RenewLeases(lease));
-        var voiding = new VoidNumberCommand("invoices", "A-2026-1", "No document");
-        Assert.Equal(CommandStatus.Ok, _driver.Apply(voiding, new SessionRequestId(session, 2, 2)).Status);
         _driver.SenderPrincipal = _admin.TokenPrincipal;
         _driver.CreateOrUpdateUserWithPermission("new", Permission.Read);
         _driver.RevokeUser("other");
-
-        Assert.Equal(
-            Quotas.GetUsage(QuotaResource.VoidReserve),
-            _driver.Restart().State.Quotas.GetUsage(QuotaResource.VoidReserve)
-        );
-    }
-
-    [Fact]
-    public void Voids_of_one_full_user_take_neither_the_budget_nor_the_whole_reserve()
-    {
-        Add(_other, "numbers", count: 1);
-        Fill(_shop, "numbers");
-        Fill(_other, "numbers");
-        var usedBytes = Quotas.TotalUsedBytes;
-
-        var id = 1;
-        while (Void(_shop, ++id, new string('x', 500)).Status == CommandStatus.Ok) { }
-
-        Assert.Equal(QuotaResource.VoidReserve, Void(_shop, id, new string('x', 500)).ExhaustedResource);
-        Assert.Equal(usedBytes, Quotas.TotalUsedBytes);
-        Assert.Equal(CommandStatus.Ok, Void(_other, 1, new string('x', 500)).Status);
-
-        CommandResult Void(AccessUser user, long number, string reason) =>
-            _driver.ApplyAs(user.TokenPrincipal, new VoidNumberCommand("invoices", $"A-2026-{number}", reason));
-    }
-
-    [Theory]
-    [InlineData(1)]
-    [InlineData(36)]
-    public void Archiving_a_full_cluster_needs_no_memory_and_keeps_the_keys(int keyLength)
-    {
-        var count = 0;
-        while (_driver.ApplyAs(_shop.TokenPrincipal, CreateRequest(count)).Status == CommandStatus.Ok)
-        {
-            count++;
-        }
-
-        var usedBytes = Quotas.TotalUsedBytes;
-        _driver.SetBudget(0);
-        Assert.Equal(CommandStatus.Ok, _driver.Apply(new ClosePeriodCommand("invoices", "2026")).Status);
-        var archived = _driver.Apply(new ArchiveNumbersCommand("invoices", "2026", _driver.State.Position));
-        while (_driver.State.Registers.HasEntriesToPurge)
-        {
-            _driver.Apply(new PurgeArchivedEntriesCommand());
-        }
-
-        Assert.Equal(new ArchivedNumbers(count), archived.Payload);
-        Assert.InRange(Quotas.TotalUsedBytes, 0, usedBytes);
-        Assert.All(Enumerable.Range(0, count), n => Assert.Equal(n + 1, _driver.Apply(CreateRequest(n)).Ids.FirstId));
-
-        IssueNumbersCommand CreateRequest(int n) => new("invoices", Date, 1, $"{n}".PadLeft(keyLength, '0'), "A");
-    }
-
-    [Theory]
-    [InlineData(384, 600_000)]
-    [InlineData(1536, 3_000_000)]
-    public void The_budget_of_a_heap_holds_the_documented_count_of_numbers(long heapMiB, int expectedCount)
-    {
-        // A restored cluster has the longest log positions and user IDs.
-        _driver.State.PrepareForRestoredCluster([], nowMs: 4_000_000_000_000);
-        var driver = new StateMachineDriver(_driver.State) { WallClockMs = 4_000_000_000_000 };
-        driver.Apply(new ResumeSequenceCommand("invoices", new ResumeEvidence.NoNumbers()));
-        driver.SetBudget(MemoryBudget.FromHeapSize(heapMiB << 20));
-        var user = driver.CreateOrUpdateUserWithPermission("restored", Permission.Write);
-        const int sampleCount = 1000;
-        for (var i = 0; i < sampleCount; i++)
-        {
-            driver.ApplyAs(user.TokenPrincipal, CreateCommand("numbers"));
-        }
-
-        var capacity = sampleCount * Quotas.GetMaxBytes(QuotaResource.Registers, user) / Quotas.GetUsedBytes(user);
-        Assert.InRange(capacity, expectedCount, 2 * expectedCount);
     }
 
     private void Add(AccessUser user, string kind, int count)
@@ -237,12 +165,18 @@ public sealed class MemoryBudgetTests
         var unique = $"{++_requestCount:D36}";
         return kind switch
         {
-            "numbers" => new IssueNumbersCommand("invoices", Date, IdempotencyKey: unique, Series: "A"),
+            // A number takes a noticeable amount of memory only if it begins a counter.
+            "numbers" => new IssueNumbersCommand(
+                "invoices",
+                Date.AddDays(_requestCount / 50),
+                1,
+                unique,
+                $"S{_requestCount % 50}"
+            ),
             "sequences" => new NextIdsCommand(unique),
             "leases" => new CreateLeaseCommand(TtlMs: 10_000),
             "sessions" => new CreateSessionCommand(),
             "messages" => new PublishCommand("events", [new MessageContent(new byte[100])]),
-            "keys" => new NextIdsCommand("tickets", IdempotencyKey: unique),
             "nodes" => new UpdateTreeCommand([new CreateNode($"/{unique}", null)], AclIdentity.Anyone),
             _ => throw new ArgumentOutOfRangeException(nameof(kind)),
         };

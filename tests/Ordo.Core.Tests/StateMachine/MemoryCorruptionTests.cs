@@ -14,27 +14,26 @@ public sealed class MemoryCorruptionTests
         Assert.Equal(
             [
                 "ApplyProgressRow",
-                "BudgetRow",
                 "Checkpoint",
                 "CheckpointSealRow",
                 "ConsumerState",
                 "FeatureLevelRow",
-                "IdempotencyRecord",
                 "LastAppliedCommandRow",
+                "LastScopeRow",
                 "NumberFormatRow",
-                "PendingPurgeRow",
-                "PeriodRow",
                 "PeriodTable",
                 "RecordLog",
                 "RegisterRow",
+                "ScopeRow",
                 "SequenceState",
                 "SeriesRow",
                 "SessionRow",
+                "SizeRow",
                 "SkippedMessageRow",
                 "StoredResponse",
                 "TombstoneRow",
                 "TopicRow",
-                "VoidedNumberRow",
+                "UsageBucket",
             ],
             records.Select(record => record.Type.Name).Distinct().Order()
         );
@@ -70,10 +69,10 @@ public sealed class MemoryCorruptionTests
     public void Flipped_bit_is_detected_after_the_key_expires()
     {
         var driver = CreatePopulatedDriver();
-        FlipBit<IdempotencyRecord>(driver, 0, bit: 8 * 3);
+        FlipBit<UsageBucket>(driver, 0, bit: 3 * 64);
         driver.ClusterTimeMs += 40 * StateMachineDriver.DayMs;
         driver.NextIds("a");
-        Assert.Equal(0, driver.State.IdempotencyKeyCount);
+        Assert.Equal(0, driver.State.HistoryCounts.ExpiringKeys);
         Assert.Throws<StateCorruptException>(driver.State.CreateSnapshot().VerifyContentHash);
     }
 
@@ -117,7 +116,7 @@ public sealed class MemoryCorruptionTests
 
     private static StateMachineDriver CreatePopulatedDriver()
     {
-        var driver = new StateMachineDriver(new StateLimits { MaxEntriesPurgedPerCommand = 1 });
+        var driver = new StateMachineDriver();
         driver.NextIds("a", count: 7, key: "k");
         driver.NextIds("b", count: 3, key: "l");
         driver.Apply(new NextIdsCommand("a"), new SessionRequestId(driver.OpenSession(), 1, 1));
@@ -142,7 +141,6 @@ public sealed class MemoryCorruptionTests
         driver.Apply(new CreateRegisterCommand("j", "{series}-{yyyy}-{id}", new PeriodRule(PeriodKind.Year)));
         driver.Apply(new IssueNumbersCommand("j", new DateOnly(2026, 12, 31), Count: 2, "n", Series: "BER"));
         driver.Apply(new ClosePeriodCommand("j", "2026", IsClosed: true));
-        driver.Apply(new ArchiveNumbersCommand("j", "2026", driver.State.Position));
         driver.State.CreateSnapshot().VerifyContentHash();
         return driver;
     }

@@ -9,7 +9,7 @@ namespace Ordo.StateMachine.Tests;
 public sealed class NumberUniquenessTests
 {
     [Fact]
-    public void No_text_repeats_across_series_periods_format_changes_archives_and_restores()
+    public void No_text_repeats_across_series_periods_format_changes_trims_and_restores()
     {
         var seed = (ulong)TestSeed.Get();
         var random = new SeededRandom(seed);
@@ -66,7 +66,7 @@ public sealed class NumberUniquenessTests
         private readonly bool _hasSeries = random.NextBool(0.5);
         private StateMachineDriver _driver = new();
         private PeriodRule _rule;
-        private byte[] _backup = [];
+        private OrdoState _backup = new();
         private long _startId;
 
         public void Run()
@@ -76,7 +76,7 @@ public sealed class NumberUniquenessTests
             {
                 Action action = random.Next(50) switch
                 {
-                    0 => Archive,
+                    0 => Trim,
                     1 => BackUp,
                     2 => Restore,
                     3 => VoidAll,
@@ -191,18 +191,18 @@ public sealed class NumberUniquenessTests
             ChangeFormat();
         }
 
-        private void Archive()
+        private void Trim()
         {
-            Require(new ArchiveNumbersCommand(Name, "", _driver.State.Position));
+            _driver.CloseAndTrim(Name, _rule.GetPeriodName(_rule.GetPeriodStartDate(Dates[0])));
             _voidableNumbers.Clear();
         }
 
-        private void BackUp() => _backup = _driver.State.ToSnapshotBytes();
+        private void BackUp() => _backup = _driver.State.Reload();
 
         /// <summary>Restores the backup, and raises one counter at a time while requests keep arriving.</summary>
         private void Restore()
         {
-            var state = SnapshotHelpers.LoadStateFromSnapshot(_backup);
+            var state = _backup.Reload();
             state.PrepareForRestoredCluster([], nowMs: 0);
             _driver = new StateMachineDriver(state);
             _voidableNumbers.Clear();

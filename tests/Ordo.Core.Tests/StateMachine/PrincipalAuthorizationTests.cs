@@ -60,7 +60,7 @@ public sealed class PrincipalAuthorizationTests
         _driver.WallClockMs = 5000;
         _driver.RevokeUser("shop");
 
-        var restarted = new StateMachineDriver(SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes()));
+        var restarted = _driver.Restart();
 
         Assert.Equal(
             5000,

@@ -17,8 +17,6 @@ public sealed class QuotaTests
         _driver.SetBudget(SmallBudget);
         _driver.CreateOrUpdateUserWithPermission("root", Permission.Admin);
         _driver.Apply(new CreateRegisterCommand("daily", "{yyyy}{MM}{dd}-{id}", new PeriodRule(PeriodKind.Day)));
-        _driver.Apply(new CreateRegisterCommand("invoices", "R{id}", new PeriodRule(PeriodKind.None)));
-        _driver.Apply(new IssueNumbersCommand("invoices", SampleDocumentDate, Count: 1000));
         _driver.Apply(CreatePublishCommand("events", bytes: 1));
         _driver.Apply(new UpdateRetentionCommand("events", RequireCheckpoint: true));
     }
@@ -37,17 +35,6 @@ public sealed class QuotaTests
                 $"{n:D200}",
                 IdempotencyKey: $"{n:D200}"
             )),
-            ["keys"] = (QuotaResource.Keys, n => new NextIdsCommand("ids", IdempotencyKey: $"{n:D36}")),
-            ["numbers"] = (QuotaResource.Registers, _ => new IssueNumbersCommand(
-                "invoices",
-                SampleDocumentDate,
-                Count: 10
-            )),
-            ["numbers with keys"] = (QuotaResource.Registers, n => new IssueNumbersCommand(
-                "invoices",
-                SampleDocumentDate,
-                IdempotencyKey: $"{n:D36}"
-            )),
             ["registers"] = (QuotaResource.Registers, n => new CreateRegisterCommand(
                 $"r{n}",
                 "{yyyy}-{id}",
@@ -56,11 +43,6 @@ public sealed class QuotaTests
             ["periods"] = (QuotaResource.Registers, n => new IssueNumbersCommand(
                 "daily",
                 SampleDocumentDate.AddDays(n)
-            )),
-            ["voids"] = (QuotaResource.Registers, n => new VoidNumberCommand(
-                "invoices",
-                $"R{n}",
-                new string('x', 500)
             )),
             ["leases"] = (QuotaResource.Leases, _ => new CreateLeaseCommand(1000)),
             ["leases with passwords"] = (QuotaResource.Leases, _ => new CreateLeaseCommand(1000, new byte[32])),
@@ -96,7 +78,7 @@ public sealed class QuotaTests
         Assert.InRange(_driver.State.Quotas.GetUsage(resource, greedy).MemoryBytes, budget / 4, budget);
         Assert.Equal(CommandStatus.Ok, _driver.ApplyAs(modest.TokenPrincipal, command(number)).Status);
 
-        var restarted = new StateMachineDriver(SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes()));
+        var restarted = _driver.Restart();
         var result = restarted.ApplyAs(greedy.TokenPrincipal, command(number + 1));
         Assert.Equal(CommandStatus.QuotaExceeded, result.Status);
         Assert.Equal(_driver.ApplyAs(greedy.TokenPrincipal, command(number + 1)), result);
@@ -106,7 +88,7 @@ public sealed class QuotaTests
     [MemberData(nameof(FloodScenarioNames))]
     public void Size_estimate_is_close_to_actual_memory_at_full_quota(string flood)
     {
-        var (heapBefore, estimateBefore) = (MeasureHeapBytes(_driver.State), _driver.State.Quotas.TotalUsedBytes);
+        var (heapBefore, estimateBefore) = (MeasureHeapBytes(_driver.State), _driver.State.Quotas.Memory.UsedBytes);
 
         Assert.Equal(
             QuotaScope.Cluster,
@@ -117,12 +99,11 @@ public sealed class QuotaTests
 
         // Measure a copy of the state that is loaded from a snapshot, because the copy has no temporary buffers. The
         // measurement is still approximate, because the copy does not share equal strings.
-        var heap =
-            MeasureHeapBytes(SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes())) - heapBefore;
-        var estimate = _driver.State.Quotas.TotalUsedBytes - estimateBefore;
+        var heap = MeasureHeapBytes(_driver.State.Reload()) - heapBefore;
+        var estimate = _driver.State.Quotas.Memory.UsedBytes - estimateBefore;
 
-        // An empty register has paid in advance for the queues of its archived keys.
-        Assert.InRange((double)heap / estimate, flood == "registers" ? 0.4 : 0.5, 1.4);
+        // The charge for a period's history includes a scope, which these periods share.
+        Assert.InRange((double)heap / estimate, flood == "periods" ? 0.4 : 0.5, 1.4);
     }
 
     [Theory]
@@ -311,30 +292,18 @@ public sealed class QuotaTests
     {
         _driver.NextIds("ids", key: "first");
         var before = MeasureHeapBytes(_driver.State);
-        FloodUntilRejected(Principal.System, FloodScenarios["keys"].Command);
+        Enumerable.Range(0, 10_000).ToList().ForEach(n => _driver.NextIds("ids", key: $"{n}"));
         _driver.SetBudget(2 * SmallBudget);
         FloodUntilRejected(Principal.System, FloodScenarios["messages"].Command);
 
         _driver.Apply(new UpdateRetentionCommand("events", MaxMessages: 1, RequireCheckpoint: false));
         _driver.ClusterTimeMs += 8 * StateMachineDriver.DayMs;
-        while (_driver.State.IdempotencyKeyCount > 0)
+        while (_driver.State.HistoryCounts.ExpiringKeys > 0)
         {
             _driver.NextIds("ids");
         }
 
         Assert.InRange(MeasureHeapBytes(_driver.State) - before, -10_000, 10_000);
-    }
-
-    [Fact]
-    public void The_keys_of_a_plain_sequence_do_not_block_document_numbers()
-    {
-        var (_, rejection) = FloodUntilRejected(Principal.System, FloodScenarios["keys"].Command);
-
-        var issued = _driver.Apply(new IssueNumbersCommand("invoices", SampleDocumentDate, IdempotencyKey: "order"));
-
-        Assert.Equal(QuotaResource.Keys, rejection.ExhaustedResource);
-        Assert.Equal(CommandStatus.Ok, issued.Status);
-        Assert.Equal(CommandStatus.Ok, _driver.NextIds("ids").Status);
     }
 
     [Fact]
@@ -358,11 +327,11 @@ public sealed class QuotaTests
     public void Lowering_a_quota_keeps_the_data_and_rejects_only_growth()
     {
         _driver.NextIds("ids", key: "first");
-        _driver.Apply(new SetMemoryBudgetCommand(SmallBudget + 1, OnlyIfLower: true));
-        Assert.Equal(SmallBudget, _driver.State.Quotas.BudgetBytes);
-        _driver.Apply(new SetMemoryBudgetCommand(0, OnlyIfLower: true));
+        _driver.Apply(new SetBudgetsCommand(SmallBudget + 1, OnlyIfLower: true));
+        Assert.Equal(SmallBudget, _driver.State.Quotas.Memory.Bytes);
+        _driver.Apply(new SetBudgetsCommand(0, OnlyIfLower: true));
 
-        var restarted = new StateMachineDriver(SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes()));
+        var restarted = _driver.Restart();
 
         Assert.Equal(QuotaResource.Keys, restarted.NextIds("ids", key: "second").ExhaustedResource);
         Assert.True(restarted.NextIds("ids", key: "first").IsReplayed);
@@ -385,7 +354,7 @@ public sealed class QuotaTests
             _driver.ApplyAs(users[random.Next(2)].TokenPrincipal, CreateRandomCommand(random));
             if (step % 100 == 0)
             {
-                var rebuilt = SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes());
+                var rebuilt = _driver.State.Reload();
                 Assert.True(
                     GetAllUsage(rebuilt).SequenceEqual(GetAllUsage(_driver.State)),
                     $"seed {seed}, step {step}"
@@ -411,7 +380,7 @@ public sealed class QuotaTests
     private static PublishCommand CreatePublishCommand(string topic, int bytes) =>
         new(topic, [new MessageContent(new byte[bytes])]);
 
-    /// <summary>Sums the sizes of all objects that a root references. Other threads do not affect the result.</summary>
+    /// <summary>Sums the sizes of all objects that a root references, except for the items of the history.</summary>
     internal static long MeasureHeapBytes(object root)
     {
         var seen = new HashSet<object>(ReferenceEqualityComparer.Instance);
@@ -419,7 +388,7 @@ public sealed class QuotaTests
         long bytes = 0;
         while (pending.TryPop(out var item))
         {
-            if (item.Value is null or Delegate or Type || (!item.IsInline && !seen.Add(item.Value)))
+            if (item.Value is null or Delegate or Type or HistoryLayers || (!item.IsInline && !seen.Add(item.Value)))
             {
                 continue;
             }
@@ -491,9 +460,9 @@ public sealed class QuotaTests
                 key
             ),
             5 => new VoidNumberCommand(name, $"2026-{1 + random.Next(5)}", "mistake"),
-            6 => new ArchiveNumbersCommand(name, "", _driver.State.Position),
+            6 => new TrimRegisterCommand(name, "2026"),
             7 => new ChangeFormatCommand(name, random.NextBool(0.5) ? "A{yyyy}/{id}" : "BB{yyyy}/{id}"),
-            8 => new ClosePeriodCommand(name, "2030", random.NextBool(0.5)),
+            8 => new ClosePeriodCommand(name, "2026", random.NextBool(0.5)),
             9 => new CreateSessionCommand(),
             10 => new UpdateRetentionCommand(
                 name,

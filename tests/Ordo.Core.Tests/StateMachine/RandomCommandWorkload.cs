@@ -23,13 +23,11 @@ internal sealed class RandomCommandWorkload(ulong seed, bool topicsOnly = false)
         new()
         {
             MaxSequences = 4,
-            MaxIdempotencyKeys = 12,
             MaxSessions = 4,
             MaxStoredResponses = 6,
             GuaranteedSessionBytesPerUser = 0,
             MaxTopics = 3,
             MaxMessagesExpiredPerCommand = 2,
-            MaxIdempotencyKeysExpiredPerCommand = 2,
             MaxSessionsExpiredPerCommand = 1,
         };
 

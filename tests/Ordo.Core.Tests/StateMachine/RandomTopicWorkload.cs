@@ -27,7 +27,7 @@ internal sealed class RandomTopicWorkload(ulong seed, bool hasTightBudget)
         _random.Next(43) switch
         {
             42 => new TrimTopicCommand(NextName(), PickOffsetNearLastPublished()),
-            >= 40 => new SetMemoryBudgetCommand(NextBudget(), OnlyIfLower: _random.NextBool(0.2)),
+            >= 40 => new SetBudgetsCommand(NextBudget(), OnlyIfLower: _random.NextBool(0.2)),
             0 => new RaiseFeatureLevelCommand(FeatureLevel.Initial),
             1 when _random.NextBool(0.3) => new DeleteTopicCommand(NextName()),
             2 or 3 or 4 => NextRetentionUpdate(NextRetention()),

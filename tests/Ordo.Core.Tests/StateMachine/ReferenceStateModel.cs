@@ -23,7 +23,7 @@ internal sealed class ReferenceStateModel(StateLimits limits)
     /// <summary>The next ID of each deleted sequence, or null if it was exhausted.</summary>
     private Dictionary<string, long?> Tombstones { get; } = [];
 
-    public ReferenceKeyMemoryModel Keys { get; } = new(limits);
+    public ReferenceKeyMemoryModel Keys { get; } = new();
 
     public ReferenceTopicTableModel Topics => field ??= new(limits, Keys);
 
@@ -253,11 +253,6 @@ internal sealed class ReferenceStateModel(StateLimits limits)
         if (sequence is null && Tombstones.TryGetValue(next.Name, out var nextId))
         {
             return CommandResult.FromStatus(CommandStatus.SequenceDeleted, new DeletedSequence(nextId));
-        }
-
-        if (next.IdempotencyKey is not null && Keys.IsFull)
-        {
-            return new ExceededQuota(QuotaResource.Keys, QuotaScope.Cluster).ToResult();
         }
 
         if (sequence is null && Sequences.Count >= limits.MaxSequences)

@@ -33,8 +33,7 @@ public sealed class ReferenceStateModelTests
             QuotaResource.Leases,
             QuotaResource.Locks,
             QuotaResource.Tree,
-            QuotaResource.VoidReserve,
-            QuotaResource.ArchivedKeys,
+            QuotaResource.Keys,
         ];
         Assert.All(Enum.GetValues<QuotaResource>().Except(outsideModel), resource =>
             Assert.Contains(seen, entry => entry.Result.Payload is ExceededQuota quota && quota.Resource == resource)
@@ -85,10 +84,10 @@ public sealed class ReferenceStateModelTests
                 context.AssertEqual(applied.Result.Status, precheckStatus);
             }
 
-            context.AssertEqual(model.Keys.Count, state.IdempotencyKeyCount);
+            context.AssertEqual(model.Keys.Count, state.HistoryCounts.ExpiringKeys);
             CompareReads(state, model, workload, context);
             // Other commands affect topics only by expiring messages, so an occasional comparison is enough.
-            if (envelope.Command is TopicCommand or SetMemoryBudgetCommand || step % 16 == 0)
+            if (envelope.Command is TopicCommand or SetBudgetsCommand || step % 16 == 0)
             {
                 context.AssertEqual(
                     model.Topics.ToString(),

@@ -134,8 +134,8 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
         {
             case PublishCommand publish:
                 return Publish(publish, wallClockMs, context);
-            case SetMemoryBudgetCommand set:
-                _budgetBytes = set.OnlyIfLower && set.Bytes > _budgetBytes ? _budgetBytes : set.Bytes;
+            case SetBudgetsCommand set:
+                _budgetBytes = set.OnlyIfLower && set.MemoryBytes > _budgetBytes ? _budgetBytes : set.MemoryBytes;
                 return CommandResult.FromStatus(CommandStatus.Ok);
             case CreateTopicCommand create:
                 return CreateTopic(create, wallClockMs, context);
@@ -268,11 +268,6 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
             return CommandResult.FromStatus(CommandStatus.OffsetMismatch, new NearestOffset(nextOffset));
         }
 
-        if (publish.IdempotencyKey is not null && keys.IsFull)
-        {
-            return new ExceededQuota(QuotaResource.Keys, QuotaScope.Cluster).ToResult();
-        }
-
         if (topic is null && _topics.Count >= limits.MaxTopics)
         {
             return new ExceededQuota(QuotaResource.Topics, QuotaScope.Cluster).ToResult();
@@ -329,7 +324,11 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
         var addedBytes =
             bytes
             + (32 * publish.Messages.Count)
-            + (publish.IdempotencyKey is null ? 0 : ReferenceKeyMemoryModel.BytesPerKey)
+            + (
+                publish.IdempotencyKey is null
+                    ? 0
+                    : ReferenceKeyMemoryModel.BytesPerKey + ReferenceKeyMemoryModel.BytesPerBucket
+            )
             + (topic is null ? GetTopicBytes(publish.TopicName) : 0);
         var freedBytes = topic?.Messages.Take(trimCount).Sum(message => message.SizeBytes) ?? 0;
         return TryTrimMessagesToFitQuota(topic, addedBytes - freedBytes);

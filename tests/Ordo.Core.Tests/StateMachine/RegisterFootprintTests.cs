@@ -17,60 +17,44 @@ public sealed class RegisterFootprintTests
         (_initialHeapBytes, _initialChargedBytes) = (QuotaTests.MeasureHeapBytes(_driver.State), ChargedBytes);
     }
 
-    private long ChargedBytes => _driver.State.Quotas.TotalUsedBytes - _initialChargedBytes;
-
-    [Theory]
-    [InlineData(RequestCount, 0)]
-    [InlineData(RequestCount, 36)]
-    [InlineData(RequestCount, 200)]
-    [InlineData(300, 36)]
-    [InlineData(20, 36)]
-    [InlineData(1, 36)]
-    public void Entries_and_the_keys_that_outlive_them_are_charged_what_they_occupy(int perPeriod, int keyLength)
-    {
-        Issue(perPeriod, seriesCount: 50, keyLength);
-        AssertChargeMatchesHeap();
-
-        if (keyLength > 0)
-        {
-            Archive();
-            AssertChargeMatchesHeap();
-        }
-    }
+    private long ChargedBytes => _driver.State.WorkingStateBytes - _initialChargedBytes;
 
     [Fact]
-    public void Voids_are_charged_what_they_occupy()
+    public void A_number_with_a_key_takes_120_bytes_of_disk_and_no_working_state()
     {
-        Issue(perPeriod: RequestCount, seriesCount: 1, keyLength: 0);
-        for (var id = 1; id <= RequestCount; id++)
-        {
-            _driver.Apply(new VoidNumberCommand("r", $"B0-20260101-{id}", "The order was canceled."));
-        }
+        Issue(perPeriod: RequestCount, seriesCount: 1);
 
-        AssertChargeMatchesHeap();
+        Assert.InRange(_driver.State.Quotas.Disk.UsedBytes / RequestCount, 1, 120);
+        Assert.InRange(ChargedBytes, 1, 1000);
+        Assert.InRange(QuotaTests.MeasureHeapBytes(_driver.State) - _initialHeapBytes, 1, 4000);
     }
 
     [Theory]
     [InlineData(1, 64)]
     [InlineData(50, 64)]
-    [InlineData(SeriesRules.MaxSeriesPerRegister, 96)]
-    public void An_archived_period_costs_a_few_dozen_bytes(int seriesCount, int maxBytesPerPeriod)
+    [InlineData(SeriesRules.MaxSeriesPerRegister, 100)]
+    public void A_trimmed_counter_costs_a_few_dozen_bytes(int seriesCount, int maxBytesPerCounter)
     {
-        Issue(perPeriod: 1, seriesCount, keyLength: 36);
+        Issue(perPeriod: 1, seriesCount);
         _driver.ClusterTimeMs += IdempotencyKeyRules.DefaultRetentionMs;
+        var dayCount = RequestCount / seriesCount;
+        for (var day = 0; day < dayCount; day++)
+        {
+            _driver.CloseAndTrim("r", $"{FirstDay.AddDays(day):O}");
+        }
 
-        Archive();
-
-        Assert.InRange(ChargedBytes / RequestCount, 1, maxBytesPerPeriod);
-        AssertChargeMatchesHeap();
+        // Closing has added one row to each period.
+        Assert.InRange(ChargedBytes / (RequestCount + dayCount), 1, maxBytesPerCounter);
+        var heapBytes = QuotaTests.MeasureHeapBytes(_driver.State.Reload()) - _initialHeapBytes;
+        Assert.InRange((double)heapBytes / ChargedBytes, 0.8, 1.1);
     }
 
-    private void Issue(int perPeriod, int seriesCount, int keyLength)
+    private void Issue(int perPeriod, int seriesCount)
     {
         for (var request = 0; request < RequestCount; request++)
         {
             var period = request / perPeriod;
-            var key = keyLength == 0 ? null : $"{request}".PadLeft(keyLength, '0');
+            var key = $"{request:D36}";
             var command = new IssueNumbersCommand(
                 "r",
                 FirstDay.AddDays(period / seriesCount),
@@ -80,20 +64,5 @@ public sealed class RegisterFootprintTests
             );
             Assert.Equal(CommandStatus.Ok, _driver.Apply(command).Status);
         }
-    }
-
-    private void Archive()
-    {
-        _driver.Apply(new ArchiveNumbersCommand("r", "", _driver.State.Position));
-        while (_driver.State.Registers.HasEntriesToPurge)
-        {
-            _driver.Apply(new PurgeArchivedEntriesCommand());
-        }
-    }
-
-    private void AssertChargeMatchesHeap()
-    {
-        var heapBytes = QuotaTests.MeasureHeapBytes(_driver.State) - _initialHeapBytes;
-        Assert.InRange((double)heapBytes / ChargedBytes, 0.8, 1.1);
     }
 }

@@ -3,9 +3,8 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine.Tests;
 
 /// <summary>
-/// Issues, retries, voids, archives and purges numbers, closes periods and restarts in random order. The results are
-/// compared with a model that lists every issued number. The model has no purge, so no result may depend on how far a
-/// purge has come.
+/// Issues, retries, voids and trims numbers, closes periods and restarts in random order. The results are compared with
+/// a model that lists every issued number. The model has no tails and no store, so no result may depend on them.
 /// </summary>
 public sealed class RegisterModelTests
 {
@@ -32,13 +31,9 @@ public sealed class RegisterModelTests
     {
         ReplayAfterRetention,
         OtherDateAfterRetention,
-        ReplayOfArchivedKey,
-        VoidedArchivedKey,
-        ForgottenKeyDuringPurge,
-        OutdatedExport,
-        ArchiveDuringPurge,
-        RestartDuringPurge,
-        SnapshotDuringPurge,
+        ReuseOfTrimmedKey,
+        TrimOfOpenPeriod,
+        TrimWithinRetention,
     }
 
     private sealed class Number(int year, string series, long id, DateOnly date, string? key)
@@ -50,7 +45,7 @@ public sealed class RegisterModelTests
         public string Text => $"{(series is "" ? "INV" : series)}-{year}-{id:000}";
         public bool IsInRange { get; init; }
         public string? VoidReason { get; set; }
-        public bool IsArchived { get; set; }
+        public bool IsTrimmed { get; set; }
     }
 
     private sealed record Request(List<Number> Numbers, long KeyExpiresAtMs)
@@ -78,26 +73,16 @@ public sealed class RegisterModelTests
         private readonly bool _isChronological = random.NextBool(0.5);
         private readonly string[] _series = random.NextBool(0.5) ? [""] : ["B", "A"];
 
-        // The limit on keys must affect neither registers nor their snapshots.
-        private readonly StateLimits _limits = new()
-        {
-            MaxEntriesPurgedPerCommand = 1 + random.Next(12),
-            MaxIdempotencyKeys = 1,
-            MaxIdempotencyKeysExpiredPerCommand = 1,
-        };
-
         private StateMachineDriver _driver = new();
         private long _retentionMs = 10_000;
+        private int _lastTrimmedYear;
 
         public int Step { get; private set; }
 
         private OrdoState State => _driver.State;
 
-        private bool IsPurging => State.Registers.HasEntriesToPurge;
-
         public void Run()
         {
-            _driver = new StateMachineDriver(_limits);
             var format = _series is [""] ? "INV-{yyyy}-{id:000}" : "{series}-{yyyy}-{id:000}";
             var rule = new PeriodRule(PeriodKind.Year, YearStartMonthDay: 701);
             AssertOk(new CreateRegisterCommand(RegisterName, format, rule, _isChronological, 1, _retentionMs));
@@ -109,15 +94,9 @@ public sealed class RegisterModelTests
             }
 
             VerifyRegister();
-            while (IsPurging)
-            {
-                Purge();
-            }
-
             Restart();
             WriteSnapshots();
-            var entryCount = _numbers.Count(number => number is { IsArchived: false, IsInRange: false });
-            Assert.Equal(entryCount, State.Registers.RetainedNumberCount);
+            State.VerifyHistory();
             RemoveRegister();
         }
 
@@ -125,9 +104,10 @@ public sealed class RegisterModelTests
             random.Next(40) switch
             {
                 < 5 => VoidNumber,
-                < 7 => Archive,
-                < 10 => Purge,
-                10 => CloseOrReopenPeriod,
+                < 7 => Trim,
+                7 => State.CompactHistory,
+                8 => () => State.FreezeHistory(),
+                < 11 => CloseOrReopenPeriod,
                 < 13 => Restart,
                 < 15 => CaptureSnapshot,
                 15 => WriteSnapshots,
@@ -141,12 +121,8 @@ public sealed class RegisterModelTests
 
         private int PickYear() => 2025 + random.Next(4);
 
-        /// <summary>A key lasts as long as its entry, and at least for the retention.</summary>
         private Request? FindRequest(string? key) =>
-            _lastRequestByKey.GetValueOrDefault(key ?? "") is { } request
-            && (!request.First.IsArchived || _driver.ClusterTimeMs < request.KeyExpiresAtMs)
-                ? request
-                : null;
+            _lastRequestByKey.GetValueOrDefault(key ?? "") is { First.IsTrimmed: false } request ? request : null;
 
         private void Issue()
         {
@@ -169,7 +145,7 @@ public sealed class RegisterModelTests
             }
 
             var request = FindRequest(command.IdempotencyKey);
-            Cover(Situation.ForgottenKeyDuringPurge, earlier is not null && request is null && IsPurging);
+            Cover(Situation.ReuseOfTrimmedKey, earlier is not null && request is null);
             var result = _driver.Apply(command);
             if (request is not null)
             {
@@ -178,6 +154,10 @@ public sealed class RegisterModelTests
             else if (_closedYears.Contains(GetYear(command.DocumentDate)))
             {
                 Assert.Equal(CommandStatus.PeriodClosed, result.Status);
+            }
+            else if (GetYear(command.DocumentDate) <= _lastTrimmedYear)
+            {
+                Assert.Equal(CommandStatus.PeriodTrimmed, result.Status);
             }
             else
             {
@@ -204,7 +184,6 @@ public sealed class RegisterModelTests
             Assert.True(result.IsReplayedByIdempotencyKey);
             AssertIssued(request, result.Ids);
             Cover(Situation.ReplayAfterRetention, !isInRetention);
-            Cover(request.IsVoided ? Situation.VoidedArchivedKey : Situation.ReplayOfArchivedKey, first.IsArchived);
         }
 
         private void VerifyNewNumbers(IssueNumbersCommand command, CommandResult result)
@@ -236,7 +215,13 @@ public sealed class RegisterModelTests
 
             var date = _lastDates[(year, series)] = Max(_lastDates[(year, series)], new DateOnly(year, 7, 1));
             var ids = GetNextIds(year, series, count: 1 + random.Next(6));
-            _numbers.AddRange(ids.Select(id => new Number(year, series, id, date, key: null) { IsInRange = true }));
+            _numbers.AddRange(
+                ids.Select(id => new Number(year, series, id, date, key: null)
+                {
+                    IsInRange = true,
+                    IsTrimmed = year <= _lastTrimmedYear,
+                })
+            );
             AssertOk(new AdvanceSequenceCommand(RegisterName, _numbers[^1].Text));
         }
 
@@ -249,7 +234,7 @@ public sealed class RegisterModelTests
 
             var expected = number switch
             {
-                { IsArchived: true } => CommandStatus.NumberArchived,
+                { IsTrimmed: true } => CommandStatus.PeriodTrimmed,
                 { VoidReason: not null } => CommandStatus.NumberAlreadyVoided,
                 _ => CommandStatus.Ok,
             };
@@ -259,44 +244,45 @@ public sealed class RegisterModelTests
                 return;
             }
 
-            // Archiving erases the date of a number, so the last date then stays.
             number.VoidReason = "reason";
-            var last = GetNumbers(number.Year, number.Series).LastOrDefault(n => n.VoidReason is null || n.IsArchived);
-            if (last is not { IsArchived: true })
-            {
-                _lastDates[(number.Year, number.Series)] = last?.Date ?? default;
-            }
+            var last = GetNumbers(number.Year, number.Series).LastOrDefault(n => n.VoidReason is null);
+            _lastDates[(number.Year, number.Series)] = last?.Date ?? default;
         }
 
-        /// <summary>Exports one period or all, applies a few other commands, and then archives the export.</summary>
-        private void Archive()
+        private void Trim()
         {
-            int? year = random.NextBool(0.6) ? PickYear() : null;
-            var position = State.Position;
-            var exported = _numbers
-                .Where(number => !number.IsArchived && number.Year == (year ?? number.Year))
-                .ToDictionary(number => number, number => number.VoidReason);
-            Action[] operations = [Issue, VoidNumber, Purge];
-            for (var count = random.Next(4); count > 0; count--)
+            var through = PickYear();
+            var years = _numbers
+                .Where(n => !n.IsTrimmed && n.Year <= through)
+                .Select(n => n.Year)
+                .Distinct()
+                .Order()
+                .ToList();
+            var result = _driver.Apply(new TrimRegisterCommand(RegisterName, $"{through}"));
+            foreach (var year in years)
             {
-                operations[random.Next(operations.Length)]();
+                var isOpen = !_closedYears.Contains(year);
+                if (
+                    isOpen
+                    || _lastRequestByKey.Values.Any(request =>
+                        request.First.Year == year && request.KeyExpiresAtMs > _driver.ClusterTimeMs
+                    )
+                )
+                {
+                    Assert.Equal(
+                        isOpen ? CommandStatus.PeriodNotClosed : CommandStatus.KeysStillRetained,
+                        result.Status
+                    );
+                    Cover(isOpen ? Situation.TrimOfOpenPeriod : Situation.TrimWithinRetention);
+                    return;
+                }
             }
 
-            Cover(Situation.ArchiveDuringPurge, IsPurging);
-            var result = _driver.Apply(new ArchiveNumbersCommand(RegisterName, $"{year}", position));
-            if (exported.Any(entry => entry.Key.VoidReason != entry.Value))
-            {
-                Assert.Equal(CommandStatus.RegisterChanged, result.Status);
-                Cover(Situation.OutdatedExport);
-                return;
-            }
-
-            Assert.Equal(CommandResult.Ok(new ArchivedNumbers(exported.Count)), result);
-            exported.Keys.ToList().ForEach(number => number.IsArchived = true);
+            Assert.Equal(CommandResult.Ok(new TrimmedRegister(years.Count)), result);
+            _lastTrimmedYear = years.LastOrDefault(_lastTrimmedYear);
+            _numbers.ForEach(number => number.IsTrimmed = number.Year <= _lastTrimmedYear);
             VerifyRegister();
         }
-
-        private void Purge() => AssertOk(new PurgeArchivedEntriesCommand());
 
         private void ChangeRetention()
         {
@@ -307,6 +293,13 @@ public sealed class RegisterModelTests
         private void CloseOrReopenPeriod()
         {
             var year = PickYear();
+            if (year <= _lastTrimmedYear)
+            {
+                var reopen = new ClosePeriodCommand(RegisterName, $"{year}", IsClosed: false);
+                Assert.Equal(CommandStatus.PeriodTrimmed, _driver.Apply(reopen).Status);
+                return;
+            }
+
             var shouldClose = !_closedYears.Remove(year) && random.NextBool(0.5);
             if (shouldClose)
             {
@@ -318,23 +311,16 @@ public sealed class RegisterModelTests
 
         private void Restart()
         {
-            Cover(Situation.RestartDuringPurge, IsPurging);
-            var loaded = SnapshotHelpers.LoadStateFromSnapshot(State.ToSnapshotBytes(), _limits);
+            var loaded = State.Reload();
             Assert.Equal(Summarize(State), Summarize(loaded));
             _driver = new StateMachineDriver(loaded) { ClusterTimeMs = _driver.ClusterTimeMs };
 
-            static (StateHash, QuotaUsage, int, bool) Summarize(OrdoState state) =>
-                (
-                    state.Hash,
-                    state.Quotas.GetUsage(QuotaResource.Registers),
-                    state.IdempotencyKeyCount,
-                    state.Registers.HasEntriesToPurge
-                );
+            static (StateHash, QuotaUsage, HistoryCounts) Summarize(OrdoState state) =>
+                (state.Hash, state.Quotas.GetUsage(QuotaResource.Registers), state.HistoryCounts);
         }
 
         private void CaptureSnapshot()
         {
-            Cover(Situation.SnapshotDuringPurge, IsPurging);
             var bytes = State.ToSnapshotBytes();
             _snapshots.Enqueue((State.CreateSnapshot(), bytes));
         }
@@ -347,18 +333,17 @@ public sealed class RegisterModelTests
             }
         }
 
-        /// <summary>Removes the register while its purge is usually still under way.</summary>
         private void RemoveRegister()
         {
-            if (_numbers.Exists(number => !number.IsArchived))
+            if (_numbers.Exists(number => !number.IsTrimmed))
             {
                 var status = _driver.Apply(new DeleteSequenceCommand(RegisterName)).Status;
                 Assert.Equal(CommandStatus.RegisterNotEmpty, status);
             }
 
-            AssertOk(new ArchiveNumbersCommand(RegisterName, "", State.Position));
+            _numbers.ForEach(number => AssertOk(new ClosePeriodCommand(RegisterName, $"{number.Year}")));
             AssertOk(new DeleteSequenceCommand(RegisterName, Purge: true));
-            Assert.Equal((0, 0, false), (State.Quotas.TotalUsedBytes, State.IdempotencyKeyCount, IsPurging));
+            Assert.Equal((0, 0), (State.Quotas.Memory.UsedBytes, State.Quotas.Disk.UsedBytes));
             State.CreateSnapshot().VerifyContentHash();
         }
 
@@ -381,7 +366,7 @@ public sealed class RegisterModelTests
 
             var listed = RegisterTests.ReadAllNumbers(State, RegisterName, new RegisterQuery { IdempotencyKey = key });
             Assert.Equal(
-                _numbers.Where(number => number.Key == key && !number.IsArchived).Select(number => number.Text),
+                _numbers.Where(number => number.Key == key && !number.IsTrimmed).Select(number => number.Text),
                 listed.Select(number => number.FormattedNumber)
             );
         }
@@ -389,7 +374,7 @@ public sealed class RegisterModelTests
         private void VerifyRegister()
         {
             var retained = _numbers
-                .Where(number => !number.IsArchived)
+                .Where(number => !number.IsTrimmed)
                 .OrderBy(number => number.Year)
                 .ThenBy(number => number.Series, StringComparer.Ordinal)
                 .ToList();
@@ -400,22 +385,24 @@ public sealed class RegisterModelTests
                     .Select(n => (n.FormattedNumber, n.DocumentDate, n.IdempotencyKey, n.VoidReason))
             );
 
-            var description = State.Registers.DescribeRegister(RegisterName)!;
-            var years = retained.Select(number => number.Year).Distinct();
+            var query = new RegisterQuery { IsVoid = random.NextBool(0.5), IsDescending = random.NextBool(0.5) };
+            var selected = retained.Where(n => (n.VoidReason is not null) == query.IsVoid).Select(n => n.Text);
             Assert.Equal(
-                years.Select(year => new UnarchivedPeriod($"{year}", _closedYears.Contains(year))),
-                description.UnarchivedPeriods
+                query.IsDescending ? selected.Reverse() : selected,
+                RegisterTests.ReadAllNumbers(State, RegisterName, query).Select(n => n.FormattedNumber)
             );
+
+            var description = State.Registers.DescribeRegister(RegisterName)!;
             foreach (var period in description.Periods)
             {
                 var numbers = _numbers.FindAll(n => $"{n.Year}" == period.Name && n.Series == period.Series);
                 Assert.Equal(numbers.LastOrDefault()?.Text, period.LastFormattedNumber);
-                Assert.Equal(numbers.Count(n => n.IsArchived) + 1, period.FirstRetainedId);
-                Assert.Equal(numbers.Count(n => n is { IsArchived: false, VoidReason: not null }), period.VoidedCount);
+                Assert.Equal(int.Parse(period.Name) <= _lastTrimmedYear, period.IsTrimmed);
+                Assert.Equal(numbers.Count(n => n.VoidReason is not null), period.VoidedCount);
             }
         }
 
-        /// <summary>Prefers recent numbers, because most old ones are archived.</summary>
+        /// <summary>Prefers recent numbers, so that voids often reset a date.</summary>
         private Number? PickNumber()
         {
             var count = random.NextBool(0.7) ? Math.Min(_numbers.Count, 12) : _numbers.Count;

@@ -137,46 +137,6 @@ public sealed class RegisterTests
         Assert.Equal(["paper jam", "paper jam", null], ReadInvoiceNumbers().Select(number => number.VoidReason));
     }
 
-    [Theory]
-    [InlineData(null, true, CommandStatus.ResponseDiscarded)]
-    [InlineData("order-1", true, CommandStatus.NumberVoided)]
-    [InlineData("order-1", false, CommandStatus.Ok)]
-    public void Retry_in_a_session_gets_no_void_number_after_archiving(
-        string? key,
-        bool isVoided,
-        CommandStatus expected
-    )
-    {
-        var request = new SessionRequestId(_driver.OpenSession(), 1, 1);
-        var command = new IssueNumbersCommand("invoices", NewYearsEve, IdempotencyKey: key);
-        _driver.Apply(command, request);
-        if (isVoided)
-        {
-            VoidNumber("INV-2026-00001");
-        }
-
-        _driver.Apply(new ArchiveNumbersCommand("invoices", "", _driver.State.Position));
-        Assert.Equal(expected, _driver.Apply(command, request).Status);
-
-        // The next number makes the period active again.
-        Assert.Equal("INV-2026-00002", FormatFirstIssuedNumber(IssueNumbers(NewYearsEve)));
-        Assert.Equal(expected, _driver.Apply(command, request).Status);
-    }
-
-    [Fact]
-    public void Voided_number_does_not_affect_a_reuse_of_its_key_after_archiving()
-    {
-        IssueNumbers(NewYearsEve, key: "monthly");
-        VoidNumber("INV-2026-00001");
-        _driver.ClusterTimeMs += 8 * StateMachineDriver.DayMs;
-        Assert.Equal(CommandStatus.NumberVoided, IssueNumbers(NewYearsEve, key: "monthly").Status);
-
-        _driver.Apply(new ArchiveNumbersCommand("invoices", "", _driver.State.Position));
-
-        Assert.Equal("INV-2026-00002", FormatFirstIssuedNumber(IssueNumbers(NewYearsEve, key: "monthly")));
-        Assert.Equal(CommandStatus.Ok, IssueNumbers(NewYearsEve, key: "monthly").Status);
-    }
-
     [Fact]
     public void Voided_misdated_number_does_not_affect_later_dates_or_formats()
     {
@@ -212,57 +172,7 @@ public sealed class RegisterTests
     }
 
     [Fact]
-    public void Archiving_removes_only_numbers_unchanged_since_its_position()
-    {
-        IssueNumbers(NewYearsEve, count: 3, key: "k");
-        var archivePosition = _driver.State.Position;
-        IssueNumbers(NewYearsEve);
-        Assert.Equal(
-            3,
-            _driver
-                .Apply(new ArchiveNumbersCommand("invoices", "", archivePosition))
-                .GetPayload<ArchivedNumbers>()
-                .Count
-        );
-        Assert.Equal(
-            0,
-            _driver
-                .Apply(new ArchiveNumbersCommand("invoices", "", archivePosition))
-                .GetPayload<ArchivedNumbers>()
-                .Count
-        );
-        Assert.Equal(["INV-2026-00004"], ReadInvoiceNumbers().Select(number => number.FormattedNumber));
-        Assert.Equal(CommandStatus.NumberArchived, VoidNumber("INV-2026-00002").Status);
-        Assert.Equal("INV-2026-00001", FormatFirstIssuedNumber(IssueNumbers(NewYearsEve, key: "k", count: 3)));
-
-        archivePosition = _driver.State.Position;
-        VoidNumber("INV-2026-00004");
-        Assert.Equal(
-            CommandStatus.RegisterChanged,
-            _driver.Apply(new ArchiveNumbersCommand("invoices", "2026", archivePosition)).Status
-        );
-        Assert.Equal(
-            1,
-            _driver
-                .Apply(new ArchiveNumbersCommand("invoices", "2026", _driver.State.Position))
-                .GetPayload<ArchivedNumbers>()
-                .Count
-        );
-        Assert.Equal(0, _driver.State.Registers.RetainedNumberCount);
-    }
-
-    [Fact]
-    public void Register_can_be_removed_only_after_its_numbers_are_archived()
-    {
-        IssueNumbers(NewYearsEve);
-        Assert.Equal(CommandStatus.RegisterNotEmpty, _driver.Apply(new DeleteSequenceCommand("invoices")).Status);
-        _driver.Apply(new ArchiveNumbersCommand("invoices", "", _driver.State.Position));
-        Assert.Equal(CommandStatus.Ok, _driver.Apply(new DeleteSequenceCommand("invoices")).Status);
-        _driver.State.CreateSnapshot().VerifyContentHash();
-    }
-
-    [Fact]
-    public void Exhausted_period_can_be_archived_and_loaded_from_a_snapshot()
+    public void Exhausted_period_can_be_read_and_loaded_from_a_snapshot()
     {
         _driver.Apply(
             new CreateRegisterCommand("last", "{id}", new PeriodRule(PeriodKind.None), StartId: long.MaxValue - 2)
@@ -270,8 +180,8 @@ public sealed class RegisterTests
         Assert.Equal(CommandStatus.SequenceExhausted, IssueNumbers(NewYearsEve, "last", count: 3).Status);
         Assert.Equal(long.MaxValue - 1, IssueNumbers(NewYearsEve, "last", count: 2).Ids.LastId);
         Assert.Equal(CommandStatus.SequenceExhausted, IssueNumbers(NewYearsEve, "last").Status);
-        _driver.Apply(new ArchiveNumbersCommand("last", "", _driver.State.Position));
-        Assert.Equal(_driver.State.Hash, SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes()).Hash);
+        Assert.Equal(2, ReadAllNumbers(_driver.State, "last").Count);
+        Assert.Equal(_driver.State.Hash, _driver.State.Reload().Hash);
     }
 
     [Fact]
@@ -307,26 +217,10 @@ public sealed class RegisterTests
     }
 
     [Fact]
-    public void Full_register_rejects_numbers_until_it_is_archived()
-    {
-        var driver = new StateMachineDriver(new StateLimits { MaxRetainedRegisterNumbers = 3 });
-        driver.Apply(new CreateRegisterCommand("a", "{id}", new PeriodRule(PeriodKind.None)));
-        driver.Apply(new IssueNumbersCommand("a", NewYearsEve, 3));
-        var hashBefore = driver.State.ComputeHashExcludingApplyProgress();
-        Assert.Equal(
-            QuotaResource.Registers,
-            driver.Apply(new IssueNumbersCommand("a", NewYearsEve)).ExhaustedResource
-        );
-        Assert.Equal(hashBefore, driver.State.ComputeHashExcludingApplyProgress());
-        driver.Apply(new ArchiveNumbersCommand("a", "", driver.State.Position));
-        Assert.Equal(4, driver.Apply(new IssueNumbersCommand("a", NewYearsEve)).Ids.FirstId);
-    }
-
-    [Fact]
     public void Restored_register_resumes_after_used_numbers_and_lists_the_lost_ones()
     {
         IssueNumbers(NewYearsEve, count: 2);
-        var state = SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes());
+        var state = _driver.State.Reload();
         state.PrepareForRestoredCluster([1, 2, 3], 1_800_000_000_000);
         var restored = new StateMachineDriver(state);
         Assert.Equal(
@@ -363,13 +257,13 @@ public sealed class RegisterTests
     }
 
     [Fact]
-    public void Paging_fails_if_numbers_are_archived_between_pages()
+    public void Paging_fails_if_numbers_are_trimmed_between_pages()
     {
         IssueNumbers(NewYearsEve, count: 5);
         var first = _driver
             .State.Registers.ReadPage("invoices", new RegisterQuery(), default, _driver.State.Position, limit: 3)
             .Page!;
-        _driver.Apply(new ArchiveNumbersCommand("invoices", "", _driver.State.Position));
+        _driver.CloseAndTrim("invoices", "2026");
         Assert.Equal(
             CommandStatus.RegisterChanged,
             _driver

@@ -56,7 +56,7 @@ public sealed class RestoreTests
             CommandStatus.SequenceSuspended,
             restored.Apply(new NextIdsCommand("a"), new SessionRequestId(restored.OpenSession(), 1, 1)).Status
         );
-        Assert.Equal(restored.State.Hash, SnapshotHelpers.LoadStateFromSnapshot(restored.State.ToSnapshotBytes()).Hash);
+        Assert.Equal(restored.State.Hash, restored.State.Reload().Hash);
     }
 
     [Fact]
@@ -76,7 +76,7 @@ public sealed class RestoreTests
 
     private StateMachineDriver BackUpAndRestoreIntoNewDriver()
     {
-        var state = SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes());
+        var state = _driver.State.Reload();
         state.PrepareForRestoredCluster([1, 2, 3], RestoreTimeUnixMs);
         state.CreateSnapshot().VerifyContentHash();
         return new StateMachineDriver(state);

@@ -18,7 +18,7 @@ public sealed class SequenceDeletionTests
         Require(new DeleteSequenceCommand("a"), CommandStatus.SequenceNotFound);
         _driver = _driver.Restart();
 
-        Assert.Equal((0, 0), (_driver.State.Sequences.Count, _driver.State.IdempotencyKeyCount));
+        Assert.Equal((0, 0), (_driver.State.Sequences.Count, _driver.State.HistoryCounts.ExpiringKeys));
         AssertIsDeleted(new NextIdsCommand("a"), nextId: 11);
         AssertIsDeleted(new CreateSequenceCommand("a", StartId: 10), nextId: 11);
         AssertIsDeleted(CreateInvoices, nextId: 11);

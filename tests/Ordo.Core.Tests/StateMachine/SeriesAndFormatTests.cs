@@ -45,7 +45,7 @@ public sealed class SeriesAndFormatTests
         Create(WithoutSeries with { StartIdsByPeriodName = new Dictionary<string, long> { ["2026"] = 5 } });
         if (isPreviewed)
         {
-            // The read makes the period cache a template of the old format.
+            // The read makes the register cache a template of the old format.
             Assert.Equal("2026-", _driver.State.Registers.Preview(Name, Date, "").Ids.Template!.Prefix);
         }
 
@@ -94,7 +94,7 @@ public sealed class SeriesAndFormatTests
     }
 
     [Fact]
-    public void Key_cannot_be_reused_in_another_series_until_its_entry_is_archived()
+    public void Key_cannot_be_reused_in_another_series_until_its_entry_is_trimmed()
     {
         Create(WithSeries);
         var issue = new IssueNumbersCommand(Name, Date, IdempotencyKey: "order", Series: "A");
@@ -103,9 +103,9 @@ public sealed class SeriesAndFormatTests
         AssertStatus(CommandStatus.IdempotencyKeyReused, issue with { Series = "B" });
 
         AssertStatus(CommandStatus.Ok, new VoidNumberCommand(Name, "A-2026-1", "unused"));
-        AssertStatus(CommandStatus.Ok, new ArchiveNumbersCommand(Name, "", _driver.State.Position));
-        AssertStatus(CommandStatus.Ok, issue with { Series = "B" });
-        AssertStatus(CommandStatus.Ok, issue with { Series = "B" });
+        _driver.CloseAndTrim(Name, "2026");
+        AssertStatus(CommandStatus.Ok, issue with { Series = "B", DocumentDate = Date.AddDays(1) });
+        AssertStatus(CommandStatus.Ok, issue with { Series = "B", DocumentDate = Date.AddDays(1) });
     }
 
     [Fact]
@@ -161,17 +161,12 @@ public sealed class SeriesAndFormatTests
             CommandStatus.Ok,
             new IssueNumbersCommand(Name, Date.AddDays(1), IdempotencyKey: "last", Series: "09999")
         );
-        _driver.Apply(new ArchiveNumbersCommand(Name, "", _driver.State.Position));
-        while (_driver.State.Registers.HasEntriesToPurge)
-        {
-            _driver.Apply(new PurgeArchivedEntriesCommand());
-        }
-
         Reload();
         var description = _driver.State.Registers.DescribeRegister(Name)!;
         Assert.Equal((1, "2027"), (description.OmittedPeriodCount, description.Periods[^1].Name));
         Assert.InRange(_driver.State.Quotas.GetUsage(QuotaResource.Registers).MemoryBytes, 1_000_000, 1_400_000);
-        _driver.Apply(new DeleteSequenceCommand(Name));
+        Array.ForEach(["2026", "2027"], period => _driver.Apply(new ClosePeriodCommand(Name, period)));
+        _driver.Apply(new DeleteSequenceCommand(Name, Purge: true));
         Assert.Equal(default, _driver.State.Quotas.GetUsage(QuotaResource.Registers));
     }
 
@@ -316,8 +311,7 @@ public sealed class SeriesAndFormatTests
                 .Select(ids => ids.Template!.Format(ids.FirstId)),
         ];
 
-    private void Reload() =>
-        _driver = new StateMachineDriver(SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes()));
+    private void Reload() => _driver = _driver.Restart();
 
     private void AssertStatus(CommandStatus expected, Command command) =>
         Assert.Equal(expected, _driver.Apply(command).Status);

@@ -187,7 +187,7 @@ public sealed class SessionTests
         var keyedCommand = new NextIdsCommand("a", 2, IdempotencyKey: "k");
         var byNumber = ApplyNextIdsInSession(id, 1, 1);
         var byKey = _driver.Apply(keyedCommand);
-        var restored = SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes());
+        var restored = _driver.State.Reload();
 
         Assert.True(
             restored.TryFindStoredResult(
@@ -298,7 +298,7 @@ public sealed class SessionTests
         var next = new NextIdsCommand("a", IdempotencyKey: "k");
         _driver.Apply(next, new SessionRequestId(id, 1, 1));
         _driver.Apply(next, new SessionRequestId(id, 2, 1));
-        var restored = new StateMachineDriver(SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes()));
+        var restored = _driver.Restart();
 
         Assert.All([_driver, restored], driver =>
         {

@@ -35,7 +35,19 @@ internal sealed class StateMachineDriver(OrdoState state)
     public Principal SenderPrincipal { get; set; } = Principal.System;
 
     public void SetBudget(long bytes) =>
-        Assert.Equal(CommandStatus.Ok, ApplyAs(Principal.System, new SetMemoryBudgetCommand(bytes)).Status);
+        Assert.Equal(CommandStatus.Ok, ApplyAs(Principal.System, new SetBudgetsCommand(bytes)).Status);
+
+    public void SetDiskBudget(long bytes) =>
+        Assert.Equal(
+            CommandStatus.Ok,
+            ApplyAs(Principal.System, new SetBudgetsCommand(State.Quotas.Memory.Bytes, bytes)).Status
+        );
+
+    public void CloseAndTrim(string name, string period)
+    {
+        Apply(new ClosePeriodCommand(name, period));
+        Assert.Equal(CommandStatus.Ok, Apply(new TrimRegisterCommand(name, period)).Status);
+    }
 
     /// <summary>
     /// Sets the smallest budget in which data of one kind has <paramref name="freeBytes"/> bytes left. This works only
@@ -43,7 +55,7 @@ internal sealed class StateMachineDriver(OrdoState state)
     /// </summary>
     public void LimitFreeBytes(QuotaResource resource, long freeBytes)
     {
-        var limit = State.Quotas.TotalUsedBytes + freeBytes;
+        var limit = State.Quotas.Memory.UsedBytes + freeBytes;
         var budget = limit;
         while (MemoryBudget.GetSingleUserLimit(MemoryBudget.GetPriority(resource), budget) < limit)
         {
@@ -110,7 +122,7 @@ internal sealed class StateMachineDriver(OrdoState state)
     }
 
     /// <summary>Returns a driver for a copy of the state that is loaded from a snapshot.</summary>
-    public StateMachineDriver Restart() => new(SnapshotHelpers.LoadStateFromSnapshot(State.ToSnapshotBytes()));
+    public StateMachineDriver Restart() => new(State.Reload());
 
     public ulong OpenSession() => Apply(new CreateSessionCommand()).SessionId;
 
@@ -123,6 +135,49 @@ internal sealed class StateMachineDriver(OrdoState state)
 /// <summary>Converts states to and from snapshots that are held in a single byte array.</summary>
 internal static class SnapshotHelpers
 {
+    /// <summary>Loads a new state from a snapshot, and attaches a copy of the history as its store.</summary>
+    public static OrdoState Reload(this OrdoState state, StateLimits? limits = null)
+    {
+        var loaded = LoadStateFromSnapshot(state.ToSnapshotBytes(), limits ?? StateLimits.Default);
+        loaded.History.AttachStore(state.CopyHistory((_, _) => true));
+        return loaded;
+    }
+
+    /// <summary>Moves the history to a new store, without the deleted items.</summary>
+    public static void CompactHistory(this OrdoState state)
+    {
+        var retention = state.FreezeHistory().Retention;
+        state.ReplaceHistory(
+            state.CopyHistory((table, item) => retention.IsRetained(table, item.Key.Scope, item.Stamp))
+        );
+    }
+
+    /// <summary>Releases all tails, as if a store now contained them.</summary>
+    public static void ReplaceHistory(this OrdoState state, IHistoryReader store)
+    {
+        foreach (var tail in state.FreezeHistory().Tails)
+        {
+            tail.MarkStored();
+        }
+
+        state.History.AttachStore(store);
+        state.History.ReleaseStoredTails();
+    }
+
+    public static MemoryHistory CopyHistory(this OrdoState state, Func<HistoryTable, HistoryItem, bool> filter)
+    {
+        var copy = new MemoryHistory();
+        foreach (var table in Enum.GetValues<HistoryTable>())
+        {
+            foreach (var item in state.History.Reader.ReadAll(table).Where(item => filter(table, item)))
+            {
+                copy.Add(table, item);
+            }
+        }
+
+        return copy;
+    }
+
     public static byte[] ToSnapshotBytes(this OrdoState state) => state.CreateSnapshot().ToBytes();
 
     public static byte[] ToBytes(this StateSnapshot snapshot)

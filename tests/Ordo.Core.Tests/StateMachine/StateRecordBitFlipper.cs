@@ -33,15 +33,13 @@ internal static class StateRecordBitFlipper
         {
             found.AddRange(FindFlippableRecordsInRegister(register));
         }
-        else if (owner is Period period && !seen.Contains(period))
+        else if (owner is HistoryModule && seen.Add(owner))
         {
-            found.AddRange(FindFlippableRecordsInLog(period.Entries));
-        }
-        else if (owner is KeyQueue keys && !seen.Contains(keys))
-        {
+            found.AddRange(FindFlippableRows<string, ScopeRow>(GetField<HistoryModule>("_scopes").GetValue(owner)));
             found.AddRange(
-                FindFlippableRecordsInLog(keys.Records).Select(key => (typeof(IdempotencyRecord), key.FlipBit))
+                FindFlippableRows<BucketId, UsageBucket>(GetField<HistoryModule>("_buckets").GetValue(owner))
             );
+            WalkObjectGraph(GetField<HistoryModule>("_lastScope").GetValue(owner)!, seen, found);
         }
 
         if (owner is string or Delegate or Type or StateLimits || !seen.Add(owner))
@@ -79,8 +77,6 @@ internal static class StateRecordBitFlipper
             case ConsumerState: // See FindFlippableRecordsInTopic.
             case SkippedMessageRow { Offset: 0 }
             or TombstoneRow { SequenceName: null }
-            or PendingPurgeRow { LogPosition: 0 }
-            or VoidedNumberRow { Reason: null }
             or NumberFormatRow { FormatPattern: null }: // Lists and dictionaries have spare slots that hold no row.
                 break;
             case IStateRecord record:
@@ -136,12 +132,11 @@ internal static class StateRecordBitFlipper
     }
 
     /// <summary>
-    /// Finds the compact periods and series of a register, which are not stored as rows.
+    /// Finds the counters and series of a register, which are not stored as rows.
     /// </summary>
     private static IEnumerable<(Type, Action<int>)> FindFlippableRecordsInRegister(Register register)
     {
-        var compact = (SortedRecords)GetField<PeriodTable>("_compact").GetValue(register.Periods)!;
-        foreach (var record in compact.EnumerateAll())
+        foreach (var record in register.Periods.Records.EnumerateAll())
         {
             yield return (typeof(PeriodTable), bit => FlipBit(record, bit));
         }
@@ -164,6 +159,17 @@ internal static class StateRecordBitFlipper
         }
     }
 
+    private static IEnumerable<(Type, Action<int>)> FindFlippableRows<TKey, TRow>(object? table)
+        where TKey : notnull
+        where TRow : IStateRecord
+    {
+        var rows = (IDictionary<TKey, TRow>)GetField<RowTable<TKey, TRow>>("_rows").GetValue(table)!;
+        foreach (var (key, row) in rows)
+        {
+            yield return (typeof(TRow), bit => rows[key] = (TRow)FlipBitInField(row, bit));
+        }
+    }
+
     private static void FlipBit(ArraySegment<byte> bytes, int bit) =>
         bytes[bit / 8 % bytes.Count] ^= (byte)(1 << (bit % 8));
 
@@ -182,7 +188,8 @@ internal static class StateRecordBitFlipper
         {
             byte number => (byte)(number ^ (1 << (bit % 8))),
             TopicRetention retention => FlipBitInField(retention, bit * 7),
-            PeriodKey key => FlipBitInField(key, bit * 7),
+            BucketId or HistoryCounts => FlipBitInField(value, bit * 7),
+            BudgetKind kind => (BudgetKind)((int)kind ^ 1),
             Suspension suspension => (Suspension)FlipBitInValue((byte)suspension, bit),
             bool flag => !flag,
             int number => number ^ (1 << (bit % 32)),

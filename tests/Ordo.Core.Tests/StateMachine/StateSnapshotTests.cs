@@ -8,7 +8,8 @@ public sealed class StateSnapshotTests
     private const string KeyDigestHex = "8254C329A92850F6D539DD376F4816EE";
 
     private const int CommandsPerSeed = 2000;
-    private const string DefaultQuotasRecordHex = "01 8080808004";
+    private const string DefaultMemoryBudgetHex = "01 8080808004";
+    private const string DefaultDiskBudgetHex = "03 8080808080808002";
 
     [Fact]
     public void Same_commands_produce_identical_snapshots()
@@ -44,10 +45,8 @@ public sealed class StateSnapshotTests
                 if (random.NextBool(0.02))
                 {
                     var snapshot = original.ToSnapshotBytes();
-                    restored = SnapshotHelpers.LoadStateFromSnapshot(
-                        restored.ToSnapshotBytes(),
-                        RandomCommandWorkload.SmallStateLimits
-                    );
+                    restored.CompactHistory();
+                    restored = restored.Reload(RandomCommandWorkload.SmallStateLimits);
                     Assert.True(
                         snapshot.AsSpan().SequenceEqual(restored.ToSnapshotBytes()),
                         $"seed {seed}, step {step}: the snapshots differ"
@@ -182,15 +181,6 @@ public sealed class StateSnapshotTests
                 state.ToSnapshotBytes(),
                 RandomCommandWorkload.SmallStateLimits with
                 {
-                    MaxIdempotencyKeys = state.IdempotencyKeyCount - 1,
-                }
-            )
-        );
-        Assert.Throws<StateCorruptException>(() =>
-            SnapshotHelpers.LoadStateFromSnapshot(
-                state.ToSnapshotBytes(),
-                RandomCommandWorkload.SmallStateLimits with
-                {
                     MaxTopics = state.Topics.Count - 1,
                 }
             )
@@ -203,7 +193,7 @@ public sealed class StateSnapshotTests
         var driver = new StateMachineDriver();
         for (var i = 0; i < 10_000; i++)
         {
-            driver.NextIds("s" + (i % 10), key: "key-number-" + i);
+            driver.NextIds("s" + i, key: "key-number-" + i);
         }
 
         var sizes = new List<int>();
@@ -211,7 +201,7 @@ public sealed class StateSnapshotTests
 
         Assert.True(sizes.Count > 3);
         Assert.All(sizes, size => Assert.InRange(size, 1, StateSnapshot.TargetChunkSizeBytes + 1024));
-        Assert.Equal(driver.State.Hash, SnapshotHelpers.LoadStateFromSnapshot(driver.State.ToSnapshotBytes()).Hash);
+        Assert.Equal(driver.State.Hash, driver.State.Reload().Hash);
     }
 
     [Fact]
@@ -220,7 +210,7 @@ public sealed class StateSnapshotTests
         var driver = new StateMachineDriver();
         for (var i = 0; i < 5000; i++)
         {
-            driver.NextIds(key: "k" + i);
+            driver.NextIds("s" + (i % 1000), key: "k" + i);
         }
 
         var snapshot = driver.State.CreateSnapshot();
@@ -229,7 +219,7 @@ public sealed class StateSnapshotTests
         for (var i = 5000; !writeTask.IsCompleted || i < 10_000; i++)
         {
             driver.ClusterTimeMs += 50_000;
-            driver.NextIds(key: "k" + i);
+            driver.NextIds("s" + (i % 1000), key: "k" + i);
         }
 
         Assert.Equal(expected, await writeTask);
@@ -254,14 +244,18 @@ public sealed class StateSnapshotTests
             "02 01",
             "03 01000000 0100000000000000 0500000000000000",
             SectionHeaderHex("quotas"),
-            DefaultQuotasRecordHex,
+            DefaultMemoryBudgetHex,
+            DefaultDiskBudgetHex,
+            SectionHeaderHex("history"),
+            "01 01",
+            "02 01 026162 00",
+            $"03 01 8030 00 00 00 01 {FormatBucketTotalsAsHex(expiresAtMs: 3000, "050A")}",
             SectionHeaderHex("sessions"),
             "01 0200000000000000 E803000000000000 0600000000000000 00 00",
             $"02 0700000000000000 {digest} 01 00 10 14 1E 0A F02E 00",
             SectionHeaderHex("sequences"),
             "01 02 6162 0A00000000000000 0500000000000000 0F00000000000000 D007000000000000 00 00",
-            $"02 {KeyDigestHex} 0A 05 0A B817 00",
-            "03 01 63 01 0C 00"
+            "02 01 63 01 0C 00"
         );
     }
 
@@ -296,17 +290,21 @@ public sealed class StateSnapshotTests
             "02 01",
             "03 01000000 0100000000000000 0700000000000000",
             SectionHeaderHex("quotas"),
-            DefaultQuotasRecordHex,
+            DefaultMemoryBudgetHex,
+            DefaultDiskBudgetHex,
+            SectionHeaderHex("history"),
+            "01 01",
+            "02 01 032F6162 00",
+            $"03 01 8080808005 00 00 00 01 {FormatBucketTotalsAsHex(expiresAtMs: 604_801_000, digest + "01")}",
             SectionHeaderHex("topics"),
             $"01 02 6162 {FormatUInt64AsHex(TopicIds.Create(1, 2000))} 0100000000000000 0500000000000000 5802000000000000 581B000000000000 01 00",
             "02 01 D00F E807 00 0174 0401680176 78",
             "02 02 D00F E807 00 00 00",
-            $"03 {KeyDigestHex} 1D {digest} 01 E88FB2A002 00",
-            $"04 0172 00 {FormatVarUInt64AsHex(TopicIds.Create(3, 2000))} 06 0000 0000 00 00",
-            "05 0200000000000000",
-            "06 0700000000000000 00000000 0000000000000000 79",
-            "07 0700000000000000 0100000000000000",
-            "06 0800000000000000 00000000 0000000000000000 7A"
+            $"03 0172 00 {FormatVarUInt64AsHex(TopicIds.Create(3, 2000))} 06 0000 0000 00 00",
+            "04 0200000000000000",
+            "05 0700000000000000 00000000 0000000000000000 79",
+            "06 0700000000000000 0100000000000000",
+            "05 0800000000000000 00000000 0000000000000000 7A"
         );
     }
 
@@ -327,7 +325,10 @@ public sealed class StateSnapshotTests
             "02 01",
             "03 01000000 0100000000000000 0600000000000000",
             SectionHeaderHex("quotas"),
-            DefaultQuotasRecordHex,
+            DefaultMemoryBudgetHex,
+            DefaultDiskBudgetHex,
+            SectionHeaderHex("history"),
+            "01 00",
             SectionHeaderHex("leases"),
             "01 01 00 904E 06 01 00 01 00",
             $"01 02 00 904E 02 00 20 {new string('0', 64)} 02 00",
@@ -365,7 +366,10 @@ public sealed class StateSnapshotTests
             "02 01",
             "03 01000000 0100000000000000 0200000000000000",
             SectionHeaderHex("quotas"),
-            DefaultQuotasRecordHex,
+            DefaultMemoryBudgetHex,
+            DefaultDiskBudgetHex,
+            SectionHeaderHex("history"),
+            "01 00",
             SectionHeaderHex("tree"),
             $"01 0300 0000 2F 00 00 00 {emptyFields}",
             "01 0400 0001 2F61 01 0A 00 01 06 02 00 00 03 00 0E DE0F 00 AB",
@@ -385,7 +389,16 @@ public sealed class StateSnapshotTests
             .Append($"FF {FormatUInt64AsHex((ulong)records.Length)} {FormatUInt64AsHex(state.Hash.ContentHash)}")
             .Select(record => record.Replace(" ", ""))
             .Select(record => $"{record.Length / 2:X2}{record}");
-        Assert.Equal("11" + string.Concat(expected), Convert.ToHexString(state.ToSnapshotBytes()));
+        Assert.Equal("12" + string.Concat(expected), Convert.ToHexString(state.ToSnapshotBytes()));
+    }
+
+    /// <summary>Returns the value size and the hash of a bucket that has only the key "k" of the first scope.</summary>
+    private static string FormatBucketTotalsAsHex(long expiresAtMs, string valueHex)
+    {
+        var digest = Convert.FromHexString(KeyDigestHex);
+        var key = new HistoryKey(Scope: 1, BitConverter.ToUInt64(digest, 8), BitConverter.ToUInt64(digest, 0));
+        var item = new HistoryItem(key, expiresAtMs, Convert.FromHexString(valueHex));
+        return $"{item.Value.Length:X2} {FormatUInt64AsHex(item.ComputeHash())}";
     }
 
     private static string SectionHeaderHex(string name) =>
@@ -400,13 +413,13 @@ public sealed class StateSnapshotTests
 
     private static string FormatUInt64AsHex(ulong value) => Convert.ToHexString(BitConverter.GetBytes(value));
 
-    private static (StateHash, ulong, long, int, int, int, int, long) SummarizeState(OrdoState state) =>
+    private static (StateHash, ulong, long, int, long, int, int, long) SummarizeState(OrdoState state) =>
         (
             state.Hash,
             state.Position,
             state.ClusterTimeMs,
             state.Sequences.Count,
-            state.IdempotencyKeyCount,
+            state.HistoryCounts.ExpiringKeys,
             state.Sessions.Count,
             state.Sessions.StoredResponseCount,
             state.Topics.TotalSizeBytes
@@ -422,7 +435,7 @@ public sealed class StateSnapshotTests
         while (
             state.Position < 200
             || Math.Min(
-                Math.Min(state.Sequences.Count, state.IdempotencyKeyCount),
+                Math.Min(state.Sequences.Count, state.HistoryCounts.ExpiringKeys),
                 Math.Min(state.Sessions.Count, state.Sessions.StoredResponseCount)
             ) < 2
             || !state.Topics.List("", 100).Any(topic => topic is { CheckpointOffset: > 0, ConsumerCount: > 0 })

@@ -189,7 +189,6 @@ public sealed class SuspensionTests
     {
         _driver.Require(new CreateSequenceCommand("unused", StartId: 0));
         _driver.Require(CreateMonthly("empty"));
-        _driver.Require(new ArchiveNumbersCommand("inv", "", _driver.State.Position));
         _driver.BackUpAndRestore();
         _driver.BackUpAndRestore();
         Assert.All(["ids", "inv"], name => _driver.Require(Resume.Unused(name), CommandStatus.SequenceAlreadyUsed));

@@ -66,10 +66,7 @@ public sealed class TopicCheckpointTests
 
         Assert.Equal(CommandStatus.Ok, SealCheckpoint(7, partCount: 2, offset: 2));
         Assert.Equal((2, "one+two"), GetLatestCheckpoint());
-        Assert.Equal(
-            (2, "one+two"),
-            GetLatestCheckpoint(SnapshotHelpers.LoadStateFromSnapshot(_topicDriver.State.ToSnapshotBytes()))
-        );
+        Assert.Equal((2, "one+two"), GetLatestCheckpoint(_topicDriver.State.Reload()));
     }
 
     [Fact]

@@ -169,7 +169,7 @@ public sealed class TopicTests
             IdempotencyKey: "k"
         );
         var result = _topicDriver.Apply(publish);
-        var state = SnapshotHelpers.LoadStateFromSnapshot(_topicDriver.State.ToSnapshotBytes());
+        var state = _topicDriver.State.Reload();
 
         Assert.True(state.TryFindStoredResult(sessionRequestId: null, publish, Principal.System, out var found));
         Assert.Equal(result, found);
@@ -209,10 +209,10 @@ public sealed class TopicTests
     }
 
     [Fact]
-    public void Full_key_table_rejects_a_publish_with_a_new_key()
+    public void Full_disk_budget_rejects_a_publish_with_a_new_key()
     {
-        var topics = new TopicDriver(new StateLimits { MaxIdempotencyKeys = 1 });
-        topics.PublishTo("t", "k", "a");
+        var topics = new TopicDriver();
+        topics.StateMachineDriver.SetDiskBudget(0);
         Assert.Equal(
             QuotaResource.Keys,
             topics
@@ -474,7 +474,7 @@ public sealed class TopicTests
             }
 
             driver.Apply(new PublishCommand("t", [new MessageContent("a"u8.ToArray())]));
-            return SnapshotHelpers.LoadStateFromSnapshot(driver.State.ToSnapshotBytes()).Topics;
+            return driver.State.Reload().Topics;
         }
     }
 
@@ -493,7 +493,7 @@ public sealed class TopicTests
             (
                 _topicDriver.State.Topics.Count,
                 _topicDriver.State.Topics.TotalSizeBytes,
-                _topicDriver.State.IdempotencyKeyCount
+                _topicDriver.State.HistoryCounts.ExpiringKeys
             )
         );
         Assert.Equal(CommandStatus.TopicNotFound, _topicDriver.ApplyExpectingNoChange(new DeleteTopicCommand("t")));
@@ -517,7 +517,7 @@ public sealed class TopicTests
         for (var round = 0; round < 2; round++)
         {
             _topicDriver.Apply(new CreateTopicCommand("u", new TopicRetention(MaxAgeMs: 10)));
-            _topicDriver.PublishTo("u", "k", "a", "b");
+            _topicDriver.PublishTo("u", key: null, "a", "b");
             _topicDriver.Apply(new DeleteTopicCommand("u"));
             Assert.Equal(hashBefore, _topicDriver.State.ComputeHashExcludingApplyProgress());
             _topicDriver.StateMachineDriver.ClusterTimeMs += 5000;

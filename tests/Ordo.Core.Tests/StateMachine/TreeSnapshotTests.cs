@@ -122,7 +122,7 @@ public sealed class TreeSnapshotTests
         object[] Summarize(OrdoState state) =>
             [
                 state.Hash,
-                state.Quotas.TotalUsedBytes,
+                state.Quotas.Memory.UsedBytes,
                 .. users.Select(user => state.Quotas.GetUsage(QuotaResource.Tree, user)),
                 state.Tree.NodeCount,
                 .. state.Tree.SweepQueue,

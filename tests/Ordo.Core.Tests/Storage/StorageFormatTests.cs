@@ -54,7 +54,7 @@ public sealed class StorageFormatTests
         var disk = new MemoryDisk();
         AtomicFile.Save(disk, "boot", [1, 2, 3]);
         var file = disk.ReadAllBytes("boot");
-        Assert.Equal("4F52444F46494C45" + "06000000", ToHex(file, 0, 12));
+        Assert.Equal("4F52444F46494C45" + "07000000", ToHex(file, 0, 12));
         Assert.Equal(Crc32C.Compute(file.AsSpan(0, 12)), ReadUInt32(file, 12));
         Assert.Equal("03000000", ToHex(file, 16, 4));
         Assert.Equal(Crc32C.Compute(file.AsSpan(24), Crc32C.Compute(file.AsSpan(16, 4))), ReadUInt32(file, 20));

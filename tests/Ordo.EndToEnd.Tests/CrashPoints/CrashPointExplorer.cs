@@ -5,6 +5,9 @@ namespace Ordo.EndToEnd.Tests.CrashPoints;
 /// <summary>Runs a scenario once to discover its crash points, and then once for each point.</summary>
 internal static class CrashPointExplorer
 {
+    /// <summary>Part of every call in RocksDB's directory, which a member discards when it starts.</summary>
+    public const string LiveDatabase = "/history/";
+
     /// <summary>Tests all crash points, and lists them in <c>artifacts/crash-points-NAME.txt</c>.</summary>
     /// <param name="name">The name of the scenario.</param>
     /// <param name="requiredCall">
@@ -21,7 +24,7 @@ internal static class CrashPointExplorer
         List<string> report = [];
         foreach (var (index, point) in discovered.Index())
         {
-            if (IsInMiddleOfPreallocation(discovered, index))
+            if (IsInMiddleOfPreallocation(discovered, index) || IsRedundant(discovered, point, requiredCall))
             {
                 report.Add($"skipped  {point}");
             }
@@ -68,6 +71,24 @@ internal static class CrashPointExplorer
         var source = Repository.GetFullPath("tests/Ordo.EndToEnd.Tests/CrashPoints/crash_at.c");
         (await TestChildProcess.RunAsync(folder.Path, "gcc", [source, "-o", "crash_at"])).AssertSuccess();
         return folder["crash_at"];
+    }
+
+    /// <summary>
+    /// RocksDB makes dozens of calls, which only the scenario that requires them tests. The others test just one. Of
+    /// the calls that repeat for each file of the history, only the first and the last are tested.
+    /// </summary>
+    private static bool IsRedundant(IReadOnlyList<CrashPoint> points, CrashPoint point, string requiredCall)
+    {
+        if (Mentions(point, LiveDatabase) && !Mentions(point, "/snapshot/") && requiredCall != LiveDatabase)
+        {
+            return point != points.First(other => Mentions(other, LiveDatabase) && !Mentions(other, "/snapshot/"));
+        }
+
+        var repeats = Mentions(point, LiveDatabase) || (Mentions(point, "/snapshot/#") && !Mentions(point, "state"));
+        return repeats && point.Occurrence > 1 && point != points.Last(other => other.Call == point.Call);
+
+        static bool Mentions(CrashPoint candidate, string text) =>
+            candidate.Call.Contains(text, StringComparison.Ordinal);
     }
 
     /// <summary>

@@ -10,13 +10,18 @@ internal static class CrashTesting
     public static async Task<OrdoServeCluster> StartClusterAsync(
         int members,
         EtcdTestCluster? etcd = null,
-        int? membersToStart = null
+        int? membersToStart = null,
+        int snapshotIntervalBytes = 4 << 20
     )
     {
         var executablePath = await NativeBuild.GetExecutablePathAsync();
         return await OrdoServeCluster.StartAsync(
             members,
-            new Dictionary<string, int> { ["segmentBytes"] = 9 << 20, ["snapshotIntervalBytes"] = 4 << 20 },
+            new Dictionary<string, int>
+            {
+                ["segmentBytes"] = 9 << 20,
+                ["snapshotIntervalBytes"] = snapshotIntervalBytes,
+            },
             cluster =>
             {
                 cluster.ExecutablePath = executablePath;

@@ -94,7 +94,7 @@ static bool read_path(pid_t thread, char kind, unsigned long long argument, char
     }
     close(memory);
 
-    // .NET passes only absolute paths. Fail if that changes, so that no call goes unnoticed.
+    // .NET and RocksDB pass only absolute paths. Fail if that changes, so that no call goes unnoticed.
     if (path[0] != '/' && path[0] != '\0') {
         errx(FAILURE, "The relative path '%s' is not supported.", path);
     }

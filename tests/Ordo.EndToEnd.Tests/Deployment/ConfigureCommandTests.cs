@@ -6,8 +6,29 @@ namespace Ordo.EndToEnd.Tests.Deployment;
 public sealed class ConfigureCommandTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
+    private readonly TemporaryFolder _release = new();
 
-    public void Dispose() => _folder.Dispose();
+    public ConfigureCommandTests()
+    {
+        File.WriteAllText(_release["ordo"], "the program");
+        File.WriteAllText(_release["librocksdb.so"], "the library");
+    }
+
+    public void Dispose()
+    {
+        _folder.Dispose();
+        _release.Dispose();
+    }
+
+    [Fact]
+    public async Task Bundle_needs_the_library_beside_the_program()
+    {
+        (await ConfigureAsync("10.0.0.1")).AssertSuccess();
+        Assert.Equal("the library", Read("member-1/librocksdb.so"));
+
+        File.Delete(_release["librocksdb.so"]);
+        (await ConfigureAsync("")).AssertFailedWithOneErrorLine(2, "librocksdb.so' is missing");
+    }
 
     [Fact]
     public async Task Second_run_renews_the_keys_and_keeps_the_CA_the_token_and_the_settings()
@@ -83,7 +104,7 @@ public sealed class ConfigureCommandTests : IDisposable
                 "--out",
                 directory,
                 "--program",
-                Repository.OrdoExecutablePath,
+                _release["ordo"],
             ]
         );
 }

@@ -179,6 +179,7 @@ public sealed class RunbookTests
             await TestChildProcess.RunAsync(Repository.Root, "/bin/cp", ["-r", "deploy/.", releaseFolder])
         ).AssertSuccess();
         File.WriteAllText(Path.Combine(releaseFolder, "ordo"), MultiHostTestbed.OrdoLauncherScriptText);
+        File.WriteAllText(Path.Combine(releaseFolder, "librocksdb.so"), "The launched program has its own copy.");
         (
             await TestChildProcess.RunAsync(
                 folder,

@@ -60,7 +60,7 @@ internal sealed class SimulatedPod(KubernetesControlPlane kubernetes, MultiHostT
     private async Task MountAsync(JsonNode volume, string path)
     {
         var folder = Directory.CreateDirectory(testbed.GetPath(host, path)).FullName;
-        if (volume["persistentVolumeClaim"] is not null)
+        if (volume["persistentVolumeClaim"] is not null || volume["emptyDir"] is not null)
         {
             await RunAsRootAsync($"chown {UserId} {path}");
             return;

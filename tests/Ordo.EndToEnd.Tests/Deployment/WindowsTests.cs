@@ -24,7 +24,7 @@ public sealed class WindowsTests(WineFixture wine) : IClassFixture<WineFixture>,
             await RunAsync("ordo context create local --server $ORDO_SERVER; ordo context use local");
             await RunAsync("ordo seq create invoices --format 'R-{id}'");
             Assert.Equal(["R-1", "R-2"], await RunAsync("ordo next invoices --date 2026-12-31 --count 2"));
-            await RunAsync("ordo seq void invoices R-2 --reason jam; ordo seq register invoices --archive old.csv");
+            await RunAsync("ordo seq void invoices R-2 --reason jam; ordo seq register invoices --csv");
             await RunAsync("ordo backup ordo.backup; ordo backup ordo.backup --verify");
 
             // This fills several log segments, so members replace snapshots and reuse segments.

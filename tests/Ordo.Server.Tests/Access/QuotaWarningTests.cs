@@ -98,6 +98,28 @@ public sealed class QuotaWarningTests : IAsyncLifetime
         Assert.Matches("""quota="low-priority-memory",user="#\d+"} \d""", metrics);
     }
 
+    [Theory]
+    [InlineData("/v1/sequences/orders", "next")]
+    [InlineData("/v1/topics/events", "messages")]
+    public async Task Only_an_admin_can_expire_keys_which_frees_the_disk(string path, string action)
+    {
+        var keyedPath = $"{path}/{action}?idempotencyKey=k";
+        AssertOk(await _api.PostAsync(keyedPath, _shop));
+
+        AssertError(403, "forbidden", await _api.PostAsync($"{path}/expire-keys", _shop));
+        Assert.True(await GetDiskBytesAsync() > 0);
+        AssertNoContent(await _api.PostAsync($"{path}/expire-keys", _admin));
+
+        Assert.Equal(0, await GetDiskBytesAsync());
+        Assert.Equal(2, (long)AssertOk(await _api.PostAsync(keyedPath, _shop))["first"]!);
+
+        async Task<long> GetDiskBytesAsync()
+        {
+            var quotas = AssertOk(await _api.SendAsync("GET", "/v1/cluster/quotas", headers: _admin))["quotas"]!;
+            return (long)quotas.AsArray().First(quota => (string?)quota!["resource"] == "disk")!["bytes"]!;
+        }
+    }
+
     [Fact]
     public async Task The_data_of_a_deleted_user_stays_listed_but_its_time_series_end()
     {

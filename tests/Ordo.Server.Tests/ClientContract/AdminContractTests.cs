@@ -14,13 +14,14 @@ public sealed class AdminContractTests(ClientContractFixture clients) : IClassFi
     public async Task Backup_is_complete_and_contains_the_state(Transport transport)
     {
         var client = clients.GetClient(transport);
-        var before = await client.Admin.BackupAsync(Stream.Null, cancellationToken: Token);
-        await client.GetTopic($"large-{transport}").PublishAsync(new byte[300_000], cancellationToken: Token);
+        await client.Admin.BackupAsync(Stream.Null, cancellationToken: Token);
+        var message = System.Security.Cryptography.RandomNumberGenerator.GetBytes(300_000);
+        await client.GetTopic($"large-{transport}").PublishAsync(message, cancellationToken: Token);
 
         using var backup = new MemoryStream();
         var size = await client.Admin.BackupAsync(backup, cancellationToken: Token);
         Assert.Equal(backup.Length, size);
-        Assert.True(size > before + 300_000);
+        Assert.True(backup.ToArray().AsSpan().IndexOf(message) > 0);
         Assert.Equal((await client.GetClusterAsync(Token)).Id, BackupFile.ReadVerifiedClusterId(backup));
     }
 

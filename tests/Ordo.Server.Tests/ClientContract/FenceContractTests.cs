@@ -82,8 +82,8 @@ public abstract class FenceContractTests : IClassFixture<ClientContractFixture>
         await AssertStaleAsync(fenced.VoidNumberAsync("INV-2026-00001", "mistake", Cancellation));
         await AssertStaleAsync(fenced.ClosePeriodAsync("2026", Cancellation));
         await AssertStaleAsync(fenced.ReopenPeriodAsync("2026", Cancellation));
-        await AssertStaleAsync(fenced.ArchiveAllEntriesAsync(1, Cancellation));
-        await AssertStaleAsync(fenced.ArchiveEntriesAsync(1, "2026", Cancellation));
+        await AssertStaleAsync(fenced.ExpireKeysAsync(Cancellation));
+        await AssertStaleAsync(fenced.TrimAsync("2026", Cancellation));
         await AssertStaleAsync(fenced.DeleteAsync(Cancellation));
 
         Assert.NotNull(await fenced.GetAsync(cancellationToken: Cancellation));
@@ -109,6 +109,7 @@ public abstract class FenceContractTests : IClassFixture<ClientContractFixture>
         await AssertStaleAsync(fenced.CreateAsync(cancellationToken: Cancellation));
         await AssertStaleAsync(fenced.UpdateAsync(new() { Clear = [RetentionLimit.MaxAge] }, Cancellation));
         await AssertStaleAsync(fenced.UpdateAsync(new() { Retention = new() { MaxMessages = 5 } }, Cancellation));
+        await AssertStaleAsync(fenced.ExpireKeysAsync(Cancellation));
         await AssertStaleAsync(fenced.TrimAsync(message.NextCursor, Cancellation));
         await AssertStaleAsync(fenced.SkipAsync(1, Cancellation));
         await AssertStaleAsync(fenced.SaveCheckpointAsync(message, message.Data, Cancellation));

@@ -101,12 +101,11 @@ public sealed class RegisterContractTests(ClientContractFixture clients) : IClas
 
     [Theory]
     [ClassData(typeof(AllTransports))]
-    public async Task Register_is_read_in_pages_and_archived_at_the_position_of_the_read(Transport transport)
+    public async Task Register_is_read_in_pages_and_keeps_its_recent_keys(Transport transport)
     {
         var token = TestCancellationToken;
-        var invoices = await CreateFormattedSequenceAsync(transport, "archive");
+        var invoices = await CreateFormattedSequenceAsync(transport, "pages");
         await invoices.NextNumbersAsync(LastDayOfYear, 700, "batch", token);
-        var outdated = await invoices.ListEntryPagesAsync(cancellationToken: token).FirstAsync(token);
         Assert.Equal(
             new VoidedNumberInfo
             {
@@ -118,10 +117,6 @@ public sealed class RegisterContractTests(ClientContractFixture clients) : IClas
         );
         Assert.True((await invoices.GetIdempotencyKeyAsync("batch", cancellationToken: token))!.Voided);
         Assert.Null(await invoices.GetIdempotencyKeyAsync("unused", cancellationToken: token));
-        var rejection = await Assert.ThrowsAsync<OrdoRejectedException>(() =>
-            invoices.ArchiveAllEntriesAsync(outdated.Position!.Value, cancellationToken: token)
-        );
-        Assert.Equal(OrdoErrorCode.RegisterChanged, rejection.ErrorCode);
 
         var pages = await invoices.ListEntryPagesAsync(cancellationToken: token).ToListAsync(token);
         Assert.True(pages.Count > 1);
@@ -139,20 +134,34 @@ public sealed class RegisterContractTests(ClientContractFixture clients) : IClas
             (entry.Number, entry.Date, entry.IdempotencyKey, entry.VoidReason)
         );
 
-        await invoices.NextNumberAsync(LastDayOfYear, cancellationToken: token);
-        Assert.Equal(700, await invoices.ArchiveEntriesAsync(pages[0].Position!.Value, "2026", token));
+        await invoices.ClosePeriodAsync("2026", token);
+        Assert.Equal(OrdoErrorCode.Rejected, await GetRejectionCodeAsync(() => invoices.TrimAsync("2026", token)));
+        Assert.Equal(OrdoErrorCode.Rejected, await GetRejectionCodeAsync(() => invoices.ExpireKeysAsync(token)));
+        Assert.NotNull(await invoices.GetIdempotencyKeyAsync("batch", cancellationToken: token));
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Trimmed_period_keeps_its_counter_and_stays_closed(Transport transport)
+    {
+        var token = TestCancellationToken;
+        var invoices = await CreateFormattedSequenceAsync(transport, "trim");
+        var issued = await invoices.NextNumberAsync(LastDayOfYear, cancellationToken: token);
+        Assert.Equal(OrdoErrorCode.Rejected, await GetRejectionCodeAsync(() => invoices.TrimAsync("2026", token)));
+        await invoices.ClosePeriodAsync("2026", token);
+
+        Assert.Equal(1, await invoices.TrimAsync("2026", token));
+
+        Assert.Equal(0, await invoices.TrimAsync("2026", token));
         var period = Assert.Single((await invoices.GetAsync(cancellationToken: token))!.Register!.Periods);
+        Assert.Equal((true, issued.Id), (period.Trimmed, period.LastId));
         Assert.Equal(
-            new RegisterPeriodInfo
-            {
-                Name = "2026",
-                Start = 1236,
-                LastId = 1936,
-                LastNumber = "INV-2026-01936",
-                FirstRetainedId = 1936,
-                VoidedCount = 0,
-            },
-            period
+            OrdoErrorCode.Rejected,
+            await GetRejectionCodeAsync(() => invoices.ReopenPeriodAsync("2026", token))
+        );
+        Assert.Equal(
+            OrdoErrorCode.NumberTrimmed,
+            await GetRejectionCodeAsync(() => invoices.VoidNumberAsync(issued.Number, "jam", token))
         );
     }
 
@@ -221,10 +230,7 @@ public sealed class RegisterContractTests(ClientContractFixture clients) : IClas
         var all = await ReadAsync(receipts);
         Assert.Equal([("N", null), ("S", "unused")], all.Entries.Select(entry => (entry.Series, entry.VoidReason)));
         Assert.Equal([all.Entries[1]], (await ReadAsync(receipts, new RegisterFilter { Number = "S-26Q4-1" })).Entries);
-
-        // The position of a partial read must not allow archiving the other series.
-        var onlyNorth = await ReadAsync(north);
-        Assert.Equal((all.Entries[0], null), (onlyNorth.Entries.Single(), onlyNorth.Position));
+        Assert.Equal([all.Entries[0]], (await ReadAsync(north)).Entries);
 
         ValueTask<RegisterEntryPage> ReadAsync(ISequence sequence, RegisterFilter? filter = null) =>
             sequence.ListEntryPagesAsync(filter, cancellationToken: token).SingleAsync(token);

@@ -77,13 +77,13 @@ public sealed class SchedulerTests
         reads.BindToCurrentFlow(new Read(() => Spend("light", costMs: 1))).OnReadReady(state);
 
         // The test occupies the only worker, so no flow can pick up results between these steps.
-        reads.RunReads(state);
-        reads.RunReads(state);
-        reads.RunReads(state);
+        reads.RunReads(state, new MemberEffects());
+        reads.RunReads(state, new MemberEffects());
+        reads.RunReads(state, new MemberEffects());
         Assert.Equal(["heavy", "heavy", "light"], _order);
 
         await _heavy.WaitForTurn();
-        reads.RunReads(state);
+        reads.RunReads(state, new MemberEffects());
         Assert.Equal(5, _order.Count);
     }
 

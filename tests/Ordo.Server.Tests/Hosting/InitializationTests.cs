@@ -4,6 +4,7 @@ using Ordo.Client;
 using Ordo.Replication;
 using Ordo.Server.Runtime;
 using Ordo.Server.Tests.Runtime;
+using Ordo.Storage;
 
 namespace Ordo.Server.Tests.Hosting;
 
@@ -75,7 +76,8 @@ public sealed class InitializationTests
         await cluster.StartMemberAsync(1);
         await cluster.StopMemberAsync(1);
 
-        var (_, state) = DataDirectories.RecoverStateIncludingUncommitted(cluster.MemberConfigEntries[0].Data);
+        using var import = new SnapshotImport(new MemoryDisk(), SimpleHistoryStore.Open);
+        var (_, state) = DataDirectories.RecoverStateIncludingUncommitted(cluster.MemberConfigEntries[0].Data, import);
         Assert.Equal("admin", Assert.Single(state.AccessControl.Users).Name);
     }
 

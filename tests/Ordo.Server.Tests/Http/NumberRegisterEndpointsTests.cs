@@ -17,7 +17,7 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
         );
         Assert.Equal(HttpStatusCode.Created, created.Status);
         Assert.Equal(
-            """{"period":"year","yearStart":"07-01","chronological":false,"formats":[{"format":"INV-{yyyy}-{id:00000}"}],"periods":[],"omittedPeriodCount":0,"unarchivedPeriods":[]}""",
+            """{"period":"year","yearStart":"07-01","chronological":false,"formats":[{"format":"INV-{yyyy}-{id:00000}"}],"periods":[],"omittedPeriodCount":0}""",
             created.BodyJson["register"]!.ToJsonString()
         );
         Assert.Equal(
@@ -30,10 +30,9 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
         );
         var register = (await _api.GetAsync("/v1/sequences/invoices")).BodyJson["register"]!;
         Assert.Equal(
-            """[{"name":"2026","start":1,"lastId":3,"lastNumber":"INV-2026-00003","firstRetainedId":1,"voidedCount":0}]""",
+            """[{"name":"2026","start":1,"lastId":3,"lastNumber":"INV-2026-00003","trimmed":false,"voidedCount":0}]""",
             register["periods"]!.ToJsonString()
         );
-        Assert.Equal("""[{"name":"2026","closed":false}]""", register["unarchivedPeriods"]!.ToJsonString());
     }
 
     [Theory]
@@ -168,36 +167,27 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
     }
 
     [Fact]
-    public async Task Archive_removes_multiple_pages_but_keeps_later_numbers()
+    public async Task Trim_deletes_a_closed_period_but_keeps_later_ones()
     {
-        await CreateFormattedSequenceAsync("archived");
-        await PostNextNumberAsync("""{"date":"2026-12-31","count":1000}""", "archived");
-        await PostNextNumberAsync("""{"date":"2027-12-31","count":300}""", "archived");
-        var register = await _api.GetAsync("/v1/sequences/archived/register");
+        await CreateFormattedSequenceAsync("trimmed");
+        await PostNextNumberAsync("""{"date":"2026-12-31","count":1000}""", "trimmed");
+        await PostNextNumberAsync("""{"date":"2027-12-31","count":300}""", "trimmed");
+        var register = await _api.GetAsync("/v1/sequences/trimmed/register");
         Assert.Equal(
             1300,
             register.BodyJson["entries"]!.AsArray().Select(number => (string?)number!["number"]).Distinct().Count()
         );
-        await PostNextNumberAsync("""{"date":"2026-12-31"}""", "archived");
+        await PostNextNumberAsync("""{"date":"2026-12-31"}""", "trimmed");
         Assert.Equal(
             (HttpStatusCode.Conflict, "not-empty"),
-            GetStatusAndErrorCode(await _api.DeleteAsync("/v1/sequences/archived"))
+            GetStatusAndErrorCode(await _api.DeleteAsync("/v1/sequences/trimmed"))
         );
-        Assert.Equal(
-            """{"archivedCount":1300}""",
-            (
-                await _api.SendAsync(
-                    "POST",
-                    "/v1/sequences/archived/archive",
-                    $$"""{"position":{{register.BodyJson["position"]}},"allPeriods":true}"""
-                )
-            ).BodyText
-        );
-        Assert.Equal(
-            1001,
-            (int)
-                (await _api.GetAsync("/v1/sequences/archived/register")).BodyJson["entries"]!.AsArray().Single()!["id"]!
-        );
+        await _api.PostAsync("/v1/sequences/trimmed/periods/2026/close");
+        var trimmed = await _api.PostAsync("/v1/sequences/trimmed/trim?throughPeriod=2026");
+        Assert.Equal("""{"periodCount":1}""", trimmed.BodyText);
+        Assert.Equal(300, (await _api.GetAsync("/v1/sequences/trimmed/register")).BodyJson["entries"]!.AsArray().Count);
+        Assert.Equal("number-trimmed", (await _api.GetAsync("/v1/sequences/trimmed/register?period=2026")).ErrorCode);
+        Assert.Equal("period-closed", (await PostNextNumberAsync("""{"date":"2025-12-31"}""", "trimmed")).ErrorCode);
     }
 
     [Fact]
@@ -252,9 +242,7 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
 
     [Theory]
     [InlineData("POST", "/void", """{"number":261,"reason":"jam"}""")]
-    [InlineData("POST", "/archive", """{"position":1}""")]
-    [InlineData("POST", "/archive", """{"position":1,"period":""}""")]
-    [InlineData("POST", "/archive", """{"position":1,"allPeriods":false}""")]
+    [InlineData("POST", "/trim", """{"throughPeriod":""}""")]
     [InlineData("POST", "/void", """{"number":"261","id":261,"reason":"jam"}""")]
     [InlineData("POST", "/void", """{"reason":"jam"}""")]
     [InlineData("POST", "/advance", "{}")]

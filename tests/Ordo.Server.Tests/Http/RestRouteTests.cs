@@ -42,6 +42,8 @@ public sealed partial class RestRouteTests(ListeningMemberFixture member) : ICla
         [
             "ClosePeriod",
             "ReopenPeriod",
+            "ExpireSequenceKeys",
+            "ExpireTopicKeys",
             "SkipMessage",
             "Replay",
             "RevokeLease",

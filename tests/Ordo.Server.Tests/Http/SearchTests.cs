@@ -142,24 +142,6 @@ public sealed class SearchTests(SingleMemberFixture member) : IClassFixture<Sing
             await _api.SendAsync("POST", "/v1/sequences/r/void", $$"""{"number":"{{number}}","reason":"jam"}""");
         }
 
-        foreach (
-            var partial in new[]
-            {
-                "limit=1",
-                "fromId=3",
-                "toId=3",
-                "toDate=2026-01-01",
-                "number=2026-3",
-                "idempotencyKey=old",
-                "voided=true",
-            }
-        )
-        {
-            var path = $"/v1/sequences/r/register?{partial}";
-            Assert.Null(LockRequests.AssertOk(await _api.GetAsync(path))["position"]);
-            Assert.Null((await _api.GetAsync($"{path}&bom=true")).GetHeader("Ordo-Position"));
-        }
-
         Assert.Equal(all[..501], await ReadAsync("/v1/sequences/r/register?limit=501", "number"));
         const string Csv = "/v1/sequences/r/register?bom=true";
         Assert.Equal(all[999], (await _api.GetAsync($"{Csv}&limit=1000")).GetHeader("Ordo-Next-After"));

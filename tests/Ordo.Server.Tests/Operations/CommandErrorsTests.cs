@@ -25,6 +25,7 @@ public sealed class CommandErrorsTests
                 CommandStatus.SeriesConflict => new ConflictingSeries("a", "A"),
                 CommandStatus.NumberTooLong => new OverlongNumber("A-10", 3),
                 CommandStatus.PeriodClosed => new ClosedPeriod(ClosedAtMs: 0),
+                CommandStatus.PeriodNotClosed or CommandStatus.KeysStillRetained => new RetainedPeriod("2026", 0),
                 CommandStatus.NumberVoided => new IssuedIds(1, 1),
                 CommandStatus.NumberAlreadyVoided => new VoidedNumber(1, 0, new NumberTemplate(default, "", 1, "")),
                 CommandStatus.OffsetMismatch or CommandStatus.OffsetBeyondEnd or CommandStatus.OffsetTrimmed =>

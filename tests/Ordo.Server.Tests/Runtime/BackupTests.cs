@@ -28,8 +28,26 @@ public sealed class BackupTests
         {
             backup[offset] ^= 1;
             Assert.Throws<InvalidDataException>(() => BackupFile.Read(new MemoryStream(backup)));
+            Assert.Throws<InvalidDataException>(() => BackupFile.ReadVerifiedClusterId(new MemoryStream(backup)));
             backup[offset] ^= 1;
         }
+    }
+
+    [Theory]
+    [InlineData("../member")]
+    [InlineData("/etc/passwd")]
+    [InlineData("C:\\file")]
+    [InlineData("..")]
+    public void Backup_whose_file_name_is_a_path_is_rejected(string name)
+    {
+        var snapshots = SnapshotStore.Open(new MemoryDisk(), identity: default);
+        var file = snapshots.AddFile(SnapshotFile.StateName, writer =>
+            new OrdoState().CreateSnapshot().WriteTo(writer.Write)
+        );
+        var manifest = new SnapshotManifest(1, 1, [file, file with { Name = name }]);
+        var backup = BackupFile.Encode(ClusterId, snapshots, manifest).SelectMany(chunk => chunk.ToArray()).ToArray();
+
+        Assert.Throws<InvalidDataException>(() => BackupFile.Read(new MemoryStream(backup)));
     }
 
     [Fact]
@@ -130,7 +148,9 @@ public sealed class BackupTests
 
                 using var directory = DataDirectories.Open(disk, "there", FirstMemberId);
                 using var storage = directory.OpenStorage(TestStorage.SmallLog);
-                Assert.Equal(state.Hash, storage.RecoveredState.StateMachineState.Hash);
+                var restored = storage.RecoveredState.StateMachineState;
+                Assert.Equal(state.Hash, restored.Hash);
+                Assert.Single(restored.History.Reader.ReadAll(HistoryTable.ExpiringKeys));
             }
         }
     }
@@ -171,7 +191,8 @@ public sealed class BackupTests
 
     private static void FinishRestore(PendingRestore restore, ClusterConfiguration configuration, OrdoState state)
     {
-        restore.WriteMemberFiles(FirstMemberId, configuration, state, walOptions: TestStorage.SmallLog);
+        var imported = BackupFile.Read(new MemoryStream(Encode(state)), restore.Import).State;
+        restore.WriteMemberFiles(FirstMemberId, configuration, imported, walOptions: TestStorage.SmallLog);
         restore.Complete();
     }
 
@@ -184,11 +205,16 @@ public sealed class BackupTests
             new Origin(new MemberId(1), 1, 1),
             1,
             sessionRequestId: null,
-            new CreateSequenceCommand("a")
+            new NextIdsCommand("a", IdempotencyKey: "k")
         );
         state.Apply(command.WrittenSpan);
+        return Encode(state);
+    }
+
+    private static byte[] Encode(OrdoState state)
+    {
         var backup = new ByteWriter();
-        BackupFile.Write(ClusterId, state.CreateSnapshot(), backup.WriteBytes);
+        BackupFile.Write(ClusterId, state, backup.WriteBytes);
         return backup.ToArray();
     }
 }

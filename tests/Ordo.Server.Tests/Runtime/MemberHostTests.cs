@@ -59,6 +59,26 @@ public sealed class MemberHostTests : IDisposable
     }
 
     [Fact]
+    public async Task Failed_read_of_the_history_makes_the_member_reject_requests()
+    {
+        await using var host = await InitializeDirectoryAndStartHostAsync(members: 3);
+        var pending = host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline);
+
+        var failed = await host.ReadAsync<bool>(
+            _ => throw new HistoryReadException("Bad."),
+            local: true,
+            LongRequestDeadline
+        );
+        var next = await host.ReadAsync(_ => true, local: true, LongRequestDeadline);
+
+        Assert.Equal(Member.HistoryDamagedFailure, failed.Failure);
+        Assert.Equal(Member.HistoryDamagedFailure, next.Failure);
+        Assert.Equal(Member.HistoryDamagedFailure, (await pending).Failure);
+        await _clock.SkipUntilAsync(host.StopAsync());
+        Assert.Equal(1, host.Metrics.CorruptionRepairCount);
+    }
+
+    [Fact]
     public async Task Stopping_fails_requests_that_wait_for_a_leader()
     {
         await using var host = await InitializeDirectoryAndStartHostAsync(members: 3);

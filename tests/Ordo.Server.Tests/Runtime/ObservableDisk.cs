@@ -20,6 +20,8 @@ internal sealed class ObservableDisk(MemoryDisk disk) : IDisk
         }
     }
 
+    public long TotalBytes => disk.TotalBytes;
+
     public IReadOnlyList<string> ListFiles() => disk.ListFiles();
 
     public IDiskFile CreateFile(string name) => new ObservableFile(this, disk.CreateFile(name));

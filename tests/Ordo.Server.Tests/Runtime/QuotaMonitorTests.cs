@@ -7,6 +7,8 @@ namespace Ordo.Server.Tests.Runtime;
 
 public sealed class QuotaMonitorTests : IDisposable
 {
+    private static readonly BudgetLimits Budgets = new(new(24 << 20, [new(3)]), new(500 << 20, [new(2)]));
+
     private readonly RecordingLogger _log = new();
     private readonly QuotaMonitor _monitor;
 
@@ -70,7 +72,6 @@ public sealed class QuotaMonitorTests : IDisposable
     [Theory]
     [InlineData(QuotaResource.Registers, "share of the cluster's quota 'memory'")]
     [InlineData(QuotaResource.Messages, "quota 'low-priority-memory'")]
-    [InlineData(QuotaResource.VoidReserve, "quota 'void-reserve'")]
     public void A_rejection_names_its_quota(QuotaResource kind, string expected)
     {
         var message = QuotaAdvice.FormatRejection(new ExceededQuota(kind, QuotaScope.Cluster, QuotaResource.Tree));
@@ -82,11 +83,26 @@ public sealed class QuotaMonitorTests : IDisposable
     public void Messages_about_memory_name_the_member_that_limits_the_budget()
     {
         const string Ending = ". Member 3 limits the memory budget to 24 MiB.";
-        var budget = new BudgetLimit(24 << 20, [new(3)]);
         var exceeded = new ExceededQuota(QuotaResource.Keys, QuotaScope.Cluster, QuotaResource.Tree);
 
-        Assert.EndsWith(Ending, QuotaAdvice.FormatRejection(exceeded, budget), StringComparison.Ordinal);
-        Assert.EndsWith(Ending, QuotaAdvice.FormatWarning(CreateQuota(null, 90), budget), StringComparison.Ordinal);
+        Assert.EndsWith(Ending, QuotaAdvice.FormatRejection(exceeded, Budgets), StringComparison.Ordinal);
+        Assert.EndsWith(Ending, QuotaAdvice.FormatWarning(CreateQuota(null, 90), Budgets), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_full_disk_names_the_quick_remedy_even_if_registers_are_larger()
+    {
+        var exceeded = new ExceededQuota(
+            QuotaResource.Keys,
+            QuotaScope.Cluster,
+            QuotaResource.Registers,
+            BudgetKind.Disk
+        );
+        var quota = CreateQuota(null, 90) with { Kind = Protocol.V1.QuotaKind.LowPriorityDisk };
+
+        const string Pattern = "'low-priority-disk'.*ordo seq expire-keys.*Member 2 limits the disk budget to 500 MiB";
+        Assert.Matches(Pattern, QuotaAdvice.FormatRejection(exceeded, Budgets));
+        Assert.Matches(Pattern, QuotaAdvice.FormatWarning(quota, Budgets));
     }
 
     [Fact]

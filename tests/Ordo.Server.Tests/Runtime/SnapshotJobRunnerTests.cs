@@ -105,7 +105,7 @@ public sealed class SnapshotJobRunnerTests : IDisposable
 
         _storage.SaveSnapshot(CreateSaveSnapshotEffects(5).SnapshotToSave!, _shutdownTokenSource.Token);
         Assert.False((await StoreAsync<SnapshotDiscardedInput>(chunk)).IsDiskFull);
-        Assert.False((await StoreAsync<SnapshotDiscardedInput>(manifest)).IsDiskFull);
+        Assert.False((await StoreAsync<SnapshotDiscardedInput>(CreateTransfer(4).Manifest)).IsDiskFull);
     }
 
     [Fact]
@@ -164,8 +164,5 @@ public sealed class SnapshotJobRunnerTests : IDisposable
     }
 
     private static MemberEffects CreateSaveSnapshotEffects(long index) =>
-        new()
-        {
-            SnapshotToSave = new SnapshotToSave(new LogIndex(index), new Term(1), new OrdoState().CreateSnapshot()),
-        };
+        new() { SnapshotToSave = SnapshotToSave.Capture(new LogIndex(index), new Term(1), new OrdoState()) };
 }

@@ -33,17 +33,12 @@ public sealed class DocumentKeyCheckerTests
     }
 
     [Fact]
-    public void Detects_a_second_number_after_archiving_during_the_retention()
-    {
-        Archive();
-        Apply(Request, Replay, RetentionMs - 1);
-        AssertViolation(CheckerName, () => Apply(Request, Issue(2, RetentionMs - 1), RetentionMs - 1));
-    }
+    public void Detects_a_trim_during_the_retention() => AssertViolation(CheckerName, () => Trim(RetentionMs - 1));
 
     [Fact]
-    public void Detects_a_key_that_outlives_both_its_entry_and_the_retention()
+    public void Detects_a_key_that_outlives_its_entry()
     {
-        Archive();
+        Trim(RetentionMs);
         AssertViolation(CheckerName, () => Apply(Request, Replay, RetentionMs));
         Apply(Request, Issue(2, RetentionMs), RetentionMs);
     }
@@ -52,7 +47,6 @@ public sealed class DocumentKeyCheckerTests
     public void Detects_a_voided_number_that_is_replayed_as_valid()
     {
         Apply(new VoidNumberCommand("i", "2026-1", "typo"), CommandResult.Ok(new VoidedNumber(1, 0, Template)));
-        Archive();
         Apply(Request, Replay with { Status = CommandStatus.NumberVoided });
         AssertViolation(CheckerName, () => Apply(Request, Replay));
     }
@@ -76,7 +70,7 @@ public sealed class DocumentKeyCheckerTests
     private static CommandResult Issue(long id, long timeMs) =>
         CommandResult.Ok(new IssuedIds(id, id, Step: 1, timeMs + RetentionMs, Template));
 
-    private void Archive() => Apply(new ArchiveNumbersCommand("i", "2026", _position), CommandResult.Ok());
+    private void Trim(long timeMs) => Apply(new TrimRegisterCommand("i", "2026"), CommandResult.Ok(), timeMs);
 
     private void Apply(Command command, CommandResult result, long timeMs = 0) =>
         _checker.OnCommandApplied(CreateCommandExecution(++_position, command, result: result), timeMs);

@@ -94,12 +94,24 @@ public sealed class RegisterNumberCheckerTests
     }
 
     [Fact]
-    public void Detects_a_number_missing_from_both_register_and_archive()
+    public void Detects_a_trim_of_an_open_year_and_a_number_that_survives_a_trim()
+    {
+        var result = CommandResult.Ok(new TrimmedRegister(PeriodCount: 1));
+        var trim = CreateCommandExecution(3, new TrimRegisterCommand("i", "2026"), result: result);
+        AssertViolation(CheckerName, () => _checker.OnCommandApplied(trim));
+
+        _checker.OnCommandApplied(CreateCommandExecution(2, new ClosePeriodCommand("i", "2026")));
+        _checker.OnCommandApplied(trim);
+
+        _checker.CheckFinalState([]);
+        AssertViolation(CheckerName, () => _checker.CheckFinalState([CreateNumberDescription(voidReason: null)]));
+    }
+
+    [Fact]
+    public void Detects_a_lost_number_and_a_lost_void()
     {
         AssertViolation(CheckerName, () => _checker.CheckFinalState([]));
         _checker.CheckFinalState([CreateNumberDescription(voidReason: null)]);
-        _checker.OnArchiveWritten([CreateNumberDescription(voidReason: null)]);
-        _checker.CheckFinalState([]);
         _checker.OnCommandApplied(
             CreateCommandExecution(
                 2,
@@ -107,8 +119,7 @@ public sealed class RegisterNumberCheckerTests
                 result: CreateVoidResult(1, LastDayOfYear)
             )
         );
-        // The archived copy does not show that the number is void, so the register must still list the number.
-        AssertViolation(CheckerName, () => _checker.CheckFinalState([]));
+        AssertViolation(CheckerName, () => _checker.CheckFinalState([CreateNumberDescription(voidReason: null)]));
         _checker.CheckFinalState([CreateNumberDescription(voidReason: "x")]);
     }
 

@@ -37,8 +37,7 @@ public sealed class EtcdLogBackendTests
         _backend = new EtcdLogBackend(
             new(memberOptions, storage.RecoveredState, configuration, null!, null!, Seed: 0, Start: default)
         );
-        var entries = Enumerable.Range(1, 3).Select(i => new RaftEntry(new(i), default, EntryKind.NoOp, default));
-        _backend.HandleInput(new EtcdInput.EntriesCommitted([.. entries]));
+        Deliver(first: 1, count: 3);
         _backend.EndStep(appliedCount: 1, new MemberEffects());
     }
 
@@ -74,5 +73,29 @@ public sealed class EtcdLogBackendTests
 
         _backend.TryInstallSnapshot(new LogIndex(5), new Term(20), configuration: null!);
         Assert.Null(_backend.NeededSnapshot);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(5)]
+    public void Applying_continues_right_after_the_snapshot_of_a_repair(int index)
+    {
+        _backend.SetApplyMode(ApplyMode.AwaitingRepair);
+        Assert.Equal(Instant.DistantFuture, _backend.NextStepAt);
+        Assert.Equal(new LogIndex(1), _backend.NeededSnapshot?.MinIndex);
+
+        Assert.True(_backend.TryInstallSnapshot(new LogIndex(index), new Term(index), configuration: null!));
+        Deliver(first: 4, count: 3);
+
+        Assert.Equal(index + 1, _backend.CommittedEntries[0].Index.Value);
+        Assert.Equal(6 - index, _backend.CommittedEntries.Count);
+    }
+
+    private void Deliver(int first, int count)
+    {
+        var entries = Enumerable
+            .Range(first, count)
+            .Select(i => new RaftEntry(new(i), new(i), EntryKind.NoOp, default));
+        _backend.HandleInput(new EtcdInput.EntriesCommitted([.. entries]));
     }
 }

@@ -42,6 +42,24 @@ public sealed class EtcdSequencerTests
     }
 
     [Fact]
+    public void Damaged_member_covers_the_log_again_only_after_its_repair()
+    {
+        var sequencer = CreateSequencer();
+        sequencer.AppendBatches([ForwardCommandsAndBuildEtcdBatch(sequencer, "invoices", commands: 1)], Now);
+        sequencer.HandleRequest(new EtcdRequest.RecordSnapshot(new LogIndex(1)));
+
+        sequencer.HandleRequest(new EtcdRequest.WithdrawSnapshot());
+        Assert.Equal(0, sequencer.GetCoveredRevision(logStartRevision: 10));
+
+        sequencer.HandleRequest(new EtcdRequest.ResumeAfterSnapshot(new LogIndex(9), new Term((20 << 16) + 1)));
+        Assert.Equal(10, sequencer.LastBatchRevision);
+
+        sequencer.OnLogStartRead(15);
+        Assert.False(sequencer.NeedsSnapshot);
+        Assert.Equal(20, sequencer.GetCoveredRevision(logStartRevision: 15));
+    }
+
+    [Fact]
     public void Newer_incarnation_stops_the_older_one_but_not_vice_versa()
     {
         var (earlier, later) = (CreateSequencer(), CreateSequencer(DefaultIncarnation + 1));

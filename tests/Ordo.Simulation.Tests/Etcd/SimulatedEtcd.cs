@@ -287,9 +287,8 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
 
                 var holdsLease = _etcd._leaseHolderConnection == this;
                 var (clusterTimeMs, requestedAt) = (_etcd._clusterTimeMs, _memberProcess.LocalMonotonicNow);
-                _etcd._snapshotRevisionByMember[_memberProcess.MemberIdWithGeneration] = Math.Max(
-                    _etcd._snapshotRevisionByMember[_memberProcess.MemberIdWithGeneration],
-                    _sequencer.GetCoveredRevision(_etcd._logStartRevision)
+                _etcd._snapshotRevisionByMember[_memberProcess.MemberIdWithGeneration] = _sequencer.GetCoveredRevision(
+                    _etcd._logStartRevision
                 );
                 var configuration = _sequencer.Configuration ?? _memberProcess.Identity.Configuration!;
                 var coverage = _etcd.ReadCoverage();

@@ -137,7 +137,7 @@ public sealed class WorkloadTests
             { ClusterFeatureLevel: < CounterModule.RequiredFeatureLevel } => new RaiseFeatureLevelCommand(
                 CounterModule.RequiredFeatureLevel
             ),
-            _ when state.Quotas.BudgetBytes > budgetBytes => new SetMemoryBudgetCommand(budgetBytes),
+            _ when state.Quotas.Memory.Bytes > budgetBytes => new SetBudgetsCommand(budgetBytes),
             _ => null,
         };
         return command is null ? null : new GeneratedRequest(command, SessionRequestId: null, Principal.System);
@@ -151,6 +151,7 @@ public sealed class WorkloadTests
         {
             IsOnlyWorkload = true,
             MaxBudgetBytes = random.NextInRange(30_000, 150_000),
+            MaxDiskBudgetBytes = random.NextInRange(5_000, 50_000),
         };
         var state = new OrdoState(CounterModule.Modules);
         for (var cluster = 0; cluster < 4; cluster++)
@@ -175,7 +176,7 @@ public sealed class WorkloadTests
                 var bytes = new ByteWriter();
                 CommandCodec.Encode(bytes, origin, timeMs, session, command, wallClockMs: timeMs + 1, principal);
 
-                var usedBefore = state.Quotas.TotalUsedBytes;
+                var usedBefore = state.Quotas.Memory.UsedBytes;
                 var result = state.Apply(bytes.WrittenSpan).Result;
                 var execution = new CommandExecution(
                     state.Position,
@@ -186,16 +187,17 @@ public sealed class WorkloadTests
                 snapshots.OnCommandApplied(bytes.WrittenSpan, execution, state.Hash);
                 uniquenessChecker.OnCommandApplied(execution);
                 keyChecker.OnCommandApplied(execution, state.ClusterTimeMs);
-                MemoryBudgetChecker.OnCommandApplied(
+                BudgetChecker.OnCommandApplied(
                     execution,
                     usedBefore,
-                    state.Quotas.TotalUsedBytes,
-                    state.Quotas.BudgetBytes
+                    state.Quotas.Memory.UsedBytes,
+                    state.Quotas.Memory.Bytes
                 );
                 backup = number == backupAfter ? new InMemoryBackup(state) : backup;
             }
 
             state = backup!.LoadState();
+            state.VerifyHistory();
             uniquenessChecker.OnRestore(state);
             state.PrepareForRestoredCluster([], nowMs: 0);
         }

@@ -149,6 +149,8 @@ public sealed class FileScoreStoreTests
             disk.RenameFile(from, to);
         }
 
+        public long TotalBytes => disk.TotalBytes;
+
         public IReadOnlyList<string> ListFiles() => disk.ListFiles();
 
         public IDiskFile CreateFile(string name) => disk.CreateFile(name);

@@ -4,21 +4,23 @@ using Ordo.Cli.Bench;
 using Ordo.Cli.Local;
 using Ordo.Client;
 using Ordo.CommandLine;
+using Ordo.TestKit;
 
 namespace Ordo.Benchmarks.Capacity;
 
-/// <summary>Three member processes, and the measurements that all capacity benchmarks take on them.</summary>
+/// <summary>Member processes, and the measurements that all capacity benchmarks take on them.</summary>
 internal sealed class CapacityCluster : IAsyncDisposable
 {
     public const long Mebibyte = 1024 * 1024;
 
-    private const int MemberCount = 3;
     private const string UserName = "application";
 
     private static readonly TimeSpan IdleDuration = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan RecoveryTimeout = TimeSpan.FromMinutes(10);
 
     private readonly TemporaryCluster _cluster;
     private readonly string _adminToken = OrdoToken.Generate();
+    private long _peakBytesBeforeKill;
 
     private CapacityCluster(TemporaryCluster cluster)
     {
@@ -36,10 +38,15 @@ internal sealed class CapacityCluster : IAsyncDisposable
                 .Select(member => member with { Connection = member.Connection with { Token = _adminToken } }),
         ];
 
-    public static async Task<CapacityCluster> StartAsync(string directory, CancellationToken stop)
+    public static async Task<CapacityCluster> StartAsync(
+        string directory,
+        int members,
+        string? etcd,
+        CancellationToken stop
+    )
     {
         var cluster = new CapacityCluster(
-            await TemporaryCluster.StartAsync(directory, MemberCount, stop, executable: OrdoEnsemble.Executable)
+            await TemporaryCluster.StartAsync(directory, members, stop, etcd, OrdoEnsemble.Executable)
         );
         var admin = new UserOptions
         {
@@ -56,6 +63,7 @@ internal sealed class CapacityCluster : IAsyncDisposable
             {
                 Endpoints = [.. Members.Select(member => member.ApiAddress.Url)],
                 Token = token ?? _adminToken,
+                Timeout = RecoveryTimeout,
             }
         );
 
@@ -72,26 +80,29 @@ internal sealed class CapacityCluster : IAsyncDisposable
         return CreateClient(token);
     }
 
-    /// <summary>Returns how much of the memory limit the ordinary user has used, where 1 means all.</summary>
-    public async Task<double> GetUserFractionUsedAsync(CancellationToken stop)
+    /// <summary>Returns the size of folders in the first member's data directory. Hard links count once.</summary>
+    public async Task<long> GetDiskBytesAsync(params string[] folders)
     {
-        var quotas = await Client.Admin.GetQuotasAsync(cancellationToken: stop);
-        var memory = quotas.SingleOrDefault(quota => quota is { User: UserName, Resource: QuotaKind.Memory });
-        return memory is null ? 0 : (double)memory.Bytes / memory.MaxBytes!.Value;
+        // The exit code does not matter, because du also fails if the member has just deleted a file.
+        var directory = _cluster.GetDataDirectory(_cluster.Members[0]);
+        var result = await TestChildProcess.RunAsync(directory, "du", ["-sck", .. folders]);
+        return long.Parse(result.OutputLines[^1].Split('\t')[0]) * 1024;
     }
 
-    /// <summary>Kills the member with an index in <see cref="Members"/>.</summary>
-    public Task KillAsync(int index) => _cluster.KillMemberAsync(_cluster.Members[index]);
-
-    /// <summary>Starts a killed member, and waits until it is ready.</summary>
-    public Task RestartAsync(int index, CancellationToken stop)
+    /// <summary>Evicts the files of all members. With these options, dd only calls posix_fadvise.</summary>
+    public async Task EvictFromPageCacheAsync()
     {
-        _cluster.StartMember(_cluster.Members[index]);
-        return _cluster.WaitUntilMemberReadyAsync(_cluster.Members[index], stop);
+        foreach (var directory in _cluster.Members.Select(_cluster.GetDataDirectory))
+        {
+            await TestChildProcess.RunCheckedAsync("sync", "--file-system", directory);
+            string[] evict = ["-exec", "dd", "if={}", "iflag=nocache", "count=0", ";"];
+            await TestChildProcess.RunCheckedAsync("find", [directory, "-ignore_readdir_race", "-type", "f", .. evict]);
+        }
     }
 
-    /// <summary>Returns the highest resident memory that any running member has had.</summary>
-    public long GetPeakResidentBytes() => Members.Max(member => ReadMemory(member).Peak);
+    /// <summary>Returns the highest resident memory that any member has had.</summary>
+    public long GetPeakResidentBytes() =>
+        Math.Max(_peakBytesBeforeKill, Members.Max(member => ReadMemory(member).Peak));
 
     /// <summary>Returns the current resident memory of the member that has the most.</summary>
     public long GetResidentBytes() => Members.Max(member => ReadMemory(member).Resident);
@@ -138,7 +149,8 @@ internal sealed class CapacityCluster : IAsyncDisposable
                 .Sum(file => file.Length);
             var logBytes = directory.EnumerateFiles("wal-*.log").Sum(file => file.Length);
             var clock = Stopwatch.StartNew();
-            await RestartAsync(index, stop);
+            _cluster.StartMember(member);
+            await _cluster.WaitUntilMemberReadyAsync(member, stop);
             table.AddRow(
                 $"{member.Id}",
                 $"{snapshotBytes / Mebibyte}",
@@ -152,10 +164,39 @@ internal sealed class CapacityCluster : IAsyncDisposable
         table.WriteToConsole();
     }
 
+    /// <summary>Erases a member other than the leader, and measures the time until it is a ready voter again.</summary>
+    public async Task ReportReplacementAsync(CancellationToken stop)
+    {
+        var leader = (await Client.GetClusterAsync(stop)).Leader;
+        var (index, member) = _cluster.Members.Index().Last(entry => entry.Item.Id != leader);
+        await KillAsync(index);
+        Directory.Delete(_cluster.GetDataDirectory(member), recursive: true);
+        var clock = Stopwatch.StartNew();
+        await Client.Admin.ReplaceMemberAsync(member.Id, stop);
+        _cluster.StartMember(member);
+        await WaitUntilVoterAsync().WaitAsync(RecoveryTimeout, stop);
+        Console.Out.WriteLine($"Replaced member {member.Id} in {clock.Elapsed.TotalSeconds:F1} s.");
+
+        async Task WaitUntilVoterAsync()
+        {
+            await MemberReadiness.WaitUntilReadyAsync(member, stop);
+            while (!(await Client.GetClusterAsync(stop)).Members.Any(entry => entry.Id == member.Id && entry.Voter))
+            {
+                await Task.Delay(TimeSpan.FromMilliseconds(200), stop);
+            }
+        }
+    }
+
     public async ValueTask DisposeAsync()
     {
         await Client.DisposeAsync();
         await _cluster.DisposeAsync();
+    }
+
+    private Task KillAsync(int index)
+    {
+        _peakBytesBeforeKill = GetPeakResidentBytes();
+        return _cluster.KillMemberAsync(_cluster.Members[index]);
     }
 
     private static (long Resident, long Peak) ReadMemory(BenchMember member)

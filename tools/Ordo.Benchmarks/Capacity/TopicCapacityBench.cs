@@ -60,7 +60,7 @@ internal sealed record TopicCapacityBench(long TopicBytes, int MessageBytes, int
     private async Task RunAsync(string? dataDirectory, CancellationToken stop)
     {
         using var directory = TemporaryDirectory.Create(dataDirectory, requireDisk: true);
-        await using var cluster = await CapacityCluster.StartAsync(directory.Path, stop);
+        await using var cluster = await CapacityCluster.StartAsync(directory.Path, members: 3, etcd: null, stop);
         await cluster.ReportIdleMemoryAsync(stop);
 
         var topic = cluster.Client.GetTopic("capacity");

@@ -23,10 +23,10 @@ internal sealed class EtcdSystem() : ComparedSystem("etcd")
     private long _messageCount;
 
     /// <summary>Starts servers that accept large batches, and keep fewer of them in memory than by default.</summary>
-    public static EtcdTestCluster StartServers(string directory)
+    public static EtcdTestCluster StartServers(string directory, params string[] otherOptions)
     {
         string[] options = ["--max-txn-ops=1024", "--snapshot-count=5000", $"--quota-backend-bytes={8L << 30}"];
-        return EtcdTestCluster.StartForBenchmark(directory, ClusterSize, options, GoEnvironment);
+        return EtcdTestCluster.StartForBenchmark(directory, ClusterSize, [.. options, .. otherOptions], GoEnvironment);
     }
 
     public override async Task<string> StartAsync(string directory, CancellationToken stop)

@@ -2,35 +2,68 @@ using System.Buffers.Binary;
 
 namespace Ordo.FaultInjector;
 
-/// <summary>Kills a member, and damages one of its files before it starts again.</summary>
+/// <summary>Damages one file of one member.</summary>
+/// <remarks>The tables of the live database are hard links to snapshot files, so they share their damage.</remarks>
 internal static class FileDamage
 {
     private const string DamageError = "is damaged";
+    private const string SnapshotExtension = ".snap";
 
-    public static Task FlipBitAsync(ActionContext context) => DamageAsync(context, "flipped a bit", (file, offset) =>
-        {
-            file.Position = offset;
-            var flipped = file.ReadByte() ^ (1 << context.Random.Next(8));
-            file.Position = offset;
-            file.WriteByte((byte)flipped);
-        });
+    public static Task FlipBitAsync(ActionContext context) =>
+        KillAndDamageAsync(context, "flipped a bit", (file, offset) => FlipBit(context, file, offset));
 
     public static Task TruncateAsync(ActionContext context) =>
-        DamageAsync(context, "truncated", (file, offset) => file.SetLength(offset));
+        KillAndDamageAsync(context, "truncated", (file, offset) => file.SetLength(offset));
 
-    private static async Task DamageAsync(ActionContext context, string description, Action<FileStream, int> damage)
+    /// <summary>Deletes a snapshot file of a killed member, which must notice that when it starts.</summary>
+    public static Task DeleteAsync(ActionContext context)
+    {
+        var host = context.PickMember().Host;
+        return ProcessFaults.KillAsync(context, host, () =>
+        {
+            if (PickSnapshotFile(context, host) is { } path)
+            {
+                File.Delete(path);
+                context.Record("missing file", $"{host}, {Path.GetFileName(path)}", context.Now);
+            }
+
+            return Task.CompletedTask;
+        });
+    }
+
+    /// <summary>Flips a bit in a snapshot file of a running member.</summary>
+    public static async Task RotAsync(ActionContext context)
+    {
+        var host = context.PickMember().Host;
+        DamagedFile? damaged = null;
+
+        // The member may delete the chosen file at any time, and a new member has no snapshot yet.
+        await Retry.UntilSuccessAsync("Damaging a file", () => host.Server.WithProcessAsync(Flip), context.Deadline);
+        await WaitUntilRepairedAsync(context, damaged!);
+
+        Task Flip(TestChildProcess? _)
+        {
+            var path = PickSnapshotFile(context, host) ?? throw new FileNotFoundException($"{host} has no snapshot.");
+            damaged = Damage(context, host, path, "bit rot", (file, offset) => FlipBit(context, file, offset));
+            return Task.CompletedTask;
+        }
+    }
+
+    private static async Task KillAndDamageAsync(
+        ActionContext context,
+        string description,
+        Action<FileStream, int> damage
+    )
     {
         var member = context.PickMember();
         var server = member.Host.Server;
         var mustRepairItself = false;
-        await ProcessFaults.KillAsync(context, member.Host, async () =>
+        DamagedFile? damaged = null;
+        await ProcessFaults.KillAsync(context, member.Host, () =>
         {
-            var files = Directory
-                .GetFiles(member.Host.Disk.DataDirectory, "*", SearchOption.AllDirectories)
-                .Where(HoldsData)
-                .Order(StringComparer.Ordinal)
-                .ToList();
-            var path = context.Random.Pick(files);
+            // Choose the kind first, so that the many files of the history do not crowd out the log.
+            var kinds = ListFiles(member.Host).GroupBy(file => Path.GetExtension(file), (_, files) => files.ToList());
+            var path = context.Random.Pick<string>(context.Random.Shuffled(kinds)[0]);
 
             // A member repairs its log and its snapshot, but not its identity or its record of the last batch in etcd.
             mustRepairItself = Path.GetFileName(path) is not ("member" or "etcd");
@@ -39,19 +72,14 @@ internal static class FileDamage
                 server.ExpectedErrors.Add(DamageError);
             }
 
-            var content = await File.ReadAllBytesAsync(path);
-            var offset = context.Random.Next(
-                Path.GetExtension(path) == ".log" ? FindLastRecord(content) : content.Length
-            );
-            await using var file = File.Open(path, FileMode.Open);
-            damage(file, offset);
-            file.Flush(flushToDisk: true);
-            context.Record(
-                "damaged file",
-                $"{member.Host}, {Path.GetFileName(path)}, {description} at byte {offset}",
-                context.Now
-            );
+            damaged = Damage(context, member.Host, path, description, damage);
+            return Task.CompletedTask;
         });
+        if (Path.GetExtension(damaged!.Path) == SnapshotExtension)
+        {
+            await WaitUntilRepairedAsync(context, damaged);
+        }
+
         if (mustRepairItself)
         {
             return;
@@ -69,6 +97,49 @@ internal static class FileDamage
         }
 
         bool HasRefused() => server.ObservedErrors.Contains(DamageError);
+    }
+
+    private static DamagedFile Damage(
+        ActionContext context,
+        Host host,
+        string path,
+        string description,
+        Action<FileStream, int> damage
+    )
+    {
+        var content = File.ReadAllBytes(path);
+        var offset = context.Random.Next(Path.GetExtension(path) == ".log" ? FindLastRecord(content) : content.Length);
+        using var file = File.Open(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
+        damage(file, offset);
+        file.Flush(flushToDisk: true);
+        var detail = $"{host}, {Path.GetFileName(path)}, {description} at byte {offset}";
+        context.Record("damaged file", detail, context.Now);
+        return new DamagedFile(path, content);
+    }
+
+    private static void FlipBit(ActionContext context, FileStream file, int offset)
+    {
+        file.Position = offset;
+        var flipped = file.ReadByte() ^ (1 << context.Random.Next(8));
+        file.Position = offset;
+        file.WriteByte((byte)flipped);
+    }
+
+    /// <summary>
+    /// Waits until a snapshot file is gone or intact again. A member looks healthy until it reads the damage, so the
+    /// next rounds could otherwise damage all other copies of the history.
+    /// </summary>
+    private static async Task WaitUntilRepairedAsync(ActionContext context, DamagedFile file)
+    {
+        await context.FaultsEnded;
+        await Retry.UntilSuccessAsync(
+            $"The repair of {file.Path}",
+            () => IsDamaged() ? throw new TimeoutException("The file is still damaged.") : Task.CompletedTask,
+            context.Deadline
+        );
+
+        bool IsDamaged() =>
+            File.Exists(file.Path) && !File.ReadAllBytes(file.Path).AsSpan().SequenceEqual(file.OriginalContent);
     }
 
     /// <summary>Returns the offset of the last record of a log segment (see docs/internals/formats.md).</summary>
@@ -99,8 +170,20 @@ internal static class FileDamage
         return last;
     }
 
+    private static string? PickSnapshotFile(ActionContext context, Host host) =>
+        context.Random.Shuffled(ListFiles(host)).FirstOrDefault(path => Path.GetExtension(path) == SnapshotExtension);
+
+    private static IEnumerable<string> ListFiles(Host host) =>
+        Directory
+            .GetFiles(host.Disk.DataDirectory, "*", SearchOption.AllDirectories)
+            .Where(HoldsData)
+            .Order(StringComparer.Ordinal);
+
     private static bool HoldsData(string path) =>
-        new FileInfo(path) is { Length: > 0, Extension: not ".tmp", Name: not "lock" } file
+        new FileInfo(path) is { Exists: true, Length: > 0, Extension: not ".tmp", Name: not "lock" } file
         && !file.Name.StartsWith("spare-", StringComparison.Ordinal)
+        && !path.Contains("/history/", StringComparison.Ordinal)
         && !path.Contains("/quarantine-", StringComparison.Ordinal);
+
+    private sealed record DamagedFile(string Path, byte[] OriginalContent);
 }

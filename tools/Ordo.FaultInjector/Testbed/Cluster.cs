@@ -141,6 +141,7 @@ internal sealed class Cluster
             },
             ["access"] = new { AdminToken = Admin.Token },
             // The lowest allowed values make snapshots, snapshot transfers and new log segments frequent.
+            // They also keep the tail small, so that most retries find their keys in RocksDB.
             ["storage"] = new { SnapshotIntervalBytes = 65_536, SegmentBytes = 9_437_184 },
             // Members give up before the clients do, so that the checkers see how members classify their failures.
             ["requests"] = new { Deadline = $"{(int)IApi.Timeout.TotalMilliseconds / 2}ms" },

@@ -22,7 +22,7 @@ internal sealed class SampleLog
             CreateWithLocks(),
             CreateWithTree(),
             CreateWithRegisters(),
-            CreateWithPendingPurge(),
+            CreateWithRetainedKeys(),
             CreateWithFullBudget(),
             CreateWithTopic(),
             CreateWithConsumers(),
@@ -120,12 +120,12 @@ internal sealed class SampleLog
         log.Append(new IssueNumbersCommand("b", date));
         log.Append(new ChangeFormatCommand("b", "B{yyyy}/{id}"));
         log.Append(new ClosePeriodCommand("b", "2026"));
-        log.Append(new ArchiveNumbersCommand("b", "2026", log.State.Position));
+        log.Append(new TrimRegisterCommand("b", "2026"));
         return log;
     }
 
-    /// <summary>Ends with some keys in the key table, and others in archived entries that await their purge.</summary>
-    private static SampleLog CreateWithPendingPurge()
+    /// <summary>Ends with a retry, after the keys of a closed period have prevented its trim.</summary>
+    private static SampleLog CreateWithRetainedKeys()
     {
         var log = new SampleLog();
         var date = new DateOnly(2026, 5, 1);
@@ -136,14 +136,13 @@ internal sealed class SampleLog
         log.Append(new IssueNumbersCommand("a", date, Count: 2, IdempotencyKey: "key-2") { Series = "Y" });
         log.Append(new VoidNumberCommand("a", "X-2026-2", "typo"));
         log.Append(new VoidNumberCommand("a", "Y-2026-1", "typo"));
-        log.Append(new ArchiveNumbersCommand("a", "2026", log.State.Position));
-        log.Append(new IssueNumbersCommand("a", date, IdempotencyKey: "key-3") { Series = "Y" });
-        log.Append(new PurgeArchivedEntriesCommand());
+        log.Append(new ClosePeriodCommand("a", "2026"));
+        log.Append(new TrimRegisterCommand("a", "2026"));
         log.Append(new IssueNumbersCommand("a", date, Count: 2, IdempotencyKey: "key") { Series = "X" });
         return log;
     }
 
-    /// <summary>Ends with a rejected request, and with a void in the reserve.</summary>
+    /// <summary>Ends with rejected requests, and with the commands that free space.</summary>
     private static SampleLog CreateWithFullBudget()
     {
         var log = new SampleLog();
@@ -151,10 +150,13 @@ internal sealed class SampleLog
         log.Append(new CreateRegisterCommand("a", "{id}", new PeriodRule(PeriodKind.None)));
         log.Append(new IssueNumbersCommand("a", date, IdempotencyKey: "key"));
         log.Append(new CreateTopicCommand("t", default));
+        log.Append(new NextIdsCommand("b", IdempotencyKey: "key"));
         log.Append(ChangeConfigurationCommand.Create(log.State, new byte[1]));
-        log.Append(new SetMemoryBudgetCommand(log.State.Quotas.TotalUsedBytes));
+        log.Append(new SetBudgetsCommand(log.State.Quotas.Memory.UsedBytes, log.State.Quotas.Disk.UsedBytes));
         log.Append(new IssueNumbersCommand("a", date));
         log.Append(new VoidNumberCommand("a", "1", "typo"));
+        log.Append(new ExpireSequenceKeysCommand("b"));
+        log.Append(new ExpireTopicKeysCommand("t"));
         return log;
     }
 

@@ -16,13 +16,13 @@ internal static class StateExercises
         {
             yield return new ResumeSequenceCommand(sequence.Name, new ResumeEvidence.Omitted(SkipCount: 1));
             yield return new NextIdsCommand(sequence.Name, IdempotencyKey: "key");
+            yield return new ExpireSequenceKeysCommand(sequence.Name);
             foreach (var command in UseRegister(state, sequence.Name))
             {
                 yield return command;
             }
         }
 
-        yield return new PurgeArchivedEntriesCommand();
         yield return new SweepLocksCommand();
         foreach (var consumer in state.Consumers.EnumerateAll())
         {
@@ -68,28 +68,20 @@ internal static class StateExercises
             yield break;
         }
 
-        var numbers = state
-            .Registers.ReadPage(name, new RegisterQuery(), default, ulong.MaxValue, limit: 100)
-            .Page!.Numbers;
-        foreach (var number in numbers.DistinctBy(number => (number.PeriodName, number.Series)))
+        // A snapshot has no history, so these commands avoid the existing entries.
+        var date = new DateOnly(2026, 5, 1);
+        foreach (var period in register.Periods)
         {
-            // The front ends convert this time.
-            _ = DateTimeOffset.FromUnixTimeMilliseconds(number.VoidedAtMs);
-            var date = number.DocumentDate ?? PeriodRule.MinDocumentDate;
-            yield return new IssueNumbersCommand(name, date, Count: 2, IdempotencyKey: "key")
-            {
-                Series = number.Series,
-            };
-            yield return new IssueNumbersCommand(name, date) { Series = number.Series };
-            yield return new VoidNumberCommand(name, number.FormattedNumber, "typo");
-            yield return new AdvanceSequenceCommand(name, number.FormattedNumber + "0");
+            yield return new IssueNumbersCommand(name, date, Count: 2, IdempotencyKey: "key", period.Series);
+            yield return new IssueNumbersCommand(name, date) { Series = period.Series };
+            yield return new AdvanceSequenceCommand(name, period.LastFormattedNumber + "0");
         }
 
         yield return new ChangeFormatCommand(name, $"Z/{register.Formats[^1].Format}");
         foreach (var period in register.Periods)
         {
             yield return new ClosePeriodCommand(name, period.Name);
-            yield return new ArchiveNumbersCommand(name, period.Name, state.Position);
+            yield return new TrimRegisterCommand(name, period.Name);
         }
     }
 

@@ -34,6 +34,6 @@ internal static class BatchEquivalenceChecker
         }
     }
 
-    private static (ulong Position, long TimeMs, long Bytes) Summarize(IStateView state) =>
-        (state.Position, state.ClusterTimeMs, state.Quotas.TotalUsedBytes);
+    private static (ulong Position, long TimeMs, long MemoryBytes, long DiskBytes) Summarize(IStateView state) =>
+        (state.Position, state.ClusterTimeMs, state.Quotas.Memory.UsedBytes, state.Quotas.Disk.UsedBytes);
 }

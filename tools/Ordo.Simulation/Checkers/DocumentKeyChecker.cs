@@ -3,8 +3,8 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Checks the idempotency keys of document numbers. A key is in use until its register entry is archived and its
-/// retention has passed. Until then, it never gets a second number, and a voided number is never replayed as valid.
+/// Checks the idempotency keys of document numbers. A key is in use until its period is trimmed, which must not happen
+/// during its retention. Until then, it never gets a second number, and a voided number is never replayed as valid.
 /// Afterward, the key is free again.
 /// </summary>
 /// <remarks>
@@ -40,25 +40,35 @@ internal sealed class DocumentKeyChecker(SimulationCounters counters)
         }
         else if (result.Status == CommandStatus.Ok)
         {
-            UpdateModel(register, command, result);
+            UpdateModel(register, execution, clusterTimeMs);
         }
     }
 
-    private void UpdateModel(ModelRegister register, Command command, in CommandResult result)
+    private void UpdateModel(ModelRegister register, CommandExecution execution, long nowMs)
     {
-        switch (command)
+        switch (execution.Envelope.Command)
         {
             case SetKeyRetentionCommand change:
                 register.RetentionMs = change.IdempotencyKeyRetentionMs;
                 break;
-            case DeleteSequenceCommand:
-                _registers.Remove(command.TargetName);
+            case DeleteSequenceCommand delete:
+                _registers.Remove(delete.Name);
                 break;
             case VoidNumberCommand:
-                register.MarkVoided(result.GetPayload<VoidedNumber>());
+                register.MarkVoided(execution.Result.GetPayload<VoidedNumber>());
                 break;
-            case ArchiveNumbersCommand archive:
-                register.MarkArchived(archive);
+            case TrimRegisterCommand trim:
+                foreach (var key in register.GetKeysThrough(trim.ThroughPeriodName).Where(key => !key.IsTrimmed))
+                {
+                    if (nowMs < key.Ids.KeyExpiresAtMs)
+                    {
+                        throw CreateViolation(execution, $"a key is retained until {key.Ids.KeyExpiresAtMs}");
+                    }
+
+                    key.IsTrimmed = true;
+                    counters.DocumentKeysTrimmed++;
+                }
+
                 break;
         }
     }
@@ -73,8 +83,7 @@ internal sealed class DocumentKeyChecker(SimulationCounters counters)
 
         if (register.Keys.TryGetValue(issue.IdempotencyKey!, out var key))
         {
-            var isInUse = !key.IsArchived || nowMs < key.Ids.KeyExpiresAtMs;
-            if (isInUse)
+            if (!key.IsTrimmed)
             {
                 CheckRequestWithUsedKey(register, key, issue, execution, nowMs);
                 return;
@@ -82,7 +91,7 @@ internal sealed class DocumentKeyChecker(SimulationCounters counters)
 
             if (result.IsReplayed || result.Status == CommandStatus.IdempotencyKeyReused)
             {
-                throw CreateViolation(execution, "its key has expired and its entry is archived");
+                throw CreateViolation(execution, "the period of its key is trimmed");
             }
 
             counters.DocumentKeysFreedAndUsedAgain += result.Status == CommandStatus.Ok ? 1 : 0;
@@ -95,7 +104,7 @@ internal sealed class DocumentKeyChecker(SimulationCounters counters)
                 throw CreateViolation(execution, $"the retention ends at {nowMs + register.RetentionMs}");
             }
 
-            register.Keys[issue.IdempotencyKey!] = new ModelKey(result.Ids, execution.Position);
+            register.Keys[issue.IdempotencyKey!] = new ModelKey(result.Ids);
         }
     }
 
@@ -121,7 +130,6 @@ internal sealed class DocumentKeyChecker(SimulationCounters counters)
         }
 
         counters.DocumentRetriesAfterRetention += nowMs >= key.Ids.KeyExpiresAtMs ? 1 : 0;
-        counters.DocumentRetriesAfterArchiving += key.IsArchived ? 1 : 0;
     }
 
     private static bool IsRejectedBeforeExecution(in CommandResult result) =>
@@ -141,8 +149,8 @@ internal sealed class DocumentKeyChecker(SimulationCounters counters)
                 + expectation
         );
 
-    /// <summary>The numbers that a key received, and the position of the command that issued them.</summary>
-    private sealed record ModelKey(IssuedIds Ids, ulong Position)
+    /// <summary>The numbers that a key received.</summary>
+    private sealed record ModelKey(IssuedIds Ids)
     {
         public DateOnly Date => Ids.Template!.DocumentDate;
 
@@ -150,7 +158,7 @@ internal sealed class DocumentKeyChecker(SimulationCounters counters)
 
         public bool IsVoided { get; set; }
 
-        public bool IsArchived { get; set; }
+        public bool IsTrimmed { get; set; }
     }
 
     private sealed class ModelRegister(CreateRegisterCommand settings)
@@ -180,15 +188,8 @@ internal sealed class DocumentKeyChecker(SimulationCounters counters)
             }
         }
 
-        public void MarkArchived(ArchiveNumbersCommand archive)
-        {
-            foreach (var key in Keys.Values.Where(key => !key.IsArchived))
-            {
-                key.IsArchived =
-                    key.Position <= archive.ArchivedUpToLogPosition
-                    && (archive.PeriodName.Length == 0 || archive.PeriodName == GetPeriodName(key.Date));
-            }
-        }
+        public IEnumerable<ModelKey> GetKeysThrough(string periodName) =>
+            Keys.Values.Where(key => string.CompareOrdinal(GetPeriodName(key.Date), periodName) <= 0);
 
         private string GetPeriodName(DateOnly date) =>
             settings.PeriodRule.GetPeriodName(settings.PeriodRule.GetPeriodStartDate(date));

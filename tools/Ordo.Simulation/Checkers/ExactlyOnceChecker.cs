@@ -36,7 +36,7 @@ internal sealed class ExactlyOnceChecker
     /// <summary>
     /// Returns a command's idempotency key and the name of its sequence or topic, or null if it has no key. Topic names
     /// get the prefix "/", so that they cannot collide with sequence names. The keys of document numbers can
-    /// expire during a run, and are left to <see cref="DocumentKeyChecker"/>.
+    /// be trimmed during a run, and are left to <see cref="DocumentKeyChecker"/>.
     /// </summary>
     public static (string Name, string Key)? GetScopedIdempotencyKey(Command command) =>
         command switch

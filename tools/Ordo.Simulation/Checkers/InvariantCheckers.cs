@@ -210,9 +210,9 @@ internal sealed class InvariantCheckers
         // Generated commands change the budget through any member.
         var hasGeneratedCommands = _onCommandApplied is not null;
         var configuration = _referenceState.EncodedClusterConfiguration.Span;
-        if (envelope.Command is SetMemoryBudgetCommand && !hasGeneratedCommands && !configuration.IsEmpty)
+        if (envelope.Command is SetBudgetsCommand && !hasGeneratedCommands && !configuration.IsEmpty)
         {
-            MemoryBudgetChecker.CheckProposer(envelope.Origin, ClusterConfigurationCodec.ReadLogEntry(configuration));
+            BudgetChecker.CheckProposer(envelope.Origin, ClusterConfigurationCodec.ReadLogEntry(configuration));
         }
     }
 
@@ -236,7 +236,7 @@ internal sealed class InvariantCheckers
     {
         var firstEventIndex = _referenceEvents.Count;
         var quotas = _referenceState.Quotas;
-        var usedBefore = quotas.TotalUsedBytes;
+        var (memoryBefore, diskBefore) = (quotas.Memory.UsedBytes, quotas.Disk.UsedBytes);
         var bytes = EncodeAsSeparateEntry(envelope);
         var result = _referenceState.Apply(bytes, _referenceEvents).Result;
         var execution = new CommandExecution(_referenceState.Position, envelope, result)
@@ -247,7 +247,8 @@ internal sealed class InvariantCheckers
         LockCheckers?.OnCommandApplied(execution, _referenceEvents[firstEventIndex..], _referenceState, now);
         SnapshotEquivalenceChecker?.OnCommandApplied(bytes, execution, _referenceState.Hash);
         _documentKeyChecker.OnCommandApplied(execution, _referenceState.ClusterTimeMs);
-        MemoryBudgetChecker.OnCommandApplied(execution, usedBefore, quotas.TotalUsedBytes, quotas.BudgetBytes);
+        BudgetChecker.OnCommandApplied(execution, memoryBefore, quotas.Memory.UsedBytes, quotas.Memory.Bytes);
+        BudgetChecker.OnCommandApplied(execution, diskBefore, quotas.Disk.UsedBytes, quotas.Disk.Bytes);
         CheckBudgetProposer(envelope);
         _onCommandApplied?.Invoke(execution);
         if (CommandGenerator.TargetsGeneratedName(execution.Envelope.Command))

@@ -4,15 +4,15 @@ namespace Ordo.Simulation;
 
 /// <summary>
 /// Checks that each document gets the next number of its year, that formatted numbers are unique, and that a voided
-/// number is never returned again. At the end, every issued number must be in the register or an archive with the
-/// correct status.
+/// number is never returned again. At the end, every issued number must be in the register with the correct status,
+/// unless its year was closed and trimmed.
 /// </summary>
 internal sealed class RegisterNumberChecker
 {
     private readonly Dictionary<string, bool> _isVoidByIssuedNumber = []; // The key is the formatted number.
     private readonly Dictionary<int, (long Last, DateOnly Date)> _lastNumberByYear = [];
     private readonly HashSet<string> _closedPeriods = [];
-    private readonly Dictionary<string, bool> _isVoidByArchivedNumber = [];
+    private readonly HashSet<string> _trimmedNumbers = [];
     private readonly Dictionary<string, CommandExecution> _executionsByFirstNumber = [];
 
     public void OnCommandApplied(CommandExecution execution)
@@ -46,6 +46,9 @@ internal sealed class RegisterNumberChecker
 
                 _isVoidByIssuedNumber[number] = true;
                 break;
+            case TrimRegisterCommand trim when result.Payload is TrimmedRegister { PeriodCount: > 0 }:
+                OnTrimmed(trim.ThroughPeriodName);
+                break;
             case ClosePeriodCommand close when result.Status == CommandStatus.Ok:
                 _ = close.IsClosed ? _closedPeriods.Add(close.PeriodName) : _closedPeriods.Remove(close.PeriodName);
                 break;
@@ -65,38 +68,47 @@ internal sealed class RegisterNumberChecker
             : throw CreateViolation($"key {key} returned {ids}, but no command with that key had this result");
     }
 
-    /// <summary>Records the contents of an archive before its numbers are removed from the register.</summary>
-    public void OnArchiveWritten(IReadOnlyList<IssuedNumberDescription> numbers)
+    /// <summary>Checks that a listing of the whole register, which may be outdated, has no gaps.</summary>
+    public static void CheckListing(IReadOnlyList<IssuedNumberDescription> numbers)
     {
-        foreach (var number in numbers)
+        foreach (var (index, number) in numbers.GroupBy(number => number.PeriodName).SelectMany(year => year.Index()))
         {
-            _isVoidByArchivedNumber[number.FormattedNumber] =
-                number.VoidReason is not null || _isVoidByArchivedNumber.GetValueOrDefault(number.FormattedNumber);
+            if (number.Id != index + 1)
+            {
+                throw CreateViolation($"{number.FormattedNumber} is listed as number {index + 1} of its year");
+            }
         }
     }
 
     /// <summary>Checks a member's register at the end of the run.</summary>
     public void CheckFinalState(IReadOnlyList<IssuedNumberDescription> numbers)
     {
-        var retained = numbers.ToDictionary(number => number.FormattedNumber, number => number.VoidReason is not null);
-        foreach (var (number, isVoid) in _isVoidByIssuedNumber)
+        var listed = numbers.ToDictionary(number => number.FormattedNumber, number => number.VoidReason is not null);
+        foreach (var (number, isVoid) in _isVoidByIssuedNumber.Where(entry => !_trimmedNumbers.Contains(entry.Key)))
         {
-            if (
-                retained.TryGetValue(number, out var isRecordedAsVoid)
-                    ? isRecordedAsVoid != isVoid
-                    : !_isVoidByArchivedNumber.TryGetValue(number, out isRecordedAsVoid) || isRecordedAsVoid != isVoid
-            )
+            if (!listed.Remove(number, out var isListedAsVoid) || isListedAsVoid != isVoid)
             {
-                throw CreateViolation(
-                    $"{number}, {(isVoid ? "void" : "issued")}, is lost: the register {(retained.ContainsKey(number) ? "has the wrong status" : "and the archives have no matching entry")}"
-                );
+                throw CreateViolation($"the register does not list {number} as {(isVoid ? "void" : "issued")}");
             }
         }
 
-        if (retained.Keys.Except(_isVoidByIssuedNumber.Keys).FirstOrDefault() is { } unknown)
+        if (listed.Keys.FirstOrDefault() is { } unknown)
         {
-            throw CreateViolation($"{unknown} is in the register and was never issued");
+            throw CreateViolation($"{unknown} is in the register, but was trimmed or never issued");
         }
+    }
+
+    /// <param name="year">The register's first year, which is the only one that clients trim.</param>
+    private void OnTrimmed(string year)
+    {
+        if (!_closedPeriods.Contains(year))
+        {
+            throw CreateViolation($"{year} was trimmed while it was open");
+        }
+
+        _trimmedNumbers.UnionWith(
+            _isVoidByIssuedNumber.Keys.Where(number => number.Contains($"{year}-", StringComparison.Ordinal))
+        );
     }
 
     private void OnNumbersIssued(IssueNumbersCommand issue, in CommandResult result, ulong position)

@@ -83,8 +83,9 @@ internal sealed class RequestCompletionChecker(MemberId member, Action<ulong> on
 
         public void OnReadReady(IStateView state)
         {
-            checker.RecordAnswer(ref _isAnswered, state.Position);
+            // If the caller cannot read the history, it throws, and the member answers with a failure instead.
             caller.OnReadReady(state);
+            checker.RecordAnswer(ref _isAnswered, state.Position);
         }
 
         public void OnFailed(in Failure failure)

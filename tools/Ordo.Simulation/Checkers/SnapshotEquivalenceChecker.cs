@@ -75,7 +75,9 @@ internal sealed class SnapshotEquivalenceChecker(Func<OrdoState> createState, Se
     {
         var loader = new StateSnapshotLoader(_reloadedState.Modules);
         _reloadedState.CreateSnapshot().WriteTo(loader.LoadChunk);
+        var history = _reloadedState.History.Reader;
         _reloadedState = loader.Complete();
+        _reloadedState.History.AttachStore(history);
 
         // Run the reads after only a quarter of the reloads. A command might wrongly rely on a cache that is empty
         // after a reload. A read could fill that cache and hide the bug.

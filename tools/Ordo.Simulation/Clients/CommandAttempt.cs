@@ -65,6 +65,7 @@ internal sealed class CommandAttempt(
             counters.TopicQuotaRejections += quota.Resource == QuotaResource.Messages ? 1 : 0;
             counters.KeyQuotaRejections += quota.Resource == QuotaResource.Keys ? 1 : 0;
             counters.RegisterQuotaRejections += quota.Resource == QuotaResource.Registers ? 1 : 0;
+            counters.DiskBudgetRejections += quota.Budget == BudgetKind.Disk ? 1 : 0;
             counters.UserQuotaRejections += quota.Scope == QuotaScope.User ? 1 : 0;
         }
 

@@ -4,8 +4,8 @@ namespace Ordo.Simulation;
 
 /// <summary>
 /// A client that requests document numbers while the year changes. It takes the document dates from a skewed clock. The
-/// client sometimes voids a number, archives the register, temporarily closes the old year, changes the key retention,
-/// or repeats an old request. It also proposes the purges that the server would propose.
+/// client sometimes voids a number, lists the register, closes or trims the old year, changes the key retention, or
+/// repeats an old request.
 /// </summary>
 internal sealed class DocumentNumberingClient : SimulatedClient
 {
@@ -14,31 +14,43 @@ internal sealed class DocumentNumberingClient : SimulatedClient
     private static readonly DateOnly LastDayOfYear = new(2026, 12, 31);
     private static readonly TimeSpan TimeFromStartToNewYear = TimeSpan.FromSeconds(30);
 
-    private static readonly int[] ArchiveIntervals = [1, 1, 5, 20];
-
     private readonly TimeSpan _clockOffset;
 
     /// <summary>
-    /// The client archives on only one of this many occasions. All clients of a run have the same value. If it is high,
-    /// entries outlive the retention.
+    /// Whether all keys have a short retention, so that the old year can be trimmed. All clients of a run agree on it.
     /// </summary>
-    private readonly int _archiveInterval;
-
+    private readonly bool _trimsOldYear;
     private readonly List<(IssueNumbersCommand Command, string Text)> _issuedNumbers = [];
     private bool _isRegisterCreated;
     private int _documentCount;
-    private int _archiveOccasionCount;
+    private bool _isRetentionSet;
 
     public DocumentNumberingClient(SimulationWorld world, int number)
         : base(world, number)
     {
         _clockOffset = Random.NextInRange(TimeSpan.FromSeconds(-10), TimeSpan.FromSeconds(10));
-        _archiveInterval = StressesKeys
-            ? ArchiveIntervals[world.CreateNamedRandom("archiving").Next(ArchiveIntervals.Length)]
-            : 1;
+        _trimsOldYear = StressesKeys && world.CreateNamedRandom("trimming").NextBool(0.5);
     }
 
     private bool StressesKeys => World.Profile.StressesDocumentKeys;
+
+    /// <summary>Reads all numbers of the register. Returns none if the register does not exist.</summary>
+    public static List<IssuedNumberDescription> ListNumbers(IStateView state)
+    {
+        var (numbers, cursor) = (new List<IssuedNumberDescription>(), default(RegisterCursor));
+        var query = new RegisterQuery();
+        while (state.Registers.ReadPage(RegisterName, query, cursor, state.Position, limit: 50).Page is { } page)
+        {
+            numbers.AddRange(page.Numbers);
+            cursor = page.NextCursor;
+            if (page.IsLastPage)
+            {
+                break;
+            }
+        }
+
+        return numbers;
+    }
 
     protected override void SendNextRequest()
     {
@@ -56,9 +68,9 @@ internal sealed class DocumentNumberingClient : SimulatedClient
             return;
         }
 
-        if (StressesKeys && ShouldPurge())
+        if (_trimsOldYear && !_isRetentionSet)
         {
-            SendCommandWithoutRetry(new PurgeArchivedEntriesCommand(), _ => { });
+            SetKeyRetention();
             return;
         }
 
@@ -81,8 +93,11 @@ internal sealed class DocumentNumberingClient : SimulatedClient
                     startPosition: 0
                 );
                 break;
-            case 3 when ++_archiveOccasionCount % _archiveInterval == 0:
-                ReadAndArchiveNumbers();
+            case 3 when _trimsOldYear && GetLocalDate() > LastDayOfYear && Random.NextBool(0.5):
+                SendCommandWithoutRetry(new ClosePeriodCommand(RegisterName, "2026"), _ => { }, ListAndTrim);
+                break;
+            case 3:
+                ListAndTrim();
                 break;
             case 4 when Random.NextBool(0.2):
                 SendCommandWithoutRetry(
@@ -93,8 +108,7 @@ internal sealed class DocumentNumberingClient : SimulatedClient
                 );
                 break;
             case 5 when StressesKeys && Random.NextBool(0.2):
-                var retentionMs = Random.NextInRange(1000, Random.NextBool(0.8) ? 5000 : 100_000);
-                SendCommandWithoutRetry(new SetKeyRetentionCommand(RegisterName, retentionMs), _ => { });
+                SetKeyRetention();
                 break;
             case 6 or 7 when StressesKeys && _issuedNumbers.Count > 0:
                 IssueNumbersWithRetries(_issuedNumbers[Random.Next(_issuedNumbers.Count)].Command, startPosition: 0);
@@ -113,9 +127,11 @@ internal sealed class DocumentNumberingClient : SimulatedClient
         }
     }
 
-    private bool ShouldPurge() =>
-        PickHost().ProcessWithStartedMember?.Member?.State is { Registers.HasEntriesToPurge: true }
-        && Random.NextBool(0.3);
+    private void SetKeyRetention()
+    {
+        var retentionMs = Random.NextInRange(1000, _trimsOldYear || Random.NextBool(0.8) ? 5000 : 100_000);
+        SendCommandWithoutRetry(new SetKeyRetentionCommand(RegisterName, retentionMs), _ => _isRetentionSet = true);
+    }
 
     private DateOnly GetLocalDate() =>
         World.EventQueue.Now - default(Primitives.Instant) + _clockOffset < TimeFromStartToNewYear
@@ -161,54 +177,21 @@ internal sealed class DocumentNumberingClient : SimulatedClient
     }
 
     /// <summary>
-    /// Copies a member's register to an archive, and then removes the archived numbers. It does not retry, because a
-    /// later archive covers the same numbers.
+    /// Lists a member's register, and then tries to trim the old year. The cluster must refuse that while the year is
+    /// open or its keys are retained.
     /// </summary>
-    private void ReadAndArchiveNumbers() =>
+    private void ListAndTrim() =>
         new StateReadAttempt(
             World,
             PickHost(),
             state =>
             {
-                var (numbers, cursor) = (new List<IssuedNumberDescription>(), default(RegisterCursor));
-                while (
-                    state.Registers.ReadPage(RegisterName, new RegisterQuery(), cursor, state.Position, limit: 50).Page
-                        is { } page
-                )
-                {
-                    numbers.AddRange(page.Numbers);
-                    cursor = page.NextCursor;
-                    if (page.IsLastPage)
-                    {
-                        break;
-                    }
-                }
-
-                return () =>
-                {
-                    World.Checkers.RegisterNumberChecker.OnArchiveWritten(numbers);
-                    var periodName = StressesKeys && Random.NextBool(0.2) ? $"{GetLocalDate().Year}" : "";
-                    SendArchiveCommand(new ArchiveNumbersCommand(RegisterName, periodName, cursor.AsOfLogPosition));
-                };
+                RegisterNumberChecker.CheckListing(ListNumbers(state));
+                return () => SendCommandWithoutRetry(new TrimRegisterCommand(RegisterName, "2026"), _ => { });
             },
             ScheduleNextRequest,
             isLocal: Random.NextBool(0.5)
         ).Start(PickRequestTimeout());
-
-    private void SendArchiveCommand(ArchiveNumbersCommand archive)
-    {
-        if (archive.ArchivedUpToLogPosition == 0)
-        {
-            ScheduleNextRequest(); // That member has no register yet.
-            return;
-        }
-
-        SendCommand(PickHost(), archive, sessionRequestId: null, (_, outcome, result) =>
-        {
-            World.Counters.NumbersArchived += (result.Payload as ArchivedNumbers)?.Count ?? 0;
-            ScheduleNextRequest();
-        });
-    }
 
     private void SendCommandWithoutRetry(
         Command command,

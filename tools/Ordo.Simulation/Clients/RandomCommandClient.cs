@@ -14,7 +14,7 @@ internal sealed class RandomCommandClient(SimulationWorld world, int number, Com
     {
         if (Random.NextBool(0.005))
         {
-            ReadMemberState(state => World.Backups.Add(new InMemoryBackup(state)), isLocal: false);
+            ReadMemberState(state => World.Backups.Add(new InMemoryBackup((OrdoState)state)), isLocal: false);
         }
         else if (Random.NextBool(0.2))
         {

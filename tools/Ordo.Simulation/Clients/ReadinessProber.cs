@@ -72,9 +72,12 @@ internal sealed class ReadinessProber(SimulationWorld world)
 
     private static void CheckReadyMember(MemberProcess process, ulong acknowledgedPosition)
     {
-        if (process is not { Member: { } member, IsShutdownRequested: false, IsMemberStopped: false })
+        if (
+            process
+            is not { Member: { IsAwaitingRepair: false } member, IsShutdownRequested: false, IsMemberStopped: false }
+        )
         {
-            throw CreateViolation($"M{process.MemberId} reports ready although it is not running");
+            throw CreateViolation($"M{process.MemberId} reports ready although it cannot serve");
         }
 
         if (member.State.Position < acknowledgedPosition)

@@ -13,7 +13,7 @@ namespace Ordo.Simulation;
 /// These faults use their own random number generator, so they do not affect the other random choices that a seed
 /// produces.
 /// </remarks>
-internal sealed class MembershipFaults(SimulationWorld world)
+internal sealed partial class MembershipFaults(SimulationWorld world)
 {
     public static IReadOnlyList<FaultKind> Kinds { get; } =
     [
@@ -22,6 +22,9 @@ internal sealed class MembershipFaults(SimulationWorld world)
         new("member removed and added", context => InjectIfNoMemberIsDown(context, RemoveAndReAdd)),
         new("bit rot while running", context => InjectIfNoMemberIsDown(context, InjectBitRot)),
         new("bit rot at rest", context => InjectIfNoMemberIsDown(context, InjectBitRotWhileStopped)),
+        new("failing history reads", context => InjectIfNoMemberIsDown(context, FailHistoryReads)),
+        new("history file damaged", context => InjectHistoryFileFault(context, deletesFile: false)),
+        new("history file missing", context => InjectHistoryFileFault(context, deletesFile: true)),
     ];
 
     private static readonly TimeSpan ChangePollInterval = TimeSpan.FromMilliseconds(150);
@@ -36,7 +39,7 @@ internal sealed class MembershipFaults(SimulationWorld world)
         for (
             var time = from;
             time < until;
-            time += _random.NextInRange(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(12))
+            time += _random.NextInRange(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(8))
         )
         {
             world.EventQueue.ScheduleAt(time, () =>
@@ -47,7 +50,11 @@ internal sealed class MembershipFaults(SimulationWorld world)
         }
     }
 
-    private static Action? InjectIfNoMemberIsDown(FaultContext context, Action<FaultContext, SimulatedHost> inject)
+    private static Action? InjectIfNoMemberIsDown(
+        FaultContext context,
+        Action<FaultContext, SimulatedHost> inject,
+        Func<SimulatedHost, bool>? appliesTo = null
+    )
     {
         // A member that has lost its disk must recover from its peers. Do not start another such fault during that
         // time, because losing a second disk could destroy the quorum.
@@ -59,6 +66,7 @@ internal sealed class MembershipFaults(SimulationWorld world)
                 host.HasSwappedDataDirectory || host.LosesPowerOnDiskError || host.ProcessWithStartedMember is null
             )
             || context.LeaderOrRandomHost is not { } host
+            || appliesTo?.Invoke(host) == false
         )
         {
             return null;
@@ -170,8 +178,8 @@ internal sealed class MembershipFaults(SimulationWorld world)
     }
 
     /// <summary>
-    /// Picks a byte of the newest snapshot, a segment header or a log record. The last two records are excluded,
-    /// because corruption there can look like a torn write.
+    /// Picks a byte of the saved working state, its manifest, a segment header or a log record. The last two records
+    /// are excluded, because corruption there can look like a torn write.
     /// </summary>
     private static (string File, long Offset) PickByteToCorrupt(FaultContext context, MemoryDisk disk)
     {

@@ -72,7 +72,7 @@ internal sealed partial class CommandGenerator
             (2, _ => GenerateCreateUser()),
             (2, _ => GenerateUpdateUser()),
             (1, _ => new DeleteUserCommand(PickUserName())),
-            (1, _ => GenerateSetMemoryBudget()),
+            (1, _ => GenerateSetBudgets()),
             (1, _ => new IncrementCounterCommand()),
             (5, _ => new PublishCommand(
                 PickTopicName(),
@@ -112,18 +112,10 @@ internal sealed partial class CommandGenerator
             (20, _ => GenerateIssueNumbers()),
             (6, _ => GenerateRepeatedIssueNumbers()),
             (10, GenerateVoidLastNumberCommand),
-            (3, state =>
-                GenerateRegisterPeriodCommand(state, (name, period) =>
-                    new ClosePeriodCommand(name, period, _random.NextBool(0.5))
-                )
-            ),
-            (2, state => new ArchiveNumbersCommand(PickRegisterName(), "", state.Position - (ulong)_random.Next(2))),
-            (2, state =>
-                GenerateRegisterPeriodCommand(state, (name, period) =>
-                    new ArchiveNumbersCommand(name, period, state.Position)
-                )
-            ),
-            (2, _ => new PurgeArchivedEntriesCommand()),
+            (3, GenerateCloseOrReopen),
+            (4, GenerateTrimStep),
+            (1, _ => new ExpireSequenceKeysCommand(PickSequenceName())),
+            (1, _ => new ExpireTopicKeysCommand(PickTopicName())),
             (2, GenerateRaise),
             (8, GenerateResumeStep),
         ];
@@ -141,6 +133,9 @@ internal sealed partial class CommandGenerator
 
     /// <summary>The largest memory budget that the generated commands set.</summary>
     public long MaxBudgetBytes { get; init; } = MemoryBudget.DefaultBytes;
+
+    /// <summary>The largest disk budget that the generated commands set.</summary>
+    public long MaxDiskBudgetBytes { get; init; } = DiskBudget.MaxBytes;
 
     /// <summary>Returns whether a command targets one of the sequences or topics that this generator uses.</summary>
     public static bool TargetsGeneratedName(Command command) =>
@@ -202,9 +197,13 @@ internal sealed partial class CommandGenerator
         return _random.NextBool(0.8) ? _principals[^1] : _principals[_random.Next(_principals.Count)];
     }
 
-    /// <summary>Generates a command that may lower the budget below the current usage, or raise it again.</summary>
-    private SetMemoryBudgetCommand GenerateSetMemoryBudget() =>
-        new(_random.NextInRange(MaxBudgetBytes * 3 / 4, MaxBudgetBytes), OnlyIfLower: _random.NextBool(0.5));
+    /// <summary>Generates a command that may lower a budget below the current usage, or raise it again.</summary>
+    private SetBudgetsCommand GenerateSetBudgets() =>
+        new(
+            _random.NextInRange(MaxBudgetBytes * 3 / 4, MaxBudgetBytes),
+            _random.NextInRange(MaxDiskBudgetBytes * 3 / 4, MaxDiskBudgetBytes),
+            OnlyIfLower: _random.NextBool(0.5)
+        );
 
     private int PickIdCount() => PickOneOf(1, 1, 1, 1, 2, 3);
 
@@ -352,7 +351,7 @@ internal sealed partial class CommandGenerator
         return _generatedIssueNumbersCommands[^1];
     }
 
-    /// <summary>Repeats a request with an idempotency key. The key may have expired, or its entry be archived.</summary>
+    /// <summary>Repeats a request with an idempotency key. Its period may have been trimmed.</summary>
     private IssueNumbersCommand GenerateRepeatedIssueNumbers()
     {
         var earlier = _generatedIssueNumbersCommands.Where(command => command.IdempotencyKey is not null).ToArray();
@@ -376,10 +375,25 @@ internal sealed partial class CommandGenerator
             : new VoidNumberCommand(name, "", "generated", Id: 1);
     }
 
-    private Command GenerateRegisterPeriodCommand(IStateView state, Func<string, string, Command> create)
+    private ClosePeriodCommand GenerateCloseOrReopen(IStateView state)
     {
         var (name, date) = PickRegisterAndDate();
-        return create(name, GetPeriodName(state.Registers.DescribeRegister(name), date));
+        return new(name, GetPeriodName(state.Registers.DescribeRegister(name), date), _random.NextBool(0.5));
+    }
+
+    /// <summary>Usually closes or trims the oldest remaining period, because most other trims are refused.</summary>
+    private Command GenerateTrimStep(IStateView state)
+    {
+        var (name, date) = PickRegisterAndDate();
+        var register = state.Registers.DescribeRegister(name);
+        if (register?.Periods.FirstOrDefault(period => !period.IsTrimmed) is not { } oldest || _random.NextBool(0.3))
+        {
+            return new TrimRegisterCommand(name, GetPeriodName(register, date));
+        }
+
+        return oldest.ClosedAtMs > 0
+            ? new TrimRegisterCommand(name, oldest.Name)
+            : new ClosePeriodCommand(name, oldest.Name);
     }
 
     private Command GenerateCommandNearTopicEnd(IStateView state, Func<string, long, Command> create)

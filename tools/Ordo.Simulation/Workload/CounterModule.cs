@@ -21,7 +21,7 @@ internal sealed class CounterModule(ModuleServices services) : StateModule, ICou
         OrdoModules.Default.With(RequiredFeatureLevel, services => new CounterModule(services)).WithLimits(SmallLimits);
 
     /// <summary>
-    /// Limits that let a few clients cause the eviction and throttling of sessions, and purges of several commands.
+    /// Limits that let a few clients cause the eviction and throttling of sessions, and delay the removal of keys.
     /// </summary>
     private static StateLimits SmallLimits =>
         new()
@@ -31,7 +31,7 @@ internal sealed class CounterModule(ModuleServices services) : StateModule, ICou
             GuaranteedSessionBytesPerUser = 512,
             SessionIdleAfterMs = 500,
             SessionAbandonedAfterMs = 1000,
-            MaxEntriesPurgedPerCommand = 3,
+            MaxKeyBucketsExpiredPerCommand = 1,
         };
 
     public override string SectionName => "counter";

@@ -9,10 +9,10 @@ internal sealed class InMemoryBackup
 {
     private readonly byte[] _bytes;
 
-    public InMemoryBackup(IStateView state)
+    public InMemoryBackup(OrdoState state)
     {
         var writer = new ByteWriter();
-        BackupFile.Write(Guid.Empty, state.CreateSnapshot(), writer.WriteBytes);
+        BackupFile.Write(Guid.Empty, state, writer.WriteBytes);
         _bytes = writer.ToArray();
     }
 
@@ -21,5 +21,12 @@ internal sealed class InMemoryBackup
     {
         using var file = new MemoryStream(_bytes);
         return BackupFile.Read(file, CounterModule.Modules).State;
+    }
+
+    /// <summary>Returns a new copy of the state, whose history is in the directory of a restore.</summary>
+    public OrdoState ImportState(PendingRestore restore)
+    {
+        using var file = new MemoryStream(_bytes);
+        return BackupFile.Read(file, restore.Import, CounterModule.Modules).State;
     }
 }

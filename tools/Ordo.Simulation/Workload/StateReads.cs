@@ -44,7 +44,6 @@ internal static class StateReads
         new("IRegistersView.FindRegisterWithMostSeries", (state, _) =>
             $"{state.Registers.FindRegisterWithMostSeries()}"
         ),
-        new("IRegistersView.HasEntriesToPurge", (state, _) => $"{state.Registers.HasEntriesToPurge}"),
         new("IRegistersView.Preview", PreviewAsText),
         new("IRegistersView.ReadPage", ReadRegisterPageAsText),
         new("ITopicsView.List", (state, _) => JoinWithCommas(state.Topics.List("", MaxListedNames))),
@@ -89,14 +88,18 @@ internal static class StateReads
         ),
         new("IQuotasView.GetUsage", (state, _) => FormatForEachResource(state.Quotas.GetUsage)),
         new("IQuotasView.GetUsage", (state, _) => FormatForEachUserAndResource(state, state.Quotas.GetUsage)),
-        new("IQuotasView.GetUsedBytes", (state, _) => FormatForEachUser(state, state.Quotas.GetUsedBytes)),
-        new("IQuotasView.GetMaxBytes", (state, _) => FormatForEachUserAndResource(state, state.Quotas.GetMaxBytes)),
+        new("IBudgetView.GetUsedBytes", (state, _) =>
+            FormatForEachBudget(state, budget => FormatForEachUser(state, budget.GetUsedBytes))
+        ),
+        new("IBudgetView.GetMaxBytes", (state, _) =>
+            FormatForEachBudget(state, budget => FormatForEachUserAndResource(state, budget.GetMaxBytes))
+        ),
         new("IQuotasView.GetMaxCount", (state, _) => FormatForEachResource(state.Quotas.GetMaxCount)),
         new("IQuotasView.GetMaxCount", (state, _) => FormatForEachUserAndResource(state, state.Quotas.GetMaxCount)),
-        new("Budget", (state, _) => $"{state.Quotas.BudgetBytes} {state.Quotas.TotalUsedBytes}"),
+        new("Budget", (state, _) => FormatForEachBudget(state, budget => $"{budget.Bytes} {budget.UsedBytes}")),
         new("ICounterView.Value", (state, _) => $"{state.GetView<ICounterView>().Value}"),
         new("Counts", (state, _) =>
-            $"{state.Sequences.Count} {state.Registers.RetainedNumberCount} {state.IdempotencyKeyCount} "
+            $"{state.Sequences.Count} {state.HistoryCounts} {state.NextKeyExpiryAtMs} "
             + $"{state.Topics.Count} {state.Topics.TotalSizeBytes} {state.Sessions.Count} "
             + $"{state.Sessions.StoredResponseCount} {state.Sequences.IsAutoCreateEnabled}"
         ),
@@ -142,6 +145,9 @@ internal static class StateReads
     /// <summary>Picks a read of the data that generated commands create.</summary>
     public static StateReadOperation PickRandom(SeededRandom random) => GeneralReads[random.Next(GeneralReads.Length)];
 
+    private static string FormatForEachBudget(IStateView state, Func<IBudgetView, string> read) =>
+        $"{read(state.Quotas.Memory)} {read(state.Quotas.Disk)}";
+
     private static string FormatForEachResource<T>(Func<QuotaResource, T> read) =>
         JoinWithCommas(Enum.GetValues<QuotaResource>().Select(read));
 
@@ -154,8 +160,7 @@ internal static class StateReads
 
     private static string DescribeRegisterAsText(IStateView state, SeededRandom random) =>
         state.Registers.DescribeRegister(PickSequenceName(state, random)) is { } register
-            ? $"{register.PeriodRule} {JoinWithCommas(register.Formats)} {JoinWithCommas(register.Periods)} "
-                + JoinWithCommas(register.UnarchivedPeriods)
+            ? $"{register.PeriodRule} {JoinWithCommas(register.Formats)} {JoinWithCommas(register.Periods)}"
             : "";
 
     private static string PreviewAsText(IStateView state, SeededRandom random)

@@ -22,6 +22,8 @@ internal sealed class ClusterObserver(SimulationWorld world)
 
         /// <summary>Whether the member is the leader and has applied no entry since its election.</summary>
         public bool IsLeaderAwaitingFirstApply { get; set; }
+
+        public bool IsAwaitingRepair { get; set; }
     }
 
     /// <summary>Raised when a member has become leader.</summary>
@@ -89,7 +91,6 @@ internal sealed class ClusterObserver(SimulationWorld world)
 
         var raft = recovered.RaftState;
         world.Counters.RestartsFromSnapshot += raft.SnapshotIndex.Value > 0 ? 1 : 0;
-        world.Counters.RestartsDuringPurge += recovered.StateMachineState.Registers.HasEntriesToPurge ? 1 : 0;
         _observedMembers[process.MemberId] = new ObservedMemberState();
         _checkers.DurabilityChecker.OnMemberRecovered(
             process.MemberIdWithGeneration,
@@ -154,7 +155,7 @@ internal sealed class ClusterObserver(SimulationWorld world)
         );
         ObserveAppendedEntries(process.MemberId, effects.RecordToPersist?.PersistBatch);
         ObserveAppliedEntries(process, appliedEntries, observed);
-        _checkers.StateConsistencyChecker.CheckHash(process.MemberId, member.State.Position, member.State.Hash);
+        ObserveState(process, member, observed);
         ObserveVotes(process, effects);
     }
 
@@ -163,8 +164,32 @@ internal sealed class ClusterObserver(SimulationWorld world)
         process.Host.IsDirectoryRolledBack && world.ExternalLogBackend is null;
 
     private static bool IsServing(Member member) =>
-        member.LogBackend.Health is { Outage: null, CommandRejection: null }
+        member.Health is { Outage: null, CommandRejection: null }
         && (!member.UsesRaft || member.Role == ConsensusRole.Leader);
+
+    private void ObserveState(MemberProcess process, Member member, ObservedMemberState observed)
+    {
+        if (member.HistoryDamage is { } damage && !process.Host.HasHadHistoryFault)
+        {
+            throw new InvariantViolationException(
+                "NoUnexpectedStop",
+                $"M{process.MemberId} reported damage to an intact history: {damage}"
+            );
+        }
+
+        if (member.IsAwaitingRepair != observed.IsAwaitingRepair)
+        {
+            observed.IsAwaitingRepair = member.IsAwaitingRepair;
+            world.Counters.HistoryRepairs += member.IsAwaitingRepair ? 0 : 1;
+            world.Trace.WriteLine($"M{process.MemberId} history: {member.HistoryDamage ?? "repaired"}");
+        }
+
+        // Until a repair is complete, the last command may be half applied.
+        if (!member.IsAwaitingRepair)
+        {
+            _checkers.StateConsistencyChecker.CheckHash(process.MemberId, member.State.Position, member.State.Hash);
+        }
+    }
 
     private void ObserveMembership(Member member, ObservedMemberState observed)
     {

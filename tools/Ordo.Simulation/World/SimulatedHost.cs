@@ -89,6 +89,11 @@ internal sealed class SimulatedHost
     /// <summary>Whether corruption was injected, in which case the member is allowed to report it.</summary>
     public bool IsDiskCorrupt { get; set; }
 
+    public bool FailsHistoryReads { get; set; }
+
+    /// <summary>Whether a fault has affected the history, in which case the member may report damage.</summary>
+    public bool HasHadHistoryFault { get; set; }
+
     public void RunWhenDiskResponds(Action action)
     {
         if (_actionsWaitingForDisk is null)
@@ -203,14 +208,14 @@ internal sealed class SimulatedHost
         StartProcessAfter(_random.NextInRange(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(50)));
     }
 
-    /// <summary>Creates the sources of GUIDs, random numbers and wall clock time for a process on this host.</summary>
+    /// <summary>Creates the GUIDs, random numbers, wall clock and history stores for a process on this host.</summary>
     public MemberEnvironment CreateEnvironment(SeededRandom random) => new(_world.NewGuid, random.NextUInt64, () =>
         {
             var latestMs = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
             return DateTimeOffset.FromUnixTimeMilliseconds(
                 Math.Clamp(Clock.GetWallClockMs(_world.EventQueue.Now), 0, latestMs)
             );
-        });
+        }) { OpenHistoryStore = (snapshots, files) => new FailingHistoryStore(SimpleHistoryStore.Open(snapshots, files), _world, this) };
 
     /// <summary>Mounts an older copy of the member's directory, or an empty directory if the copy is null.</summary>
     public void KillProcessAndSwapDirectory(MemoryDisk? rolledBackCopy)

@@ -98,7 +98,6 @@ internal sealed class SimulatedSnapshotWorker
                 break;
             case SnapshotInstalledInput installed:
                 counters.SnapshotsInstalled++;
-                counters.SnapshotsInstalledDuringPurge += installed.State.Registers.HasEntriesToPurge ? 1 : 0;
                 _world.Trace.WriteLine($"M{_memberProcess.MemberId} has a peer's snapshot at {installed.Index}");
                 _world.Observer.OnSnapshotInstalled(_memberProcess, installed.Index);
                 break;

@@ -47,6 +47,7 @@ internal sealed class SimulationCounters
     public long KeyQuotaRejections;
     public long RegisterQuotaRejections;
     public long UserQuotaRejections;
+    public long DiskBudgetRejections;
     public long RequestsThrottled;
     public long RequestsInEvictedSessions;
     public long ExecutedRequestsRetriedAfterEviction;
@@ -57,11 +58,11 @@ internal sealed class SimulationCounters
     public long DeadLettersReplayed;
     public long CheckpointsSaved;
     public long CheckpointsLoaded;
-    public long NumbersArchived;
-    public long RestartsDuringPurge;
-    public long SnapshotsInstalledDuringPurge;
+    public long HistoryReadsFailed;
+    public long HistoryRepairs;
+    public long KeysFoundOnDisk;
     public long DocumentRetriesAfterRetention;
-    public long DocumentRetriesAfterArchiving;
+    public long DocumentKeysTrimmed;
     public long DocumentKeysFreedAndUsedAgain;
     public long ReadsDuringLeaderFault;
     public long ReadsAfterLeaderFault;

@@ -30,7 +30,7 @@ internal sealed record SimulationProfile
     /// <summary>The size of a log segment in bytes.</summary>
     public required int SegmentBytes { get; init; }
 
-    /// <summary>A member takes a snapshot each time it has applied this many bytes of log entries.</summary>
+    /// <summary>A member takes a snapshot each time it has applied this many bytes of log entries or history.</summary>
     public required long SnapshotIntervalBytes { get; init; }
 
     /// <summary>The limit of the log that is retained for lagging members. A low one causes many transfers.</summary>
@@ -109,10 +109,15 @@ internal sealed record SimulationProfile
     /// <summary>The budget that the members support. The checkers for locks and the tree expect enough space.</summary>
     public long BudgetBytes => SmallBudgetBytes is { } small && !HasLockClients ? small : MemoryBudget.DefaultBytes;
 
+    /// <summary>A disk budget that keys and document numbers can fill, or null for no limit.</summary>
+    public long? SmallDiskBudgetBytes { get; init; }
+
+    public long DiskBudgetBytes => SmallDiskBudgetBytes is { } small && !HasLockClients ? small : DiskBudget.MaxBytes;
+
     /// <summary>Whether clients sometimes abandon their sessions, or acknowledge responses while idle.</summary>
     public bool HasIdleSessions { get; init; } = true;
 
-    /// <summary>Whether document clients change the key retention, repeat old requests and propose purges.</summary>
+    /// <summary>Whether document clients change the key retention, repeat old requests and trim a year.</summary>
     public bool StressesDocumentKeys { get; init; } = true;
 
     /// <summary>
@@ -194,6 +199,7 @@ internal sealed record SimulationProfile
                 : MemberOptions.DefaultMaxWorkInFlight,
             MaxCachedLogBytes = random.NextBool(0.6) ? random.NextInRange(1_000, 20_000) : long.MaxValue,
             HasBatches = random.NextBool(0.5),
+            SmallDiskBudgetBytes = random.NextBool(0.4) ? random.NextInRange(10_000, 80_000) : null,
         };
     }
 
@@ -213,6 +219,7 @@ internal sealed record SimulationProfile
             MaxBudgetBytes = identity.Configuration!.Voters.Contains(identity.MemberIdWithGeneration)
                 ? BudgetBytes
                 : BudgetBytes - 1,
+            MaxDiskBudgetBytes = DiskBudgetBytes,
             MaxForwardedBatchBytes = Math.Max(MaxAppendBytes, MaxCommandBytes),
             RaftOptions = new RaftOptions
             {

@@ -128,7 +128,7 @@ internal sealed partial class SimulationWorld
         var firstHost = Hosts[0];
         using (var restore = PendingRestore.Begin(firstHost.Disk, "data", firstHost.CreateEnvironment(_random)))
         {
-            var state = initialState.Backup.LoadState();
+            var state = initialState.Backup.ImportState(restore);
             restore.WriteMemberFiles(
                 firstHost.MemberId,
                 initialState.Configuration,
@@ -157,5 +157,6 @@ internal sealed partial class SimulationWorld
         ClientsStopAt = EventQueue.Now;
         WaitForConvergence();
         WaitUntilAbandonedLeasesExpire();
+        CheckFinalHistory();
     }
 }

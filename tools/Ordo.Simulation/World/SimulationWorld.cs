@@ -162,6 +162,7 @@ internal sealed partial class SimulationWorld
         var generator = new CommandGenerator(CreateNamedRandom("generated commands"), uniquenessChecker)
         {
             MaxBudgetBytes = Profile.BudgetBytes,
+            MaxDiskBudgetBytes = Profile.DiskBudgetBytes,
         };
         if (Profile.HasRandomCommandClients)
         {
@@ -192,7 +193,7 @@ internal sealed partial class SimulationWorld
         RunUntil(EarliestEndTime);
         _finalChecks.ForEach(check => check());
         CheckFinalTopics();
-        CheckFinalRegisters();
+        CheckFinalHistory();
         Checkers.ExactlyOnceChecker.CheckFinalState();
         Checkers.ClusterTimeChecker.CheckFinalState();
         if (Profile.HasRandomCommandClients)
@@ -464,25 +465,22 @@ internal sealed partial class SimulationWorld
         }
     }
 
-    private void CheckFinalRegisters()
+    /// <summary>Checks that no member has lost a register entry, a void or the key of an entry.</summary>
+    public void CheckFinalHistory()
     {
-        foreach (
-            var state in Hosts
-                .Select(host => host.ProcessWithStartedMember!.Member!.State)
-                .Where(state => state.Registers.DescribeRegister(DocumentNumberingClient.RegisterName) is not null)
-        )
+        foreach (var host in Hosts)
         {
-            Checkers.RegisterNumberChecker.CheckFinalState(
-                state
-                    .Registers.ReadPage(
-                        DocumentNumberingClient.RegisterName,
-                        new RegisterQuery(),
-                        default,
-                        state.Position,
-                        int.MaxValue
-                    )
-                    .Page!.Numbers
-            );
+            var state = host.ProcessWithStartedMember!.Member!.State;
+            try
+            {
+                state.VerifyHistory();
+            }
+            catch (HistoryReadException failure)
+            {
+                throw new InvariantViolationException("VerifyHistory", $"M{host.MemberId}: {failure.Message}", failure);
+            }
+
+            Checkers.RegisterNumberChecker.CheckFinalState(DocumentNumberingClient.ListNumbers(state));
         }
     }
 

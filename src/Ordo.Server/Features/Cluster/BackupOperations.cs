@@ -3,9 +3,10 @@ using System.Threading.Channels;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using Ordo.Protocol.V1;
-using Ordo.Replication;
 using Ordo.Server.Operations;
+using Ordo.Server.Runtime;
 using Ordo.StateMachine;
+using Ordo.Storage;
 
 namespace Ordo.Server.Features;
 
@@ -15,7 +16,17 @@ internal static class BackupOperations
     /// <summary>Backups are limited to 25 MB/s. An unthrottled backup reduces ID throughput by about a third.</summary>
     private const double MaxBytesPerMs = 25_000;
 
-    private const int MaxChunkBytes = 64 * 1024;
+    /// <summary>
+    /// A client must read this much within each <see cref="ProgressTimeout"/>, because its backup keeps obsolete files
+    /// on the member's disk.
+    /// </summary>
+    private const int MinProgressBytes = 30_000_000;
+
+    /// <summary>The time limit for saving the snapshot, and then for each <see cref="MinProgressBytes"/>.</summary>
+    private static readonly TimeSpan ProgressTimeout = TimeSpan.FromMinutes(5);
+
+    /// <summary>While the snapshot is being saved, empty chunks keep the client from timing out.</summary>
+    private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromMilliseconds(250);
 
     public static readonly ServerStreamOperation<BackupRequest, BackupResponse> Backup = new(Permission.Backup)
     {
@@ -74,21 +85,19 @@ internal static class BackupOperations
         [EnumeratorCancellation] CancellationToken cancellation
     )
     {
-        var snapshot = await call.ReadAsync<StateSnapshot>(Permission.Backup, "", request.ReadLevel, state =>
-            state.CreateSnapshot()
+        var source = await call.ReadAsync<BackupSource>(Permission.Backup, "", request.ReadLevel, _ =>
+            call.Member.Backups!
         );
-        if (snapshot.IsError)
+        if (source.IsError)
         {
-            yield return snapshot.Error;
+            yield return source.Error;
             yield break;
         }
 
-        // BackupFile.Write blocks until the whole backup is written. Run it on a dedicated thread, and receive its
-        // chunks through a channel.
+        // Reading the files blocks. Do it on a dedicated thread, and receive the chunks through a channel.
         var chunks = Channel.CreateBounded<BackupResponse>(capacity: 1);
-        var clusterId = call.Member.ClusterId;
-        _ = Task.Factory.StartNew(
-            () => WriteBackup(clusterId, snapshot.Value, chunks.Writer, call.Clock),
+        var writing = Task.Factory.StartNew(
+            () => WriteBackup(source.Value, call, chunks.Writer),
             CancellationToken.None,
             TaskCreationOptions.LongRunning,
             TaskScheduler.Default
@@ -105,41 +114,75 @@ internal static class BackupOperations
             // Close the channel. If the client has disconnected, the backup thread then stops at its next write.
             chunks.Writer.TryComplete();
         }
+
+        if (await writing is { } failure)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            yield return OperationError.Unavailable(failure);
+        }
     }
 
-    private static void WriteBackup(
-        Guid clusterId,
-        StateSnapshot snapshot,
-        ChannelWriter<BackupResponse> chunks,
-        TimeProvider clock
-    )
+    /// <returns>Why the backup has failed, or null.</returns>
+    private static string? WriteBackup(BackupSource source, OperationCall call, ChannelWriter<BackupResponse> chunks)
     {
-        var (startedAt, sentBytes) = (clock.GetTimestamp(), 0L);
+        var clock = call.Clock;
+        using var timeout = new TimeoutSource(ProgressTimeout, clock, call.Cancellation, call.Host.Stopping);
+        var (startedAt, sentBytes) = (0L, 0L);
         try
         {
-            BackupFile.Write(clusterId, snapshot, Send);
+            using (
+                clock.CreateTimer(
+                    _ => chunks.TryWrite(new BackupResponse()),
+                    state: null,
+                    KeepAliveInterval,
+                    KeepAliveInterval
+                )
+            )
+            {
+                if (!source.TrySaveSnapshotAsync(timeout.Token).GetAwaiter().GetResult())
+                {
+                    return "This member cannot save a snapshot. Check its log and its disk, or use another member.";
+                }
+            }
+
+            StartPart();
+            source.Write(call.Member.ClusterId, Send);
+            return null;
+        }
+        catch (CorruptSnapshotException damage)
+        {
+            return $"{damage.MessageWithoutAdvice} Keep your earlier backups, and use another member.";
+        }
+        catch (Exception failure) when (failure is OperationCanceledException or ChannelClosedException)
+        {
+            return $"The backup advanced by less than {MinProgressBytes / 1_000_000} MB in "
+                + $"{ProgressTimeout.TotalMinutes} minutes. Check the member's disk, the network and the destination.";
+        }
+        finally
+        {
             chunks.TryComplete();
         }
-#pragma warning disable CA1031 // The reader of the channel receives the exception, unless it has already left.
-        catch (Exception failure)
-#pragma warning restore CA1031
+
+        void StartPart()
         {
-            chunks.TryComplete(failure);
+            (startedAt, sentBytes) = (clock.GetTimestamp(), 0);
+            timeout.Restart(ProgressTimeout);
         }
 
-        void Send(ReadOnlySpan<byte> bytes)
+        void Send(ReadOnlyMemory<byte> bytes)
         {
-            for (var start = 0; start < bytes.Length; start += MaxChunkBytes)
+            sentBytes += bytes.Length;
+            var aheadMs = (sentBytes / MaxBytesPerMs) - clock.GetElapsedTime(startedAt).TotalMilliseconds;
+            if (aheadMs >= 1)
             {
-                var data = ByteString.CopyFrom(bytes.Slice(start, Math.Min(MaxChunkBytes, bytes.Length - start)));
-                sentBytes += data.Length;
-                var aheadMs = (sentBytes / MaxBytesPerMs) - clock.GetElapsedTime(startedAt).TotalMilliseconds;
-                if (aheadMs >= 1)
-                {
-                    Task.Delay(TimeSpan.FromMilliseconds(aheadMs), clock).GetAwaiter().GetResult();
-                }
+                Task.Delay(TimeSpan.FromMilliseconds(aheadMs), clock, timeout.Token).GetAwaiter().GetResult();
+            }
 
-                chunks.WriteAsync(new BackupResponse { Data = data }).AsTask().GetAwaiter().GetResult();
+            var chunk = new BackupResponse { Data = ByteString.CopyFrom(bytes.Span) };
+            chunks.WriteAsync(chunk, timeout.Token).AsTask().GetAwaiter().GetResult();
+            if (sentBytes >= MinProgressBytes)
+            {
+                StartPart();
             }
         }
     }

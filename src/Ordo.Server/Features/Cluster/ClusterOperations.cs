@@ -238,8 +238,8 @@ internal static class ClusterOperations
             .OrderBy(quota => quota.User is not null)
             .ThenByDescending(quota => quota.UsedPercent)
             .ToList();
-        var budget = call.Member.Metrics.Features.Budget;
-        var warnings = ordered.Take(MaxQuotaWarnings).Select(quota => QuotaAdvice.FormatWarning(quota, budget));
+        var budgets = call.Member.Metrics.Features.Budgets;
+        var warnings = ordered.Take(MaxQuotaWarnings).Select(quota => QuotaAdvice.FormatWarning(quota, budgets));
         return ordered.Count > MaxQuotaWarnings
             ? warnings.Append(
                 $"In total, {ordered.Count:N0} quotas are full or almost full. An admin can list them with "

@@ -27,9 +27,7 @@ internal static class RegisterErrors
             CommandStatus.PeriodClosed => new(
                 OrdoErrorCode.PeriodClosed,
                 "The period of the document date was closed on "
-                    + $"{FormatDay(result.GetPayload<ClosedPeriod>().ClosedAtMs)}. Use a date in an open period. If "
-                    + "this is a retry, look for the key in the archive first, because the document may already "
-                    + "have a number."
+                    + $"{FormatDay(result.GetPayload<ClosedPeriod>().ClosedAtMs)}. Use a date in an open period."
             ),
             CommandStatus.PeriodNotFound => new(
                 OrdoErrorCode.NotFound,
@@ -48,21 +46,17 @@ internal static class RegisterErrors
                 $"'{name}' can have more than one {DescribeNumber(command, number)}, because it has several periods "
                     + "or series. Use the full formatted number, such as INV-2026-00017, instead of the ID."
             ),
-            CommandStatus.NumberArchived => new(
-                OrdoErrorCode.NumberArchived,
-                $"The {DescribeNumber(command, number)} is archived, so the cluster can no longer show or void "
-                    + "it. Find the number in the files that 'ordo seq archive' or 'ordo seq register --archive' "
-                    + "wrote, and record any correction there."
-            ),
+            CommandStatus.PeriodTrimmed => PeriodTrimmed(command, name),
+            CommandStatus.PeriodNotClosed => PeriodNotClosed(result.GetPayload<RetainedPeriod>(), name),
+            CommandStatus.KeysStillRetained => KeysStillRetained(result.GetPayload<RetainedPeriod>(), name),
             CommandStatus.RegisterNotEmpty => new(
                 OrdoErrorCode.NotEmpty,
-                $"The register of '{name}' has numbers that are not archived. Archive them first with "
-                    + $"'ordo seq register {name} --archive FILE'."
+                $"The register of '{name}' has entries. Close their periods, and delete the entries with "
+                    + $"'ordo seq trim {name} --through PERIOD'. A purge needs only that the periods are closed."
             ),
             CommandStatus.RegisterChanged => new(
                 OrdoErrorCode.RegisterChanged,
-                "Numbers in the register were voided or archived after you started to read it. Because the "
-                    + "register has changed, read it again from the start, or run the archive command again."
+                "The register was trimmed or recreated after you started to read it. Read it again from the start."
             ),
             CommandStatus.InvalidFormat => OperationError.Invalid(
                 "The date fields of the format do not fit the sequence's periods. Use {yyyy}, and add {q} for "
@@ -140,6 +134,38 @@ internal static class RegisterErrors
                 + "still needs a number, send a new request with a new idempotency key."
         );
     }
+
+    private static OperationError PeriodTrimmed(Command? command, string name) =>
+        command switch
+        {
+            IssueNumbersCommand => new(
+                OrdoErrorCode.PeriodClosed,
+                "The period of the document date was trimmed, so it is closed for good. Use a date in an open period."
+            ),
+            ClosePeriodCommand => new(
+                OrdoErrorCode.Rejected,
+                $"This period of '{name}' was trimmed, so it cannot reopen. Use a later period."
+            ),
+            _ => new(
+                OrdoErrorCode.NumberTrimmed,
+                $"This period of '{name}' was trimmed, so the cluster can no longer show or void its numbers. Look "
+                    + "them up in an earlier export or backup."
+            ),
+        };
+
+    private static OperationError PeriodNotClosed(RetainedPeriod period, string name) =>
+        new(
+            OrdoErrorCode.Rejected,
+            $"The period {period.PeriodName} of '{name}' is open, so nothing was trimmed. Close it first with "
+                + $"'ordo seq close {name} {period.PeriodName}'."
+        );
+
+    private static OperationError KeysStillRetained(RetainedPeriod period, string name) =>
+        new(
+            OrdoErrorCode.Rejected,
+            $"The period {period.PeriodName} of '{name}' has entries within the key retention, so nothing was "
+                + $"trimmed. Retry after {UnixTime.ToUtc(period.KeysExpireAtMs):yyyy-MM-dd HH:mm:ss} UTC."
+        );
 
     private static OperationError SeriesConflict(ConflictingSeries series, string name) =>
         new(

@@ -46,7 +46,6 @@ internal static class RegisterMapper
             Formats = { register.Formats.Select(entry => ToFormat(entry.From, entry.Format)) },
             Periods = { register.Periods.Select(ToPeriod) },
             OmittedPeriodCount = (uint)register.OmittedPeriodCount,
-            UnarchivedPeriods = { register.UnarchivedPeriods.Select(ToUnarchived) },
         }.WithoutEmptyFields();
 
     public static RegisterEntry ToEntry(IssuedNumberDescription number) =>
@@ -74,9 +73,6 @@ internal static class RegisterMapper
     private static RegisterFormat ToFormat(string fromPeriod, string format) =>
         new RegisterFormat { FromPeriod = fromPeriod, Format = format }.WithoutEmptyFields();
 
-    private static Protocol.V1.UnarchivedPeriod ToUnarchived(StateMachine.UnarchivedPeriod period) =>
-        new() { Name = period.Name, Closed = period.IsClosed };
-
     private static RegisterPeriod ToPeriod(PeriodDescription period) =>
         new RegisterPeriod
         {
@@ -85,7 +81,7 @@ internal static class RegisterMapper
             Start = period.StartId,
             LastId = period.LastIssuedId,
             LastNumber = period.LastFormattedNumber ?? "",
-            FirstRetainedId = period.FirstRetainedId,
+            Trimmed = period.IsTrimmed,
             VoidedCount = period.VoidedCount,
             ClosedAt = ProtobufTime.ToTimestampUnlessZero(period.ClosedAtMs),
         }.WithoutEmptyFields();

@@ -13,7 +13,7 @@ internal static class RegisterOperations
     /// <summary>The highest limit for which all entries are sent in one part.</summary>
     public const int MaxSinglePartLimit = 1000;
 
-    /// <summary>Reads block the member's event loop. This many entries take a fraction of a millisecond.</summary>
+    /// <summary>A read blocks the event loop and may wait for the disk, so each covers only a few blocks.</summary>
     private const int EntriesPerRead = 500;
 
     public static readonly ReadOperation<PreviewNumberRequest, NextResponse> Preview = new(Permission.Read)
@@ -66,21 +66,15 @@ internal static class RegisterOperations
         Audit = AuditPolicy.Always,
     };
 
-    public static readonly CommandOperation<ArchiveEntriesRequest, ArchiveEntriesResponse> Archive = new()
+    public static readonly CommandOperation<TrimRegisterRequest, TrimRegisterResponse> Trim = new()
     {
         Validate = request =>
-            request switch
-            {
-                { Position: 0 } =>
-                    "The 'position' field is missing or 0. First read the register with no filter other than the "
-                        + "period, and then send the position from that read's response.",
-                { Period: "", AllPeriods: false } =>
-                    "The request does not say what you have stored. Send a period, or set allPeriods to true.",
-                _ => null,
-            },
-        ToCommand = request => new ArchiveNumbersCommand(request.Name, request.Period, request.Position),
+            request.ThroughPeriod.Length == 0
+                ? "The request does not say what to delete. Send the last period to delete as throughPeriod."
+                : null,
+        ToCommand = request => new TrimRegisterCommand(request.Name, request.ThroughPeriod),
         ToReply = (_, result) =>
-            new ArchiveEntriesResponse { ArchivedCount = result.GetPayload<ArchivedNumbers>().Count },
+            new TrimRegisterResponse { PeriodCount = (uint)result.GetPayload<TrimmedRegister>().PeriodCount },
         Audit = AuditPolicy.Always,
     };
 
@@ -111,19 +105,6 @@ internal static class RegisterOperations
             ReadPage(request, default, state)
         );
 
-        // Archiving deletes all entries up to a position. A read that omits entries of a period must not supply one.
-        var hasLimit = request.HasLimit || request.FromId > 0 || request is { HasToId: true, ToId: < long.MaxValue };
-        var hasFilter =
-            request
-            is not {
-                Number: "",
-                IdempotencyKey: "",
-                HasVoided: false,
-                After: "",
-                FromDate: "",
-                ToDate: "",
-                Series: ""
-            };
         var remaining = request.HasLimit ? ToInt32(request.Limit) : int.MaxValue;
         var isSinglePart = remaining <= MaxSinglePartLimit;
         List<RegisterEntry> entries = [];
@@ -140,7 +121,6 @@ internal static class RegisterOperations
                 yield return new ListEntriesResponse
                 {
                     Entries = { entries },
-                    Position = hasLimit || hasFilter ? 0 : cursor.AsOfLogPosition,
                     NextAfter = hasMore && remaining == 0 ? entries[^1].Number : "",
                 }.WithoutEmptyFields();
                 entries.Clear();

@@ -12,7 +12,6 @@ namespace Ordo.Server.Features;
 internal static class RegisterRoutes
 {
     private const string CsvContentType = "text/csv";
-    private const string PositionHeader = "Ordo-Position";
     private const string NextAfterHeader = "Ordo-Next-After";
 
     public static IEnumerable<RestRoute> All =>
@@ -20,7 +19,7 @@ internal static class RegisterRoutes
             new(Get, "/v1/sequences/{name}/register", RegisterOperations.ListEntries, ListEntriesAsync)
             {
                 Description =
-                    $"With `Accept: text/csv`, the response is CSV, and the header {PositionHeader} has the position. "
+                    "With `Accept: text/csv`, the response is CSV. "
                     + $"The header {NextAfterHeader} has `nextAfter`, percent-encoded, and `limit` can be at most "
                     + $"{RegisterOperations.MaxSinglePartLimit}. "
                     + "For Excel, `bom` adds a UTF-8 byte order mark and `semicolons` replaces the commas. "
@@ -32,7 +31,7 @@ internal static class RegisterRoutes
             Route(Post, "/v1/sequences/{name}/void", RegisterOperations.Void),
             Route(Post, "/v1/sequences/{name}/periods/{period}/close", RegisterOperations.ClosePeriod),
             Route(Post, "/v1/sequences/{name}/periods/{period}/reopen", RegisterOperations.ReopenPeriod),
-            Route(Post, "/v1/sequences/{name}/archive", RegisterOperations.Archive),
+            Route(Post, "/v1/sequences/{name}/trim", RegisterOperations.Trim),
         ];
 
     private static Task ListEntriesAsync(RestCall call)
@@ -62,7 +61,6 @@ internal static class RegisterRoutes
         if (await call.SendPartsAsync(call.Stream(RegisterOperations.ListEntries), Start, Write))
         {
             writer.Json.WriteEndArray();
-            writer.WriteField(lastPart, fields[ListEntriesResponse.PositionFieldNumber]);
             writer.WriteField(lastPart, fields[ListEntriesResponse.NextAfterFieldNumber]);
             writer.Json.WriteEndObject();
         }
@@ -103,7 +101,6 @@ internal static class RegisterRoutes
 
         void Start(ListEntriesResponse first)
         {
-            call.Response.Headers[PositionHeader] = first.HasPosition ? $"{first.Position}" : null;
             call.Response.Headers[NextAfterHeader] = first.HasNextAfter ? Uri.EscapeDataString(first.NextAfter) : null;
             call.Response.ContentType = $"{CsvContentType}; charset=utf-8";
             Encoding.UTF8.GetBytes(csv.Header, call.Response.BodyWriter);

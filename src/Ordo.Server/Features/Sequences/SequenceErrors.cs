@@ -21,6 +21,11 @@ internal static class SequenceErrors
             ),
             CommandStatus.SequenceNotFound => SequenceNotFound(name),
             CommandStatus.SequenceDeleted => SequenceDeleted(name, result.GetPayload<DeletedSequence>().NextId),
+            CommandStatus.KeysArePermanent => new(
+                OrdoErrorCode.Rejected,
+                $"The keys of '{name}' cannot expire, because a retry would give a document a second number. To "
+                    + $"delete closed periods with their keys, run 'ordo seq trim {name} --through PERIOD'."
+            ),
             CommandStatus.SequenceExhausted => new(OrdoErrorCode.Exhausted, DescribeExhaustion(command, name)),
 
             // Advancing and resuming.

@@ -64,6 +64,12 @@ internal static class SequenceOperations
         Audit = AuditPolicy.Always,
     };
 
+    public static readonly CommandOperation<ExpireSequenceKeysRequest, Empty> ExpireKeys = new()
+    {
+        ToCommand = request => new ExpireSequenceKeysCommand(request.Name),
+        Audit = AuditPolicy.Always,
+    };
+
     public static readonly CommandOperation<DeleteSequenceRequest, Empty> Delete = new()
     {
         ToCommand = request => new DeleteSequenceCommand(request.Name, request.Purge),

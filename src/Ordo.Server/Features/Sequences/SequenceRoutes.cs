@@ -14,6 +14,7 @@ internal static class SequenceRoutes
             Route(Get, "/v1/sequences/{name}", SequenceOperations.Get),
             Route(Patch, "/v1/sequences/{name}", SequenceOperations.Update),
             Route(Delete, "/v1/sequences/{name}", SequenceOperations.Delete),
+            Route(Post, "/v1/sequences/{name}/expire-keys", SequenceOperations.ExpireKeys),
             Route(Post, "/v1/sequences/{name}/next", SequenceOperations.Next),
             Route(Get, "/v1/sequences/{name}/keys/{**idempotencyKey}", SequenceOperations.GetIdempotencyKey),
             Route(Post, "/v1/sequences/{name}/advance", SequenceOperations.Advance),

@@ -22,7 +22,7 @@ namespace Ordo.Server.Features;
 internal sealed class RequestStream(IDuplexStream<ExecuteRequest, ExecuteResponse> stream, OperationCall call)
 #pragma warning restore CA1001
 {
-    private BudgetLimit? Budget => call.Member.Metrics.Features.Budget;
+    private BudgetLimits? Budgets => call.Member.Metrics.Features.Budgets;
 
     /// <summary>
     /// The most requests in one frame. It equals the number of requests that a client session may have pending.
@@ -440,7 +440,7 @@ internal sealed class RequestStream(IDuplexStream<ExecuteRequest, ExecuteRespons
             var replies = new ResponseItem[requests.Length];
             for (var i = 0; i < replies.Length; i++)
             {
-                replies[i] = requests[i].ToReply(result.ForRequest(i), owner.Budget);
+                replies[i] = requests[i].ToReply(result.ForRequest(i), owner.Budgets);
             }
 
             owner.EnqueueReplies(requests, replies);

@@ -29,7 +29,7 @@ internal static class SessionErrors
             CommandStatus.ResponseDiscarded => new(
                 OrdoErrorCode.ResponseDiscarded,
                 "The response to this request is no longer stored. The client has acknowledged it, or its "
-                    + "document numbers have been archived. Do not send this request number again."
+                    + "document numbers have been trimmed. Do not send this request number again."
             ),
             CommandStatus.RequestNumberReused => new(
                 OrdoErrorCode.RequestNumberReused,

@@ -56,6 +56,12 @@ internal static class TopicOperations
         Audit = AuditPolicy.Always,
     };
 
+    public static readonly CommandOperation<ExpireTopicKeysRequest, Empty> ExpireKeys = new()
+    {
+        ToCommand = request => new ExpireTopicKeysCommand(request.Name),
+        Audit = AuditPolicy.Always,
+    };
+
     public static readonly CommandOperation<DeleteTopicRequest, Empty> Delete = new()
     {
         ToCommand = request => new DeleteTopicCommand(request.Name),

@@ -25,6 +25,7 @@ internal static class TopicRoutes
             Route(Get, "/v1/topics/{name}", TopicOperations.Get),
             Route(Patch, "/v1/topics/{name}", TopicOperations.Update),
             Route(Delete, "/v1/topics/{name}", TopicOperations.Delete),
+            Route(Post, "/v1/topics/{name}/expire-keys", TopicOperations.ExpireKeys),
             Route(Post, "/v1/topics/{name}/trim", TopicOperations.Trim),
             Route(Post, "/v1/topics/{name}/publish", MessageOperations.Publish) with
             {

@@ -13,8 +13,8 @@ internal sealed class FeatureMetrics : IStateListener
     private int _sequenceCount;
     private int _suspendedSequenceCount;
     private bool _areNewNamesSuspended;
-    private int _idempotencyKeyCount;
-    private int _registeredNumberCount;
+    private long _idempotencyKeyCount;
+    private long _registeredNumberCount;
     private int _topicCount;
     private long _topicBytes;
     private int _leaseCount;
@@ -30,9 +30,9 @@ internal sealed class FeatureMetrics : IStateListener
 
     public bool AreNewNamesSuspended => Volatile.Read(ref _areNewNamesSuspended);
 
-    public int IdempotencyKeyCount => Volatile.Read(ref _idempotencyKeyCount);
+    public long IdempotencyKeyCount => Volatile.Read(ref _idempotencyKeyCount);
 
-    public int RegisteredNumberCount => Volatile.Read(ref _registeredNumberCount);
+    public long RegisteredNumberCount => Volatile.Read(ref _registeredNumberCount);
 
     public int TopicCount => Volatile.Read(ref _topicCount);
 
@@ -44,8 +44,8 @@ internal sealed class FeatureMetrics : IStateListener
 
     public int TreeNodeCount => Volatile.Read(ref _treeNodeCount);
 
-    /// <summary>What limits the memory budget. It is as old as <see cref="Quotas"/>.</summary>
-    public BudgetLimit? Budget
+    /// <summary>What limits the budgets. It is as old as <see cref="Quotas"/>.</summary>
+    public BudgetLimits? Budgets
     {
         get => Volatile.Read(ref field);
         set => Volatile.Write(ref field, value);
@@ -76,8 +76,8 @@ internal sealed class FeatureMetrics : IStateListener
         Volatile.Write(ref _sequenceCount, state.Sequences.Count);
         Volatile.Write(ref _suspendedSequenceCount, state.Sequences.SuspendedCount);
         Volatile.Write(ref _areNewNamesSuspended, state.Sequences.AreNewNamesSuspended);
-        Volatile.Write(ref _idempotencyKeyCount, state.IdempotencyKeyCount);
-        Volatile.Write(ref _registeredNumberCount, state.Registers.RetainedNumberCount);
+        Volatile.Write(ref _idempotencyKeyCount, state.HistoryCounts.ExpiringKeys);
+        Volatile.Write(ref _registeredNumberCount, state.HistoryCounts.Records);
         Volatile.Write(ref _topicCount, topics.Count);
         Volatile.Write(ref _topicBytes, topics.TotalSizeBytes);
         Volatile.Write(ref _leaseCount, state.Leases.Count);

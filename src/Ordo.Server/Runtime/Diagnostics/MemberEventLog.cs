@@ -4,11 +4,12 @@ using Ordo.Replication;
 
 namespace Ordo.Server.Runtime;
 
-/// <summary>Logs what changes in a running member: its role, and the health of its log.</summary>
-internal sealed partial class MemberEventLog(MemberHostOptions options, ILogger log)
+/// <summary>Logs what changes in a running member: its role, and the health of its log and history.</summary>
+internal sealed partial class MemberEventLog(MemberHostOptions options, MemberMetrics metrics, ILogger log)
 {
     private (LogStatus Status, bool IsAvailable)? _lastLogged;
     private bool _wasStalled;
+    private bool _wasHistoryDamaged;
 
     /// <summary>
     /// Logs what changed in the last iteration of the event loop. Returns whether the member's role or the log's
@@ -16,6 +17,16 @@ internal sealed partial class MemberEventLog(MemberHostOptions options, ILogger 
     /// </summary>
     public bool LogChanges(Member member)
     {
+        if (member.HistoryDamage is { } damage && !_wasHistoryDamaged)
+        {
+            var consequence = member.IsAwaitingRepair
+                ? "This member rejects requests until it has copied the history from another member. Check the disk."
+                : "No other voter has a copy. This member stops if a command needs the damaged part. Restore a backup.";
+            metrics.RecordCorruptionRepair();
+            LogHistoryDamaged(options.SelfId, damage, consequence);
+        }
+
+        _wasHistoryDamaged = member.HistoryDamage is not null;
         var status = member.LogBackend.Status;
         var health = member.LogBackend.Health;
         if (health.IsStalled && !_wasStalled)
@@ -85,6 +96,13 @@ internal sealed partial class MemberEventLog(MemberHostOptions options, ILogger 
             + "and leaves the leadership to others. Check the disk."
     )]
     private partial void LogDiskStalled(int member);
+
+    [LoggerMessage(
+        EventId = 29,
+        Level = LogLevel.Error,
+        Message = "Member {Member}: The history is damaged. {Damage} {Consequence}"
+    )]
+    private partial void LogHistoryDamaged(int member, string damage, string consequence);
 
     [LoggerMessage(
         EventId = 28,

@@ -289,8 +289,8 @@ internal sealed class MemberMetrics : IDisposable
         AddGauge("ordo.new_names.suspended", "1 while new sequence names are suspended after a restore.", _ =>
             Features.AreNewNamesSuspended ? 1 : 0
         );
-        AddGauge("ordo.idempotency_keys", "The number of stored idempotency keys.", _ => Features.IdempotencyKeyCount);
-        AddGauge("ordo.register.entries", "The number of entries in all registers.", _ =>
+        AddGauge("ordo.idempotency_keys", "Idempotency keys outside registers.", _ => Features.IdempotencyKeyCount);
+        AddGauge("ordo.register.entries", "Records in all registers. The numbers of one request share a record.", _ =>
             Features.RegisteredNumberCount
         );
         AddGauge("ordo.topics", "The number of topics.", _ => Features.TopicCount);
@@ -327,7 +327,7 @@ internal sealed class MemberMetrics : IDisposable
         );
         AddLabeledGauge(
             "ordo.data.size",
-            "How much of the memory budget each kind of data takes.",
+            "The size of each kind of data. Keys and registers are on disk, and the other kinds are in memory.",
             _ =>
                 Features
                     .Quotas.Where(quota => quota is { User: null, Resource: not null })

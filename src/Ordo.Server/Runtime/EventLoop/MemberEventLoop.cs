@@ -40,7 +40,7 @@ internal sealed class MemberEventLoop(
         .. services.AddedListeners,
         services.WaitingReads,
     ]);
-    private readonly MemberEventLog _eventLog = new(services.Options, services.Logger);
+    private readonly MemberEventLog _eventLog = new(services.Options, services.Metrics, services.Logger);
     private readonly QuotaMonitor _quotaMonitor = new(services.Metrics.Features, services.Logger);
     private Instant _timerDueAt = Instant.DistantFuture;
     private Instant _lastNotIsolatedAt = Instant.DistantFuture;
@@ -63,7 +63,11 @@ internal sealed class MemberEventLoop(
         {
             var time = services.ReadStepTime();
             var nextStepAt = Step(time);
-            _quotaMonitor.UpdateIfDue(member, time.Now);
+            if (!member.IsAwaitingRepair)
+            {
+                _quotaMonitor.UpdateIfDue(member, time.Now);
+            }
+
             services.Metrics.Consumers.UpdateIfDue(member, time);
             ReportToSupervisor();
             var duration = services.Clock.GetInstant() - time.Now;
@@ -127,7 +131,13 @@ internal sealed class MemberEventLoop(
         supervisor.Milestones.OnStepEnded(_progress);
         PublishMetrics(time.Now);
         effects.InvokeCallbacks(member.State, _listeners);
-        services.Reads.RunReads(member.State);
+        if (member.IsAwaitingRepair)
+        {
+            services.Reads.FailAll(Member.HistoryDamagedFailure);
+            _waitingReads.FailAll(Member.HistoryDamagedFailure);
+        }
+
+        services.Reads.RunReads(member.State, effects);
         FailWaitingReadsIfIsolated(time.Now);
         snapshots.ScheduleJobs(effects);
         if (effects.SnapshotCallToSend is { } call)
@@ -206,7 +216,11 @@ internal sealed class MemberEventLoop(
 
     private void PublishMetrics(Instant now)
     {
-        _metrics.Features.RecordSizes(member.State);
+        if (!member.IsAwaitingRepair)
+        {
+            _metrics.Features.RecordSizes(member.State);
+        }
+
         _metrics.SetStatistics(member.Statistics);
         _metrics.RecordBusyRejections(member.BusyRejectionCount - _reportedBusyRejectionCount);
         _reportedBusyRejectionCount = member.BusyRejectionCount;

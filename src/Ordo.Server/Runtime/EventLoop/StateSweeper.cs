@@ -3,7 +3,7 @@ using Ordo.StateMachine;
 namespace Ordo.Server.Runtime;
 
 /// <summary>
-/// Proposes the deletion of empty containers, expired TTL nodes, ended lock reservations and archived register entries.
+/// Proposes the deletion of empty containers, expired TTL nodes, ended lock reservations and expired idempotency keys.
 /// </summary>
 /// <remarks>
 /// The state machine decides what is due, by the cluster time of the command. The time in the state advances only with
@@ -17,12 +17,15 @@ internal static class StateSweeper
     /// <summary>A waiter gets a lock up to this long after its reservation has ended.</summary>
     private static readonly TimeSpan LockSweepInterval = TimeSpan.FromMilliseconds(500);
 
+    private static readonly TimeSpan KeySweepInterval = TimeSpan.FromSeconds(20);
+
     /// <summary>Runs until the member has stopped.</summary>
     public static Task RunAsync(MemberHost host, TimeSpan interval) =>
         Task.WhenAll(
             SweepAsync(host, interval, new SweepTreeCommand(), state => state.Tree.NextSweepAtMs),
             SweepAsync(host, LockSweepInterval, new SweepLocksCommand(), state => state.Locks.NextSweepAtMs),
-            PurgeArchivedEntriesAsync(host, interval)
+            // Every command expires keys, so an idle cluster needs no special one.
+            SweepAsync(host, KeySweepInterval, new SweepLocksCommand(), state => state.NextKeyExpiryAtMs)
         );
 
     /// <param name="getDueAtMs">Returns the cluster time at which the command has work to do, or null.</param>
@@ -52,18 +55,6 @@ internal static class StateSweeper
 
         Task<(long? DueAtMs, long NowMs)> ReadTimesAsync() =>
             ReadOrDefaultAsync(host, state => (getDueAtMs(state), state.ClusterTimeMs));
-    }
-
-    private static async Task PurgeArchivedEntriesAsync(MemberHost host, TimeSpan interval)
-    {
-        while (await DelayUnlessStoppedAsync(host, interval))
-        {
-            var canContinue = true;
-            while (canContinue && await ReadOrDefaultAsync(host, state => state.Registers.HasEntriesToPurge))
-            {
-                canContinue = await TrySubmitAsync(host, new PurgeArchivedEntriesCommand());
-            }
-        }
     }
 
     private static async Task<bool> DelayUnlessStoppedAsync(MemberHost host, TimeSpan delay) =>

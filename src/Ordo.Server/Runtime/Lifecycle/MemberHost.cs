@@ -97,6 +97,9 @@ internal sealed class MemberHost : IAsyncDisposable
 
     public PeerHost Peers => _supervisor.Peers;
 
+    /// <inheritdoc cref="MemberRun.Backups"/>
+    public BackupSource? Backups => _supervisor.Backups;
+
     public MembershipRequests Membership => Peers.Membership;
 
     public LeaseCountdown LeaseCountdown { get; }

@@ -78,7 +78,7 @@ internal sealed record MemberHostOptions : MemberSettings
         };
     }
 
-    public MemberOptions CreateMemberOptions(DirectoryIdentity identity) =>
+    public MemberOptions CreateMemberOptions(DirectoryIdentity identity, long volumeBytes) =>
         new()
         {
             LogBackend = LogBackend.Factory,
@@ -86,6 +86,7 @@ internal sealed record MemberHostOptions : MemberSettings
             SnapshotIntervalBytes = SnapshotIntervalBytes,
             MaxPendingCommands = MaxPendingRequests,
             MaxWaitingBytes = EffectiveMemoryBytes / 4,
+            MaxDiskBudgetBytes = DiskBytes > 0 ? DiskBytes : DiskBudget.FromVolumeSize(volumeBytes),
             MaxBudgetBytes = MaxBudgetBytes,
             SupportsPeerTls = CertificateProvider is not null,
             InitialConfiguration = identity.Configuration!,

@@ -18,6 +18,9 @@ internal sealed class MemberRun(MemberSupervisor supervisor, MemberServices serv
 
     public MemberInbox Inbox { get; } = new();
 
+    /// <summary>Provides backups. It is set before the event loop starts.</summary>
+    public BackupSource? Backups { get; private set; }
+
     /// <summary>The failure that is returned for requests that are still queued when the member stops.</summary>
     private Failure Rejection =>
         new(FailureKind.Unavailable, supervisor.Lifecycle.Status.Rejection ?? Member.StoppingMessage);
@@ -63,16 +66,17 @@ internal sealed class MemberRun(MemberSupervisor supervisor, MemberServices serv
             supervisor.Fail
         );
         var member = new Member(
-            options.CreateMemberOptions(identity),
+            options.CreateMemberOptions(identity, services.Directory.Disk.TotalBytes),
             storage.RecoveredState,
             (ulong)Random.Shared.NextInt64(),
             services.ReadStepTime()
         );
+        Backups = new BackupSource(storage.Snapshots, Inbox);
         var snapshots = new SnapshotJobRunner(
             storage,
             storageThread.EnqueueLogCompaction,
             services.Metrics,
-            Inbox.Post,
+            Backups.ReportJobResult,
             supervisor.Fail,
             services.Logger,
             _stopSource.Token

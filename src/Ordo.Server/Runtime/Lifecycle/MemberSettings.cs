@@ -42,9 +42,9 @@ public record MemberSettings
     public string ClusterName { get; set; } = "";
 
     /// <summary>
-    /// The minimum growth of the log between two snapshots, in bytes (<c>storage:snapshotIntervalBytes</c>).
+    /// How many bytes of log entries, or of history in memory, cause a snapshot (<c>storage:snapshotIntervalBytes</c>).
     /// </summary>
-    /// <remarks>64 KiB to 1 GiB. Default 16 MiB.</remarks>
+    /// <remarks>64 KiB to 1 GiB. Default 16 MiB. A large working state lengthens the interval.</remarks>
     [Setting("storage:snapshotIntervalBytes"), Range(64L << 10, 1L << 30, ErrorMessage = "{1} to {2} bytes")]
     public long SnapshotIntervalBytes { get; set; } = 16 * 1024 * 1024;
 
@@ -56,7 +56,7 @@ public record MemberSettings
     /// <summary>
     /// How often the cluster deletes empty container nodes and expired TTL nodes (<c>tree:sweepInterval</c>).
     /// </summary>
-    /// <remarks>100 ms to 60 s. Default 2 s. The same sweep frees the memory of large archives.</remarks>
+    /// <remarks>100 ms to 60 s. Default 2 s.</remarks>
     [Setting("tree:sweepInterval"), Duration("100ms", "1m")]
     public TimeSpan TreeSweepInterval { get; set; } = TimeSpan.FromSeconds(2);
 
@@ -72,6 +72,14 @@ public record MemberSettings
 
     /// <summary>The value of <see cref="MemoryBytes"/>, or the heap limit of the process if that value is 0.</summary>
     public long EffectiveMemoryBytes => MemoryBytes > 0 ? MemoryBytes : GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+
+    /// <summary>
+    /// The disk budget for registers and idempotency keys, in bytes (<c>quotas:diskBytes</c>). The default, 0, means a
+    /// quarter of the volume that holds the data directory.
+    /// </summary>
+    /// <remarks>The cluster uses the smallest value of any voter. Set it if the member shares its volume.</remarks>
+    [Setting("quotas:diskBytes"), Range(0, 1L << 50, ErrorMessage = "{1} to {2} bytes")]
+    public long DiskBytes { get; set; }
 
     /// <summary>
     /// The maximum number of one user's commands that wait for a result (<c>requests:maxPending</c>).

@@ -50,6 +50,9 @@ internal sealed class MemberSupervisor : IAsyncDisposable
     /// <summary>The inbox of the current <see cref="MemberRun"/>, or null if the storage is not open.</summary>
     public MemberInbox? Inbox => _run?.Inbox;
 
+    /// <inheritdoc cref="MemberRun.Backups"/>
+    public BackupSource? Backups => _run?.Backups;
+
     /// <summary>
     /// The member's status at the time of its last role change, or null while the member is not running.
     /// </summary>

@@ -12,8 +12,17 @@ internal static class DataDirectories
     /// <summary>The production sources of GUIDs, random numbers and the current time.</summary>
 #pragma warning disable RS0030 // Commands such as restore have no member, so they use the system clock.
     public static MemberEnvironment SystemEnvironment { get; } =
-        new(Guid.NewGuid, () => (ulong)Random.Shared.NextInt64(), TimeProvider.System.GetUtcNow);
+        new(Guid.NewGuid, () => (ulong)Random.Shared.NextInt64(), TimeProvider.System.GetUtcNow)
+        {
+            OpenHistoryStore = OpenHistoryStore,
+        };
 #pragma warning restore RS0030
+
+    /// <summary>Opens the history with RocksDB, unless the disk is simulated.</summary>
+    public static IHistoryStore OpenHistoryStore(SnapshotStore snapshots, IReadOnlyList<SnapshotFile> files) =>
+        snapshots.Disk is PosixDisk disk
+            ? new RocksDbHistoryStore(disk, snapshots, files)
+            : SimpleHistoryStore.Open(snapshots, files);
 
     /// <summary>Locks and opens the directory of a member. Creates the directory if it does not exist.</summary>
     public static MemberDirectory Open(string path, MemberId member) =>
@@ -63,10 +72,14 @@ internal static class DataDirectories
     /// </summary>
     /// <remarks>
     /// Entries that are not known to be committed are included, because a quorum may have acknowledged them. The
-    /// directory is not changed, so it may be read-only.
+    /// directory is not changed, so it may be read-only. Its history is copied to the target.
     /// </remarks>
     /// <exception cref="MemberInvariantException">The directory holds no member, or its log is missing.</exception>
-    public static (ClusterConfiguration Cluster, OrdoState State) RecoverStateIncludingUncommitted(string path)
+    public static (ClusterConfiguration Cluster, OrdoState State) RecoverStateIncludingUncommitted(
+        string path,
+        SnapshotImport target,
+        Action<long>? onProgress = null
+    )
     {
         var disk = new PosixDisk(path);
 
@@ -89,11 +102,14 @@ internal static class DataDirectories
         }
 
         var clusterId = identity.Configuration!.ClusterId;
-        var (state, entries) = MemberStorage.Read(
+        var (state, entries, snapshots) = MemberStorage.Read(
             disk,
             new StorageIdentity(clusterId, identity.Member),
             identity.Configuration.AdminTokenHash
         );
+        var historyFiles = snapshots.Latest?.HistoryFiles ?? [];
+        target.CopyFiles(historyFiles, snapshots.Read, onProgress);
+        target.AttachHistory(state, historyFiles);
         foreach (var entry in entries.Span)
         {
             if (entry.Kind == EntryKind.Command)

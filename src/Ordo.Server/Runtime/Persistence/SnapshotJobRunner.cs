@@ -78,7 +78,10 @@ internal sealed partial class SnapshotJobRunner(
                 metrics.RecordCorruptionRepair();
                 LogCorruption(corruption.Summary);
                 break;
-            case SnapshotSavedInput or SnapshotDiscardedInput { IsDiskFull: true }:
+            case SnapshotDiscardedInput { Damage: { } unreadable }:
+                LogUnreadableSnapshot(unreadable);
+                break;
+            case SnapshotSavedInput { IsHistoryDamaged: false } or SnapshotDiscardedInput { IsDiskFull: true }:
                 metrics.RecordSnapshotDiskFull();
                 SetDiskFull(isFull: true);
                 break;
@@ -135,6 +138,14 @@ internal sealed partial class SnapshotJobRunner(
             + "network speed. On etcd, also raise etcd:maxBytes."
     )]
     private partial void LogTransferRestarted();
+
+    [LoggerMessage(
+        EventId = 89,
+        Level = LogLevel.Warning,
+        Message = "Cannot open the received snapshot. {Detail} The transfer starts again. If this repeats, check the "
+            + "disks of this member and of the sender."
+    )]
+    private partial void LogUnreadableSnapshot(string detail);
 
     [LoggerMessage(
         EventId = 24,

@@ -9,9 +9,9 @@ namespace Ordo.Server.Runtime;
 internal static class QuotaAdvice
 {
     /// <summary>Returns the message of a rejection.</summary>
-    public static string FormatRejection(ExceededQuota exceeded, BudgetLimit? budget = null)
+    public static string FormatRejection(ExceededQuota exceeded, BudgetLimits? budgets = null)
     {
-        var (resource, scope, largest) = exceeded;
+        var (resource, scope, largest, kind) = exceeded;
         var owner = scope == QuotaScope.User ? "This user's" : "The caller's share of the cluster's";
         if (resource == QuotaResource.Responses)
         {
@@ -25,19 +25,14 @@ internal static class QuotaAdvice
             return $"{owner} quota for {Describe(resource)} has reached its maximum count. {GetRemedy(resource)}";
         }
 
-        if (resource == QuotaResource.VoidReserve)
-        {
-            return $"{owner} quota 'void-reserve' has no space for this void. {GetRemedy(resource)}";
-        }
-
-        var name = MemoryBudget.HasLowPriority(resource) ? "low-priority-memory" : "memory";
+        var name = MemoryBudget.HasLowPriority(resource) ? $"low-priority-{GetName(kind)}" : GetName(kind);
         return $"{owner} quota '{name}' has no space for more {Describe(resource)}. "
-            + $"The largest kind of data is {Describe(largest.Value)}. {GetRemedy(largest.Value)}"
-            + DescribeBudget(scope, budget);
+            + $"The largest kind of data is {Describe(largest.Value)}. {GetRemedy(kind, largest.Value)}"
+            + DescribeBudget(kind, scope, budgets);
     }
 
     /// <summary>Returns the warning about a quota that is full or almost full.</summary>
-    public static string FormatWarning(QuotaStatus quota, BudgetLimit? budget = null)
+    public static string FormatWarning(QuotaStatus quota, BudgetLimits? budgets = null)
     {
         var owner = quota.User is null ? "the cluster" : $"user '{quota.User}'";
         var usage =
@@ -47,18 +42,19 @@ internal static class QuotaAdvice
         var level = quota.IsFull ? "full" : $"{Math.Floor(quota.UsedPercent)}% used";
         return $"The quota '{quota.Name}' of {owner} is {level} ({usage}){DescribeLargestOwner(quota)}. "
             + $"{DescribeConsequence(quota)} {GetAdvice(quota)}"
-            + (quota.LargestResource is null ? "" : DescribeBudget(quota.Scope, budget));
+            + (quota.LargestResource is null ? "" : DescribeBudget(quota.Budget, quota.Scope, budgets));
     }
 
-    private static string DescribeBudget(QuotaScope scope, BudgetLimit? budget)
+    private static string DescribeBudget(BudgetKind kind, QuotaScope scope, BudgetLimits? budgets)
     {
+        var budget = kind == BudgetKind.Disk ? budgets?.Disk : budgets?.Memory;
         if (scope == QuotaScope.User || budget is not { Members: [_, ..] members })
         {
             return "";
         }
 
         var subject = members is [var only] ? $"Member {only} limits" : $"Members {string.Join(", ", members)} limit";
-        return $" {subject} the memory budget to {ToMebibytes(budget.Bytes):N0} MiB.";
+        return $" {subject} the {GetName(kind)} budget to {ToMebibytes(budget.Bytes):N0} MiB.";
     }
 
     private static string DescribeConsequence(QuotaStatus quota) =>
@@ -72,9 +68,12 @@ internal static class QuotaAdvice
         };
 
     private static string DescribeRequests(QuotaStatus quota) =>
-        quota.Kind == QuotaKind.LowPriorityMemory
-            ? "add to topics, the tree or the keys of plain sequences"
-            : "need more";
+        quota.Kind switch
+        {
+            QuotaKind.LowPriorityMemory => "add to topics, the tree or the keys of plain sequences",
+            QuotaKind.LowPriorityDisk => "add keys to plain sequences or topics",
+            _ => "need more",
+        };
 
     private static string DescribeLargestOwner(QuotaStatus quota) =>
         quota switch
@@ -87,21 +86,26 @@ internal static class QuotaAdvice
     private static string GetAdvice(QuotaStatus quota) =>
         quota switch
         {
-            { LargestResource: { } largest } => GetRemedy(largest),
+            { LargestResource: { } largest } => GetRemedy(quota.Budget, largest),
             { Kind: QuotaKind.Users } => "Delete unused users with 'ordo user delete NAME'.",
             { Kind: QuotaKind.Series } => "Create another sequence for further series.",
             { Resource: { } resource } => GetRemedy(resource),
             _ => throw new UnreachableException(),
         };
 
+    /// <remarks>Expiring keys is the quickest way to free disk space, even if registers take more of it.</remarks>
+    private static string GetRemedy(BudgetKind kind, QuotaResource largest) =>
+        kind == BudgetKind.Disk
+            ? "Expire keys with 'ordo seq expire-keys NAME' or 'ordo topic expire-keys NAME', raise quotas:diskBytes, "
+                + "or delete old periods with 'ordo seq trim NAME --through PERIOD'."
+            : GetRemedy(largest);
+
     private static string GetRemedy(QuotaResource resource) =>
         resource switch
         {
             QuotaResource.Sequences => "Delete unused sequences with 'ordo seq delete NAME'.",
-            QuotaResource.Keys or QuotaResource.ArchivedKeys =>
-                "Wait for keys to expire, and let new ones expire sooner with 'ordo seq update --key-retention'.",
-            QuotaResource.Registers => "Archive numbers with 'ordo seq archive'.",
-            QuotaResource.VoidReserve => "Archive the periods that have void numbers with 'ordo seq archive'.",
+            QuotaResource.Keys => "Expire keys with 'ordo seq expire-keys NAME' or 'ordo topic expire-keys NAME'.",
+            QuotaResource.Registers => "Add memory, or delete old periods with 'ordo seq trim NAME --through PERIOD'.",
             QuotaResource.Sessions => "Reuse clients instead of creating new ones.",
             QuotaResource.Responses => "Confirm the received responses, in HTTP with the Ordo-Lowest-Pending header.",
             QuotaResource.Topics => "Delete unused topics with 'ordo topic delete NAME'.",
@@ -119,8 +123,6 @@ internal static class QuotaAdvice
             QuotaResource.Sequences => "sequences",
             QuotaResource.Keys => "idempotency keys",
             QuotaResource.Registers => "document numbers",
-            QuotaResource.ArchivedKeys => "idempotency keys of archived numbers",
-            QuotaResource.VoidReserve => "voids",
             QuotaResource.Sessions => "client sessions",
             QuotaResource.Responses => "stored responses",
             QuotaResource.Topics => "topics",
@@ -132,8 +134,12 @@ internal static class QuotaAdvice
             _ => throw new UnreachableException(),
         };
 
+    private static string GetName(BudgetKind kind) => kind == BudgetKind.Disk ? "disk" : "memory";
+
     private static double ToMebibytes(long bytes) => bytes / 1024.0 / 1024;
 }
 
-/// <summary>The memory budget, and the members that keep it from rising.</summary>
+/// <summary>A budget, and the members that keep it from rising.</summary>
 internal sealed record BudgetLimit(long Bytes, IReadOnlyList<MemberId> Members);
+
+internal sealed record BudgetLimits(BudgetLimit Memory, BudgetLimit Disk);

@@ -35,7 +35,7 @@ internal static class QuotaList
         var ofUsers = users
             .Append(null)
             .Select(user => ListOwnerQuotas(quotas, user, user?.Name ?? NoUser).ToList())
-            .Append([CreateDeletedUsersQuota(quotas, users)])
+            .Append([CreateDeletedUsersQuota(quotas.Memory, users), CreateDeletedUsersQuota(quotas.Disk, users)])
             .OrderByDescending(ofUser => ofUser.Max(quota => quota.Bytes))
             .SelectMany(ofUser => ofUser)
             .Where(quota => quota.Count > 0 || quota.Bytes > 0)
@@ -54,25 +54,23 @@ internal static class QuotaList
     /// <summary>Lists the totals of a cluster with users. They include the data of deleted users.</summary>
     private static IEnumerable<QuotaStatus> ListClusterQuotas(IQuotasView quotas, List<QuotaStatus> ofUsers)
     {
-        yield return new QuotaStatus(
-            User: null,
-            QuotaKind.Memory,
-            0,
-            0,
-            quotas.TotalUsedBytes,
-            AsLimit(quotas.BudgetBytes)
-        )
+        foreach (var budget in new[] { quotas.Memory, quotas.Disk })
         {
-            LargestResource = Resources.MaxBy(resource => quotas.GetUsage(resource).MemoryBytes),
-            LargestOwner = ofUsers.FirstOrDefault()?.User,
-            IsSharedByUsers = true,
-        };
+            var kind = GetKind(budget);
+            yield return new QuotaStatus(User: null, kind, 0, 0, budget.UsedBytes, AsLimit(budget.Bytes))
+            {
+                LargestResource = Resources.MaxBy(resource => quotas.GetUsage(resource).GetBytes(budget.Kind)),
+                LargestOwner = ofUsers.Where(quota => quota.Kind == kind).MaxBy(quota => quota.Bytes)?.User,
+                IsSharedByUsers = true,
+            };
+        }
 
-        foreach (var resource in Resources.Where(resource => IsListed(resource, quotas.GetUsage(resource))))
+        foreach (var resource in Resources)
         {
             var used = quotas.GetUsage(resource);
             var maxCount = AsLimit(quotas.GetMaxCount(resource));
-            yield return new QuotaStatus(User: null, Kinds[resource], used.RecordCount, maxCount, used.MemoryBytes, 0)
+            var bytes = used.GetBytes(QuotaStatus.GetBudget(Kinds[resource]));
+            yield return new QuotaStatus(User: null, Kinds[resource], used.RecordCount, maxCount, bytes, 0)
             {
                 Resource = resource,
                 LargestOwner = ofUsers.Where(quota => quota.Resource == resource).MaxBy(quota => quota.Count)?.User,
@@ -81,39 +79,41 @@ internal static class QuotaList
         }
     }
 
-    private static IEnumerable<QuotaStatus> ListOwnerQuotas(IQuotasView quotas, AccessUser? user, string? name)
+    private static IEnumerable<QuotaStatus> ListOwnerQuotas(IQuotasView quotas, AccessUser? user, string? name) =>
+        ListBudgetQuotas(quotas, quotas.Memory, user, name)
+            .Concat(ListBudgetQuotas(quotas, quotas.Disk, user, name))
+            .Concat(
+                Resources
+                    .Where(resource => name is null || quotas.GetUsage(resource, user) != default)
+                    .Select(resource => CreateResourceQuota(quotas, resource, user, name))
+            );
+
+    private static IEnumerable<QuotaStatus> ListBudgetQuotas(
+        IQuotasView quotas,
+        IBudgetView budget,
+        AccessUser? user,
+        string? name
+    )
     {
-        var maxBytes = quotas.GetMaxBytes(QuotaResource.Registers, user);
-        var memory = new QuotaStatus(name, QuotaKind.Memory, 0, 0, quotas.GetUsedBytes(user), AsLimit(maxBytes))
+        yield return CreateQuota(GetKind(budget), QuotaResource.Registers);
+        if (Resources.Any(resource => MemoryBudget.HasLowPriority(resource) && GetBytes(resource) > 0))
         {
-            UserId = user?.Id ?? 0,
-            LargestResource = Resources.MaxBy(resource => quotas.GetUsage(resource, user).MemoryBytes),
-            Scope = GetScope(user, owner => quotas.GetMaxBytes(QuotaResource.Registers, owner)),
-        };
-        yield return memory;
+            var isDisk = budget.Kind == BudgetKind.Disk;
+            yield return CreateQuota(
+                isDisk ? QuotaKind.LowPriorityDisk : QuotaKind.LowPriorityMemory,
+                QuotaResource.Keys
+            );
+        }
 
-        if (
-            Resources.Any(resource =>
-                MemoryBudget.HasLowPriority(resource) && quotas.GetUsage(resource, user) != default
-            )
-        )
-        {
-            yield return memory with
+        long GetBytes(QuotaResource resource) => quotas.GetUsage(resource, user).GetBytes(budget.Kind);
+
+        QuotaStatus CreateQuota(QuotaKind kind, QuotaResource limited) =>
+            new(name, kind, 0, 0, budget.GetUsedBytes(user), AsLimit(budget.GetMaxBytes(limited, user)))
             {
-                Kind = QuotaKind.LowPriorityMemory,
-                MaxBytes = AsLimit(quotas.GetMaxBytes(QuotaResource.Messages, user)),
-                Scope = GetScope(user, owner => quotas.GetMaxBytes(QuotaResource.Messages, owner)),
+                UserId = user?.Id ?? 0,
+                LargestResource = Resources.MaxBy(GetBytes),
+                Scope = GetScope(user, owner => budget.GetMaxBytes(limited, owner)),
             };
-        }
-
-        foreach (var resource in Resources)
-        {
-            var used = quotas.GetUsage(resource, user);
-            if (name is null ? IsListed(resource, used) : used != default)
-            {
-                yield return CreateResourceQuota(quotas, resource, user, name);
-            }
-        }
     }
 
     private static QuotaStatus CreateResourceQuota(
@@ -125,14 +125,12 @@ internal static class QuotaList
     {
         var used = quotas.GetUsage(resource, user);
         var maxCount = AsLimit(quotas.GetMaxCount(resource, user));
-        var maxBytes = resource == QuotaResource.VoidReserve ? AsLimit(quotas.GetMaxBytes(resource, user)) : 0;
-        return new QuotaStatus(name, Kinds[resource], used.RecordCount, maxCount, used.MemoryBytes, maxBytes)
+        var bytes = used.GetBytes(QuotaStatus.GetBudget(Kinds[resource]));
+        return new QuotaStatus(name, Kinds[resource], used.RecordCount, maxCount, bytes, 0)
         {
             UserId = user?.Id ?? 0,
             Resource = resource,
-            Scope = GetScope(user, owner =>
-                maxBytes > 0 ? quotas.GetMaxBytes(resource, owner) : quotas.GetMaxCount(resource, owner)
-            ),
+            Scope = GetScope(user, owner => quotas.GetMaxCount(resource, owner)),
         };
     }
 
@@ -149,14 +147,14 @@ internal static class QuotaList
     }
 
     /// <summary>The data of a deleted user remains, so it must be visible as the cause of a full cluster.</summary>
-    private static QuotaStatus CreateDeletedUsersQuota(IQuotasView quotas, IEnumerable<AccessUser> users)
+    private static QuotaStatus CreateDeletedUsersQuota(IBudgetView budget, IEnumerable<AccessUser> users)
     {
-        var bytes = quotas.TotalUsedBytes - users.Append(null).Sum(quotas.GetUsedBytes);
-        return new QuotaStatus(DeletedUsers, QuotaKind.Memory, Count: 0, MaxCount: 0, bytes, MaxBytes: 0);
+        var bytes = budget.UsedBytes - users.Append(null).Sum(budget.GetUsedBytes);
+        return new QuotaStatus(DeletedUsers, GetKind(budget), Count: 0, MaxCount: 0, bytes, MaxBytes: 0);
     }
 
-    private static bool IsListed(QuotaResource resource, QuotaUsage used) =>
-        resource != QuotaResource.VoidReserve || used != default;
+    private static QuotaKind GetKind(IBudgetView budget) =>
+        budget.Kind == BudgetKind.Disk ? QuotaKind.Disk : QuotaKind.Memory;
 
     /// <summary>A limit is the user's own if it would be higher without the percentage that an admin has set.</summary>
     private static QuotaScope GetScope(AccessUser? user, Func<AccessUser, long?> getLimit) =>

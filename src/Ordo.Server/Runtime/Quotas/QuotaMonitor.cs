@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Ordo.Primitives;
 using Ordo.Replication;
+using Ordo.StateMachine;
 
 namespace Ordo.Server.Runtime;
 
@@ -26,7 +27,8 @@ internal sealed partial class QuotaMonitor(FeatureMetrics metrics, ILogger log)
         }
 
         _updatedAt = now;
-        metrics.Budget = new BudgetLimit(member.State.Quotas.BudgetBytes, [.. member.GetMembersThatLimitBudget()]);
+        var quotas = member.State.Quotas;
+        metrics.Budgets = new BudgetLimits(GetLimit(member, quotas.Memory), GetLimit(member, quotas.Disk));
         metrics.Quotas = QuotaList.Create(member.State);
 
         // The usage is outdated while the member is replaying its log.
@@ -48,10 +50,13 @@ internal sealed partial class QuotaMonitor(FeatureMetrics metrics, ILogger log)
             if (!isRepeated && !isOverLimit)
             {
                 _recentWarnings.Add((quota.User, quota.Name, quota.IsFull, now));
-                LogQuotaAlmostUsed(QuotaAdvice.FormatWarning(quota, metrics.Budget));
+                LogQuotaAlmostUsed(QuotaAdvice.FormatWarning(quota, metrics.Budgets));
             }
         }
     }
+
+    private static BudgetLimit GetLimit(Member member, IBudgetView budget) =>
+        new(budget.Bytes, [.. member.GetMembersThatLimitBudget(budget.Kind)]);
 
     [LoggerMessage(EventId = 16, Level = LogLevel.Warning, Message = "{Warning} See 'ordo cluster quotas'.")]
     private partial void LogQuotaAlmostUsed(string warning);

@@ -23,7 +23,7 @@ internal sealed record QuotaStatus(string? User, QuotaKind Kind, long Count, lon
     /// <summary>The kind of data that this quota counts, or null if it is not about one kind.</summary>
     public QuotaResource? Resource { get; init; }
 
-    /// <summary>For a memory quota, the kind of data that takes the most of it.</summary>
+    /// <summary>For a memory or disk quota, the kind of data that takes the most of it.</summary>
     public QuotaResource? LargestResource { get; init; }
 
     /// <summary>For a quota of the cluster, the user or the sequence that uses the most of it.</summary>
@@ -34,6 +34,9 @@ internal sealed record QuotaStatus(string? User, QuotaKind Kind, long Count, lon
 
     /// <summary>Whether an admin has set the limit for the user, or the limit follows from the cluster's.</summary>
     public QuotaScope Scope { get; init; } = QuotaScope.Cluster;
+
+    /// <summary>The budget against which <see cref="Bytes"/> counts.</summary>
+    public BudgetKind Budget => GetBudget(Kind);
 
     public bool HasLimit => MaxCount > 0 || MaxBytes > 0;
 
@@ -47,6 +50,12 @@ internal sealed record QuotaStatus(string? User, QuotaKind Kind, long Count, lon
 
     private bool HasNoFreeBytes =>
         MaxBytes > 0 && (GetPercent(Bytes, MaxBytes) >= FullPercent || MaxBytes - Bytes < MinFreeBytes);
+
+    /// <remarks>Keys and registers also take a little memory, which only the memory quotas include.</remarks>
+    public static BudgetKind GetBudget(QuotaKind kind) =>
+        kind is QuotaKind.Disk or QuotaKind.LowPriorityDisk or QuotaKind.Keys or QuotaKind.Registers
+            ? BudgetKind.Disk
+            : BudgetKind.Memory;
 
     private static double GetPercent(long used, long max) => max == 0 ? 0 : Math.Round(100.0 * used / max, 4);
 }

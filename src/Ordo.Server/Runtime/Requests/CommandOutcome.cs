@@ -35,7 +35,7 @@ internal sealed class ReadCompletionSource<T>(Func<IStateView, T> read)
             TrySetResult(new ReadOutcome<T>(read(state), null));
         }
 #pragma warning disable CA1031 // Pass any exception to the caller, so that the event loop keeps running.
-        catch (Exception failure)
+        catch (Exception failure) when (failure is not HistoryReadException)
 #pragma warning restore CA1031
         {
             TrySetException(failure);

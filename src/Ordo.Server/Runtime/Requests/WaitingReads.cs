@@ -55,7 +55,14 @@ internal sealed class WaitingReads : IStateListener
 
         foreach (var read in CollectionsMarshal.AsSpan(affected))
         {
-            read.Callback.OnReadReady(state);
+            try
+            {
+                read.Callback.OnReadReady(state);
+            }
+            catch (HistoryReadException)
+            {
+                read.OnFailed(Member.HistoryDamagedFailure); // A retry or the scrub starts the repair.
+            }
         }
     }
 
@@ -146,7 +153,7 @@ internal sealed class WaitingReadCompletionSource<T> : TaskCompletionSource<Read
             }
         }
 #pragma warning disable CA1031 // Pass any exception to the caller, so that the event loop keeps running.
-        catch (Exception failure)
+        catch (Exception failure) when (failure is not HistoryReadException)
 #pragma warning restore CA1031
         {
             TrySetException(failure);

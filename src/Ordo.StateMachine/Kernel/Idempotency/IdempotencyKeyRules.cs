@@ -1,5 +1,4 @@
 using System;
-using System.Text;
 
 namespace Ordo.StateMachine;
 
@@ -21,12 +20,6 @@ public static class IdempotencyKeyRules
 
     public const long MaxRetentionMs = 30 * DayMs;
 
-    /// <summary>Marks a key that a program generates only for its own immediate retries.</summary>
-    public const string ShortLivedPrefix = "ordo-retry-";
-
-    /// <summary>The longest time for which a key with the <see cref="ShortLivedPrefix"/> is kept.</summary>
-    public const long ShortLivedRetentionMs = 60 * 60 * 1000;
-
     private const long DayMs = 24L * 60 * 60 * 1000;
 
     private const char MinVisibleChar = '!';
@@ -42,14 +35,6 @@ public static class IdempotencyKeyRules
         milliseconds is >= MinRetentionMs and <= MaxRetentionMs
             ? null
             : "The retention of idempotency keys must be 1000 to 2592000000 milliseconds (1 second to 30 days).";
-
-    /// <summary>Returns how long a key is kept, given the retention of its sequence or topic.</summary>
-    internal static long GetRetentionMs(ReadOnlySpan<byte> key, long configuredMs)
-    {
-        var isShortLived =
-            key.Length >= ShortLivedPrefix.Length && Ascii.Equals(key[..ShortLivedPrefix.Length], ShortLivedPrefix);
-        return isShortLived ? Math.Min(configuredMs, ShortLivedRetentionMs) : configuredMs;
-    }
 
     internal static bool IsValid(ReadOnlySpan<byte> key) =>
         key.Length is > 0 and <= MaxLength && !key.ContainsAnyExceptInRange((byte)MinVisibleChar, (byte)MaxVisibleChar);

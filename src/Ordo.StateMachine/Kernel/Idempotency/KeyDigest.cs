@@ -6,7 +6,7 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>What a key table keeps of an idempotency key. Its size does not depend on the length of the key.</summary>
+/// <summary>What an index keeps of an idempotency key. Its size does not depend on the length of the key.</summary>
 /// <param name="Value">
 /// The first 128 bits of the key's SHA-256 hash. Among a billion keys, the probability that any two collide is about
 /// 10⁻²¹. A client cannot construct a key that collides with a key of another client.

@@ -5,7 +5,7 @@ namespace Ordo.StateMachine;
 /// <summary>The payload of <see cref="CommandStatus.IdempotencyKeyReused"/>.</summary>
 /// <param name="ExpiresAtMs">
 /// The cluster time at which the key's retention ends, in Unix milliseconds. The key of a document number stays in use
-/// beyond that time, until its register entry is archived.
+/// beyond that time, until its register entry is trimmed.
 /// </param>
 /// <param name="Number">The first document number that the key received, or empty if it received none.</param>
 public sealed record ReusedIdempotencyKey(long ExpiresAtMs, string Number = "") : ResultPayload

@@ -106,6 +106,7 @@ internal sealed record ModuleServices(
     RecordTracker Tracker,
     StateLimits Limits,
     QuotaTable Quotas,
+    HistoryModule History,
     IdempotencyKeyStore IdempotencyKeys,
     AccessTable Access
 )

@@ -16,15 +16,19 @@ public enum QuotaScope
 /// <summary>The payload of <see cref="CommandStatus.QuotaExceeded"/>.</summary>
 /// <param name="Resource">The kind of data that the command would have added.</param>
 /// <param name="LargestResource">
-/// The kind of data that takes the most memory in the scope. Null if the command has exceeded the maximum number of
-/// records instead of the memory.
+/// The kind of data that takes the most of the budget in the scope. Null if the command has exceeded the maximum
+/// number of records instead of a budget.
 /// </param>
-public sealed record ExceededQuota(QuotaResource Resource, QuotaScope Scope, QuotaResource? LargestResource = null)
-    : ResultPayload
+public sealed record ExceededQuota(
+    QuotaResource Resource,
+    QuotaScope Scope,
+    QuotaResource? LargestResource = null,
+    BudgetKind Budget = BudgetKind.Memory
+) : ResultPayload
 {
     internal static ResultDefinition Definition { get; } = new(kind: 1, Read);
 
-    /// <summary>Whether the limit is the number of records, and not the memory.</summary>
+    /// <summary>Whether the limit is the number of records, and not a budget.</summary>
     internal bool IsMaxCount => LargestResource is null;
 
     /// <summary>
@@ -44,6 +48,8 @@ public sealed record ExceededQuota(QuotaResource Resource, QuotaScope Scope, Quo
         {
             writer.WriteByte((byte)largest);
         }
+
+        writer.WriteByte((byte)Budget);
     }
 
     private static ExceededQuota Read(ref ByteReader reader)
@@ -51,11 +57,13 @@ public sealed record ExceededQuota(QuotaResource Resource, QuotaScope Scope, Quo
         var quota = new ExceededQuota(
             (QuotaResource)reader.ReadByte(),
             (QuotaScope)reader.ReadByte(),
-            reader.ReadBool() ? (QuotaResource)reader.ReadByte() : null
+            reader.ReadBool() ? (QuotaResource)reader.ReadByte() : null,
+            (BudgetKind)reader.ReadByte()
         );
         if (
             !Enum.IsDefined(quota.Resource)
             || !Enum.IsDefined(quota.Scope)
+            || !Enum.IsDefined(quota.Budget)
             || !Enum.IsDefined(quota.LargestResource ?? quota.Resource)
         )
         {

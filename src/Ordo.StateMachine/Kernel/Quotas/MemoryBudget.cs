@@ -4,7 +4,7 @@ using System.Runtime.CompilerServices;
 
 namespace Ordo.StateMachine;
 
-/// <summary>Which requests are rejected first when memory runs out.</summary>
+/// <summary>Which requests are rejected first when a budget runs out.</summary>
 internal enum QuotaPriority
 {
     /// <summary>Topics, the tree and the idempotency keys of plain sequences.</summary>
@@ -16,8 +16,8 @@ internal enum QuotaPriority
     /// <summary>Document numbers, sequences, leases and locks.</summary>
     Normal,
 
-    /// <summary>What a client needs to send any command, including one that frees memory.</summary>
-    Session,
+    /// <summary>Sessions, which a client needs even to free space, and voids, which explain unused numbers.</summary>
+    Essential,
 }
 
 /// <summary>How much memory the replicated state may use, and how much of that one user may take.</summary>
@@ -29,6 +29,7 @@ internal enum QuotaPriority
 /// Networking, 1998.</para>
 /// <para>The threshold applies to what a user has taken from the reserve, and not to all of the user's data. Otherwise,
 /// a user who fills the cluster would push every larger user above the threshold.</para>
+/// <para>The <see cref="DiskBudget"/> is shared by the same rules.</para>
 /// </remarks>
 public static class MemoryBudget
 {
@@ -64,12 +65,9 @@ public static class MemoryBudget
     /// others can always join. The last percent is ignored, because equal machines report slightly different sizes.
     /// </remarks>
     public static long GetRequiredBytes(IQuotasView quotas) =>
-        Math.Min(quotas.TotalUsedBytes * 100 / UnreservedPercent, quotas.BudgetBytes * 99 / 100);
+        Math.Min(quotas.Memory.UsedBytes * 100 / UnreservedPercent, quotas.Memory.Bytes * 99 / 100);
 
     public static bool IsValid(long budgetBytes) => budgetBytes is >= 0 and <= MaxBytes;
-
-    /// <summary>Returns the size of <see cref="QuotaResource.VoidReserve"/>, which is outside the budget.</summary>
-    internal static long GetVoidReserveBytes(long budgetBytes) => budgetBytes / 32;
 
     /// <summary>Returns the part of the budget that lies below the reserve.</summary>
     internal static long GetUnreservedBytes(long budgetBytes) => budgetBytes * UnreservedPercent / 100;
@@ -82,7 +80,7 @@ public static class MemoryBudget
             QuotaPriority.Low => availableBytes / 3,
             QuotaPriority.Checkpoint => availableBytes * 2 / 3,
             QuotaPriority.Normal => availableBytes * 5 / 6,
-            QuotaPriority.Session => availableBytes * 11 / 12,
+            QuotaPriority.Essential => availableBytes * 11 / 12,
             _ => throw new UnreachableException(),
         };
 
@@ -93,7 +91,7 @@ public static class MemoryBudget
         return unreservedBytes + GetShareOfReserve(priority, budgetBytes - unreservedBytes);
     }
 
-    /// <summary>Returns whether a resource is among the first to be rejected when memory runs out.</summary>
+    /// <summary>Returns whether a resource is among the first to be rejected when a budget runs out.</summary>
     public static bool HasLowPriority(QuotaResource resource) => GetPriority(resource) == QuotaPriority.Low;
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -105,7 +103,7 @@ public static class MemoryBudget
             or QuotaResource.Consumers
             or QuotaResource.Messages
             or QuotaResource.Tree => QuotaPriority.Low,
-            QuotaResource.Sessions => QuotaPriority.Session,
+            QuotaResource.Sessions => QuotaPriority.Essential,
             _ => QuotaPriority.Normal,
         };
 }

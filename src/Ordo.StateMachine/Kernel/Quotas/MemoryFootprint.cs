@@ -12,9 +12,5 @@ internal static class MemoryFootprint
 {
     public static QuotaUsage PerSession => new(1, 256);
 
-    public static QuotaUsage ForIdempotencyKeys(int count) => new(count, 64L * count);
-
-    public static QuotaUsage ForKeyQueues(int count) => new(0, 768L * count);
-
     public static QuotaUsage ForStoredResponse(int recordLength) => new(1, 40 + recordLength);
 }

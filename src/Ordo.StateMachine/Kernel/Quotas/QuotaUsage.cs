@@ -3,12 +3,15 @@ namespace Ordo.StateMachine;
 /// <summary>An amount of a <see cref="QuotaResource"/>.</summary>
 /// <param name="RecordCount">The number of records.</param>
 /// <param name="MemoryBytes">The estimated memory that the records use.</param>
-public readonly record struct QuotaUsage(long RecordCount, long MemoryBytes)
+/// <param name="DiskBytes">The logical size of the records in the history, before compression.</param>
+public readonly record struct QuotaUsage(long RecordCount, long MemoryBytes, long DiskBytes = 0)
 {
-    internal QuotaUsage Plus(QuotaUsage other) => new(RecordCount + other.RecordCount, MemoryBytes + other.MemoryBytes);
+    public long GetBytes(BudgetKind budget) => budget == BudgetKind.Memory ? MemoryBytes : DiskBytes;
 
-    internal QuotaUsage Minus(QuotaUsage other) =>
-        new(RecordCount - other.RecordCount, MemoryBytes - other.MemoryBytes);
+    internal QuotaUsage Plus(QuotaUsage other) =>
+        new(RecordCount + other.RecordCount, MemoryBytes + other.MemoryBytes, DiskBytes + other.DiskBytes);
 
-    internal QuotaUsage Times(long factor) => new(RecordCount * factor, MemoryBytes * factor);
+    internal QuotaUsage Minus(QuotaUsage other) => Plus(other.Times(-1));
+
+    internal QuotaUsage Times(long factor) => new(RecordCount * factor, MemoryBytes * factor, DiskBytes * factor);
 }

@@ -92,7 +92,7 @@ internal sealed partial class SessionTable
                 var bytesOnly = needed with { RecordCount = 0 };
                 return session.HasResponseBelow(number)
                     ? rejection
-                    : quotas.CheckQuota(QuotaResource.Responses, context.User, bytesOnly, QuotaPriority.Session);
+                    : quotas.CheckQuota(QuotaResource.Responses, context.User, bytesOnly, QuotaPriority.Essential);
             }
 
             Remove(idle);

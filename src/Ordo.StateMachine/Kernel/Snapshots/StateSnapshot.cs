@@ -3,7 +3,7 @@ using System.Collections.Generic;
 
 namespace Ordo.StateMachine;
 
-/// <summary>A point-in-time copy of the whole state. Only one thread at a time may use it.</summary>
+/// <summary>A point-in-time copy of the working state. Only one thread at a time may use it.</summary>
 /// <remarks>
 /// Capturing copies small rows and shares what is immutable, so another thread can write the snapshot while the state
 /// applies more commands. The format is described in <c>docs/internals/formats.md</c>.
@@ -13,7 +13,7 @@ public sealed class StateSnapshot
     /// <summary>
     /// The version of the overall snapshot layout. Each section has a separate version for its records.
     /// </summary>
-    public const byte FormatVersion = 17;
+    public const byte FormatVersion = 18;
 
     /// <summary>
     /// The number of buffered bytes at which the snapshot writer outputs a chunk. This size allows efficient writes,

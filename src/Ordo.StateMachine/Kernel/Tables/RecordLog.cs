@@ -5,21 +5,13 @@ using System.Runtime.InteropServices;
 
 namespace Ordo.StateMachine;
 
-/// <summary>
-/// A list of encoded records with consecutive offsets, such as the messages of a topic or the invoice numbers of one
-/// year.
-/// </summary>
+/// <summary>A list of encoded records with consecutive offsets, such as the messages of a topic.</summary>
 /// <remarks>
 /// The records are packed into append-only blocks, in the encoding that is hashed and written to snapshots. This keeps
 /// the overhead per record small, and lets snapshots and readers share the bytes without copying them.
 /// </remarks>
 /// <param name="getCharge">Returns the charge of an encoded record.</param>
-/// <param name="keepsSummaries">Whether to spend memory so that whole blocks can be removed without being read.</param>
-internal sealed class RecordLog(
-    RecordTracker tracker,
-    Func<ReadOnlySpan<byte>, Charge> getCharge,
-    bool keepsSummaries = false
-)
+internal sealed class RecordLog(RecordTracker tracker, Func<ReadOnlySpan<byte>, Charge> getCharge)
 {
     // Blocks start small and grow with the log. A record that is larger than the maximum block size gets a block of its
     // own.
@@ -54,9 +46,6 @@ internal sealed class RecordLog(
         }
     }
 
-    /// <summary>Returns the offset of a record from its low 32 bits. A log has fewer than 2³¹ records.</summary>
-    public long ExpandOffset(uint lowBits) => FirstOffset + unchecked(lowBits - (uint)FirstOffset);
-
     /// <summary>Sets the offset that the first record will get. The log must be empty.</summary>
     public void SetFirstOffset(long offset)
     {
@@ -66,18 +55,13 @@ internal sealed class RecordLog(
 
     public void Add(ReadOnlySpan<byte> record) => Add(record, getCharge(record));
 
-    /// <summary>Appends a record, once or several times.</summary>
-    /// <param name="charge">The charge of one copy. Passing it saves decoding the record.</param>
-    public void Add(ReadOnlySpan<byte> record, in Charge charge, int copies = 1)
+    /// <summary>Appends a record whose charge is known, which saves decoding it.</summary>
+    public void Add(ReadOnlySpan<byte> record, in Charge charge)
     {
         var hash = tracker.Hash(record);
-        tracker.AddHash(hash * (ulong)copies);
-        tracker.AddCharge(charge, copies);
-        tracker.Work.CountBytes(charge.Usage.MemoryBytes * (copies - 1));
-        for (var i = 0; i < copies; i++)
-        {
-            Append(record, hash, charge);
-        }
+        tracker.AddHash(hash);
+        tracker.AddCharge(charge);
+        Append(record, hash, charge);
     }
 
     /// <summary>Returns the total size of the oldest records without reading them.</summary>
@@ -162,19 +146,6 @@ internal sealed class RecordLog(
         }
     }
 
-    /// <summary>Returns a copy. Both logs share their blocks, so only one of them may be changed.</summary>
-    public RecordLog Clone()
-    {
-        var copy = new RecordLog(tracker, getCharge, keepsSummaries)
-        {
-            FirstOffset = FirstOffset,
-            Count = Count,
-            SizeBytes = SizeBytes,
-        };
-        copy._blocks.AddRange(_blocks);
-        return copy;
-    }
-
     /// <summary>Captures the current records. The result may be read on another thread.</summary>
     public RecordLogSnapshot CaptureSnapshot() => new([.. _blocks], FirstOffset, NextOffset);
 
@@ -192,7 +163,7 @@ internal sealed class RecordLog(
         block.Add(record);
         Count++;
         SizeBytes += record.Length;
-        if (keepsSummaries && block.CapacityBytes >= SmallBlockBytes)
+        if (block.CapacityBytes >= SmallBlockBytes)
         {
             var summaries = block.SummariesByOwner ??= [];
             ref var total = ref CollectionsMarshal.GetValueRefOrAddDefault(summaries, charge.OwnerUserId, out _);

@@ -1,6 +1,7 @@
 using System;
 using System.Collections.Generic;
 using System.Runtime.CompilerServices;
+using System.Text;
 using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
@@ -32,9 +33,10 @@ internal sealed class RecordTracker
     /// <summary>The work meter of the state. It belongs here because every change passes through a tracker.</summary>
     public WorkMeter Work => _totals.Work;
 
-    public void ReportChargesTo(Action<QuotaResource, ulong, QuotaUsage> handler) => _totals.OnCharge = handler;
+    /// <summary>Returns a <see cref="HashSeed"/> for a name that is unique among all modules.</summary>
+    public static ulong ComputeHashSeed(string name) => Hash64.Compute(Encoding.ASCII.GetBytes(name));
 
-    public RecordTracker WithSeed(ulong hashSeed) => new(_totals, _scope, hashSeed);
+    public void ReportChargesTo(Action<QuotaResource, ulong, QuotaUsage> handler) => _totals.OnCharge = handler;
 
     /// <summary>Creates a tracker for the records of one resource, which can be removed together.</summary>
     public RecordTracker CreateScope(ulong hashSeed) => new(_totals, new Scope(_scope), hashSeed);

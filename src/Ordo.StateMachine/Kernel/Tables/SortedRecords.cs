@@ -76,7 +76,8 @@ internal abstract class SortedRecords
     /// </summary>
     public abstract IEnumerable<byte[]> EnumerateAll();
 
-    public abstract IEnumerable<byte[]> EnumerateDescending();
+    /// <summary>Returns the records whose keys are equal to or less than this one, in descending order.</summary>
+    public abstract IEnumerable<byte[]> EnumerateDescendingFrom(byte[] key);
 
     /// <summary>Returns a set that contains the record. The record must not be modified afterward.</summary>
     /// <param name="replaced">The record that had the same key, or null.</param>
@@ -121,7 +122,8 @@ internal abstract class SortedRecords
 
         public override IEnumerable<byte[]> EnumerateAll() => records;
 
-        public override IEnumerable<byte[]> EnumerateDescending() => Enumerable.Reverse(records);
+        public override IEnumerable<byte[]> EnumerateDescendingFrom(byte[] key) =>
+            records.Take(Search(key, out var index) ? index + 1 : index).Reverse();
 
         protected override SortedRecords Insert(byte[] record, out byte[]? replaced)
         {
@@ -162,8 +164,8 @@ internal abstract class SortedRecords
 
         public override IEnumerable<byte[]> EnumerateAll() => children.SelectMany(static child => child.EnumerateAll());
 
-        public override IEnumerable<byte[]> EnumerateDescending() =>
-            Enumerable.Reverse(children).SelectMany(static child => child.EnumerateDescending());
+        public override IEnumerable<byte[]> EnumerateDescendingFrom(byte[] key) =>
+            children.Take(FindChildIndex(key) + 1).Reverse().SelectMany(child => child.EnumerateDescendingFrom(key));
 
         protected override SortedRecords Insert(byte[] record, out byte[]? replaced)
         {

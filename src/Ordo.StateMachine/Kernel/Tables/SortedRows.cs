@@ -31,7 +31,4 @@ internal sealed class SortedRows<TRow>(RecordTracker tracker)
         tracker.Remove(row);
         return true;
     }
-
-    /// <summary>Returns a copy that replaces this table, which must not change afterward.</summary>
-    public SortedRows<TRow> Clone() => new(tracker) { Rows = Rows };
 }

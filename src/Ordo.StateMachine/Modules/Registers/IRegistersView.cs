@@ -5,12 +5,6 @@ namespace Ordo.StateMachine;
 /// <summary>Read-only access to the registers.</summary>
 public interface IRegistersView
 {
-    /// <summary>The number of entries that all registers have in memory, not counting ranges.</summary>
-    int RetainedNumberCount { get; }
-
-    /// <summary>Whether archived entries are still in memory. See <see cref="PurgeArchivedEntriesCommand"/>.</summary>
-    bool HasEntriesToPurge { get; }
-
     /// <summary>
     /// Finds the register with the most series, or null if no register has one. It visits all sequences.
     /// </summary>
@@ -38,12 +32,13 @@ public interface IRegistersView
     /// ignore newer changes.
     /// </param>
     /// <param name="limit">
-    /// The maximum count of numbers to examine, including those that the filters exclude. A page can be empty even
-    /// though more pages follow.
+    /// The maximum count of numbers to examine, including those that the filters exclude. A page also has a limit
+    /// on its disk seeks, so it can be short or empty even though more pages follow.
     /// </param>
     /// <returns>
     /// The status and the page. If the read is rejected, the page is null and the status gives the reason.
     /// </returns>
+    /// <exception cref="HistoryReadException">The history is damaged.</exception>
     (CommandStatus Status, RegisterPage? Page) ReadPage(
         string name,
         RegisterQuery query,

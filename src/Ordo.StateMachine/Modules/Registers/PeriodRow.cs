@@ -9,10 +9,10 @@ namespace Ordo.StateMachine;
 /// period: a custom start ID, and whether the period is closed.
 /// </remarks>
 /// <param name="OwnerUserId">The user whose quota the period counts against, or 0.</param>
-internal readonly record struct PeriodRow(PeriodKey Key, long StartId, ulong OwnerUserId) : IStateRecord
+internal readonly record struct PeriodRow(PeriodKey Key, long StartId, ulong OwnerUserId)
 {
     /// <summary>An upper bound for the length of a record, without its series.</summary>
-    public const int MaxFixedLength = 64;
+    public const int MaxFixedLength = 80;
 
     /// <summary>
     /// The start with which the period was created. If an <see cref="AdvanceSequenceCommand"/> has moved
@@ -20,19 +20,25 @@ internal readonly record struct PeriodRow(PeriodKey Key, long StartId, ulong Own
     /// </summary>
     public long DeclaredStartId { get; init; } = StartId;
 
-    /// <summary>
-    /// The lowest ID whose entry is still in memory. That entry may be archived and waiting to be purged.
-    /// </summary>
-    public long FirstStoredId { get; init; } = StartId;
-
     /// <summary>The last issued ID, or the start minus 1 if the period is unused.</summary>
     public long LastIssuedId { get; init; } = StartId - 1;
 
     /// <summary>
-    /// The latest document date among the period's numbers. Voiding a number resets this value to the date of the last
-    /// non-void number. If the register enforces date order, the next number cannot get an earlier date.
+    /// The latest document date among the period's numbers. If the register enforces date order, the next number cannot
+    /// get an earlier date, and a void resets this value to the date of the last valid number.
     /// </summary>
     public DateOnly LastDocumentDate { get; init; }
+
+    /// <summary>The document date of the last number, even if that number is void.</summary>
+    public DateOnly LastNumberDate { get; init; }
+
+    public long VoidedCount { get; init; }
+
+    /// <summary>
+    /// The cluster time at which the retention of all keys of the counter has ended. While a period is closed, its row
+    /// without a series has the latest time of all its series.
+    /// </summary>
+    public long KeysExpireAtMs { get; init; }
 
     /// <summary>When the period was closed, in Unix milliseconds (wall clock), or 0 if the period is open.</summary>
     public long ClosedAtMs { get; init; }
@@ -43,10 +49,7 @@ internal readonly record struct PeriodRow(PeriodKey Key, long StartId, ulong Own
 
     public bool HasIssuedNumbers => LastIssuedId >= StartId;
 
-    public bool HasStoredEntries => LastIssuedId >= FirstStoredId;
-
-    /// <remarks>This is the charge of an active period. See <see cref="PeriodTable"/>.</remarks>
-    public Charge Charge => new(QuotaResource.Registers, OwnerUserId, RegisterFootprint.PerActivePeriod);
+    public bool HasIssued(long id) => id >= StartId && id <= LastIssuedId;
 
     /// <remarks>
     /// Most fields are differences, which are small. A register keeps this record for as long as it exists.
@@ -56,11 +59,11 @@ internal readonly record struct PeriodRow(PeriodKey Key, long StartId, ulong Own
         Key.Encode(SortedRecords.WriteHeader(writer, (byte)RegisterRecordKind.RegisterPeriod, Key.EncodedLength));
         writer.WriteVarUInt64((ulong)DeclaredStartId);
         writer.WriteVarUInt64((ulong)(StartId - DeclaredStartId));
-        writer.WriteVarUInt64((ulong)(FirstStoredId - StartId));
-        writer.WriteVarUInt64((ulong)(LastIssuedId + 1 - FirstStoredId));
-        writer.WriteVarUInt64(
-            LastDocumentDate == default ? 0 : (ulong)(LastDocumentDate.DayNumber - PeriodStartDate.DayNumber + 1)
-        );
+        writer.WriteVarUInt64((ulong)(LastIssuedId + 1 - StartId));
+        writer.WriteVarUInt64((ulong)VoidedCount);
+        WriteDate(writer, LastDocumentDate);
+        WriteDate(writer, LastNumberDate);
+        writer.WriteVarUInt64((ulong)KeysExpireAtMs);
         writer.WriteVarUInt64((ulong)ClosedAtMs);
         writer.WriteVarUInt64(OwnerUserId);
     }
@@ -75,37 +78,48 @@ internal readonly record struct PeriodRow(PeriodKey Key, long StartId, ulong Own
     public static PeriodRow Read(ref ByteReader reader)
     {
         var key = PeriodKey.Decode(SortedRecords.ReadKey(ref reader));
-        var declaredStartId = ReadIdAfter(0, ref reader);
-        var startId = ReadIdAfter(declaredStartId, ref reader);
-        var firstStoredId = ReadIdAfter(startId, ref reader);
-        var nextId = ReadIdAfter(firstStoredId, ref reader);
-        var startDate = key.GetValueOrDefault().StartDate;
-        var dayInPeriod = reader.ReadBoundedVarInt32(DateOnly.MaxValue.DayNumber - startDate.DayNumber);
-        var closedAtMs = reader.ReadVarUInt64();
-        if (key is null || closedAtMs > CommandCodec.MaxUnixTimeMs)
+        if (key is null)
         {
             reader.MarkFailed();
+            return default;
         }
 
-        return new PeriodRow(key.GetValueOrDefault(), startId, reader.ReadVarUInt64())
+        var declaredStartId = ReadAtMost(long.MaxValue, ref reader);
+        var startId = declaredStartId + ReadAtMost(long.MaxValue - declaredStartId, ref reader);
+        var count = ReadAtMost(long.MaxValue - startId, ref reader);
+        return new PeriodRow
         {
+            Key = key.Value,
             DeclaredStartId = declaredStartId,
-            FirstStoredId = firstStoredId,
-            LastIssuedId = nextId - 1,
-            LastDocumentDate = dayInPeriod == 0 ? default : startDate.AddDays(dayInPeriod - 1),
-            ClosedAtMs = (long)closedAtMs,
+            StartId = startId,
+            LastIssuedId = startId + count - 1,
+            VoidedCount = ReadAtMost(count, ref reader),
+            LastDocumentDate = ReadDate(key.Value.StartDate, ref reader),
+            LastNumberDate = ReadDate(key.Value.StartDate, ref reader),
+            KeysExpireAtMs = ReadAtMost(CommandCodec.MaxUnixTimeMs + IdempotencyKeyRules.MaxRetentionMs, ref reader),
+            ClosedAtMs = ReadAtMost(CommandCodec.MaxUnixTimeMs, ref reader),
+            OwnerUserId = reader.ReadVarUInt64(),
         };
     }
 
-    private static long ReadIdAfter(long previous, ref ByteReader reader)
+    private void WriteDate(ByteWriter writer, DateOnly date) =>
+        writer.WriteVarUInt64(date == default ? 0 : (ulong)(date.DayNumber - PeriodStartDate.DayNumber + 1));
+
+    private static DateOnly ReadDate(DateOnly periodStart, ref ByteReader reader)
     {
-        var difference = reader.ReadVarUInt64();
-        if (difference > (ulong)(long.MaxValue - previous))
+        var dayInPeriod = reader.ReadBoundedVarInt32(DateOnly.MaxValue.DayNumber - periodStart.DayNumber);
+        return dayInPeriod == 0 ? default : periodStart.AddDays(dayInPeriod - 1);
+    }
+
+    private static long ReadAtMost(long max, ref ByteReader reader)
+    {
+        var value = reader.ReadVarUInt64();
+        if (value > (ulong)max)
         {
             reader.MarkFailed();
-            return previous;
+            return 0;
         }
 
-        return previous + (long)difference;
+        return (long)value;
     }
 }

@@ -5,103 +5,53 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>What a request with an idempotency key received from a register.</summary>
-/// <param name="KeyExpiresAtMs">The cluster time at which the key's retention ends.</param>
-/// <param name="IsVoided">Whether one of the numbers has been voided.</param>
-internal readonly record struct KeyedRequest(
-    DateOnly DocumentDate,
-    string Series,
-    long FirstId,
-    int Count,
-    long KeyExpiresAtMs,
-    bool IsVoided
-)
-{
-    public long LastId => FirstId + Count - 1;
-}
+/// <summary>One number of a register, with its counter and the entry that contains it.</summary>
+internal readonly record struct RegisterNumber(PeriodRow Period, long Id, RegisterEntry Entry);
 
-/// <summary>Stores the key of a purged entry elsewhere.</summary>
-internal delegate void PurgedKeyHandler(ReadOnlySpan<byte> key, in KeyedRequest request, ulong ownerUserId);
-
-// This file adds, finds and removes the entries of a register.
-//
-// Archiving has two phases. One command marks the exported entries as archived, which is atomic and does not touch
-// them. From then on, reads and voids treat them as gone. Further commands purge them from memory a few thousand at a
-// time, so that archiving millions of numbers never holds up other requests for long.
+// This file stores the entries, voids and keys of a register in the history. Each counter has one partition for its
+// entries and one for its voids. The stamp of every item is the first day of its period, so a trim deletes whole
+// periods. The value of a key is the series index and the last ID of its entry.
 internal sealed partial class Register
 {
-    /// <summary>No period begins before this day, except the only period of a register that never restarts.</summary>
-    private static readonly DateOnly LocationEpoch = new(1999, 12, 31);
+    /// <summary>The most voids at the end of a period that are skipped to find its last valid number.</summary>
+    private const int MaxTrailingVoids = RegisterCommand.MaxNumbersPerCommand;
 
-    private readonly KeyIndex<EntryLocation> _keyIndex = new();
+    private readonly HistoryModule _history;
 
-    private readonly SortedRows<PendingPurgeRow> _pendingPurges;
+    /// <summary>Whether the register has numbers that are not trimmed.</summary>
+    public bool HasEntries => _latestUsedPeriod is { } key && !IsTrimmed(key.StartDate);
 
-    /// <summary>How many numbers are not archived, including those in ranges.</summary>
-    private long _retainedNumberCount;
+    public bool IsTrimmed(DateOnly periodStart) => periodStart < Row.TrimmedBefore;
 
-    public bool HasEntriesToPurge => !_pendingPurges.Rows.IsEmpty;
-
-    /// <summary>Whether the register has numbers that are not archived.</summary>
-    public bool HasRetainedNumbers => _retainedNumberCount > 0;
-
-    public bool HasPendingPurge(DateOnly periodStart) => FindPendingPurge(periodStart) is not null;
-
-    public bool HasRetainedNumbersIn(Period period) => GetFirstRetainedId(period) <= period.Row.LastIssuedId;
-
-    /// <summary>Returns the lowest ID of a period that has not been archived.</summary>
-    public long GetFirstRetainedId(Period period) =>
-        FindPendingPurge(period.Row.PeriodStartDate) is { } purge
-            ? period.GetFirstIdAfter(purge.LogPosition)
-            : period.Row.FirstStoredId;
-
-    public int CountRetainedVoids(Period period) =>
-        period.CountVoids(GetFirstRetainedId(period), period.Row.LastIssuedId);
-
-    /// <summary>
-    /// Finds a key among the entries in memory. The key of an archived entry counts only until its retention ends.
-    /// </summary>
-    public KeyedRequest? FindRequest(ReadOnlySpan<byte> key, long timeMs)
+    /// <summary>Raises a counter to the end of its next entry. The caller has checked the series and quota.</summary>
+    public void AddEntry(in PeriodRow period, in RegisterEntry entry, KeyDigest? key, ByteWriter scratch)
     {
-        foreach (var location in _keyIndex.FindCandidates(KeyHash.Of(key)))
-        {
-            var periodStart = location.Day == 0 ? default : LocationEpoch.AddDays(location.Day);
-            var period = Periods.FindActive(new PeriodKey(periodStart, Series.GetName(location.SeriesIndex)))!;
-            var offset = period.Entries.ExpandOffset(location.OffsetBits);
-            var entry = period.GetEntryAt(offset);
-            if (
-                entry.IdempotencyKey.SequenceEqual(key)
-                && (entry.KeyExpiresAtMs > timeMs || period.GetIdAt(offset) >= GetFirstRetainedId(period))
-            )
+        var date = entry.DocumentDate;
+        SetPeriod(
+            period with
             {
-                return DescribeRequest(period, offset, entry);
+                LastIssuedId = entry.LastId,
+                LastNumberDate = date,
+                LastDocumentDate = date > period.LastDocumentDate ? date : period.LastDocumentDate,
+                KeysExpireAtMs = Math.Max(period.KeysExpireAtMs, entry.KeyExpiresAtMs),
             }
+        );
+        if (IsTrimmed(period.PeriodStartDate))
+        {
+            return; // An operator has raised the counter. A trimmed period stores nothing else.
         }
 
-        return null;
-    }
-
-    /// <summary>Issues the next numbers of a period. The caller must have checked for overflow and quota.</summary>
-    /// <param name="entry">The entry of the first number.</param>
-    public void IssueNumbers(PeriodKey key, int count, in IssuedNumberRow entry, ByteWriter scratch)
-    {
-        var period = GetOrActivatePeriod(key, entry.OwnerUserId);
+        var (name, stamp, user) = (Row.RegisterName, period.PeriodStartDate.DayNumber, entry.Origin.UserId);
         scratch.Clear();
         entry.WriteTo(scratch);
-        AddEntry(period, scratch.WrittenSpan, entry);
-        if (count > 1)
+        _history.AddRecord(name, GetEntryPartition(period), (ulong)entry.LastId, stamp, scratch.WrittenMemory, user);
+        if (key is { } digest)
         {
-            var next = entry with { RequestedCount = 0 };
             scratch.Clear();
-            next.WriteTo(scratch);
-            AddEntry(period, scratch.WrittenSpan, next, count - 1);
+            scratch.WriteVarUInt64((ulong)Series.FindIndex(period.Series));
+            scratch.WriteVarUInt64((ulong)entry.LastId);
+            _history.AddPermanentKey(name, digest, stamp, scratch.WrittenMemory, user);
         }
-
-        _retainedNumberCount += (long)count * entry.Count;
-        var lastDate =
-            entry.DocumentDate > period.Row.LastDocumentDate ? entry.DocumentDate : period.Row.LastDocumentDate;
-        period.Update(period.Row with { LastIssuedId = period.NextStoredId - 1, LastDocumentDate = lastDate });
-        UpdateLatestUsedPeriod(period.Row);
     }
 
     /// <summary>Raises a period to a higher number, and stores one record for all numbers up to that one.</summary>
@@ -109,234 +59,133 @@ internal sealed partial class Register
     {
         // The parsed date is the earliest one that fits the text. A void can make the date of the range the period's
         // last date, so keep the current last date if it fits too. Otherwise, chronological dates could go backward.
-        var lastDate = Periods.Find(key)?.LastDocumentDate ?? default;
+        var period = GetOrDraftPeriod(key, context.OwnerUserId);
+        var lastDate = period.LastDocumentDate;
         if (lastDate > last.Date && Format(last with { Date = lastDate }) == Format(last))
         {
             last = last with { Date = lastDate };
         }
 
-        var range = new IssuedNumberRow
-        {
-            IssuedAtLogPosition = context.LogPosition,
-            DocumentDate = last.Date,
-            OwnerUserId = context.OwnerUserId,
-            RangeLength = (int)(last.Id - GetLastIssuedId(key)),
-        };
-        IssueNumbers(key, count: 1, range, scratch);
+        var count = (int)(last.Id - period.LastIssuedId);
+        var range = new RegisterEntry(RegisterEntryKind.Range, EntryOrigin.Of(context), last.Id, count, last.Date);
+        AddEntry(period, range, key: null, scratch);
     }
 
-    /// <summary>Appends an entry to a period, once or several times. The period's row does not change.</summary>
-    public void AddEntry(Period period, ReadOnlySpan<byte> record, in IssuedNumberRow entry, int copies = 1)
-    {
-        if (entry.IsIndexed)
-        {
-            _keyIndex.Add(KeyHash.Of(entry.IdempotencyKey), Locate(period, period.Entries.NextOffset));
-        }
-
-        period.AddEntry(record, entry, copies);
-    }
-
-    /// <summary>
-    /// Voids a retained number, and resets its period's last date to that of the last non-void number.
-    /// </summary>
+    /// <summary>Voids a number. With date order, the period's last date is reset to that of a valid number.</summary>
     /// <remarks>
     /// The reset lets a user undo a mistyped date. Suppose that the register enforces date order, and a user types
     /// December for a March invoice. Later invoices then get the December date too. Voiding the misdated numbers makes
     /// March dates possible again.
     /// </remarks>
-    public void VoidNumber(PeriodKey key, in VoidedNumberRow row)
+    public void AddVoid(PeriodRow period, in VoidEntry entry, ByteWriter scratch)
     {
-        var period = Periods.GetForUpdate(key);
-        period.AddVoid(row);
-        var (lastValidId, firstRetainedId) = (period.FindLastValidId(), GetFirstRetainedId(period));
-        if (lastValidId >= firstRetainedId)
-        {
-            period.Update(period.Row with { LastDocumentDate = period.GetEntry(lastValidId).DocumentDate });
-        }
-        else if (firstRetainedId == period.Row.StartId)
-        {
-            period.Update(period.Row with { LastDocumentDate = default });
-        }
+        var (name, stamp, user) = (Row.RegisterName, period.PeriodStartDate.DayNumber, entry.Origin.UserId);
+        scratch.Clear();
+        entry.WriteTo(scratch);
+        _history.AddRecord(name, GetVoidPartition(period), (ulong)entry.Id, stamp, scratch.WrittenMemory, user);
+        period = period with { VoidedCount = period.VoidedCount + 1 };
+        SetPeriod(Row.EnforcesDateOrder ? period with { LastDocumentDate = FindLastValidDate(period) } : period);
     }
 
-    /// <summary>Marks the numbers that were exported at a log position as archived, and returns their count.</summary>
-    /// <param name="periodStart">The first day of the period to archive, or null for all periods.</param>
-    /// <returns>Null if one of the numbers was voided after the export. Nothing has changed in that case.</returns>
-    public long? Archive(DateOnly? periodStart, ulong exportPosition)
+    /// <summary>Deletes the entries, voids and keys of a period and of all earlier ones.</summary>
+    public void TrimThrough(DateOnly periodStart, ulong logPosition)
     {
-        var archivedCount = 0L;
-        var affectedPeriods = new HashSet<DateOnly>();
-        foreach (var period in periodStart is { } date ? Periods.GetActive(date) : Periods.Active)
-        {
-            Tracker.Work.CountRecords(1);
-            var (firstId, endId) = (GetFirstRetainedId(period), period.GetFirstIdAfter(exportPosition));
-            if (firstId >= endId)
-            {
-                continue;
-            }
-
-            if (period.LastVoidLogPosition > exportPosition && HasVoidAfter(period, exportPosition, firstId, endId))
-            {
-                return null;
-            }
-
-            archivedCount += endId - firstId;
-            affectedPeriods.Add(period.Row.PeriodStartDate);
-        }
-
-        foreach (var affected in affectedPeriods)
-        {
-            SetPendingPurge(new(affected, exportPosition));
-        }
-
-        _retainedNumberCount -= archivedCount;
-        Update(Row with { ArchivedNumberCount = unchecked(Row.ArchivedNumberCount + archivedCount) });
-        return archivedCount;
+        Update(Row with { TrimmedBefore = periodStart.AddDays(1), CompleteSinceLogPosition = logPosition });
+        _history.Trim(Row.RegisterName, Row.TrimmedBefore.DayNumber);
     }
 
-    /// <summary>Adds or replaces the pending purge of a period.</summary>
-    public void SetPendingPurge(PendingPurgeRow row) => _pendingPurges.Set(row);
-
-    /// <summary>Removes archived records from memory, the oldest first.</summary>
-    /// <param name="maxRecords">How many entries and voids may be removed.</param>
-    public void Purge(int maxRecords, PurgedKeyHandler keepKey)
+    /// <summary>Finds the first number of the request that used a key.</summary>
+    public RegisterNumber? FindByKey(KeyDigest? key)
     {
-        foreach (var (periodStart, position) in _pendingPurges.Rows)
+        if (key is null || _history.FindPermanentKey(Row.RegisterName, key.Value) is not { } item)
         {
-            var seriesCount = 0;
-            foreach (var period in Periods.GetActive(periodStart))
-            {
-                Tracker.Work.CountRecords(1);
-                seriesCount++;
-                if (
-                    period.CountEntriesUpTo(position) is > 0 and var count
-                    && !TryPurge(Periods.GetForUpdate(period.Row.Key), count, ref maxRecords, keepKey)
-                )
-                {
-                    return;
-                }
-            }
-
-            _pendingPurges.Remove(new(periodStart, position));
-
-            // Visiting a series takes time even if it has nothing to purge. The next command visits an unfinished
-            // period from its start, so these visits may end a command only between periods.
-            maxRecords -= seriesCount;
-            if (maxRecords <= 0)
-            {
-                return;
-            }
+            return null;
         }
-    }
 
-    /// <summary>
-    /// Removes the oldest entries of a period with their voids. Returns false if it stops at the limit.
-    /// </summary>
-    private bool TryPurge(Period period, int count, ref int maxRecords, PurgedKeyHandler keepKey)
-    {
-        // Compacting a period costs about as much as removing this many entries.
-        const int recordsPerPeriod = 8;
-        var purgedCount = 0;
-        while (
-            purgedCount < count
-            && TryPurgeEntry(period, period.Entries.FirstOffset + purgedCount, ref maxRecords, keepKey)
+        var reader = new ByteReader(item.Value.Span);
+        var series = Series.GetName(reader.ReadBoundedVarInt32(Series.Count));
+        var lastId = (long)reader.ReadVarUInt64();
+        if (
+            !reader.IsFullyConsumed
+            || item.Stamp > PeriodRule.MaxDocumentDate.DayNumber
+            || Periods.Find(new PeriodKey(DateOnly.FromDayNumber((int)item.Stamp), series)) is not { } period
         )
         {
-            purgedCount++;
+            throw new HistoryReadException($"An idempotency key of the register '{Row.RegisterName}' is malformed.");
         }
 
-        period.RemoveFirstEntries(purgedCount);
-        if (!period.Row.HasStoredEntries)
-        {
-            Periods.Compact(period);
-            maxRecords -= recordsPerPeriod;
-        }
-
-        return purgedCount == count;
+        var entry = GetEntry(period, lastId);
+        return new RegisterNumber(period, entry.FirstId, entry);
     }
 
-    /// <summary>Removes everything about an entry except its record. Returns false if it stops at the limit.</summary>
-    private bool TryPurgeEntry(Period period, long offset, ref int maxRecords, PurgedKeyHandler keepKey)
+    /// <summary>Reads the entry of an ID that has been issued and is not trimmed.</summary>
+    public RegisterEntry GetEntry(PeriodRow period, long id) =>
+        ReadNumbers(period, id, id, isDescending: false).First().Entry;
+
+    /// <summary>Lazily reads a nonempty range of IDs that have been issued and are not trimmed.</summary>
+    public IEnumerable<RegisterNumber> ReadNumbers(PeriodRow period, long firstId, long lastId, bool isDescending)
     {
-        if (maxRecords <= 0)
+        var (id, endId, step) = isDescending ? (lastId, firstId, -1) : (firstId, lastId, 1);
+        var offset = isDescending ? GetEntry(period, id).LastId : id;
+        foreach (var record in _history.Scan(Row.RegisterName, GetEntryPartition(period), (ulong)offset, isDescending))
         {
-            return false;
-        }
-
-        var entry = period.GetEntryAt(offset);
-        if (entry.IsIndexed)
-        {
-            keepKey(entry.IdempotencyKey, DescribeRequest(period, offset, entry), entry.OwnerUserId);
-            _keyIndex.Remove(KeyHash.Of(entry.IdempotencyKey), Locate(period, offset));
-        }
-
-        var nextId = period.GetIdAt(offset + 1);
-        while (!period.Voids.IsEmpty && period.Voids.Min is var row && row.NumberId < nextId)
-        {
-            // Only a range can have several voids. It has no key, so stopping here loses nothing.
-            if (entry.IsRange && maxRecords <= 0)
+            var entry = RegisterEntry.Read(record);
+            if (!entry.Contains(id))
             {
-                return false;
+                break;
             }
 
-            period.RemoveVoid(row);
-            maxRecords--;
+            for (; entry.Contains(id); id += step)
+            {
+                yield return new RegisterNumber(period, id, entry);
+                if (id == endId)
+                {
+                    yield break;
+                }
+            }
         }
 
-        maxRecords--;
-        return true;
+        var periodName = Row.PeriodRule.GetPeriodName(period.PeriodStartDate);
+        throw new HistoryReadException($"The register '{Row.RegisterName}' lacks entry {id} of period {periodName}.");
     }
 
-    /// <summary>Returns whether an ID in a half-open range was voided after a log position.</summary>
-    private bool HasVoidAfter(Period period, ulong position, long firstId, long endId)
+    /// <summary>Lazily reads the voids in a range of IDs.</summary>
+    public IEnumerable<VoidEntry> ReadVoids(PeriodRow period, long firstId, long lastId, bool isDescending = false)
     {
-        Tracker.Work.CountScan(period.Voids.Count);
-        return period.Voids.Any(row =>
-            row.NumberId >= firstId && row.NumberId < endId && row.VoidedAtLogPosition > position
-        );
-    }
-
-    private Period GetOrActivatePeriod(PeriodKey key, ulong owner)
-    {
-        if (Periods.FindActive(key) is not null)
+        if (period.VoidedCount == 0)
         {
-            return Periods.GetForUpdate(key);
+            return [];
         }
 
-        // The period's memory is charged to the user whose quota was checked. All periods share the series' string.
-        Series.Add(key.Series, owner);
-        var sharedKey = key with { Series = Series.GetName(Series.FindIndex(key.Series)) };
-        return Periods.Activate(GetOrDraftPeriod(key, owner) with { Key = sharedKey, OwnerUserId = owner });
+        return _history
+            .Scan(Row.RegisterName, GetVoidPartition(period), (ulong)(isDescending ? lastId : firstId), isDescending)
+            .Select(VoidEntry.Read)
+            .TakeWhile(entry => entry.Id >= firstId && entry.Id <= lastId);
     }
 
-    private EntryLocation Locate(Period period, long offset) =>
-        new(
-            (ushort)Math.Max(0, period.Row.PeriodStartDate.DayNumber - LocationEpoch.DayNumber),
-            (ushort)Series.FindIndex(period.Row.Series),
-            (uint)offset
-        );
+    public VoidEntry? FindVoid(in RegisterNumber number) => FindFirst(ReadVoids(number.Period, number.Id, number.Id));
 
-    private static KeyedRequest DescribeRequest(Period period, long offset, in IssuedNumberRow entry)
+    private DateOnly FindLastValidDate(PeriodRow period)
     {
-        var firstId = period.GetIdAt(offset);
-        var isVoided = period.CountVoids(firstId, firstId + entry.RequestedCount - 1) > 0;
-        return new KeyedRequest(
-            entry.DocumentDate,
-            period.Row.Series,
-            firstId,
-            entry.RequestedCount,
-            entry.KeyExpiresAtMs,
-            isVoided
-        );
+        if (period.VoidedCount > period.LastIssuedId - period.StartId)
+        {
+            return default;
+        }
+
+        var trailingVoids = ReadVoids(period, period.StartId, period.LastIssuedId, isDescending: true)
+            .TakeWhile((entry, index) => entry.Id == period.LastIssuedId - index)
+            .Take(MaxTrailingVoids + 1)
+            .Count();
+        return trailingVoids switch
+        {
+            0 => period.LastNumberDate,
+            > MaxTrailingVoids => period.LastDocumentDate,
+            _ => GetEntry(period, period.LastIssuedId - trailingVoids).DocumentDate,
+        };
     }
 
-    private PendingPurgeRow? FindPendingPurge(DateOnly periodStart) =>
-        _pendingPurges.Find(new PendingPurgeRow { PeriodStartDate = periodStart });
+    private ulong GetEntryPartition(in PeriodRow period) =>
+        ((ulong)period.PeriodStartDate.DayNumber << 32) + (2 * (ulong)Series.FindIndex(period.Series));
 
-    /// <summary>Where an entry is stored, in eight bytes.</summary>
-    /// <param name="Day">
-    /// The start of its period in days since <see cref="LocationEpoch"/>, or 0 for the default date.
-    /// </param>
-    /// <param name="OffsetBits">The low bits of its offset in <see cref="Period.Entries"/>.</param>
-    private readonly record struct EntryLocation(ushort Day, ushort SeriesIndex, uint OffsetBits);
+    private ulong GetVoidPartition(in PeriodRow period) => GetEntryPartition(period) + 1;
 }

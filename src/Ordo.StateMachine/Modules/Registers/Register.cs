@@ -12,14 +12,15 @@ internal sealed partial class Register : StoredRow<RegisterRow>
     private readonly FormatSchedule _formats;
     private readonly long _defaultStartId;
     private PeriodKey? _latestUsedPeriod;
+    private NumberTemplate? _cachedTemplate;
 
-    public Register(RecordTracker tracker, RegisterRow row, in SequenceState sequence)
-        : base(tracker.CreateScope(IdempotencyKeyTable.ComputeHashSeed(row.RegisterName)), row)
+    public Register(RecordTracker tracker, HistoryModule history, RegisterRow row, in SequenceState sequence)
+        : base(tracker.CreateScope(RecordTracker.ComputeHashSeed(row.RegisterName)), row)
     {
         _defaultStartId = sequence.StartId;
         _formats = new FormatSchedule(row.PeriodRule, []);
         _formatRows = new(Tracker);
-        _pendingPurges = new(Tracker);
+        _history = history;
         Tracker.AddCharge(new(QuotaResource.Registers, sequence.OwnerUserId, RegisterFootprint.PerRegister));
         Series = new SeriesTable(Tracker);
         Periods = new PeriodTable(Tracker);
@@ -42,7 +43,7 @@ internal sealed partial class Register : StoredRow<RegisterRow>
     /// period exists.
     /// </summary>
     public PeriodRow? LatestUsedOrNewestPeriod =>
-        _latestUsedPeriod is { } key ? Periods.Find(key) : FindFirst(Periods.CompactRowsDescending);
+        _latestUsedPeriod is { } key ? Periods.Find(key) : FindFirst(Periods.Descending);
 
     public PeriodKey GetPeriodKey(DateOnly date, string series) => new(Row.PeriodRule.GetPeriodStartDate(date), series);
 
@@ -68,43 +69,25 @@ internal sealed partial class Register : StoredRow<RegisterRow>
     {
         Series.Add(row.Series, row.OwnerUserId);
         Periods.Set(row);
-        UpdateLatestUsedPeriod(row);
-    }
-
-    /// <summary>Adds a period from a snapshot. Returns it if its entries must follow, and otherwise null.</summary>
-    public Period? LoadPeriod(PeriodRow row)
-    {
-        if (!row.HasStoredEntries)
+        if (row.HasIssuedNumbers && (_latestUsedPeriod is not { } latest || row.Key.CompareTo(latest) > 0))
         {
-            SetPeriod(row);
-            return null;
+            _latestUsedPeriod = row.Key;
         }
-
-        UpdateLatestUsedPeriod(row);
-        return Periods.Activate(
-            row with
-            {
-                Key = row.Key with { Series = Series.GetName(Series.FindIndex(row.Series)) },
-            }
-        );
-    }
-
-    /// <inheritdoc cref="KeyIndex{TLocation}.BeginBulkLoad"/>
-    public void BeginLoading() => _keyIndex.BeginBulkLoad();
-
-    public void FinishLoading()
-    {
-        _keyIndex.EndBulkLoad();
-        _retainedNumberCount = Periods.Active.Sum(period => period.Row.LastIssuedId + 1 - GetFirstRetainedId(period));
     }
 
     public NumberFormat GetFormat(DateOnly periodStart) => _formats.GetFormat(periodStart);
 
+    public NumberTemplate GetNumberTemplate(in RegisterNumber number) =>
+        GetNumberTemplate(number.Entry.DocumentDate, number.Period.Series);
+
     public NumberTemplate GetNumberTemplate(DateOnly date, string series)
     {
-        var key = GetPeriodKey(date, series);
-        var format = GetFormat(key.StartDate);
-        return Periods.FindActive(key)?.GetNumberTemplate(date, format) ?? format.CreateTemplateForDate(date, series);
+        if (_cachedTemplate is null || _cachedTemplate.DocumentDate != date || _cachedTemplate.Series != series)
+        {
+            _cachedTemplate = GetFormat(Row.PeriodRule.GetPeriodStartDate(date)).CreateTemplateForDate(date, series);
+        }
+
+        return _cachedTemplate;
     }
 
     /// <summary>
@@ -113,35 +96,20 @@ internal sealed partial class Register : StoredRow<RegisterRow>
     /// </summary>
     public DateOnly FindNextUnusedPeriodStart()
     {
-        var active = Periods
-            .EnumerateActiveDescending()
-            .Where(period => period.Row.LastIssuedId >= period.Row.DeclaredStartId + CountRetainedVoids(period))
-            .Select(static period => period.Row);
-        var compact = Periods.CompactRowsDescending.Where(HasPassedNumbers);
-        var last = active.Take(1).Concat(compact.Take(1)).Max(static row => (DateOnly?)row.PeriodStartDate);
-        return last is { } start ? Row.PeriodRule.GetNextPeriodStartDate(start) : default;
+        var used = Periods.Descending.Where(static row => row.LastIssuedId >= row.DeclaredStartId + row.VoidedCount);
+        return FindFirst(used) is { } last ? Row.PeriodRule.GetNextPeriodStartDate(last.PeriodStartDate) : default;
     }
 
-    /// <summary>Returns the first days of the periods from a date on that have passed a number, in order.</summary>
-    public SortedSet<DateOnly> FindPeriodsWithNumbers(DateOnly from)
-    {
-        var starts = new SortedSet<DateOnly>();
-        AddStarts(date =>
-            Periods.EnumerateActiveFrom(new PeriodKey(date, Series: "")).Select(static period => period.Row)
-        );
-        AddStarts(date => Periods.EnumerateCompactFrom(date).Where(HasPassedNumbers));
-        return starts;
+    /// <summary>
+    /// Returns the first days of the periods from a date on that have issued a number, or that continue numbers that
+    /// were issued elsewhere.
+    /// </summary>
+    public IEnumerable<DateOnly> FindPeriodsWithNumbers(DateOnly from) =>
+        FindPeriods(from, static row => row.LastIssuedId >= row.DeclaredStartId);
 
-        // A period can have thousands of series, so seek to the next day instead of reading all rows.
-        void AddStarts(Func<DateOnly, IEnumerable<PeriodRow>> enumerateFrom)
-        {
-            for (var date = from; FindFirst(enumerateFrom(date)) is { } row; date = row.PeriodStartDate.AddDays(1))
-            {
-                Tracker.Work.CountRecords(1);
-                starts.Add(row.PeriodStartDate);
-            }
-        }
-    }
+    /// <summary>Returns the first days of the periods that have entries, in order.</summary>
+    public IEnumerable<DateOnly> FindPeriodsWithEntries() =>
+        FindPeriods(Row.TrimmedBefore, static row => row.HasIssuedNumbers);
 
     /// <summary>
     /// Sets the format for one period and all later periods. It replaces any formats that were scheduled for those
@@ -154,8 +122,21 @@ internal sealed partial class Register : StoredRow<RegisterRow>
             _formatRows.Remove(last);
         }
 
+        _cachedTemplate = null;
         _formatRows.Set(next);
         _formats.SetFormatFrom(next.EffectiveFromDate, next.FormatPattern);
+    }
+
+    /// <inheritdoc cref="INumbering.TryDelete"/>
+    public bool TryDelete(bool isPurge)
+    {
+        var mayDelete = !HasEntries || (isPurge && FindPeriodsWithEntries().All(start => GetClosedAtMs(start) > 0));
+        if (mayDelete)
+        {
+            Delete();
+        }
+
+        return mayDelete;
     }
 
     public override void Delete() => Tracker.DeleteScope();
@@ -163,93 +144,98 @@ internal sealed partial class Register : StoredRow<RegisterRow>
     /// <inheritdoc cref="FormatSchedule.ParseNumber"/>
     public ParsedNumber? ParseNumber(string text) => _formats.ParseNumber(text);
 
-    /// <summary>Finds a retained number by its formatted text, such as R-2026-00042.</summary>
+    /// <summary>Finds a number by its formatted text, such as R-2026-00042.</summary>
     /// <remarks>The dates in a range are unknown, so its numbers match any month or day of their period.</remarks>
-    public CommandStatus FindIssuedNumber(string number, out Period? period, out long id)
+    public CommandStatus FindIssuedNumber(string text, out RegisterNumber number)
     {
-        (period, id) = (null, 0);
-        if (ParseNumber(number) is not { } parsed)
+        number = default;
+        if (ParseNumber(text) is not { } parsed)
         {
             return CommandStatus.NumberNotFound;
         }
 
-        id = parsed.Id;
-        var status = FindRetained(Periods.Find(GetPeriodKey(parsed.Date, parsed.Series)), id, out period);
+        var status = FindNumber(Periods.Find(GetPeriodKey(parsed.Date, parsed.Series)), parsed.Id, out number);
         if (status != CommandStatus.Ok)
         {
             return status;
         }
 
-        var entry = period!.GetEntry(id);
-        var hasSameText = entry.IsRange || Format(parsed with { Date = entry.DocumentDate }) == number;
+        var hasSameText = number.Entry.IsRange || GetNumberTemplate(number).Format(number.Id) == text;
         return hasSameText ? CommandStatus.Ok : CommandStatus.NumberNotFound;
     }
 
-    /// <summary>Finds the only period that has issued an ID. With series, an ID never identifies a number.</summary>
-    public CommandStatus FindIssuedId(long id, out Period? period)
+    /// <summary>Finds the only number with an ID. With series, an ID never identifies a number.</summary>
+    public CommandStatus FindIssuedId(long id, out RegisterNumber number)
     {
-        period = null;
+        number = default;
         if (HasSeries)
         {
             return CommandStatus.NumberAmbiguous;
         }
 
-        Tracker.Work.CountRecords(Periods.Count);
-        var rows = Periods.Active.Select(static active => active.Row).Concat(Periods.CompactRowsDescending);
-        var candidates = rows.Where(row => HasIssued(row, id)).Take(2).ToList();
-        return candidates.Count > 1
-            ? CommandStatus.NumberAmbiguous
-            : FindRetained(FindFirst(candidates), id, out period);
+        var candidates = Periods.Descending.Where(row => row.HasIssued(id)).Take(2).ToList();
+        return candidates.Count > 1 ? CommandStatus.NumberAmbiguous : FindNumber(FindFirst(candidates), id, out number);
+    }
+
+    public IssuedNumberDescription DescribeNumber(in RegisterNumber number, VoidEntry? voidEntry)
+    {
+        var (period, id, entry) = number;
+        return new IssuedNumberDescription(
+            Row.PeriodRule.GetPeriodName(period.PeriodStartDate),
+            id,
+            GetNumberTemplate(number).Format(id),
+            entry.IsRange ? null : entry.DocumentDate,
+            entry.IsRange ? 0 : entry.Origin.WallClockMs,
+            entry.IdempotencyKey,
+            voidEntry?.Origin.WallClockMs ?? 0,
+            voidEntry?.Reason,
+            period.Series
+        );
     }
 
     /// <summary>Captures the register in constant time.</summary>
     public ISnapshotPart CaptureSnapshot() =>
-        new SnapshotPart(
-            Row,
-            FormatRows,
-            Series.CaptureSnapshot(),
-            _pendingPurges.Rows,
-            Periods.CaptureSnapshot(),
-            Tracker.HashSeed
-        );
+        new SnapshotPart(Row, FormatRows, Series.CaptureSnapshot(), Periods.Records, Tracker.HashSeed);
 
-    private CommandStatus FindRetained(PeriodRow? candidate, long id, out Period? period)
+    private CommandStatus FindNumber(PeriodRow? candidate, long id, out RegisterNumber number)
     {
-        period = null;
-        if (candidate is not { } row || !HasIssued(row, id))
+        number = default;
+        if (candidate is not { } period || !period.HasIssued(id))
         {
             return CommandStatus.NumberNotFound;
         }
 
-        period = Periods.FindActive(row.Key);
-        return period is not null && id >= GetFirstRetainedId(period) ? CommandStatus.Ok : CommandStatus.NumberArchived;
+        if (IsTrimmed(period.PeriodStartDate))
+        {
+            return CommandStatus.PeriodTrimmed;
+        }
+
+        number = new RegisterNumber(period, id, GetEntry(period, id));
+        return CommandStatus.Ok;
+    }
+
+    /// <summary>Returns the first days of the periods in which some counter meets a condition, in order.</summary>
+    private IEnumerable<DateOnly> FindPeriods(DateOnly from, Func<PeriodRow, bool> condition)
+    {
+        // A period can have thousands of series, so seek to the next day instead of reading all rows.
+        while (FindFirst(Periods.EnumerateFrom(new PeriodKey(from, Series: "")).Where(condition)) is { } row)
+        {
+            Tracker.Work.CountRecords(1);
+            yield return row.PeriodStartDate;
+            from = row.PeriodStartDate.AddDays(1);
+        }
     }
 
     private string Format(ParsedNumber number) => GetNumberTemplate(number.Date, number.Series).Format(number.Id);
 
-    private void UpdateLatestUsedPeriod(in PeriodRow row)
-    {
-        if (row.HasIssuedNumbers && (_latestUsedPeriod is not { } latest || row.Key.CompareTo(latest) > 0))
-        {
-            _latestUsedPeriod = row.Key;
-        }
-    }
-
-    private static bool HasIssued(PeriodRow row, long id) => id >= row.StartId && id <= row.LastIssuedId;
-
-    /// <summary>
-    /// Returns whether a period has issued a number, or continues numbers that were issued elsewhere.
-    /// </summary>
-    private static bool HasPassedNumbers(PeriodRow row) => row.LastIssuedId >= row.DeclaredStartId;
-
-    private static PeriodRow? FindFirst(IEnumerable<PeriodRow> rows) => rows.Cast<PeriodRow?>().FirstOrDefault();
+    private static T? FindFirst<T>(IEnumerable<T> items)
+        where T : struct => items.Cast<T?>().FirstOrDefault();
 
     private sealed class SnapshotPart(
         RegisterRow row,
         ImmutableSortedSet<NumberFormatRow> formats,
         IEnumerable<SeriesRow> series,
-        ImmutableSortedSet<PendingPurgeRow> pendingPurges,
-        ISnapshotPart periods,
+        SortedRecords periods,
         ulong seed
     ) : ISnapshotPart
     {
@@ -258,8 +244,10 @@ internal sealed partial class Register : StoredRow<RegisterRow>
             writer.WriteRecord(row, seed);
             writer.WriteRecords(formats, seed);
             writer.WriteRecords(series, seed);
-            writer.WriteRecords(pendingPurges, seed);
-            periods.WriteTo(writer);
+            foreach (var record in periods.EnumerateAll())
+            {
+                writer.WriteRecord(record, seed);
+            }
         }
     }
 }

@@ -10,14 +10,19 @@ namespace Ordo.StateMachine;
 public abstract record RegisterCommand(string RegisterName) : Command
 {
     /// <summary>
-    /// The maximum count of numbers that one command may issue. The limit is low, because the register stores a record
-    /// for each number.
+    /// The maximum count of numbers that one command may issue. The limit is low, because the response lists the text
+    /// of each number.
     /// </summary>
     public const int MaxNumbersPerCommand = 1000;
 
     private const int MaxVoidReasonLength = 500;
 
     public override string TargetName => RegisterName;
+
+    private protected static string? ValidatePeriodName(string? name) =>
+        name is { Length: > 0 and <= NumberFormat.MaxPatternLength }
+            ? null
+            : "The period name is missing or too long. Specify the period that the numbers belong to, such as 2026.";
 
     private protected static string? ValidateVoidReason(string? reason) =>
         reason is { Length: > 0 and <= MaxVoidReasonLength }
@@ -231,7 +236,7 @@ public sealed record IssueNumbersCommand(
     {
         writer.WriteVarUInt64((ulong)DocumentDate.DayNumber);
         writer.WriteVarUInt64((ulong)Count);
-        writer.WriteString(IdempotencyKey ?? "");
+        KeyDigest.WriteKey(writer, IdempotencyKey);
         writer.WriteString(Series);
     }
 }
@@ -285,14 +290,7 @@ public sealed record ClosePeriodCommand(string RegisterName, string PeriodName, 
     internal static CommandDefinition<ClosePeriodCommand> Definition { get; } =
         new(kind: 84, Permission.Admin, static (name, ref reader) => new(name, reader.ReadString(), reader.ReadBool()));
 
-    public override string? Validate() =>
-        SequenceRules.ValidateName(RegisterName)
-        ?? (
-            PeriodName is { Length: > 0 and <= NumberFormat.MaxPatternLength }
-                ? null
-                : "The period name is missing or too long. Specify the period that the numbers "
-                    + "belong to, such as 2026."
-        );
+    public override string? Validate() => SequenceRules.ValidateName(RegisterName) ?? ValidatePeriodName(PeriodName);
 
     public override long EstimateWork(IStateView state) => CommandWork.Moderate;
 
@@ -306,47 +304,24 @@ public sealed record ClosePeriodCommand(string RegisterName, string PeriodName, 
 }
 
 /// <summary>
-/// Removes the numbers that a client has copied to an archive. The client passes the log position at which it read the
-/// register, and numbers that were issued later are kept.
+/// Deletes the entries, voids and idempotency keys of a period and of all earlier ones. Each of these periods that has
+/// entries must be closed and past the retention of its keys. On success, the payload is <see cref="TrimmedRegister"/>.
 /// </summary>
-/// <param name="PeriodName">The period to archive, or an empty string for all periods.</param>
-public sealed record ArchiveNumbersCommand(string RegisterName, string PeriodName, ulong ArchivedUpToLogPosition)
-    : RegisterCommand(RegisterName)
+/// <remarks>
+/// A trimmed period keeps its counters and format, and can neither reopen nor issue numbers. The trim ends at the last
+/// selected period that has entries, so a mistyped year cannot block the periods to come.
+/// </remarks>
+public sealed record TrimRegisterCommand(string RegisterName, string ThroughPeriodName) : RegisterCommand(RegisterName)
 {
-    internal static CommandDefinition<ArchiveNumbersCommand> Definition { get; } =
-        new(kind: 85, Permission.Admin, static (name, ref reader) =>
-            new(name, reader.ReadString(), reader.ReadVarUInt64())
-        );
+    internal static CommandDefinition<TrimRegisterCommand> Definition { get; } =
+        new(kind: 85, Permission.Admin, static (name, ref reader) => new(name, reader.ReadString()));
 
     public override string? Validate() =>
-        SequenceRules.ValidateName(RegisterName)
-        ?? (
-            PeriodName is { Length: <= NumberFormat.MaxPatternLength }
-                ? null
-                : "The period name is too long. Specify the period that the numbers belong to, such as 2026."
-        );
+        SequenceRules.ValidateName(RegisterName) ?? ValidatePeriodName(ThroughPeriodName);
 
     internal override CommandDefinition GetDefinition() => Definition;
 
-    internal override void WriteFields(ByteWriter writer)
-    {
-        writer.WriteString(PeriodName);
-        writer.WriteVarUInt64(ArchivedUpToLogPosition);
-    }
-}
-
-/// <summary>
-/// Frees the memory of a batch of archived register entries. An <see cref="ArchiveNumbersCommand"/> frees only the
-/// first batch. Members propose this command while <see cref="IRegistersView.HasEntriesToPurge"/> is true.
-/// </summary>
-public sealed record PurgeArchivedEntriesCommand : Command
-{
-    internal static CommandDefinition<PurgeArchivedEntriesCommand> Definition { get; } =
-        new(kind: 86, Permission.Admin, static (_, ref _) => new());
-
-    public override string? Validate() => null;
-
-    internal override CommandDefinition GetDefinition() => Definition;
+    internal override void WriteFields(ByteWriter writer) => writer.WriteString(ThroughPeriodName);
 }
 
 /// <summary>
@@ -361,6 +336,8 @@ internal readonly ref struct IssueNumbersFields
     /// <summary>The idempotency key of the request, or empty if the request has none.</summary>
     public ReadOnlySpan<byte> IdempotencyKey { get; private init; }
 
+    public KeyDigest? IdempotencyKeyDigest { get; private init; }
+
     /// <summary>The series, or an empty string. It is the only field that allocates.</summary>
     public string Series { get; private init; }
 
@@ -369,7 +346,8 @@ internal readonly ref struct IssueNumbersFields
         {
             DocumentDate = NumberFormatRow.ReadDate(ref reader),
             Count = reader.ReadBoundedVarInt32(RegisterCommand.MaxNumbersPerCommand),
-            IdempotencyKey = reader.ReadLengthPrefixedBytes(),
+            IdempotencyKey = KeyDigest.ReadKey(ref reader, out var digest),
+            IdempotencyKeyDigest = digest,
             Series = SeriesRules.Read(ref reader),
         };
 

@@ -9,13 +9,11 @@ namespace Ordo.StateMachine;
 /// <param name="Periods">The periods, ordered by date and then by series.</param>
 /// <param name="MaxLength">The maximum length of a formatted number, or 0 for no limit.</param>
 /// <param name="OmittedPeriodCount">How many of the oldest periods are not listed.</param>
-/// <param name="UnarchivedPeriods">All periods that have unarchived numbers, the oldest first.</param>
 public sealed record RegisterDescription(
     PeriodRule PeriodRule,
     bool IsChronological,
     IReadOnlyList<(string From, string Format)> Formats,
     IReadOnlyList<PeriodDescription> Periods,
     int MaxLength,
-    int OmittedPeriodCount,
-    IReadOnlyList<UnarchivedPeriod> UnarchivedPeriods
+    int OmittedPeriodCount
 );

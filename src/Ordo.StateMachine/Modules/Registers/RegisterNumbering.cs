@@ -3,7 +3,7 @@ using System.Collections.Generic;
 namespace Ordo.StateMachine;
 
 /// <summary>Attaches a register to its sequence.</summary>
-internal sealed class RegisterNumbering(RegisterTable table, Sequence sequence, Register register) : INumbering
+internal sealed class RegisterNumbering(RegisterTable table, Register register) : INumbering
 {
     public Register Register => register;
 
@@ -20,9 +20,9 @@ internal sealed class RegisterNumbering(RegisterTable table, Sequence sequence, 
         table.RecordUsedNumbers(register, numbers, context);
 
     public bool TryGetIdempotencyKeyInfo(string key, long timeMs, out IdempotencyKeyInfo info) =>
-        RegisterTable.TryGetIdempotencyKeyInfo(sequence, key, timeMs, out info);
+        RegisterTable.TryGetIdempotencyKeyInfo(register, key, out info);
 
-    public bool TryDelete() => table.TryDelete(register);
+    public bool TryDelete(bool isPurge) => register.TryDelete(isPurge);
 }
 
 internal static class SequenceRegisterExtensions

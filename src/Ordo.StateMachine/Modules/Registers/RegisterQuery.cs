@@ -28,7 +28,10 @@ public sealed record RegisterQuery(
     /// <summary>If not empty, the first page starts after this formatted number.</summary>
     public string AfterNumber { get; init; } = "";
 
-    internal bool Matches(in IssuedNumberRow number, bool isVoid) =>
+    internal bool MayMatch(in PeriodRow period) =>
+        (Series.Length == 0 || period.Series == Series) && (IsVoid != true || period.VoidedCount > 0);
+
+    internal bool Matches(in RegisterEntry number, bool isVoid) =>
         (IsVoid is null || IsVoid == isVoid) && MatchesDate(number.IsRange ? default : number.DocumentDate);
 
     private bool MatchesDate(DateOnly date) =>

@@ -64,16 +64,33 @@ public sealed record ChangedFormat(string FromPeriod) : ResultPayload
     private static ChangedFormat Read(ref ByteReader reader) => new(reader.ReadString());
 }
 
-/// <summary>How many numbers an <see cref="ArchiveNumbersCommand"/> has removed.</summary>
-public sealed record ArchivedNumbers(long Count) : ResultPayload
+/// <summary>How many periods have lost their entries to a <see cref="TrimRegisterCommand"/>.</summary>
+public sealed record TrimmedRegister(int PeriodCount) : ResultPayload
 {
     internal static ResultDefinition Definition { get; } = new(kind: 35, Read);
 
     internal override ResultDefinition GetDefinition() => Definition;
 
-    internal override void WriteFields(ByteWriter writer) => writer.WriteVarUInt64((ulong)Count);
+    internal override void WriteFields(ByteWriter writer) => writer.WriteVarUInt64((ulong)PeriodCount);
 
-    private static ArchivedNumbers Read(ref ByteReader reader) => new((long)reader.ReadVarUInt64());
+    private static TrimmedRegister Read(ref ByteReader reader) => new(reader.ReadBoundedVarInt32(int.MaxValue));
+}
+
+/// <summary>The oldest period that prevents a <see cref="TrimRegisterCommand"/>.</summary>
+/// <param name="KeysExpireAtMs">When its key retention ends, in Unix milliseconds, or 0 if the period is open.</param>
+public sealed record RetainedPeriod(string PeriodName, long KeysExpireAtMs) : ResultPayload
+{
+    internal static ResultDefinition Definition { get; } = new(kind: 40, Read);
+
+    internal override ResultDefinition GetDefinition() => Definition;
+
+    internal override void WriteFields(ByteWriter writer)
+    {
+        writer.WriteString(PeriodName);
+        writer.WriteVarInt64(KeysExpireAtMs);
+    }
+
+    private static RetainedPeriod Read(ref ByteReader reader) => new(reader.ReadString(), reader.ReadVarInt64());
 }
 
 /// <summary>The payload of <see cref="CommandStatus.NumberTooLong"/>.</summary>

@@ -9,16 +9,17 @@ namespace Ordo.StateMachine;
 /// previous number.
 /// </param>
 /// <param name="MaxLength">The maximum length of a formatted number, or 0 for no limit.</param>
-/// <param name="ArchivedNumberCount">
-/// How many numbers were ever archived, modulo 2⁶⁴. A paged read uses this count to detect that numbers were archived
-/// between two pages.
+/// <param name="CompleteSinceLogPosition">
+/// When the register was created or last trimmed. A paged read that began earlier cannot continue.
 /// </param>
+/// <param name="TrimmedBefore">The periods that start before this day are trimmed.</param>
 internal readonly record struct RegisterRow(
     string RegisterName,
     PeriodRule PeriodRule,
     bool EnforcesDateOrder,
     int MaxLength,
-    long ArchivedNumberCount = 0
+    ulong CompleteSinceLogPosition,
+    DateOnly TrimmedBefore = default
 ) : IStateRecord
 {
     /// <remarks>The row does not store an owner. <see cref="Register"/> charges the owner of the sequence.</remarks>
@@ -32,7 +33,8 @@ internal readonly record struct RegisterRow(
         writer.WriteVarUInt64((ulong)PeriodRule.YearStartMonthDay);
         writer.WriteBool(EnforcesDateOrder);
         writer.WriteVarUInt64((ulong)MaxLength);
-        writer.WriteVarUInt64((ulong)ArchivedNumberCount);
+        writer.WriteVarUInt64(CompleteSinceLogPosition);
+        writer.WriteVarUInt64((ulong)TrimmedBefore.DayNumber);
     }
 
     public static RegisterRow Read(ref ByteReader reader)
@@ -42,7 +44,8 @@ internal readonly record struct RegisterRow(
             new PeriodRule((PeriodKind)reader.ReadByte(), reader.ReadBoundedVarInt32(int.MaxValue)),
             reader.ReadBool(),
             reader.ReadBoundedVarInt32(NumberFormat.MaxNumberLength),
-            (long)reader.ReadVarUInt64()
+            reader.ReadVarUInt64(),
+            NumberFormatRow.ReadDate(ref reader)
         );
         if (row.PeriodRule.Validate() is not null)
         {
@@ -80,7 +83,7 @@ internal readonly record struct NumberFormatRow(DateOnly EffectiveFromDate, stri
 
 /// <summary>A series that a register has used.</summary>
 /// <param name="Index">
-/// The number by which keys refer to the series. It counts from 1, in the order of first use.
+/// The number by which the history refers to the series. It counts from 1, in the order of first use.
 /// </param>
 internal readonly record struct SeriesRow(int Index, string Name, ulong OwnerUserId) : IStateRecord
 {
@@ -93,70 +96,4 @@ internal readonly record struct SeriesRow(int Index, string Name, ulong OwnerUse
         writer.WriteString(Name);
         writer.WriteVarUInt64(OwnerUserId);
     }
-}
-
-/// <summary>
-/// Marks the entries of a period as archived, in all series, if they were issued at or before a log position. The
-/// record exists until those entries have been purged from memory.
-/// </summary>
-internal readonly record struct PendingPurgeRow(DateOnly PeriodStartDate, ulong LogPosition)
-    : IStateRecord,
-        IComparable<PendingPurgeRow>
-{
-    public Charge Charge => new(QuotaResource.Registers, OwnerUserId: 0, Usage: default);
-
-    public int CompareTo(PendingPurgeRow other) => PeriodStartDate.CompareTo(other.PeriodStartDate);
-
-    public void WriteTo(ByteWriter writer)
-    {
-        writer.WriteByte((byte)RegisterRecordKind.PendingPurge);
-        writer.WriteVarUInt64((ulong)PeriodStartDate.DayNumber);
-        writer.WriteVarUInt64(LogPosition);
-    }
-}
-
-/// <summary>The snapshot record of a voided number.</summary>
-/// <param name="VoidedAtLogPosition">
-/// The log position of the command that voided the number. An export from before that position still shows the number
-/// as valid. The client must then export the register again before it can remove the number.
-/// </param>
-/// <param name="IsInReserve">Whether the record counts against <see cref="QuotaResource.VoidReserve"/>.</param>
-internal readonly record struct VoidedNumberRow(
-    long NumberId,
-    ulong VoidedAtLogPosition,
-    long VoidedAtMs,
-    string Reason,
-    ulong OwnerUserId,
-    bool IsInReserve
-) : IStateRecord, IComparable<VoidedNumberRow>
-{
-    public Charge Charge =>
-        new(
-            IsInReserve ? QuotaResource.VoidReserve : QuotaResource.Registers,
-            OwnerUserId,
-            RegisterFootprint.ForVoidedNumber(Reason.Length)
-        );
-
-    public int CompareTo(VoidedNumberRow other) => NumberId.CompareTo(other.NumberId);
-
-    public void WriteTo(ByteWriter writer)
-    {
-        writer.WriteByte((byte)RegisterRecordKind.VoidedNumber);
-        writer.WriteVarUInt64((ulong)NumberId);
-        writer.WriteVarUInt64(VoidedAtLogPosition);
-        writer.WriteVarUInt64((ulong)VoidedAtMs);
-        writer.WriteString(Reason);
-        writer.WriteVarUInt64(OwnerUserId);
-        writer.WriteBool(IsInReserve);
-    }
-
-    public static VoidedNumberRow Read(ref ByteReader reader) =>
-        new(
-            (long)reader.ReadVarUInt64(),
-            reader.ReadVarUInt64(),
-            (long)reader.ReadVarUInt64(),
-            reader.ReadString(),
-            reader.ReadVarUInt64(),
-            reader.ReadBool()
-        );
 }

@@ -1,19 +1,17 @@
 using System;
-using System.Text;
+using System.Linq;
 
 namespace Ordo.StateMachine;
 
-// This file answers retries. The idempotency key of a document number lasts as long as its register entry, and at least
-// for the key retention. While the entry is in memory, the register's index finds the key in it. If the entry is purged
-// before the retention ends, the key moves to the sequence's key table.
+// This file answers retries. The idempotency key of a document number lasts as long as its register entry.
 internal sealed partial class RegisterTable
 {
     public override CommandResult? FindResultByIdempotencyKey(Command command, long clusterTimeMs)
     {
         if (
             command is not IssueNumbersCommand { IdempotencyKey: { } key } issue
-            || _sequences.Find(issue.RegisterName) is not { NumberRegister: { } register } sequence
-            || FindRequest(sequence, Encoding.UTF8.GetBytes(key), clusterTimeMs) is not { } stored
+            || _sequences.Find(issue.RegisterName) is not { NumberRegister: { } register }
+            || register.FindByKey(KeyDigest.Of(key)) is not { } stored
             || !IsRetry(register, stored, issue.DocumentDate, issue.Series, issue.Count, clusterTimeMs)
         )
         {
@@ -34,96 +32,43 @@ internal sealed partial class RegisterTable
             return result;
         }
 
-        var register = _sequences.Find(command.TargetName)?.NumberRegister;
-        var period = register?.Periods.FindActive(register.GetPeriodKey(template.DocumentDate, template.Series));
-        if (period is not null && ids.FirstId >= period.Row.FirstStoredId)
+        if (
+            _sequences.Find(command.TargetName)?.NumberRegister is not { } register
+            || register.Periods.Find(register.GetPeriodKey(template.DocumentDate, template.Series)) is not { } period
+            || register.IsTrimmed(period.PeriodStartDate)
+            || !period.HasIssued(ids.LastId)
+        )
         {
-            var hasVoidedNumber = period.CountVoids(ids.FirstId, ids.LastId) > 0;
-            return hasVoidedNumber ? result with { Status = CommandStatus.NumberVoided } : result;
+            return CommandResult.FromStatus(CommandStatus.ResponseDiscarded);
         }
 
-        // The entries have been archived and purged. Only an unexpired key still records whether one was void.
-        return FindResultByIdempotencyKey(command, clusterTimeMs) is { } keyed && ids.Equals(keyed.Payload)
-            ? result with
-            {
-                Status = keyed.Status,
-            }
-            : CommandResult.FromStatus(CommandStatus.ResponseDiscarded);
+        var hasVoid = register.ReadVoids(period, ids.FirstId, ids.LastId).Any();
+        return hasVoid ? result with { Status = CommandStatus.NumberVoided } : result;
     }
 
     /// <inheritdoc cref="ISequencesView.TryGetIdempotencyKeyInfo"/>
-    internal static bool TryGetIdempotencyKeyInfo(
-        Sequence sequence,
-        string key,
-        long timeMs,
-        out IdempotencyKeyInfo info
-    )
+    internal static bool TryGetIdempotencyKeyInfo(Register register, string key, out IdempotencyKeyInfo info)
     {
-        if (
-            IdempotencyKeyRules.Validate(key) is not null
-            || FindRequest(sequence, Encoding.UTF8.GetBytes(key), timeMs) is not { } stored
-        )
-        {
-            info = default;
-            return false;
-        }
-
-        var template = sequence.NumberRegister!.GetNumberTemplate(stored.DocumentDate, stored.Series);
-        info = new IdempotencyKeyInfo(
-            stored.FirstId,
-            stored.LastId,
-            SequenceStep: 1,
-            stored.KeyExpiresAtMs,
-            template,
-            stored.IsVoided
-        );
-        return true;
+        var stored = register.FindByKey(KeyDigest.Of(key));
+        info = stored is null ? default : DescribeKey(register, stored.Value);
+        return stored is not null;
     }
 
     /// <summary>Returns the answer to a request whose key is in use, or null if the request has no such key.</summary>
-    private static CommandResult? ReplayOrRejectKeyReuse(Sequence sequence, in IssueNumbersFields request, long timeMs)
+    private static CommandResult? ReplayOrRejectKeyReuse(Register register, in IssueNumbersFields request, long timeMs)
     {
-        if (request.IdempotencyKey.IsEmpty || FindRequest(sequence, request.IdempotencyKey, timeMs) is not { } stored)
+        if (register.FindByKey(request.IdempotencyKeyDigest) is not { } stored)
         {
             return null;
         }
 
-        var register = sequence.NumberRegister!;
         if (IsRetry(register, stored, request.DocumentDate, request.Series, request.Count, timeMs))
         {
             return CreateStoredResult(register, stored) with { Replay = ReplaySource.IdempotencyKey };
         }
 
-        var number = register.GetNumberTemplate(stored.DocumentDate, stored.Series).Format(stored.FirstId);
-        return new ReusedIdempotencyKey(stored.KeyExpiresAtMs, number).ToResult();
-    }
-
-    private static KeyedRequest? FindRequest(Sequence sequence, ReadOnlySpan<byte> key, long timeMs)
-    {
-        var register = sequence.NumberRegister!;
-        if (register.FindRequest(key, timeMs) is { } request)
-        {
-            return request;
-        }
-
-        if (
-            sequence.IdempotencyKeys is not { Queues.Count: > 0 } keys
-            || !keys.TryFind(KeyDigest.Of(key), timeMs, out var record)
-        )
-        {
-            return null;
-        }
-
-        var fingerprint = new ArchivedFingerprint(record.Fingerprint);
-        var series = register.Series.GetName(fingerprint.SeriesIndex);
-        return new KeyedRequest(
-            fingerprint.DocumentDate,
-            series,
-            record.First,
-            fingerprint.IdCount,
-            record.ExpiresAtMs,
-            fingerprint.IsVoided
-        );
+        var number = register.GetNumberTemplate(stored).Format(stored.Id);
+        return new ReusedIdempotencyKey(stored.Entry.KeyExpiresAtMs, number).ToResult();
     }
 
     /// <summary>Returns whether a request repeats the one that first used its key.</summary>
@@ -134,66 +79,40 @@ internal sealed partial class RegisterTable
     /// </remarks>
     private static bool IsRetry(
         Register register,
-        in KeyedRequest stored,
+        in RegisterNumber stored,
         DateOnly date,
         string series,
         int count,
         long timeMs
     )
     {
+        var (period, _, entry) = stored;
         var mayHaveBeenMovedForward =
             register.Row.EnforcesDateOrder
-            && date < stored.DocumentDate
-            && register.GetPeriodKey(date, series) == register.GetPeriodKey(stored.DocumentDate, series);
-        return stored.Count == count
-            && stored.Series == series
-            && (timeMs < stored.KeyExpiresAtMs || date == stored.DocumentDate || mayHaveBeenMovedForward);
+            && date < entry.DocumentDate
+            && register.GetPeriodKey(date, series) == period.Key;
+        return entry.Count == count
+            && period.Series == series
+            && (timeMs < entry.KeyExpiresAtMs || date == entry.DocumentDate || mayHaveBeenMovedForward);
     }
 
     /// <summary>
     /// Returns the result of an earlier request, or a rejection if one of its numbers has been voided.
     /// </summary>
-    private static CommandResult CreateStoredResult(Register register, in KeyedRequest stored)
+    private static CommandResult CreateStoredResult(Register register, in RegisterNumber stored)
     {
-        var template = register.GetNumberTemplate(stored.DocumentDate, stored.Series);
-        var result = CreateSuccessResult(stored.FirstId, stored.Count, stored.KeyExpiresAtMs, template);
-        return stored.IsVoided ? result with { Status = CommandStatus.NumberVoided } : result;
+        var info = DescribeKey(register, stored);
+        var ids = new IssuedIds(info.FirstId, info.LastId, Step: 1, info.ExpiresAtMs, info.NumberTemplate);
+        return CommandResult.FromStatus(info.IsVoided ? CommandStatus.NumberVoided : CommandStatus.Ok, ids);
     }
 
-    /// <summary>
-    /// Frees the memory of some archived entries, and keeps their keys if the retention has not ended.
-    /// </summary>
-    private void Purge(Sequence sequence, CommandContext context)
-    {
-        var register = sequence.NumberRegister!;
-        register.Purge(_limits.MaxEntriesPurgedPerCommand, KeepKey);
-        if (register.HasEntriesToPurge)
-        {
-            _registersToPurge.Add(sequence.Row.Name);
-        }
-        else
-        {
-            _registersToPurge.Remove(sequence.Row.Name);
-        }
-
-        void KeepKey(ReadOnlySpan<byte> key, in KeyedRequest request, ulong owner)
-        {
-            if (request.KeyExpiresAtMs <= context.ClusterTimeMs)
-            {
-                return;
-            }
-
-            var seriesIndex = register.Series.FindIndex(request.Series);
-            var record = new IdempotencyRecord(
-                (byte)SequenceRecordKind.SequenceIdempotencyKey,
-                KeyDigest.Of(key)!.Value,
-                IdempotencyRecord.GetArchivedQueueId(request.KeyExpiresAtMs - context.ClusterTimeMs),
-                new ArchivedFingerprint(request.Count, request.DocumentDate, seriesIndex, request.IsVoided).PackedValue,
-                request.FirstId,
-                request.KeyExpiresAtMs,
-                owner
-            );
-            _idempotencyKeys.Add(sequence.GetOrCreateIdempotencyKeys(), record);
-        }
-    }
+    private static IdempotencyKeyInfo DescribeKey(Register register, in RegisterNumber first) =>
+        new(
+            first.Id,
+            first.Entry.LastId,
+            SequenceStep: 1,
+            first.Entry.KeyExpiresAtMs,
+            register.GetNumberTemplate(first),
+            IsVoided: register.ReadVoids(first.Period, first.Id, first.Entry.LastId).Any()
+        );
 }

@@ -1,7 +1,5 @@
 using System;
-using System.Collections.Generic;
 using System.Linq;
-using System.Text;
 
 namespace Ordo.StateMachine;
 
@@ -28,12 +26,9 @@ internal sealed partial class RegisterTable
                 format.FormatPattern
             )
         );
-        var active = register.Periods.EnumerateActiveDescending().Select(static period => period.Row);
-        var periods = active
-            .Take(MaxDescribedPeriods)
-            .Concat(register.Periods.CompactRowsDescending.Take(MaxDescribedPeriods))
-            .OrderBy(static row => row.Key)
-            .TakeLast(MaxDescribedPeriods)
+        var periods = register
+            .Periods.Descending.Take(MaxDescribedPeriods)
+            .Reverse()
             .Select(row => DescribePeriod(register, row));
         return new RegisterDescription(
             rule,
@@ -41,8 +36,7 @@ internal sealed partial class RegisterTable
             [.. formats],
             [.. periods],
             register.Row.MaxLength,
-            Math.Max(0, register.Periods.Count - MaxDescribedPeriods),
-            [.. ListUnarchivedPeriods(register)]
+            Math.Max(0, register.Periods.Count - MaxDescribedPeriods)
         );
     }
 
@@ -67,12 +61,12 @@ internal sealed partial class RegisterTable
                 : CommandResult.FromStatus(CommandStatus.RegisterNotFound);
         }
 
-        if (CheckNextNumbers(sequence, register, date, series, count: 1) is { } rejection)
+        var period = register.GetOrDraftPeriod(register.GetPeriodKey(date, series), owner: 0);
+        if (CheckNextNumbers(sequence, register, period, date, count: 1) is { } rejection)
         {
             return rejection;
         }
 
-        var period = register.GetOrDraftPeriod(register.GetPeriodKey(date, series), owner: 0);
         var template = register.GetNumberTemplate(ChooseDocumentDate(register, period, date), series);
         return CreateSuccessResult(period.LastIssuedId + 1, count: 1, expiresAtMs: 0, template);
     }
@@ -106,118 +100,55 @@ internal sealed partial class RegisterTable
             );
         }
 
-        if (query.PeriodName.Length > 0 && !register.Row.PeriodRule.TryParsePeriodName(query.PeriodName, out _))
+        var hasPeriod = register.Row.PeriodRule.TryParsePeriodName(query.PeriodName, out var periodStart);
+        if (query.PeriodName.Length > 0 && !hasPeriod)
         {
             return (CommandStatus.PeriodNotFound, null);
         }
 
-        var archivedCount = register.Row.ArchivedNumberCount;
         if (query.FormattedNumber.Length > 0)
         {
-            var status = register.FindIssuedNumber(query.FormattedNumber, out var numberPeriod, out var numberId);
+            var status = register.FindIssuedNumber(query.FormattedNumber, out var number);
+            var end = new RegisterCursor(DateOnly.MaxValue, long.MaxValue, position);
             return status == CommandStatus.Ok
-                ? (
-                    status,
-                    new RegisterPage(
-                        [
-                            DescribeNumber(
-                                register,
-                                numberPeriod!,
-                                numberId,
-                                numberPeriod!.GetEntry(numberId),
-                                ulong.MaxValue
-                            ),
-                        ],
-                        new RegisterCursor(DateOnly.MaxValue, long.MaxValue, position, archivedCount)
-                    )
-                )
+                ? (status, new RegisterPage([register.DescribeNumber(number, register.FindVoid(number))], end))
                 : (status, null);
-        }
-
-        if (cursor.AsOfLogPosition > 0 && cursor.ArchivedNumberCount != archivedCount)
-        {
-            // A client has archived and removed numbers since the first page was read. The remaining pages could be
-            // incomplete.
-            return (CommandStatus.RegisterChanged, null);
         }
 
         if (cursor.AsOfLogPosition > 0)
         {
-            return (CommandStatus.Ok, ScanPage(register, query, cursor, limit));
+            return cursor.AsOfLogPosition >= register.Row.CompleteSinceLogPosition
+                ? (CommandStatus.Ok, ScanPage(register, query, cursor, limit))
+                : (CommandStatus.RegisterChanged, null);
         }
 
-        var start = new RegisterCursor(
-            query.IsDescending ? DateOnly.MaxValue : DateOnly.MinValue,
-            LastNumberId: -1,
-            position,
-            archivedCount
-        );
+        if (hasPeriod && register.IsTrimmed(periodStart))
+        {
+            return (CommandStatus.PeriodTrimmed, null);
+        }
+
+        var startDate = query.IsDescending ? DateOnly.MaxValue : DateOnly.MinValue;
+        var start = new RegisterCursor(startDate, LastNumberId: -1, position);
         if (query.AfterNumber.Length > 0)
         {
-            var status = register.FindIssuedNumber(query.AfterNumber, out var period, out var id);
+            var status = register.FindIssuedNumber(query.AfterNumber, out var after);
             if (status != CommandStatus.Ok)
             {
                 return (status, null);
             }
 
-            start = start with
-            {
-                PeriodStartDate = period!.Row.PeriodStartDate,
-                Series = period.Row.Series,
-                LastNumberId = id,
-            };
+            start = new RegisterCursor(after.Period.PeriodStartDate, after.Id, position, after.Period.Series);
         }
 
         return (CommandStatus.Ok, ScanPage(register, query, start, limit));
     }
 
-    /// <summary>
-    /// Examines up to <paramref name="limit"/> numbers after the cursor, and returns those that match.
-    /// </summary>
     private static RegisterPage ScanPage(Register register, RegisterQuery query, RegisterCursor cursor, int limit)
     {
-        var numbers = new List<IssuedNumberDescription>();
-        var asOf = cursor.AsOfLogPosition;
-        if (query.IdempotencyKey.Length > 0)
-        {
-            if (NarrowToKey(register, query) is not { } narrowed)
-            {
-                return new RegisterPage(numbers, cursor with { PeriodStartDate = DateOnly.MaxValue });
-            }
-
-            query = narrowed;
-        }
-
-        foreach (var period in GetRemainingPeriods(register, query, cursor))
-        {
-            foreach (var id in GetRemainingIds(period.Row, register.GetFirstRetainedId(period), query, cursor))
-            {
-                var number = period.GetEntry(id);
-                var isNewerThanRead = number.IssuedAtLogPosition > asOf;
-                if (isNewerThanRead && !query.IsDescending)
-                {
-                    break;
-                }
-
-                if (limit-- == 0)
-                {
-                    return new RegisterPage(numbers, cursor);
-                }
-
-                cursor = cursor with
-                {
-                    PeriodStartDate = period.Row.PeriodStartDate,
-                    Series = period.Row.Series,
-                    LastNumberId = id,
-                };
-                if (!isNewerThanRead && query.Matches(number, isVoid: FindVoidRow(period, id, asOf) is not null))
-                {
-                    numbers.Add(DescribeNumber(register, period, id, number, asOf));
-                }
-            }
-        }
-
-        return new RegisterPage(numbers, cursor with { PeriodStartDate = DateOnly.MaxValue });
+        var narrowed = query.IdempotencyKey.Length > 0 ? NarrowToKey(register, query) : query;
+        return narrowed is null
+            ? new RegisterPage([], cursor with { PeriodStartDate = DateOnly.MaxValue })
+            : new RegisterScan(register, narrowed, cursor, limit).ReadPage();
     }
 
     /// <summary>
@@ -225,137 +156,36 @@ internal sealed partial class RegisterTable
     /// </summary>
     private static RegisterQuery? NarrowToKey(Register register, RegisterQuery query)
     {
-        // With the latest possible time, the lookup finds no archived entries.
-        if (
-            IdempotencyKeyRules.Validate(query.IdempotencyKey) is not null
-            || register.FindRequest(Encoding.ASCII.GetBytes(query.IdempotencyKey), timeMs: long.MaxValue)
-                is not { } request
-        )
+        if (register.FindByKey(KeyDigest.Of(query.IdempotencyKey)) is not var (period, _, entry))
         {
             return null;
         }
 
-        var rule = register.Row.PeriodRule;
-        var periodName = rule.GetPeriodName(rule.GetPeriodStartDate(request.DocumentDate));
+        var periodName = register.Row.PeriodRule.GetPeriodName(period.PeriodStartDate);
         var matches =
             (query.PeriodName.Length == 0 || query.PeriodName == periodName)
-            && (query.Series.Length == 0 || query.Series == request.Series);
+            && (query.Series.Length == 0 || query.Series == period.Series);
         var narrowed = query with
         {
             PeriodName = periodName,
-            Series = request.Series,
-            FromId = Math.Max(query.FromId, request.FirstId),
-            ToId = Math.Min(query.ToId, request.LastId),
+            Series = period.Series,
+            FromId = Math.Max(query.FromId, entry.FirstId),
+            ToId = Math.Min(query.ToId, entry.LastId),
         };
         return matches ? narrowed : null;
     }
 
-    private static IEnumerable<Period> GetRemainingPeriods(
-        Register register,
-        RegisterQuery query,
-        RegisterCursor cursor
-    )
-    {
-        var (from, direction) = (cursor.PeriodKey, query.IsDescending ? -1 : 1);
-        var hasPeriod = register.Row.PeriodRule.TryParsePeriodName(query.PeriodName, out var periodStart);
-        if (hasPeriod)
-        {
-            // Skip to the first key that the query selects. No series sorts after the text "~".
-            var first = new PeriodKey(periodStart, query is { Series: "", IsDescending: true } ? "~" : query.Series);
-            from = direction * first.CompareTo(from) > 0 ? first : from;
-        }
-
-        var periods = register.Periods.EnumerateActiveFrom(from, query.IsDescending);
-        return hasPeriod
-            ? periods.TakeWhile(period => period.Row.PeriodStartDate == periodStart && HasSelectedSeries(period))
-            : periods.Where(HasSelectedSeries);
-
-        bool HasSelectedSeries(Period period) => query.Series.Length == 0 || period.Row.Series == query.Series;
-    }
-
-    private static IEnumerable<UnarchivedPeriod> ListUnarchivedPeriods(Register register)
-    {
-        var from = new PeriodKey(DateOnly.MinValue, Series: "");
-        while (register.Periods.EnumerateActiveFrom(from).FirstOrDefault(register.HasRetainedNumbersIn) is { } period)
-        {
-            var start = period.Row.PeriodStartDate;
-            yield return new UnarchivedPeriod(
-                register.Row.PeriodRule.GetPeriodName(start),
-                register.GetClosedAtMs(start) > 0
-            );
-            from = new PeriodKey(start.AddDays(1), Series: "");
-        }
-    }
-
-    private static IEnumerable<long> GetRemainingIds(
-        PeriodRow period,
-        long firstRetainedId,
-        RegisterQuery query,
-        RegisterCursor cursor
-    )
-    {
-        // The lower bound is exclusive, so that no calculation exceeds the largest ID.
-        var above = Math.Max(firstRetainedId, query.FromId) - 1;
-        var last = Math.Min(period.LastIssuedId, query.ToId);
-        if (period.Key == cursor.PeriodKey && query.IsDescending)
-        {
-            last = Math.Min(last, cursor.LastNumberId - 1);
-        }
-        else if (period.Key == cursor.PeriodKey)
-        {
-            above = Math.Max(above, cursor.LastNumberId);
-        }
-
-        while (above < last)
-        {
-            yield return query.IsDescending ? last-- : ++above;
-        }
-    }
-
-    private static VoidedNumberRow? FindVoidRow(Period period, long id, ulong asOf) =>
-        period.FindVoid(id) is { } row && row.VoidedAtLogPosition <= asOf ? row : null;
-
-    private static PeriodDescription DescribePeriod(Register register, PeriodRow row)
-    {
-        var period = register.Periods.FindActive(row.Key);
-        var firstRetainedId = period is null ? row.FirstStoredId : register.GetFirstRetainedId(period);
-        var lastDate = row.LastDocumentDate == default ? row.PeriodStartDate : row.LastDocumentDate;
-        if (firstRetainedId <= row.LastIssuedId)
-        {
-            lastDate = period!.GetEntry(row.LastIssuedId).DocumentDate;
-        }
-
-        return new PeriodDescription(
+    private static PeriodDescription DescribePeriod(Register register, PeriodRow row) =>
+        new(
             register.Row.PeriodRule.GetPeriodName(row.PeriodStartDate),
             row.StartId,
             row.LastIssuedId,
-            row.HasIssuedNumbers ? register.GetNumberTemplate(lastDate, row.Series).Format(row.LastIssuedId) : null,
-            firstRetainedId,
-            period?.CountVoids(firstRetainedId, row.LastIssuedId) ?? 0,
+            row.HasIssuedNumbers
+                ? register.GetNumberTemplate(row.LastNumberDate, row.Series).Format(row.LastIssuedId)
+                : null,
+            register.IsTrimmed(row.PeriodStartDate),
+            row.VoidedCount,
             register.GetClosedAtMs(row.PeriodStartDate),
             row.Series
         );
-    }
-
-    private static IssuedNumberDescription DescribeNumber(
-        Register register,
-        Period period,
-        long id,
-        in IssuedNumberRow number,
-        ulong asOf
-    )
-    {
-        var voidRow = FindVoidRow(period, id, asOf).GetValueOrDefault();
-        return new IssuedNumberDescription(
-            register.Row.PeriodRule.GetPeriodName(period.Row.PeriodStartDate),
-            id,
-            register.GetNumberTemplate(number.DocumentDate, period.Row.Series).Format(id),
-            number.IsRange ? null : number.DocumentDate,
-            number.IssuedAtMs,
-            Encoding.ASCII.GetString(number.IdempotencyKey),
-            voidRow.VoidedAtMs,
-            voidRow.Reason,
-            period.Row.Series
-        );
-    }
 }

@@ -9,7 +9,6 @@ namespace Ordo.StateMachine;
 internal sealed partial class RegisterTable
 {
     private Register? _lastLoadedRegister;
-    private Period? _lastLoadedPeriod;
 
     public override void CaptureSnapshot(ICollection<ISnapshotPart> parts) =>
         parts.Add(
@@ -18,17 +17,8 @@ internal sealed partial class RegisterTable
             ])
         );
 
-    /// <summary>
-    /// Checks the order of snapshot records. Record kinds must ascend, except where the next register or period
-    /// begins. A range counts as an issued number.
-    /// </summary>
     public override bool CanRecordFollow(byte previousKind, byte kind) =>
-        kind >= previousKind
-        || ((RegisterRecordKind)previousKind, (RegisterRecordKind)kind)
-            is
-                (_, RegisterRecordKind.Register or RegisterRecordKind.RegisterPeriod)
-                or
-                (RegisterRecordKind.NumberRange, RegisterRecordKind.IssuedNumber);
+        kind >= previousKind || kind == (byte)RegisterRecordKind.Register;
 
     public override bool TryLoadRecord(
         byte kind,
@@ -47,41 +37,18 @@ internal sealed partial class RegisterTable
             {
                 RegisterRecordKind.NumberFormat => TryLoadFormat(register, ref fields),
                 RegisterRecordKind.Series => TryLoadSeries(register, ref fields),
-                RegisterRecordKind.PendingPurge => TryLoadPendingPurge(register, ref fields, context),
                 RegisterRecordKind.RegisterPeriod => TryLoadPeriod(register, ref fields),
-                RegisterRecordKind.IssuedNumber or RegisterRecordKind.NumberRange => TryLoadEntry(
-                    register,
-                    record,
-                    ref fields
-                ),
-                RegisterRecordKind.VoidedNumber => TryLoadVoid(ref fields),
                 _ => false,
             };
     }
 
-    public override bool AreLoadedRecordsConsistent() =>
-        AllRegisters.All(IsConsistent) && _sequences.All.All(HasValidArchivedKeys);
+    public override bool AreLoadedRecordsConsistent() => AllRegisters.All(IsConsistent);
 
-    public override void FinishLoading()
-    {
-        (_lastLoadedRegister, _lastLoadedPeriod) = (null, null);
-        foreach (var register in AllRegisters)
-        {
-            register.FinishLoading();
-        }
-    }
+    public override void FinishLoading() => _lastLoadedRegister = null;
 
     private static bool IsConsistent(Register register) =>
         register.FormatRows.Count > 0
-        && register.FormatRows.All(row => register.GetFormat(row.EffectiveFromDate).HasSeries == register.HasSeries)
-        && register.Periods.Active.All(HasAllEntries);
-
-    private static bool HasValidArchivedKeys(Sequence sequence) =>
-        sequence is not { NumberRegister: not null, IdempotencyKeys: { } keys }
-        || keys.Queues.SelectMany(static queue => queue.All)
-            .All(static key => new ArchivedFingerprint(key.Fingerprint).IsValid);
-
-    private static bool HasAllEntries(Period period) => period.NextStoredId == period.Row.LastIssuedId + 1;
+        && register.FormatRows.All(row => register.GetFormat(row.EffectiveFromDate).HasSeries == register.HasSeries);
 
     private bool TryLoadRegister(in RegisterRow row)
     {
@@ -93,8 +60,7 @@ internal sealed partial class RegisterTable
             return false;
         }
 
-        (_lastLoadedRegister, _lastLoadedPeriod) = (AddRegister(sequence, row), null);
-        _lastLoadedRegister.BeginLoading();
+        _lastLoadedRegister = AddRegister(sequence, row);
         return true;
     }
 
@@ -130,24 +96,7 @@ internal sealed partial class RegisterTable
         return isValid;
     }
 
-    private bool TryLoadPendingPurge(Register register, ref ByteReader fields, CommandContext context)
-    {
-        var row = new PendingPurgeRow(NumberFormatRow.ReadDate(ref fields), fields.ReadVarUInt64());
-        var isValid =
-            !fields.HasFailed
-            && row.LogPosition <= context.LogPosition
-            && register.Row.PeriodRule.IsPeriodStartDate(row.PeriodStartDate)
-            && !register.HasPendingPurge(row.PeriodStartDate);
-        if (isValid)
-        {
-            register.SetPendingPurge(row);
-            _registersToPurge.Add(register.Row.RegisterName);
-        }
-
-        return isValid;
-    }
-
-    private bool TryLoadPeriod(Register register, ref ByteReader fields)
+    private static bool TryLoadPeriod(Register register, ref ByteReader fields)
     {
         var row = PeriodRow.Read(ref fields);
         var rule = register.Row.PeriodRule;
@@ -156,47 +105,16 @@ internal sealed partial class RegisterTable
             && register.FormatRows.Count > 0
             && rule.IsPeriodStartDate(row.PeriodStartDate)
             && (row.LastDocumentDate == default || rule.IsInPeriod(row.LastDocumentDate, row.PeriodStartDate))
+            && (!row.HasIssuedNumbers || rule.IsInPeriod(row.LastNumberDate, row.PeriodStartDate))
             && register.Series.Contains(row.Series)
             && !(register.HasSeries && row is { Series: "", HasIssuedNumbers: true })
             && register.Periods.Find(row.Key) is null;
-        _lastLoadedPeriod = isValid ? register.LoadPeriod(row) : null;
+        if (isValid)
+        {
+            register.SetPeriod(row);
+        }
+
         return isValid;
-    }
-
-    private bool TryLoadEntry(Register register, ReadOnlySpan<byte> record, ref ByteReader fields)
-    {
-        fields.ReadBytes(fields.RemainingBytes);
-        if (
-            _lastLoadedPeriod is not { } period
-            || !IssuedNumberRow.TryRead(record, out var entry)
-            || Math.Max(entry.Count, entry.RequestedCount) > period.Row.LastIssuedId + 1 - period.NextStoredId
-            || !register.Row.PeriodRule.IsInPeriod(entry.DocumentDate, period.Row.PeriodStartDate)
-        )
-        {
-            return false;
-        }
-
-        register.AddEntry(period, record, entry);
-        return RetainedNumberCount <= _limits.MaxRetainedRegisterNumbers;
-    }
-
-    private bool TryLoadVoid(ref ByteReader fields)
-    {
-        var row = VoidedNumberRow.Read(ref fields);
-        if (
-            fields.HasFailed
-            || _lastLoadedPeriod is not { } period
-            || row.VoidedAtMs is < 0 or > CommandCodec.MaxUnixTimeMs
-            || row.NumberId < period.Row.FirstStoredId
-            || row.NumberId > period.Row.LastIssuedId
-            || period.FindVoid(row.NumberId) is not null
-        )
-        {
-            return false;
-        }
-
-        period.AddVoid(row);
-        return true;
     }
 
     private sealed class SnapshotPart((string Name, ISnapshotPart Part)[] registers) : ISnapshotPart

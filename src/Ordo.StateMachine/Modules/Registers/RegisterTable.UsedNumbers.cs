@@ -56,7 +56,8 @@ internal sealed partial class RegisterTable
             }
         }
 
-        if (CheckSpace(register, raises.Keys, RegisterFootprint.PerRange.Times(raises.Count), context) is { } rejection)
+        var usage = RegisterFootprint.ForEntry(keyLength: 0).Times(raises.Count);
+        if (CheckSpace(register, raises.Keys, usage, context) is { } rejection)
         {
             return rejection;
         }
@@ -82,7 +83,7 @@ internal sealed partial class RegisterTable
         }
 
         var period = register.GetOrDraftPeriod(key, context.OwnerUserId);
-        register.SetPeriod(period with { StartId = afterId + 1, FirstStoredId = afterId + 1, LastIssuedId = afterId });
+        register.SetPeriod(period with { StartId = afterId + 1, LastIssuedId = afterId });
         return CommandResult.Ok();
     }
 
@@ -103,7 +104,7 @@ internal sealed partial class RegisterTable
         };
     }
 
-    /// <summary>Returns a rejection unless the given periods fit as active ones, with some further usage.</summary>
+    /// <summary>Returns a rejection unless the given counters can change, with some further usage.</summary>
     private CommandResult? CheckSpace(
         Register register,
         IEnumerable<PeriodKey> keys,
@@ -112,7 +113,7 @@ internal sealed partial class RegisterTable
     )
     {
         string[] series = [.. keys.Select(static key => key.Series)];
-        usage = keys.Aggregate(usage, (sum, key) => sum.Plus(GetActivationUsage(register, key)));
+        usage = keys.Aggregate(usage, static (sum, key) => sum.Plus(RegisterFootprint.ForCounterChange(key)));
 
         // A command that adds nothing succeeds even if the quota was lowered below the current usage.
         return usage == default ? null : register.Series.Check(series) ?? CheckQuota(usage, context);

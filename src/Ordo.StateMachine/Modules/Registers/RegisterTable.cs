@@ -2,6 +2,7 @@ using System;
 using System.Collections.Generic;
 using System.Diagnostics;
 using System.Linq;
+using System.Text;
 using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
@@ -15,18 +16,11 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
 {
     private static readonly Dictionary<string, long> NoPeriodStartIds = [];
 
-    private readonly StateLimits _limits = services.Limits;
     private readonly QuotaTable _quotas = services.Quotas;
-    private readonly IdempotencyKeyStore _idempotencyKeys = services.IdempotencyKeys;
     private readonly SequenceTable _sequences = sequences;
-    private readonly SortedSet<string> _registersToPurge = new(StringComparer.Ordinal);
     private readonly ByteWriter _scratch = new();
 
     public override string SectionName => "registers";
-
-    public int RetainedNumberCount => (int)_quotas.GetUsage(QuotaResource.Registers).RecordCount;
-
-    public bool HasEntriesToPurge => _registersToPurge.Count > 0;
 
     private IEnumerable<Register> AllRegisters =>
         _sequences.All.Select(static sequence => sequence.NumberRegister).OfType<Register>();
@@ -38,34 +32,18 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
         registry.AddCommand(ChangeFormatCommand.Definition, OnExistingRegister<ChangeFormatCommand>(ChangeFormat));
         registry.AddCommand(VoidNumberCommand.Definition, OnExistingRegister<VoidNumberCommand>(VoidNumber));
         registry.AddCommand(ClosePeriodCommand.Definition, OnExistingRegister<ClosePeriodCommand>(CloseOrReopenPeriod));
-        registry.AddCommand(
-            ArchiveNumbersCommand.Definition,
-            OnExistingRegister<ArchiveNumbersCommand>(ArchiveNumbers)
-        );
-        registry.AddCommand(PurgeArchivedEntriesCommand.Definition, (_, context) => PurgeNextRegister(context));
+        registry.AddCommand(TrimRegisterCommand.Definition, OnExistingRegister<TrimRegisterCommand>(Trim));
         registry.AddResults(
             DistantNumber.Definition,
             ClosedPeriod.Definition,
             VoidedNumber.Definition,
-            ArchivedNumbers.Definition,
+            TrimmedRegister.Definition,
+            RetainedPeriod.Definition,
             OverlongNumber.Definition,
             ConflictingSeries.Definition,
             ChangedFormat.Definition
         );
         registry.AddView<IRegistersView>(this);
-    }
-
-    /// <inheritdoc cref="INumbering.TryDelete"/>
-    internal bool TryDelete(Register register)
-    {
-        if (register.HasRetainedNumbers)
-        {
-            return false;
-        }
-
-        register.Delete();
-        _registersToPurge.Remove(register.Row.RegisterName);
-        return true;
     }
 
     /// <summary>Returns a handler that rejects the command if its register does not exist.</summary>
@@ -100,50 +78,35 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
                 : rejection;
         }
 
-        if (ReplayOrRejectKeyReuse(sequence, request, context.ClusterTimeMs) is { } stored)
+        if (ReplayOrRejectKeyReuse(register, request, context.ClusterTimeMs) is { } stored)
         {
             return stored;
         }
 
-        if (
-            CheckNextNumbers(sequence, register, request.DocumentDate, request.Series, request.Count) is
-            { } numberRejection
-        )
-        {
-            return numberRejection;
-        }
-
         var periodKey = register.GetPeriodKey(request.DocumentDate, request.Series);
-        var hasKey = !request.IdempotencyKey.IsEmpty;
-        var entryUsage = RegisterFootprint.ForEntry(
-            IssuedNumberRow.MaxFixedLength + request.IdempotencyKey.Length,
-            hasKey
-        );
-        if (
-            CheckQuota(entryUsage.Times(request.Count).Plus(GetActivationUsage(register, periodKey)), context) is
-            { } full
-        )
+        var period = register.GetOrDraftPeriod(periodKey, context.OwnerUserId);
+        var usage = RegisterFootprint
+            .ForEntry(request.IdempotencyKey.Length)
+            .Plus(RegisterFootprint.ForCounterChange(periodKey));
+        var failure = CheckNextNumbers(sequence, register, period, request.DocumentDate, request.Count)
+            ?? CheckQuota(usage, context);
+        if (failure is not null)
         {
-            return full;
+            return failure.Value;
         }
 
-        var period = register.GetOrDraftPeriod(periodKey, context.OwnerUserId);
         var date = ChooseDocumentDate(register, period, request.DocumentDate);
-        var retentionMs = IdempotencyKeyRules.GetRetentionMs(
-            request.IdempotencyKey,
-            sequence.Row.IdempotencyKeyRetentionMs
+        var retentionMs = sequence.Row.IdempotencyKeyRetentionMs;
+        var entry = new RegisterEntry(
+            RegisterEntryKind.Issued,
+            EntryOrigin.Of(context),
+            period.LastIssuedId + request.Count,
+            request.Count,
+            date,
+            Encoding.ASCII.GetString(request.IdempotencyKey),
+            KeyExpiresAtMs: request.IdempotencyKey.IsEmpty ? 0 : context.ClusterTimeMs + retentionMs
         );
-        var entry = new IssuedNumberRow
-        {
-            IssuedAtLogPosition = context.LogPosition,
-            DocumentDate = date,
-            OwnerUserId = context.OwnerUserId,
-            IssuedAtMs = context.WallClockMs,
-            IdempotencyKey = request.IdempotencyKey,
-            RequestedCount = hasKey ? request.Count : 0,
-            KeyExpiresAtMs = hasKey ? context.ClusterTimeMs + retentionMs : 0,
-        };
-        register.IssueNumbers(periodKey, request.Count, entry, _scratch);
+        register.AddEntry(period, entry, request.IdempotencyKeyDigest, _scratch);
         context.Emit(new IdsIssued(sequence.Row.Name, request.Count));
         var template = register.GetNumberTemplate(date, request.Series);
         return CreateSuccessResult(period.LastIssuedId + 1, request.Count, entry.KeyExpiresAtMs, template);
@@ -155,21 +118,26 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
     private CommandResult? CheckNextNumbers(
         Sequence sequence,
         Register register,
+        in PeriodRow period,
         DateOnly date,
-        string series,
         int count
     )
     {
+        var (periodStart, series) = period.Key;
         if ((CheckSeriesPresence(register, series.Length > 0) ?? register.Series.Check(series)) is { } rejection)
         {
             return rejection;
         }
 
-        var key = register.GetPeriodKey(date, series);
-        if (register.GetClosedAtMs(key.StartDate) is > 0 and var closedAtMs)
+        if (register.GetClosedAtMs(periodStart) is > 0 and var closedAtMs)
         {
             // This comes before the suspension, because the request would still fail after a resume.
             return CommandResult.FromStatus(CommandStatus.PeriodClosed, new ClosedPeriod(closedAtMs));
+        }
+
+        if (register.IsTrimmed(periodStart))
+        {
+            return CommandResult.FromStatus(CommandStatus.PeriodTrimmed);
         }
 
         if (sequence.Row.IsSuspended)
@@ -178,7 +146,7 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
         }
 
         // Never issue long.MaxValue, so that computing the last issued ID plus 1 cannot overflow.
-        var lastId = register.GetLastIssuedId(key);
+        var lastId = period.LastIssuedId;
         if (lastId >= long.MaxValue - count)
         {
             return CommandResult.FromStatus(CommandStatus.SequenceExhausted);
@@ -193,19 +161,13 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
     private static DateOnly ChooseDocumentDate(Register register, in PeriodRow period, DateOnly requested) =>
         register.Row.EnforcesDateOrder && period.LastDocumentDate > requested ? period.LastDocumentDate : requested;
 
-    /// <summary>Returns an upper bound for the memory that a period needs before it can store an entry.</summary>
-    private static QuotaUsage GetActivationUsage(Register register, PeriodKey key) =>
-        register.Periods.FindActive(key) is null
-            ? RegisterFootprint.PerActivePeriod.Plus(RegisterFootprint.ForSeries(key.Series.Length))
-            : default;
-
     private CommandResult? CheckQuota(QuotaUsage additional, CommandContext context) =>
         _quotas.CheckQuota(QuotaResource.Registers, context.User, additional);
 
     private Register AddRegister(Sequence sequence, RegisterRow row)
     {
-        var register = new Register(services.Tracker, row, sequence.Row);
-        sequence.Numbering = new RegisterNumbering(this, sequence, register);
+        var register = new Register(services.Tracker, services.History, row, sequence.Row);
+        sequence.Numbering = new RegisterNumbering(this, register);
         return register;
     }
 
@@ -264,7 +226,7 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
 
         var usage = RegisterFootprint
             .PerRegister.Plus(RegisterFootprint.ForNumberFormat(create.FormatPattern.Length))
-            .Plus(RegisterFootprint.PerNewCompactPeriod.Times(create.StartIdsByPeriodName?.Count ?? 0));
+            .Plus(RegisterFootprint.PerNewPeriod.Times(create.StartIdsByPeriodName?.Count ?? 0));
         var lowestStartId = (create.StartIdsByPeriodName ?? NoPeriodStartIds).Values.Append(create.StartId).Min();
         var rejection = _sequences.CheckTombstone(create.RegisterName, lowestStartId)
             ?? _sequences.CheckQuota(create.RegisterName.Length, context)
@@ -278,7 +240,7 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
         var added = _sequences.Create(create.RegisterName, create.StartId, step: 1, retentionMs, context);
         var newRegister = AddRegister(
             added,
-            new RegisterRow(create.RegisterName, rule, create.IsChronological, create.MaxLength)
+            new RegisterRow(create.RegisterName, rule, create.IsChronological, create.MaxLength, context.LogPosition)
         );
         newRegister.SetFormatFromPeriod(
             new NumberFormatRow(EffectiveFromDate: default, create.FormatPattern, context.OwnerUserId)
@@ -296,59 +258,34 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
         return CommandResult.Ok(added.GetSettings(alreadyExisted: false));
     }
 
-    private static CommandStatus FindNumberToVoid(
-        Register register,
-        VoidNumberCommand command,
-        out Period? period,
-        out long id
-    )
+    private CommandResult VoidNumber(Register register, VoidNumberCommand command, CommandContext context)
     {
-        if (command.Id is null)
-        {
-            return register.FindIssuedNumber(command.FormattedNumber, out period, out id);
-        }
-
-        id = command.Id.Value;
-        return register.FindIssuedId(id, out period);
-    }
-
-    private CommandResult VoidNumber(Register register, VoidNumberCommand voidCommand, CommandContext context)
-    {
-        var status = FindNumberToVoid(register, voidCommand, out var period, out var id);
+        var status = command.Id is { } id
+            ? register.FindIssuedId(id, out var number)
+            : register.FindIssuedNumber(command.FormattedNumber, out number);
         if (status != CommandStatus.Ok)
         {
             return CommandResult.FromStatus(status);
         }
 
-        var template = register.GetNumberTemplate(period!.GetEntry(id).DocumentDate, period.Row.Series);
-        if (period.FindVoid(id) is { } existing)
+        var template = register.GetNumberTemplate(number);
+        if (register.FindVoid(number) is { } existing)
         {
             return CommandResult.FromStatus(
                 CommandStatus.NumberAlreadyVoided,
-                new VoidedNumber(id, existing.VoidedAtMs, template)
+                new VoidedNumber(number.Id, existing.Origin.WallClockMs, template)
             );
         }
 
-        // A number without a document must be explained to auditors, so a user who has no space left may still void.
-        var usage = RegisterFootprint.ForVoidedNumber(voidCommand.Reason.Length);
-        var needsReserve = CheckQuota(usage, context) is not null;
-        if (needsReserve && _quotas.CheckQuota(QuotaResource.VoidReserve, context.User, usage) is { } rejection)
+        // A number without a document must be explained to auditors, so a user who can issue no more may still void.
+        var usage = RegisterFootprint.ForVoid(command.Reason);
+        if (_quotas.CheckQuota(QuotaResource.Registers, context.User, usage, QuotaPriority.Essential) is { } rejection)
         {
             return rejection;
         }
 
-        register.VoidNumber(
-            period.Row.Key,
-            new VoidedNumberRow(
-                id,
-                context.LogPosition,
-                context.WallClockMs,
-                voidCommand.Reason,
-                context.OwnerUserId,
-                needsReserve
-            )
-        );
-        return CommandResult.Ok(new VoidedNumber(id, context.WallClockMs, template));
+        register.AddVoid(number.Period, new VoidEntry(EntryOrigin.Of(context), number.Id, command.Reason), _scratch);
+        return CommandResult.Ok(new VoidedNumber(number.Id, context.WallClockMs, template));
     }
 
     private CommandResult CloseOrReopenPeriod(Register register, ClosePeriodCommand close, CommandContext context)
@@ -358,60 +295,62 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
             return CommandResult.FromStatus(CommandStatus.PeriodNotFound);
         }
 
+        if (register.IsTrimmed(periodStart))
+        {
+            return close.IsClosed ? CommandResult.Ok() : CommandResult.FromStatus(CommandStatus.PeriodTrimmed);
+        }
+
         var isClosed = register.GetClosedAtMs(periodStart) > 0;
         if (isClosed == close.IsClosed)
         {
             return CommandResult.Ok();
         }
 
-        // Closing a period that has entries comes before archiving it, so it must work in a full cluster.
-        var isUnused = register.FindSharedPeriod(periodStart) is null && !register.Periods.GetActive(periodStart).Any();
-        if (isUnused && CheckQuota(RegisterFootprint.PerNewCompactPeriod, context) is { } rejection)
+        // Closing a period that has entries comes before trimming it, so it must work in a full cluster.
+        var keysExpireAtMs = register.Periods.EnumerateSeries(periodStart).Max(static row => (long?)row.KeysExpireAtMs);
+        var isUnused = keysExpireAtMs is null;
+        if (isUnused && CheckQuota(RegisterFootprint.PerNewPeriod, context) is { } rejection)
         {
             return rejection;
         }
 
         var period = register.GetOrDraftPeriod(new PeriodKey(periodStart, Series: ""), context.OwnerUserId);
-        register.SetPeriod(period with { ClosedAtMs = close.IsClosed ? Math.Max(context.WallClockMs, 1) : 0 });
+        var closedAtMs = close.IsClosed ? Math.Max(context.WallClockMs, 1) : 0;
+        register.SetPeriod(period with { ClosedAtMs = closedAtMs, KeysExpireAtMs = keysExpireAtMs ?? 0 });
         return CommandResult.Ok();
     }
 
-    /// <summary>
-    /// Marks the numbers that a client has exported as archived, and purges the first batch of them. Rejects the
-    /// command if one of the numbers was voided after the export, because the archive is then outdated.
-    /// </summary>
-    private CommandResult ArchiveNumbers(Register register, ArchiveNumbersCommand archive, CommandContext context)
+    private static CommandResult Trim(Register register, TrimRegisterCommand trim, CommandContext context)
     {
-        DateOnly? periodStart = null;
-        if (archive.PeriodName.Length > 0)
+        var rule = register.Row.PeriodRule;
+        if (!rule.TryParsePeriodName(trim.ThroughPeriodName, out var through))
         {
-            if (!register.Row.PeriodRule.TryParsePeriodName(archive.PeriodName, out var date))
+            return CommandResult.FromStatus(CommandStatus.PeriodNotFound);
+        }
+
+        var periodStarts = register.FindPeriodsWithEntries().TakeWhile(start => start <= through).ToList();
+        foreach (var periodStart in periodStarts)
+        {
+            if (register.FindSharedPeriod(periodStart) is not { ClosedAtMs: > 0 } closed)
             {
-                return CommandResult.FromStatus(CommandStatus.PeriodNotFound);
+                var open = new RetainedPeriod(rule.GetPeriodName(periodStart), KeysExpireAtMs: 0);
+                return CommandResult.FromStatus(CommandStatus.PeriodNotClosed, open);
             }
 
-            periodStart = date;
+            // A retry with a later date would otherwise get a second number.
+            if (closed.KeysExpireAtMs > context.ClusterTimeMs)
+            {
+                var retained = new RetainedPeriod(rule.GetPeriodName(periodStart), closed.KeysExpireAtMs);
+                return CommandResult.FromStatus(CommandStatus.KeysStillRetained, retained);
+            }
         }
 
-        // The position outlives this command until the purge is complete, so it must not cover future numbers.
-        var exportPosition = Math.Min(archive.ArchivedUpToLogPosition, context.LogPosition);
-        if (register.Archive(periodStart, exportPosition) is not { } count)
+        if (periodStarts is [.., var last])
         {
-            return CommandResult.FromStatus(CommandStatus.RegisterChanged);
+            register.TrimThrough(last, context.LogPosition);
         }
 
-        Purge(_sequences.Find(archive.RegisterName)!, context);
-        return CommandResult.Ok(new ArchivedNumbers(count));
-    }
-
-    private CommandResult PurgeNextRegister(CommandContext context)
-    {
-        if (_registersToPurge.Min is { } name)
-        {
-            Purge(_sequences.Find(name)!, context);
-        }
-
-        return CommandResult.Ok();
+        return CommandResult.Ok(new TrimmedRegister(periodStarts.Count));
     }
 
     private static CommandResult CreateSuccessResult(

@@ -22,6 +22,9 @@ internal interface INumbering
     /// <inheritdoc cref="ISequencesView.TryGetIdempotencyKeyInfo"/>
     bool TryGetIdempotencyKeyInfo(string key, long timeMs, out IdempotencyKeyInfo info);
 
-    /// <summary>Deletes the counters. Returns false, and changes nothing, if some numbers are not archived.</summary>
-    bool TryDelete();
+    /// <summary>
+    /// Deletes the counters. Returns false, and changes nothing, if there are entries that must be kept. A purge may
+    /// delete the entries of closed periods.
+    /// </summary>
+    bool TryDelete(bool isPurge);
 }

@@ -33,7 +33,7 @@ public interface ISequencesView
 
     /// <summary>
     /// Finds the IDs that were issued for an idempotency key. Returns false if the key is unknown, or has expired by
-    /// the cluster time <paramref name="timeMs"/>. The key of a document number does not expire before it is archived.
+    /// the cluster time <paramref name="timeMs"/>. The key of a document number does not expire before it is trimmed.
     /// </summary>
     bool TryGetIdempotencyKeyInfo(string name, string key, long timeMs, out IdempotencyKeyInfo info);
 

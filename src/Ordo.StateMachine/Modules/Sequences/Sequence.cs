@@ -1,11 +1,8 @@
 namespace Ordo.StateMachine;
 
-/// <summary>One sequence in memory, with its idempotency keys and its register.</summary>
+/// <summary>One sequence in memory, with its register.</summary>
 internal sealed class Sequence(RecordTracker tracker, SequenceState row) : StoredRow<SequenceState>(tracker, row)
 {
-    /// <summary>The keys of a plain sequence, or the unexpired keys of a register's archived entries.</summary>
-    public IdempotencyKeyTable? IdempotencyKeys { get; private set; }
-
     /// <summary>The counters of a sequence with a format. Null for a sequence of plain IDs.</summary>
     public INumbering? Numbering { get; set; }
 
@@ -19,7 +16,4 @@ internal sealed class Sequence(RecordTracker tracker, SequenceState row) : Store
 
     public SequenceSettings GetSettings(bool alreadyExisted) =>
         new(Row.StartId, Row.Step, RowWithEffectiveLastId.LastId, Row.IdempotencyKeyRetentionMs, alreadyExisted);
-
-    public IdempotencyKeyTable GetOrCreateIdempotencyKeys() =>
-        IdempotencyKeys ??= new IdempotencyKeyTable(Row.Name, Row.OwnerUserId);
 }

@@ -142,6 +142,19 @@ public sealed record SetKeyRetentionCommand(string Name, long IdempotencyKeyRete
     }
 }
 
+/// <summary>Expires all idempotency keys of a plain sequence. A later retry with one of them gets new IDs.</summary>
+public sealed record ExpireSequenceKeysCommand(string Name) : Command
+{
+    public override string TargetName => Name;
+
+    internal static CommandDefinition<ExpireSequenceKeysCommand> Definition { get; } =
+        new(kind: 10, Permission.Admin, static (name, ref _) => new(name));
+
+    public override string? Validate() => SequenceRules.ValidateName(Name);
+
+    internal override CommandDefinition GetDefinition() => Definition;
+}
+
 /// <summary>Deletes a sequence and its idempotency keys, and leaves a tombstone so that no number repeats.</summary>
 /// <param name="Purge">Whether to leave no tombstone, and to remove that of an earlier deletion.</param>
 public sealed record DeleteSequenceCommand(string Name, bool Purge = false) : Command

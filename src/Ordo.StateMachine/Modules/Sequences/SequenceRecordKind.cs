@@ -6,8 +6,7 @@ namespace Ordo.StateMachine;
 internal enum SequenceRecordKind : byte
 {
     Sequence = 1,
-    SequenceIdempotencyKey = 2,
-    DeletedSequence = 3,
-    SuspendedNames = 4,
-    AutoCreateDisabled = 5,
+    DeletedSequence = 2,
+    SuspendedNames = 3,
+    AutoCreateDisabled = 4,
 }

@@ -5,7 +5,7 @@ namespace Ordo.StateMachine;
 /// <summary>The IDs or document numbers that a request received.</summary>
 /// <param name="KeyExpiresAtMs">
 /// When the retention of the idempotency key ends, in Unix milliseconds, or 0 if the request had no key. The key of a
-/// document number also lasts until its register entry is archived.
+/// document number also lasts until its register entry is trimmed.
 /// </param>
 /// <param name="Template">How the numbers of a register are formatted. Null for plain IDs.</param>
 public sealed record IssuedIds(

@@ -30,6 +30,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         registry.AddCommand(CreateSequenceCommand.Definition, Declare);
         registry.AddCommand(DeleteSequenceCommand.Definition, Delete);
         registry.AddCommand(SetKeyRetentionCommand.Definition, SetIdempotencyKeyRetention);
+        registry.AddCommand(ExpireSequenceKeysCommand.Definition, ExpireKeys);
         registry.AddCommand(AdvanceSequenceCommand.Definition, Advance);
         registry.AddCommand(ResumeSequenceCommand.Definition, Resume);
         registry.AddCommand(ResumeNewNamesCommand.Definition, (_, _) => ResumeNewNames());
@@ -57,8 +58,8 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         var sequence = _byName.Find(command.TargetName);
         var key = request.IdempotencyKeyDigest;
         if (
-            sequence is { Numbering: null, IdempotencyKeys: { } keys }
-            && keys.TryFind(key, context.ClusterTimeMs, out var keyRecord)
+            sequence is { Numbering: null }
+            && _idempotencyKeys.Find(sequence.Row.Name, key, context.ClusterTimeMs) is { } keyRecord
         )
         {
             return ReplayResultOrRejectKeyReuse(sequence.Row, keyRecord, request);
@@ -207,6 +208,22 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         return CommandResult.Ok(sequence.GetSettings(alreadyExisted: true));
     }
 
+    private CommandResult ExpireKeys(ExpireSequenceKeysCommand request, CommandContext context)
+    {
+        if (Find(request.Name) is not { } sequence)
+        {
+            return CommandResult.FromStatus(CommandStatus.SequenceNotFound);
+        }
+
+        if (sequence.Numbering is not null)
+        {
+            return CommandResult.FromStatus(CommandStatus.KeysArePermanent);
+        }
+
+        services.History.Delete(request.Name);
+        return CommandResult.Ok();
+    }
+
     private CommandResult Delete(DeleteSequenceCommand request, CommandContext context)
     {
         if (Find(request.Name) is not { } sequence)
@@ -216,16 +233,12 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         }
 
         var tombstone = TombstoneRow.For(sequence);
-        if (sequence.Numbering?.TryDelete() == false)
+        if (sequence.Numbering?.TryDelete(request.Purge) == false)
         {
             return CommandResult.FromStatus(CommandStatus.RegisterNotEmpty);
         }
 
-        if (sequence.IdempotencyKeys is { } keys)
-        {
-            _idempotencyKeys.RemoveTable(keys);
-        }
-
+        services.History.Delete(request.Name);
         SuspendedCount -= sequence.Row.IsSuspended ? 1 : 0;
         _byName.Remove(sequence.Row.Name);
         if (!request.Purge)
@@ -260,9 +273,9 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
             return false;
         }
 
-        var (request, first, expiresAtMs) = record.ReadSequenceFields();
         var step = sequence.Row.Step;
-        info = new IdempotencyKeyInfo(first, ComputeLastId(step, first, request.IdCount), step, expiresAtMs);
+        var lastId = ComputeLastId(step, record.First, RequestFingerprint.GetIdCount(record.Fingerprint));
+        info = new IdempotencyKeyInfo(record.First, lastId, step, record.ExpiresAtMs);
         return true;
     }
 
@@ -271,7 +284,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         if (
             command is not NextIdsCommand { IdempotencyKey: { } key } next
             || !TryFindIdempotencyRecord(next.Name, key, clusterTimeMs, out var sequence, out var record)
-            || record.ReadSequenceFields().Request != new RequestFingerprint(next.Count, next.CreateIfMissing)
+            || record.Fingerprint != RequestFingerprint.Of(next.Count, next.CreateIfMissing)
         )
         {
             return null;
@@ -292,30 +305,18 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
 
     public override void CaptureSnapshot(ICollection<ISnapshotPart> parts)
     {
-        var rows = new SequencesSnapshotPart.SequenceSnapshotEntry[_byName.Count];
+        var rows = new SequenceState[_byName.Count];
         var index = 0;
         foreach (var sequence in _byName.Values)
         {
-            rows[index++] = new SequencesSnapshotPart.SequenceSnapshotEntry(
-                sequence.Row,
-                sequence.IdempotencyKeys?.CaptureSnapshot() ?? default
-            );
+            rows[index++] = sequence.Row;
         }
 
-        parts.Add(new SequencesSnapshotPart(rows));
+        parts.Add(new RowsSnapshotPart<SequenceState>(rows, static (x, y) => string.CompareOrdinal(x.Name, y.Name)));
         parts.Add(new TombstonesSnapshotPart(_tombstones.Rows));
         parts.Add(_suspendedNames.CaptureSnapshot());
         parts.Add(_autoCreateDisabled.CaptureSnapshot());
     }
-
-    /// <summary>
-    /// Checks the order of snapshot records. Record kinds must ascend, except that the next sequence may follow the
-    /// idempotency keys of the previous sequence.
-    /// </summary>
-    public override bool CanRecordFollow(byte previousKind, byte kind) =>
-        kind >= previousKind
-        || ((SequenceRecordKind)previousKind, (SequenceRecordKind)kind)
-            is (SequenceRecordKind.SequenceIdempotencyKey, SequenceRecordKind.Sequence);
 
     public override bool TryLoadRecord(
         byte kind,
@@ -328,9 +329,6 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         {
             case SequenceRecordKind.Sequence:
                 return SequenceState.Read(ref fields) is var sequence && !fields.HasFailed && TryLoadSequence(sequence);
-            case SequenceRecordKind.SequenceIdempotencyKey:
-                fields.ReadBytes(fields.RemainingBytes);
-                return TryLoadIdempotencyKey(record);
             case SequenceRecordKind.DeletedSequence:
                 return TombstoneRow.Read(ref fields) is var tombstone
                     && !fields.HasFailed
@@ -375,16 +373,6 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         return true;
     }
 
-    /// <summary>
-    /// Loads an idempotency key from a snapshot, and adds it to the most recently loaded sequence. Returns false if the
-    /// record is invalid or out of order.
-    /// </summary>
-    private bool TryLoadIdempotencyKey(ReadOnlySpan<byte> bytes) =>
-        _lastLoadedSequence is not null
-        && IdempotencyRecord.TryRead(bytes, out var record)
-        && record.ReadSequenceFields().Request.IsValid
-        && _idempotencyKeys.TryLoad(_lastLoadedSequence.GetOrCreateIdempotencyKeys(), record);
-
     private bool IsFull => _byName.Count >= _limits.MaxSequences;
 
     private static CommandResult ReplayResultOrRejectKeyReuse(
@@ -393,16 +381,16 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         in NextIdsFields request
     )
     {
-        var (fingerprint, _, expiresAtMs) = keyRecord.ReadSequenceFields();
-        return fingerprint == new RequestFingerprint(request.IdCount, request.CreateIfMissing)
+        var (fingerprint, _, expiresAtMs) = keyRecord;
+        return fingerprint == RequestFingerprint.Of(request.IdCount, request.CreateIfMissing)
             ? CreateReplayedResult(row, keyRecord)
             : new ReusedIdempotencyKey(expiresAtMs).ToResult();
     }
 
     private static CommandResult CreateReplayedResult(in SequenceState row, IdempotencyRecord keyRecord)
     {
-        var (request, first, expiresAtMs) = keyRecord.ReadSequenceFields();
-        return CreateSuccessResult(row.Step, first, request.IdCount, expiresAtMs) with
+        var (fingerprint, first, expiresAtMs) = keyRecord;
+        return CreateSuccessResult(row.Step, first, RequestFingerprint.GetIdCount(fingerprint), expiresAtMs) with
         {
             Replay = ReplaySource.IdempotencyKey,
         };
@@ -422,24 +410,9 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         CommandContext context
     )
     {
-        var retentionMs = IdempotencyKeyRules.GetRetentionMs(
-            request.IdempotencyKey,
-            sequence.Row.IdempotencyKeyRetentionMs
-        );
-        var expiresAtMs = context.ClusterTimeMs + retentionMs;
-        _idempotencyKeys.Add(
-            sequence.GetOrCreateIdempotencyKeys(),
-            new IdempotencyRecord(
-                (byte)SequenceRecordKind.SequenceIdempotencyKey,
-                key,
-                IdempotencyRecord.GetQueueId(retentionMs),
-                new RequestFingerprint(request.IdCount, request.CreateIfMissing).PackedValue,
-                first,
-                expiresAtMs,
-                context.OwnerUserId
-            )
-        );
-        return expiresAtMs;
+        var retentionMs = sequence.Row.IdempotencyKeyRetentionMs;
+        var fingerprint = RequestFingerprint.Of(request.IdCount, request.CreateIfMissing);
+        return _idempotencyKeys.Add(sequence.Row.Name, key, fingerprint, first, retentionMs, context);
     }
 
     /// <summary>Adds a sequence. The caller must have checked the quota.</summary>
@@ -465,9 +438,9 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         out IdempotencyRecord record
     )
     {
-        record = default;
-        return _byName.TryGet(name, out sequence)
-            && sequence.IdempotencyKeys is { } keys
-            && keys.TryFind(KeyDigest.Of(key), timeMs, out record);
+        sequence = Find(name);
+        var found = _idempotencyKeys.Find(name, KeyDigest.Of(key), timeMs);
+        record = found.GetValueOrDefault();
+        return sequence is not null && found is not null;
     }
 }

@@ -17,8 +17,9 @@ internal sealed class Topic : StoredRow<TopicRow>
     public Topic(RecordTracker tracker, TopicRow row)
         : base(tracker, row)
     {
-        _scope = tracker.CreateScope(IdempotencyKeyTable.ComputeHashSeed(GetIdempotencyScopeName(row.Name)));
-        Messages = new RecordLog(_scope, StoredMessage.GetCharge, keepsSummaries: true);
+        KeyScope = "/" + row.Name;
+        _scope = tracker.CreateScope(RecordTracker.ComputeHashSeed(KeyScope));
+        Messages = new RecordLog(_scope, StoredMessage.GetCharge);
         Messages.SetFirstOffset(row.FirstRetainedOffset);
         Consumers = new(_scope, StringComparer.Ordinal);
         SkippedMessages = new(_scope);
@@ -39,7 +40,11 @@ internal sealed class Topic : StoredRow<TopicRow>
     /// </summary>
     public Checkpoint? UploadingCheckpoint { get; private set; }
 
-    public IdempotencyKeyTable? IdempotencyKeys { get; private set; }
+    /// <summary>
+    /// The name under which the history stores the topic's idempotency keys. A topic and a sequence may have the same
+    /// name, so a leading slash keeps their keys apart. No resource name can contain a slash.
+    /// </summary>
+    public string KeyScope { get; }
 
     /// <summary>
     /// When the oldest message expires. Null if the topic is empty, has no age limit, or must keep that message for
@@ -141,15 +146,6 @@ internal sealed class Topic : StoredRow<TopicRow>
             _ when cursor.NextOffset > Messages.NextOffset => CursorError.BeyondEnd,
             _ => CursorError.None,
         };
-
-    public IdempotencyKeyTable GetOrCreateIdempotencyKeys() =>
-        IdempotencyKeys ??= new IdempotencyKeyTable(GetIdempotencyScopeName(Row.Name), Row.OwnerUserId);
-
-    /// <summary>
-    /// Returns the name under which a topic's idempotency keys are stored. A topic and a sequence may have the same
-    /// name, so a leading slash keeps their keys apart. No resource name can contain a slash.
-    /// </summary>
-    private static string GetIdempotencyScopeName(string name) => "/" + name;
 
     private void RemoveOldestCheckpoint()
     {

@@ -241,6 +241,17 @@ public sealed record UpdateRetentionCommand(
     }
 }
 
+/// <summary>Expires all idempotency keys of a topic. A later retry with one of them publishes again.</summary>
+public sealed record ExpireTopicKeysCommand(string TopicName) : TopicCommand(TopicName)
+{
+    internal static CommandDefinition<ExpireTopicKeysCommand> Definition { get; } =
+        new(kind: 67, Permission.Admin, static (name, ref _) => new(name));
+
+    public override string? Validate() => TopicRules.ValidateName(TopicName);
+
+    internal override CommandDefinition GetDefinition() => Definition;
+}
+
 /// <summary>Removes a topic with its messages, consumers, checkpoints and idempotency keys.</summary>
 public sealed record DeleteTopicCommand(string TopicName) : TopicCommand(TopicName)
 {

@@ -5,9 +5,8 @@ internal enum TopicRecordKind : byte
 {
     Topic = 1,
     Message = 2,
-    TopicIdempotencyKey = 3,
-    Consumer = 4,
-    SkippedMessage = 5,
-    CheckpointPart = 6,
-    CheckpointSeal = 7,
+    Consumer = 3,
+    SkippedMessage = 4,
+    CheckpointPart = 5,
+    CheckpointSeal = 6,
 }

@@ -5,7 +5,7 @@ using System.Linq;
 namespace Ordo.StateMachine;
 
 /// <summary>
-/// A topic that was captured for a snapshot. The data of messages, idempotency keys and checkpoints is immutable, so
+/// A topic that was captured for a snapshot. The data of messages and checkpoints is immutable, so
 /// the snapshot shares it with the live state.
 /// </summary>
 internal sealed class TopicSnapshotPart(Topic topic) : ISnapshotPart
@@ -13,7 +13,6 @@ internal sealed class TopicSnapshotPart(Topic topic) : ISnapshotPart
     private readonly TopicRow _row = topic.Row;
     private readonly ulong _seed = topic.HashSeed;
     private readonly RecordLog.RecordLogSnapshot _messages = topic.Messages.CaptureSnapshot();
-    private readonly IdempotencyKeyTable.Snapshot _keys = topic.IdempotencyKeys?.CaptureSnapshot() ?? default;
     private readonly ConsumerState[] _consumers = [.. topic.Consumers.Values];
     private readonly ImmutableSortedSet<SkippedMessageRow> _skippedMessages = topic.SkippedMessages.Rows;
 
@@ -30,7 +29,6 @@ internal sealed class TopicSnapshotPart(Topic topic) : ISnapshotPart
     {
         writer.WriteRecord(_row);
         _messages.WriteTo(writer, _seed);
-        _keys.WriteTo(writer, _seed);
         writer.WriteRecords(_consumers, _seed);
         writer.WriteRecords(_skippedMessages, _seed);
         foreach (var (parts, seal) in _checkpoints)

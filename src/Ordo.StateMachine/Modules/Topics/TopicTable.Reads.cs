@@ -102,8 +102,7 @@ internal sealed partial class TopicTable
         if (
             command is not PublishCommand { IdempotencyKey: { } key } publish
             || !_topics.TryGet(publish.TopicName, out var topic)
-            || topic.IdempotencyKeys is not { } keys
-            || !keys.TryFind(KeyDigest.Of(key), clusterTimeMs, out var keyRecord)
+            || _idempotencyKeys.Find(topic.KeyScope, KeyDigest.Of(key), clusterTimeMs) is not { } keyRecord
             || keyRecord.Fingerprint != PublishFields.Of(publish).ComputeFingerprint()
         )
         {
@@ -153,7 +152,6 @@ internal sealed partial class TopicTable
             && (TopicRecordKind)kind switch
             {
                 TopicRecordKind.Message => TryLoadMessage(topic, record, ref fields),
-                TopicRecordKind.TopicIdempotencyKey => TryLoadIdempotencyKey(topic, record, ref fields),
                 TopicRecordKind.Consumer => ConsumerTable.TryLoad(topic, ref fields),
                 TopicRecordKind.SkippedMessage => TryLoadSkippedOffset(topic, ref fields),
                 TopicRecordKind.CheckpointPart => TryLoadCheckpointPart(topic, record, ref fields),
@@ -196,13 +194,6 @@ internal sealed partial class TopicTable
         }
 
         return true;
-    }
-
-    private bool TryLoadIdempotencyKey(Topic topic, ReadOnlySpan<byte> record, ref ByteReader fields)
-    {
-        fields.ReadBytes(fields.RemainingBytes);
-        return IdempotencyRecord.TryRead(record, out var key)
-            && _idempotencyKeys.TryLoad(topic.GetOrCreateIdempotencyKeys(), key);
     }
 
     private static bool TryLoadSkippedOffset(Topic topic, ref ByteReader fields)

@@ -57,7 +57,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
             remaining--
         )
         {
-            _topics.TryGet(_messageExpiryQueue.Min.ScopeName, out var topic);
+            _topics.TryGet(_messageExpiryQueue.Min.TopicName, out var topic);
             TrimMessages(topic!, 1);
         }
     }
@@ -67,6 +67,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         registry.AddInPlaceCommand(PublishCommand.Definition, Publish);
         registry.AddCommand(CreateTopicCommand.Definition, CreateOrConfirm);
         registry.AddCommand(UpdateRetentionCommand.Definition, UpdateRetention);
+        registry.AddCommand(ExpireTopicKeysCommand.Definition, ExpireKeys);
         registry.AddCommand(DeleteTopicCommand.Definition, Remove);
         registry.AddCommand(TrimTopicCommand.Definition, Trim);
         registry.AddCommand(SkipMessageCommand.Definition, SkipMessage);
@@ -126,7 +127,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         var fingerprint = request.IdempotencyKey.IsEmpty ? 0 : request.ComputeFingerprint();
         var topic = _topics.Find(name);
         var key = request.IdempotencyKeyDigest;
-        if (topic?.IdempotencyKeys is { } keys && keys.TryFind(key, context.ClusterTimeMs, out var keyRecord))
+        if (topic is not null && _idempotencyKeys.Find(topic.KeyScope, key, context.ClusterTimeMs) is { } keyRecord)
         {
             return keyRecord.Fingerprint == fingerprint
                 ? CreateReplayedResult(keyRecord, request.MessageCount)
@@ -147,10 +148,10 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
             return CommandResult.FromStatus(CommandStatus.OffsetMismatch, new NearestOffset(first));
         }
 
-        var keyUsage = key is null ? default : MemoryFootprint.ForIdempotencyKeys(1);
+        var keyUsage = key is null ? default : IdempotencyKeyStore.UsagePerKey;
         var topicUsage = topic is null ? TopicFootprint.ForTopic(name.Length) : default;
 
-        // Check the maximum counts first. The memory is checked together with the messages, because trimming frees it.
+        // The memory is checked last, together with the messages, because trimming frees it.
         var quotaResult = _quotas.CheckQuota(QuotaResource.Keys, context.User, keyUsage with { MemoryBytes = 0 })
             ?? _quotas.CheckQuota(QuotaResource.Topics, context.User, topicUsage with { MemoryBytes = 0 })
             ?? FreeSpaceForPublish(topic, request, keyUsage.Plus(topicUsage).MemoryBytes, context);
@@ -247,6 +248,17 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         return CommandResult.Ok(new CreatedTopic(AlreadyExisted: false));
     }
 
+    private CommandResult ExpireKeys(ExpireTopicKeysCommand request, CommandContext context)
+    {
+        if (!TryFindTopic(request.TopicName, topicId: 0, out var topic, out var notFound))
+        {
+            return notFound;
+        }
+
+        services.History.Delete(topic.KeyScope);
+        return CommandResult.Ok();
+    }
+
     private CommandResult Remove(DeleteTopicCommand request, CommandContext context)
     {
         if (!TryFindTopic(request.TopicName, topicId: 0, out var topic, out var notFound))
@@ -254,11 +266,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
             return notFound;
         }
 
-        if (topic.IdempotencyKeys is { } keys)
-        {
-            _idempotencyKeys.RemoveTable(keys);
-        }
-
+        services.History.Delete(topic.KeyScope);
         _trimmableTopicNames.Remove(topic.Row.Name);
         if (topic.NextMessageExpiry is { } expiry)
         {
@@ -536,10 +544,11 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         {
             var isUserQuota = rejection.GetPayload<ExceededQuota>().Scope == QuotaScope.User;
             var freeBytes =
-                _quotas.GetMaxBytes(QuotaResource.Messages, context.User) - _quotas.GetUsedBytes(context.User);
+                _quotas.Memory.GetMaxBytes(QuotaResource.Messages, context.User)
+                - _quotas.Memory.GetUsedBytes(context.User);
 
             // A user's share stays 0 while the others exceed a lowered budget, so it does not show how much is missing.
-            var bytesOverBudget = _quotas.TotalUsedBytes + bytes - _quotas.BudgetBytes;
+            var bytesOverBudget = _quotas.Memory.UsedBytes + bytes - _quotas.Memory.Bytes;
             var missingBytes = isUserQuota ? ownBytes - freeBytes : Math.Max(bytes - freeBytes, bytesOverBudget);
             if (missingBytes > TotalSizeBytes)
             {
@@ -659,24 +668,9 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         CommandContext context
     )
     {
-        var retentionMs = IdempotencyKeyRules.GetRetentionMs(
-            request.IdempotencyKey,
-            IdempotencyKeyRules.DefaultRetentionMs
-        );
-        var expiresAtMs = context.ClusterTimeMs + retentionMs;
-        _idempotencyKeys.Add(
-            topic.GetOrCreateIdempotencyKeys(),
-            new IdempotencyRecord(
-                (byte)TopicRecordKind.TopicIdempotencyKey,
-                key,
-                IdempotencyRecord.GetQueueId(retentionMs),
-                fingerprint,
-                First: topic.Messages.NextOffset - request.MessageCount,
-                expiresAtMs,
-                context.OwnerUserId
-            )
-        );
-        return expiresAtMs;
+        var retentionMs = IdempotencyKeyRules.DefaultRetentionMs;
+        var first = topic.Messages.NextOffset - request.MessageCount;
+        return _idempotencyKeys.Add(topic.KeyScope, key, fingerprint, first, retentionMs, context);
     }
 
     private static CommandResult CreateReplayedResult(IdempotencyRecord keyRecord, int count)

@@ -58,6 +58,7 @@ async Task CallSequencesAsync()
     Assert.Equal((Start, null, null), (first.First, first.Step, first.Replayed));
     var keyed = await ids.Next.PostAsync(new() { Count = 2, IdempotencyKey = "order/1" });
     Assert.Equal(keyed.Last, (await ids.Keys["order/1"].GetAsync()).Last);
+    await ids.ExpireKeys.PostAsync();
     await ids.PatchAsync(new() { KeyRetention = "1h" });
     Assert.Equal("3600s", (await ids.GetAsync()).KeyRetention);
     Assert.False((await ids.Advance.PostAsync(new() { AfterId = keyed.Last })).Changed);
@@ -92,10 +93,8 @@ async Task CallRegistersAsync()
     await invoices.Periods[period].Close.PostAsync();
     Assert.NotNull((await invoices.GetAsync()).Register.Periods.Single().ClosedAt);
     await invoices.Periods[period].Reopen.PostAsync();
-    Assert.Equal(
-        1,
-        (await invoices.Archive.PostAsync(new() { Position = page.Position, Period = period })).ArchivedCount
-    );
+    await invoices.Periods[period].Close.PostAsync();
+    Assert.Equal(1, (await invoices.Trim.PostAsync(new() { ThroughPeriod = period })).PeriodCount);
 }
 
 async Task CallSessionsAsync()
@@ -143,6 +142,7 @@ async Task CallTopicsAsync()
         request.QueryParameters.Offset = message.Offset
     );
     Assert.Equal("state", Read(await log.Checkpoint.GetAsync()));
+    await log.ExpireKeys.PostAsync();
     await log.Trim.PostAsync(new() { Before = page.NextOffset, TopicId = page.TopicId });
     Assert.Single((await api.Topics.GetAsync()).Topics);
     await log.DeleteAsync();

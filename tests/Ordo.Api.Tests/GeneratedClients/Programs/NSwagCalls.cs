@@ -48,6 +48,7 @@ async Task CallSequencesAsync()
     Assert.Equal((Start, null, null), (first.First, first.Step, first.Replayed));
     var keyed = await api.NextAsync("ids", "order/1", null, null, null, null, new() { Count = 2 });
     Assert.Equal(keyed.Last, (await api.GetIdempotencyKeyAsync("ids", "order/1", null)).Last);
+    await api.ExpireSequenceKeysAsync("ids", null, null, null, null);
     await api.UpdateSequenceAsync("ids", null, null, null, null, new() { KeyRetention = "1h" });
     Assert.Equal("3600s", (await api.GetSequenceAsync("ids", null)).KeyRetention);
     Assert.False(
@@ -108,8 +109,9 @@ async Task CallRegistersAsync()
     await api.ClosePeriodAsync("invoices", period, null, null, null, null);
     Assert.NotNull((await api.GetSequenceAsync("invoices", null)).Register.Periods.Single().ClosedAt);
     await api.ReopenPeriodAsync("invoices", period, null, null, null, null);
-    var stored = new ArchiveEntriesBody { Position = page.Position, Period = period };
-    Assert.Equal(1, (await api.ArchiveEntriesAsync("invoices", null, null, null, null, stored)).ArchivedCount);
+    await api.ClosePeriodAsync("invoices", period, null, null, null, null);
+    var trim = new TrimRegisterBody { ThroughPeriod = period };
+    Assert.Equal(1, (await api.TrimRegisterAsync("invoices", null, null, null, null, trim)).PeriodCount);
 }
 
 async Task CallSessionsAsync()
@@ -167,6 +169,7 @@ async Task CallTopicsAsync()
     await api.SkipMessageAsync("log", message.Offset, null, null, null, null, new() { TopicId = message.TopicId });
     await api.SaveCheckpointAsync("log", message.Offset, topic.Id, null, new MemoryStream([.. "state"u8]));
     Assert.Equal("state", Read(await api.GetCheckpointAsync("log", null)));
+    await api.ExpireTopicKeysAsync("log", null, null, null, null);
     await api.TrimTopicAsync("log", null, null, null, null, new() { Before = page.NextOffset, TopicId = page.TopicId });
     Assert.Single((await api.ListTopicsAsync(null, null, null, null, null)).Topics);
     await api.DeleteTopicAsync("log", null, null, null, null);

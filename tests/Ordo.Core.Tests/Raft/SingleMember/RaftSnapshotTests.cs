@@ -18,6 +18,43 @@ public sealed class RaftSnapshotTests
     }
 
     [Fact]
+    public void Repair_accepts_no_entries_that_a_later_term_may_have_committed()
+    {
+        var follower = CreateFollower(CreateEntry(1));
+        follower.Receive(2, new CommitNotice(follower.Term, new LogIndex(1)));
+        follower.Machine.ApplyMode = ApplyMode.AwaitingRepair;
+
+        follower.Machine.OnPeerApplied(new LogIndex(5), follower.Term);
+        follower.Machine.OnPeerApplied(new LogIndex(9), follower.Term.Next());
+
+        Assert.Equal((new LogIndex(1), new LogIndex(5)), follower.Machine.NeededSnapshot);
+        Assert.True(follower.Machine.TryInstallSnapshot(new LogIndex(1), follower.Term));
+    }
+
+    [Theory]
+    [InlineData(31, 31)]
+    [InlineData(33, 0)]
+    public void Paused_follower_acknowledges_only_a_limited_backlog(int mebibytes, long acknowledged)
+    {
+        var follower = CreateFollower();
+        follower.Machine.ApplyMode = ApplyMode.Paused;
+        var command = new byte[1024 * 1024];
+        RaftEntry[] entries =
+        [
+            .. Enumerable.Range(1, mebibytes).Select(i => CreateEntry(i) with { Command = command }),
+        ];
+
+        var effects = follower.Receive(
+            2,
+            new AppendRequest(follower.Term, default, default, entries[^1].Index, entries)
+        );
+
+        Assert.Equal(acknowledged, Assert.IsType<AppendAccepted>(effects.MessagesToSend[^1].Message).MatchIndex.Value);
+        Assert.Empty(effects.CommittedEntries);
+        Assert.True(follower.Machine.NextTickAt > follower.Now);
+    }
+
+    [Fact]
     public void No_snapshot_is_needed_once_the_log_catches_up()
     {
         var follower = CreateFollower(CreateEntry(1), CreateEntry(2));

@@ -42,6 +42,9 @@ public sealed class PeerMessageCodecTests
             )
             {
                 StoredIndex = new LogIndex(3),
+                MaxDiskBudgetBytes = 6,
+                IsAwaitingRepair = true,
+                Term = new Term(4),
                 SnapshotTransfer = new SnapshotTransferProgress(1, 2),
             },
             new ForwardedMembershipRequest(

@@ -234,7 +234,7 @@ public sealed class SnapshotStoreTests
         _disk.CapacityBytes -= _disk.FreeBytes - 1;
 
         Assert.Throws<DiskFullException>(() =>
-            _store.WriteChunk(_store.FindMissingChunk()!, NewState.AsSpan(3 * ChunkBytes))
+            _store.WriteChunk(_store.FindMissingChunk(CancellationToken.None)!, NewState.AsSpan(3 * ChunkBytes))
         );
         _store.DiscardUnfinishedSnapshots();
         AssertHoldsOnly(_disk, OldState);
@@ -243,12 +243,67 @@ public sealed class SnapshotStoreTests
         Assert.Equal(NewState.Length, Receive(_store, 5, NewState));
     }
 
+    [Fact]
+    public void Held_snapshot_outlives_its_successor_until_every_hold_ends()
+    {
+        using (_store.TryHoldLatest())
+        {
+            _store.TryHoldLatest()!.Dispose();
+            Save(_store, 2, NewState);
+            _store.Verify(_old.StateFile);
+        }
+
+        Assert.True(_store.HasReleasedFiles);
+        _store.DeleteUnusedFiles();
+        AssertHoldsOnly(_disk, NewState);
+    }
+
+    [Fact]
+    public void Scrub_continues_across_snapshots_and_notices_missing_history()
+    {
+        var table = _store.AddFile("table", writer => writer.Write(NewState));
+        _store.Save(2, 3, writer => writer.Write([2]), () => [table]);
+        using var scrub = _store.Scrub().GetEnumerator();
+        Assert.True(scrub.MoveNext());
+
+        _store.Save(3, 3, writer => writer.Write([3]), () => [table]);
+
+        Assert.True(scrub.MoveNext());
+        Assert.Equal(NewState.Length, scrub.Current);
+        _disk.DeleteFile(table.Path);
+        Assert.True(Assert.Throws<CorruptSnapshotException>(_store.VerifyFilesExist).IsHistory);
+    }
+
+    [Fact]
+    public void Repair_replaces_a_truncated_file_instead_of_writing_to_it()
+    {
+        Receive(_store, 2, OldState, NewState);
+        using var damaged = _disk.OpenFile(_store.Latest!.HistoryFiles[0].Path);
+        damaged.SetLength(10);
+
+        Assert.Equal(NewState.Length, Receive(_store, 2, OldState, NewState));
+
+        Assert.Equal(10, damaged.Length);
+        AssertHoldsOnly(_disk, OldState, NewState);
+    }
+
+    [Fact]
+    public void Repair_at_the_latest_index_resumes_after_a_restart()
+    {
+        Save(_store, 5, OldState);
+        ReceiveThreeChunks(NewState);
+        _disk.SimulateProcessKill();
+
+        Assert.Equal(NewState.Length - (2 * ChunkBytes), Receive(OpenStore(_disk), 5, NewState));
+        AssertHoldsOnly(_disk, NewState);
+    }
+
     private void ReceiveThreeChunks(byte[] sent)
     {
         _store.BeginReceive(CreateManifest(5, NewState));
         foreach (var bytes in sent.Chunk(ChunkBytes).Take(3))
         {
-            _store.WriteChunk(_store.FindMissingChunk()!, bytes);
+            _store.WriteChunk(_store.FindMissingChunk(CancellationToken.None)!, bytes);
         }
     }
 }

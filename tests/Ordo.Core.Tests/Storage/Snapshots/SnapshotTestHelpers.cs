@@ -42,7 +42,7 @@ internal static class SnapshotTestHelpers
     {
         var requestedBytes = 0;
         store.BeginReceive(CreateManifest(index, contents));
-        while (store.FindMissingChunk() is { } chunk)
+        while (store.FindMissingChunk(CancellationToken.None) is { } chunk)
         {
             var content = contents.First(content => DescribeFile(content).Checksum == chunk.File.Checksum);
             store.WriteChunk(chunk, content.AsSpan((int)chunk.Offset, chunk.Length));

@@ -9,7 +9,8 @@ internal sealed class FieldValues(Scene scene, string role, string target, Mutat
     public const string Date = "2026-01-01";
 
     private readonly bool _usesRegister =
-        ContainsAny(target, "register", "preview", "void", "period", "archive", "format", "afterNumber")
+        ContainsAny(target, "register", "preview", "void", "period", "format", "afterNumber")
+        || (ContainsAny(target, "sequence") && ContainsAny(target, "trim"))
         || (mutation.UsesRegister && ContainsAny(target, "sequence", "next"));
 
     // Removals get spare objects, so that the other requests stay valid.
@@ -21,7 +22,7 @@ internal sealed class FieldValues(Scene scene, string role, string target, Mutat
         "revoke",
         "trim",
         "skip",
-        "archive",
+        "expire",
         "updateTopic",
         "updateSequence",
         "patch.topics",
@@ -89,6 +90,7 @@ internal sealed class FieldValues(Scene scene, string role, string target, Mutat
             "ackId" => "1.1",
             "numbers" => "1",
             "period" when ContainsAny(target, "period") => "all",
+            "throughPeriod" => "all",
             "reason" => "hostile",
             "afterNumber" => _usesRegister ? "1" : null,
             "scheme" => "world",

@@ -10,14 +10,19 @@ internal sealed class BackupFileTarget : FuzzTarget
 
     protected override bool Execute(byte[] input)
     {
-        FileChecksums.RepairTrailer(input);
+        FileChecksums.RepairBackupHeader(input);
         (Guid ClusterId, OrdoState State) backup;
         try
         {
             backup = BackupFile.Read(new MemoryStream(input));
         }
         catch (Exception failure)
-            when (failure is InvalidDataException or StateCorruptException or SnapshotFormatException)
+            when (failure
+                    is InvalidDataException
+                        or StateCorruptException
+                        or SnapshotFormatException
+                        or HistoryReadException
+            )
         {
             return false;
         }
@@ -28,5 +33,5 @@ internal sealed class BackupFileTarget : FuzzTarget
     }
 
     private static byte[] Encode(Guid clusterId, OrdoState state) =>
-        FuzzInput.Write(writer => BackupFile.Write(clusterId, state.CreateSnapshot(), writer.WriteBytes));
+        FuzzInput.Write(writer => BackupFile.Write(clusterId, state, writer.WriteBytes));
 }

@@ -84,18 +84,31 @@ export async function send(method, path, json) {
   }
 }
 
+/** The browser holds a download until it is complete. */
+const maxDownloadMebibytes = 512;
+
 /** Saves a response as a file once it is complete. A plain link would not send the token. */
 export async function download(path, fileName, { onBytes, ...options }) {
   const response = await request('GET', path, options);
   let bytes = 0;
+  let sizeError;
   const counter = new TransformStream({
     transform(chunk, controller) {
       bytes += chunk.length;
+      if (bytes > maxDownloadMebibytes * 2 ** 20) {
+        sizeError = new Error(`The console downloads at most ${maxDownloadMebibytes} MiB. Use the ordo CLI instead.`);
+        throw sizeError;
+      }
       onBytes(bytes);
       controller.enqueue(chunk);
     },
   });
-  const blob = await new Response(response.body.pipeThrough(counter)).blob().catch(throwNoResponse);
+  const blob = await new Response(response.body.pipeThrough(counter)).blob().catch(() => {
+    if (sizeError) {
+      throw sizeError;
+    }
+    throwNoResponse();
+  });
   const link = document.createElement('a');
   link.href = URL.createObjectURL(new Blob([blob], { type: 'application/octet-stream' }));
   link.download = fileName;

@@ -213,7 +213,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
             throw dataLoss;
         }
 
-        await _logTrimmer.ResetCoveredRevisionAsync(_sequencer.Query(log => log.RetainedRevision));
+        await _logTrimmer.ResetCoveredRevisionAsync(_sequencer.Query(log => log.GetCoveredRevision(0)));
     }
 
     private async Task FollowLogAsync()

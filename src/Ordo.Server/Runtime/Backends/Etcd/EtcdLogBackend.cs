@@ -26,6 +26,7 @@ internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
     private LogIndex _acknowledgedIndex = setup.Recovered.RaftState.SnapshotIndex;
     private Term _installedSnapshotTerm;
     private Term _neededSnapshotTerm;
+    private ApplyMode _applyMode;
     private LogBackendHealth _etcdHealth = new(ConnectingMessage);
     private bool _hasFreeDiskSpace = true;
     private ClusterConfiguration _configuration = GetNewestConfiguration(setup);
@@ -58,22 +59,43 @@ internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
     /// <remarks>Every member does this, so that expiry does not depend on any single member.</remarks>
     public bool ShouldExpireLeases => true;
 
-    public SnapshotRange? NeededSnapshot =>
-        _installedSnapshotTerm < _neededSnapshotTerm
-            ? new SnapshotRange(_lastIndex + 1, MaxIndex: new LogIndex(long.MaxValue), _neededSnapshotTerm)
-            : null;
+    public SnapshotRange? NeededSnapshot
+    {
+        get
+        {
+            var isTrimmed = _installedSnapshotTerm < _neededSnapshotTerm;
+            var minIndex = isTrimmed ? _lastIndex + 1 : LogIndex.Max(AppliedIndex, new LogIndex(1));
+            return isTrimmed || IsAwaitingRepair
+                ? new SnapshotRange(minIndex, MaxIndex: new LogIndex(long.MaxValue), _neededSnapshotTerm)
+                : null;
+        }
+    }
 
     public bool ShouldPublishStatus => false;
 
     public List<RaftEntry> CommittedEntries { get; } = [];
 
-    public Instant NextStepAt => CommittedEntries.Count > 0 || CanDispatch ? _stepTime.Now : Instant.DistantFuture;
+    public Instant NextStepAt => CanApply || CanDispatch ? _stepTime.Now : Instant.DistantFuture;
+
+    private bool IsAwaitingRepair => _applyMode == ApplyMode.AwaitingRepair;
+
+    private bool CanApply => _applyMode == ApplyMode.Running && CommittedEntries.Count > 0;
 
     private bool CanDispatch => _etcdHealth.IsAvailable && (_proposals.HasCommandsToSend || _reads.CanStartBarrier);
 
     private LogIndex AppliedIndex => _lastIndex - CommittedEntries.Count;
 
     public void BeginStep(StepTime time) => _stepTime = time;
+
+    public void SetApplyMode(ApplyMode mode)
+    {
+        if (mode == ApplyMode.AwaitingRepair && !IsAwaitingRepair)
+        {
+            _requests.Add(new EtcdRequest.WithdrawSnapshot());
+        }
+
+        _applyMode = mode;
+    }
 
     public void HandleInput(MemberInput input)
     {
@@ -165,12 +187,16 @@ internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
 
     public void ReleaseEntries(LogIndex index) => _requests.Add(new EtcdRequest.ReleaseEntries(index));
 
-    /// <remarks>No entries arrive while a snapshot is needed, so the snapshot is always ahead of the log.</remarks>
     public bool TryInstallSnapshot(LogIndex index, Term term, ClusterConfiguration configuration)
     {
+        if (index < AppliedIndex)
+        {
+            return false;
+        }
+
         _requests.Add(new EtcdRequest.ResumeAfterSnapshot(index, term));
-        CommittedEntries.Clear();
-        _lastIndex = index;
+        CommittedEntries.RemoveAll(entry => entry.Index <= index);
+        _lastIndex = LogIndex.Max(_lastIndex, index);
         _installedSnapshotTerm = term;
         return true;
     }
@@ -233,8 +259,19 @@ internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
             ? setup.Options.InitialConfiguration
             : setup.Configuration;
 
-    private void AppendEntries(RaftEntry[] entries)
+    private void AppendEntries(ReadOnlySpan<RaftEntry> entries)
     {
+        // The snapshot that has repaired the state can be ahead of the delivery. Terms rise with every entry.
+        while (!entries.IsEmpty && entries[0].Term <= _installedSnapshotTerm)
+        {
+            entries = entries[1..];
+        }
+
+        if (entries.IsEmpty)
+        {
+            return;
+        }
+
         if (entries[0].Index != _lastIndex + 1)
         {
             throw new MemberInvariantException(

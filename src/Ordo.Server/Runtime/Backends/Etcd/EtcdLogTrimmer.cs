@@ -31,7 +31,7 @@ internal sealed class EtcdLogTrimmer(PrefixedEtcdStore keys, LogBackendContext c
 
     /// <summary>Records this member's <see cref="EtcdSequencer.GetCoveredRevision"/> in etcd.</summary>
     public Task PublishCoveredRevisionAsync(EtcdReadResult result, long revision) =>
-        result[OwnKey] is { } published && published.ValueAsNumber < revision
+        result[OwnKey] is { } published && published.ValueAsNumber != revision
             ? keys.WriteIfAsync(keys.CreateUnchangedCondition(published), keys.CreatePutOp(OwnKey, revision))
             : Task.CompletedTask;
 

@@ -25,6 +25,9 @@ internal abstract record EtcdRequest : LogBackendRequest
     /// <summary>The member has applied the entries up to this index, so more may follow.</summary>
     public sealed record AcknowledgeEntries(LogIndex LastIndex) : EtcdRequest;
 
+    /// <summary>The member's history is damaged, so its snapshot counts as lost until it installs a peer's.</summary>
+    public sealed record WithdrawSnapshot : EtcdRequest;
+
     /// <summary>The member has installed a peer's snapshot, and needs the entries after it.</summary>
     public sealed record ResumeAfterSnapshot(LogIndex Index, Term Term) : EtcdRequest;
 

@@ -61,6 +61,8 @@ internal sealed class EtcdSequencer
     private Term _lastTerm;
     private long _lastAppendedRevision;
     private bool _hasReceivedPeerSnapshot;
+    private bool _isSnapshotWithdrawn;
+    private (LogIndex Index, Term Term) _installedSnapshot;
 
     // The member numbers its commands 1, 2, 3 and so on. The next proposed command must have this number.
     private ulong _nextCommandNumber = 1;
@@ -122,8 +124,8 @@ internal sealed class EtcdSequencer
     /// <summary>Whether the member has missed batches that have been deleted. Nothing may be delivered then.</summary>
     public bool NeedsSnapshot => LastBatchRevision < _logStartRevision;
 
-    /// <summary>Whether the member has received log entries that are newer than its snapshot on disk.</summary>
-    public bool HasEntriesAfterSnapshot => _lastIndex > _snapshotIndex;
+    /// <summary>Whether the member has received log entries that a new snapshot could save.</summary>
+    public bool HasEntriesAfterSnapshot => !_isSnapshotWithdrawn && _lastIndex > _snapshotIndex;
 
     /// <summary>Whether delivery must pause because the member has too many unprocessed log entries.</summary>
     public bool IsMemberLagging =>
@@ -157,7 +159,13 @@ internal sealed class EtcdSequencer
                 ForgetAcknowledgedBatches();
                 break;
             case EtcdRequest.ResumeAfterSnapshot snapshot:
-                ResumeAfterPeerSnapshot(snapshot.Index, snapshot.Term);
+                _isSnapshotWithdrawn = false;
+                _installedSnapshot = (snapshot.Index, snapshot.Term);
+                RecordSnapshot(snapshot.Index);
+                SkipTrimmedBatches();
+                break;
+            case EtcdRequest.WithdrawSnapshot:
+                _isSnapshotWithdrawn = true;
                 break;
             case EtcdRequest.RecordSnapshot snapshot:
                 RecordSnapshot(snapshot.LastIndex);
@@ -177,6 +185,7 @@ internal sealed class EtcdSequencer
     public void OnLogStartRead(long revision)
     {
         _logStartRevision = Math.Max(_logStartRevision, revision);
+        SkipTrimmedBatches();
         if (NeedsSnapshot)
         {
             var isRestored = _logStartRevision == RestoredStateRevision;
@@ -194,10 +203,10 @@ internal sealed class EtcdSequencer
 
     /// <summary>
     /// Returns the revision that this member publishes in etcd. Trimmed batches can no longer be retained, so the
-    /// result is below the start of the log only if the member's snapshot is.
+    /// result is below the start of the log only if the member's snapshot is. It is 0 for a damaged snapshot.
     /// </summary>
     public long GetCoveredRevision(long logStartRevision) =>
-        Math.Max(RetainedRevision, Math.Min(SnapshotRevision, logStartRevision));
+        _isSnapshotWithdrawn ? 0 : Math.Max(RetainedRevision, Math.Min(SnapshotRevision, logStartRevision));
 
     /// <summary>
     /// Returns the next batch to put, if there is one. No other batch follows until etcd has stored this batch and the
@@ -341,9 +350,18 @@ internal sealed class EtcdSequencer
         _lastAppendedRevision = revision > RestoredStateRevision ? revision - 1 : revision;
     }
 
-    private void ResumeAfterPeerSnapshot(LogIndex index, Term term)
+    /// <summary>
+    /// Continues after the installed snapshot if the log has a gap. Without a gap, the driver may be reading from its
+    /// current position. Delivery then goes on, and the member ignores the entries that the snapshot includes.
+    /// </summary>
+    private void SkipTrimmedBatches()
     {
-        ResetToSnapshot(index, term);
+        if (!NeedsSnapshot || _installedSnapshot.Index <= _lastIndex)
+        {
+            return;
+        }
+
+        ResetToSnapshot(_installedSnapshot.Index, _installedSnapshot.Term);
         ForgetAcknowledgedBatches();
         _unreleasedBatches.Clear();
         _hasReceivedPeerSnapshot = true;
@@ -443,6 +461,7 @@ internal sealed class EtcdSequencer
             var bytes = entries.Sum(static entry => (long)entry.EstimatedBytes);
             _unacknowledgedBatches.Enqueue((_lastIndex, bytes));
             _unacknowledgedBytes += bytes;
+            ForgetAcknowledgedBatches();
         }
     }
 

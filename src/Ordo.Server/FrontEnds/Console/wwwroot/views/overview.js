@@ -58,7 +58,7 @@ export const quotaMeters = quotas => html`<div class="meters">${quotas.map(quota
 export const quotaWarnings = cluster =>
   cluster.data?.quotaWarnings.map(warning => html`<p class="alert warning">${warning}</p>`);
 
-/** A kind of data that only memory limits has no meter of its own, so it shows just its size. */
+/** A kind of data that only a budget limits has no meter of its own, so it shows just its size. */
 function quotaMeter({ resource, count, maxCount, bytes, maxBytes, usedPercent }) {
   const [used, limit, format] = maxCount > 0 ? [count, maxCount, formatCount] : [bytes, maxBytes, formatBytes];
   const size = maxCount > 0 && bytes > 0 ? `, ${formatBytes(bytes)}` : '';

@@ -8,6 +8,9 @@ import { plural } from '../format.js';
 const batchSize = 10_000;
 const maxListedDifferences = 200;
 
+/** The register is read in pages, but the list stays in the browser's memory. */
+const maxListMebibytes = 32;
+
 /** Apart from the ID, the placeholders that are not listed here have two digits. */
 const placeholderPatterns = {
   '{series}': '[\\w.-]+',
@@ -28,6 +31,9 @@ export function checkRegister(sequencePath, filter) {
     submitText: 'Check',
     isCancelable: true,
     run: async ({ file }, task) => {
+      if (file.size > maxListMebibytes * 2 ** 20) {
+        throw new Error(`The console checks files of up to ${maxListMebibytes} MiB. Use 'ordo seq check' instead.`);
+      }
       const { register } = await get(sequencePath, {}, task.signal);
       const patterns = register?.formats.map(entry => entry.format) ?? [];
       const counts = await countNumbers(await file.text(), patterns);
@@ -102,7 +108,7 @@ async function compare(unmatched, path, { period, series }, { signal, showProgre
     showProgress(`Checked ${plural(result.checked, 'number')}`);
   } while (page.nextAfter);
 
-  unmatched.forEach((_, number) => record(number, 'In your list, but never issued or already archived'));
+  unmatched.forEach((_, number) => record(number, 'In your list, but never issued or already trimmed'));
   return result;
 }
 

@@ -30,7 +30,7 @@ const statusChoices = [
 const registerPath = name => `${sequencePath(name)}/register`;
 
 export function Register({ name, query, permissions }) {
-  const periods = useSequence(name).data?.register?.periods ?? [];
+  const periods = useSequence(name).data?.register?.periods.filter(row => !row.trimmed) ?? [];
   const page = useQuery(signal => loadPage(name, query, signal), [query], 5000);
   const distinctChoices = field =>
     [...new Set(periods.map(row => row[field]).filter(Boolean))].sort().map(value => [value, value]);
@@ -94,15 +94,11 @@ function compareDescending(a, b) {
 }
 
 function ignoreMissingNumber(error) {
-  if (['not-found', 'number-archived'].includes(error.code)) {
+  if (['not-found', 'number-trimmed'].includes(error.code)) {
     return [];
   }
   throw error;
 }
-
-/** The CLI generates a key with this prefix if the user gives none. */
-const formatKey = ({ idempotencyKey: key }) =>
-  key?.startsWith('ordo-retry-') ? html`<span class="muted" title=${key}>generated</span>` : key;
 
 function numberTable(name, numbers, mayVoid) {
   const status = ({ voidReason }) =>
@@ -113,7 +109,7 @@ function numberTable(name, numbers, mayVoid) {
     ['Number', entry => html`<code>${entry.number}</code>`, 'identifier'],
     ['Date', entry => entry.date ?? 'unknown', 'compact'],
     ['Issued', entry => formatTime(entry.issuedAt), 'compact'],
-    ['Idempotency key', formatKey],
+    ['Idempotency key', entry => entry.idempotencyKey],
     ['Status', status],
     mayVoid && ['Actions', voidButton, 'buttons'],
   ]);

@@ -151,6 +151,7 @@ function periods(sequence, after, isAdmin) {
   }
   const remaining = periods.filter(row => !after || periodKey(row) < after).reverse();
   const toggle = row =>
+    !row.trimmed &&
     button(row.closedAt ? 'Reopen' : 'Close', () => togglePeriod(sequence, row), { subject: row.name });
   const seriesLink = ({ name: period, series }) =>
     series ? html`<a href=${registerLink(name, { period, series })}>${series}</a>` : 'any new series';
@@ -158,11 +159,10 @@ function periods(sequence, after, isAdmin) {
     table(remaining.slice(0, pageSize), periodKey, [
       ['Period', ({ name: period }) => html`<a href=${registerLink(name, { period })}>${period}</a>`],
       hasSeries(sequence) && ['Series', seriesLink],
-      ['Status', row => periodStatus(sequence, row)],
+      ['Status', row => (row.trimmed ? badge('trimmed') : periodStatus(sequence, row))],
       ['Last number', row => html`<code>${row.lastNumber}</code>`],
       ['Issued', row => formatCount(BigInt(row.lastId) - BigInt(row.start) + 1n), 'number'],
-      ['Void, unarchived', row => formatCount(row.voidedCount), 'number'],
-      ['Archived', row => formatCount(BigInt(row.firstRetainedId) - BigInt(row.start)), 'number'],
+      ['Void', row => formatCount(row.voidedCount), 'number'],
       isAdmin && ['Actions', toggle, 'buttons'],
     ]),
     pager(after, remaining.length > pageSize && periodKey(remaining[pageSize - 1])),

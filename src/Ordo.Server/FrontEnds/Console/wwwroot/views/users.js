@@ -102,7 +102,7 @@ function editUser(user, users, self) {
       admin: prefixField('Admin', isFirst ? [''] : user?.permissions.admin),
       backup: { label: 'May download backups', type: 'checkbox', value: user?.permissions.backup },
       quotaPercent: {
-        label: 'Quota in percent of the memory budget',
+        label: 'Quota in percent of each budget',
         type: 'integer',
         hint: `100 means no limit. Leave it empty ${user ? 'to keep the setting' : 'for 100'}.`,
       },

@@ -1,0 +1,41 @@
+using Ordo.CommandLine;
+using Ordo.StateMachine;
+
+namespace Ordo.Cli.Backups;
+
+/// <summary>Shows the progress of a backup or restore. Each report throws if the command has been canceled.</summary>
+internal sealed class BackupProgress(string activity, CancellationToken stop) : IProgress<long>, IDisposable
+{
+    private const int ItemsPerUpdate = 100_000;
+
+    private readonly ProgressLine _line = new();
+    private long _shownMegabytes;
+
+    /// <param name="value">The number of bytes so far.</param>
+    public void Report(long value)
+    {
+        stop.ThrowIfCancellationRequested();
+        var megabytes = value / 1_000_000;
+        if (megabytes != _shownMegabytes)
+        {
+            _shownMegabytes = megabytes;
+            _line.Show($"{activity}: {megabytes:N0} MB");
+        }
+    }
+
+    /// <summary>Runs <see cref="OrdoState.VerifyHistory"/>, and shows its progress.</summary>
+    public void VerifyHistory(OrdoState state)
+    {
+        var total = state.HistoryCounts.Records + state.HistoryCounts.PermanentKeys;
+        state.VerifyHistory(count =>
+        {
+            stop.ThrowIfCancellationRequested();
+            if (count % ItemsPerUpdate == 0)
+            {
+                _line.Show($"checking: {count:N0} of {total:N0} records and keys");
+            }
+        });
+    }
+
+    public void Dispose() => _line.Dispose();
+}

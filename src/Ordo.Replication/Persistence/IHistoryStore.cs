@@ -1,0 +1,50 @@
+using Ordo.StateMachine;
+using Ordo.Storage;
+
+namespace Ordo.Replication;
+
+/// <summary>Opens a store with the history that some files of the snapshot directory hold.</summary>
+/// <exception cref="HistoryReadException">A file is damaged or missing.</exception>
+public delegate IHistoryStore HistoryStoreFactory(SnapshotStore snapshots, IReadOnlyList<SnapshotFile> files);
+
+/// <summary>The part of the history that is on disk. Only what a snapshot lists survives a restart.</summary>
+/// <remarks>The event loop reads, the snapshot thread saves, and the scrub reclaims space, all concurrently.</remarks>
+public interface IHistoryStore : IHistoryReader, IDisposable
+{
+    /// <summary>Adds the tails, marks them as stored, and puts the store's files in the snapshot directory.</summary>
+    /// <returns>The files that hold the whole history.</returns>
+    /// <exception cref="DiskFullException">The store remains readable, and a later call can succeed.</exception>
+    /// <exception cref="HistoryReadException">The store is damaged.</exception>
+    IReadOnlyList<SnapshotFile> Save(HistoryUpdate update, SnapshotStore snapshots, CancellationToken stop);
+
+    /// <summary>Tells a store that was just opened which items its snapshot retains.</summary>
+    void SetRetention(HistoryRetention retention, HistoryCounts counts);
+
+    /// <summary>Starts to remove deleted items in the background, if that is due. Call it periodically.</summary>
+    /// <returns>Whether such items are gone from the store, but remain in the files that were saved last.</returns>
+    bool ReclaimSpace();
+
+    /// <summary>Returns whether a table has enough deleted items to be rewritten.</summary>
+    /// <remarks>Keys expire all the time. Other deletions are rare, and the law may require them.</remarks>
+    static bool HasSurplus(HistoryTable table, long storedCount, HistoryCounts retained) =>
+        storedCount > (table == HistoryTable.ExpiringKeys ? retained.ExpiringKeys * 3 / 2 : retained.Get(table));
+}
+
+/// <summary>Replaces a store that could not be opened, so that no read reports an item as absent.</summary>
+internal sealed class DamagedHistoryStore(string damage) : IHistoryStore
+{
+    public HistoryItem? Find(HistoryTable table, HistoryKey key) => throw new HistoryReadException(damage);
+
+    public IEnumerable<HistoryItem> Scan(HistoryKey start, bool isDescending) => throw new HistoryReadException(damage);
+
+    public IEnumerable<HistoryItem> ReadAll(HistoryTable table) => throw new HistoryReadException(damage);
+
+    public IReadOnlyList<SnapshotFile> Save(HistoryUpdate update, SnapshotStore snapshots, CancellationToken stop) =>
+        throw new HistoryReadException(damage);
+
+    public void SetRetention(HistoryRetention retention, HistoryCounts counts) { }
+
+    public bool ReclaimSpace() => false;
+
+    public void Dispose() { }
+}

@@ -1,0 +1,72 @@
+using Ordo.Replication;
+using Ordo.Storage;
+
+namespace Ordo.Server.Runtime;
+
+/// <summary>Provides the snapshots of a running member as backups. Any thread may use it.</summary>
+internal sealed class BackupSource(SnapshotStore snapshots, MemberInbox inbox)
+{
+    private TaskCompletionSource<bool> _nextSave = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Passes the result of a snapshot job to the member, and then to the backups that wait for it.</summary>
+    public void ReportJobResult(MemberInput result)
+    {
+        inbox.Post(result);
+        if (result is SnapshotSavedInput or SnapshotInstalledInput)
+        {
+            var save = Interlocked.Exchange(ref _nextSave, new(TaskCreationOptions.RunContinuationsAsynchronously));
+            save.SetResult(result is not SnapshotSavedInput { Succeeded: false });
+        }
+    }
+
+    /// <summary>Ensures that the latest snapshot includes everything that the member has applied so far.</summary>
+    /// <returns>False if the member is stopping or overloaded, or cannot save a snapshot.</returns>
+    public async Task<bool> TrySaveSnapshotAsync(CancellationToken cancellation)
+    {
+        var response = new TaskCompletionSource<LocalMemberInfo?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        if (
+            !inbox.TryPostRequest(new MemberInfoRequest(response))
+            || await response.Task.WaitAsync(cancellation) is not { } member
+        )
+        {
+            return false;
+        }
+
+        // The first save that ends may have begun too early.
+        while (true)
+        {
+            var nextSave = Volatile.Read(ref _nextSave).Task;
+            if (snapshots.Latest?.LastIncludedIndex >= member.AppliedIndex.Value)
+            {
+                return true;
+            }
+
+            inbox.Post(new SnapshotDueInput(IsImmediate: true));
+            if (!await nextSave.WaitAsync(cancellation))
+            {
+                return false;
+            }
+        }
+    }
+
+    /// <summary>Writes the latest snapshot, whose files are kept until this method returns.</summary>
+    /// <exception cref="CorruptSnapshotException">A file is damaged. The member has been told to repair it.</exception>
+    public void Write(Guid clusterId, Action<ReadOnlyMemory<byte>> sink)
+    {
+        using var hold = snapshots.TryHoldLatest() ?? throw new InvalidOperationException("There is no snapshot.");
+        try
+        {
+            foreach (var chunk in BackupFile.Encode(clusterId, snapshots, hold.Manifest))
+            {
+                sink(chunk);
+            }
+        }
+        catch (CorruptSnapshotException damage) when (snapshots.Latest!.Files.Any(file => file.Path == damage.FileName))
+        {
+            var summary = damage.MessageWithoutAdvice;
+            var isState = damage.FileName == hold.Manifest.StateFile.Path;
+            inbox.Post(isState ? new DiskCorruptionFoundInput(summary) : new HistoryDamagedInput(summary));
+            throw;
+        }
+    }
+}

@@ -1,0 +1,315 @@
+using System.Buffers.Binary;
+using System.Runtime.InteropServices;
+using Ordo.Primitives;
+using Ordo.StateMachine;
+using Ordo.Storage;
+
+namespace Ordo.Server.Runtime;
+
+/// <summary>An open RocksDB with one column family per table. No call may overlap or follow its disposal.</summary>
+internal sealed class RocksDbDatabase : IDisposable
+{
+    /// <summary>More than the overlap markers of a table that compacts normally.</summary>
+    private const int MaxIgnoredDeletions = 1000;
+
+    private static readonly string[] FamilyNames = ["default", "permanent-keys", "expiring-keys"];
+
+    private readonly RocksDbOptions _shared = RocksDbOptions.Load();
+    private readonly RocksDbDirectory _directory;
+    private readonly nint[] _filters = new nint[FamilyNames.Length];
+    private readonly nint[] _options = new nint[FamilyNames.Length];
+    private readonly nint[] _families = new nint[FamilyNames.Length];
+    private nint _handle;
+    private Thread? _compaction;
+
+    /// <summary>Opens a linked copy of saved files. It is read-only if the disk is full.</summary>
+    public RocksDbDatabase(
+        PosixDisk disk,
+        SnapshotStore snapshots,
+        IReadOnlyList<SnapshotFile> files,
+        Func<HistoryRetention> getRetention
+    )
+    {
+        _directory = new RocksDbDirectory(disk);
+        try
+        {
+            foreach (var table in Enum.GetValues<HistoryTable>())
+            {
+                _filters[(int)table] = RocksDbItems.CreateFilter(
+                    (scope, stamp) => getRetention().IsRetained(table, scope, stamp)
+                );
+                _options[(int)table] = _shared.CreateForTable(table, _filters[(int)table]);
+            }
+
+            _directory.Import(snapshots, files);
+            Open(files);
+        }
+        catch
+        {
+            Dispose();
+            throw;
+        }
+    }
+
+    public bool IsReadOnly { get; private set; }
+
+    public bool IsCompacting => _compaction is { IsAlive: true };
+
+    /// <summary>
+    /// A key below all others, which every ingested file deletes. RocksDB would put a file that overlaps no other on
+    /// the last level, and would never merge such files.
+    /// </summary>
+    private static ReadOnlySpan<byte> OverlapMarker => [0];
+
+    public HistoryItem? Find(HistoryTable table, HistoryKey key)
+    {
+        nint error = 0;
+        Span<byte> bytes = stackalloc byte[RocksDbItems.KeyBytes];
+        RocksDbItems.WriteKey(bytes, key);
+        var value = RocksDbApi.Get(
+            _handle,
+            _shared.Read,
+            _families[(int)table],
+            bytes,
+            bytes.Length,
+            out var length,
+            ref error
+        );
+        RocksDbApi.Check(error);
+        try
+        {
+            return value == 0 ? null : RocksDbItems.Read(bytes, RocksDbApi.AsSpan(value, length));
+        }
+        finally
+        {
+            RocksDbApi.Free(value);
+        }
+    }
+
+    /// <summary>Reads the first items of a range that includes both ends. The range may run backward.</summary>
+    public List<HistoryItem> Read(HistoryTable table, HistoryKey start, HistoryKey to, int maxCount)
+    {
+        // The iterator keeps pointers to its bounds, so they are on the stack. The upper bound is exclusive.
+        var isDescending = start > to;
+        Span<byte> lower = stackalloc byte[RocksDbItems.KeyBytes];
+        Span<byte> upper = stackalloc byte[RocksDbItems.KeyBytes + 1];
+        RocksDbItems.WriteKey(lower, isDescending ? to : start);
+        RocksDbItems.WriteKey(upper, isDescending ? start : to);
+        var options = RocksDbApi.CreateReadOptions();
+        RocksDbApi.SetLowerBound(options, lower, lower.Length);
+        RocksDbApi.SetUpperBound(options, upper, upper.Length);
+        var iterator = RocksDbApi.CreateIterator(_handle, options, _families[(int)table]);
+        try
+        {
+            Action<nint> seek = isDescending ? RocksDbApi.SeekToLast : RocksDbApi.SeekToFirst;
+            Action<nint> move = isDescending ? RocksDbApi.MoveToPrevious : RocksDbApi.MoveToNext;
+            List<HistoryItem> items = [];
+            for (seek(iterator); items.Count < maxCount && RocksDbApi.IsValid(iterator) != 0; move(iterator))
+            {
+                var key = RocksDbApi.GetKey(iterator, out var keyLength);
+                var value = RocksDbApi.GetValue(iterator, out var valueLength);
+                items.Add(RocksDbItems.Read(RocksDbApi.AsSpan(key, keyLength), RocksDbApi.AsSpan(value, valueLength)));
+            }
+
+            nint error = 0;
+            RocksDbApi.GetIteratorError(iterator, ref error);
+            RocksDbApi.Check(error);
+            return items;
+        }
+        finally
+        {
+            RocksDbApi.DestroyIterator(iterator);
+            RocksDbApi.DestroyReadOptions(options);
+        }
+    }
+
+    /// <summary>Adds items, which must be sorted by key, as one file.</summary>
+    public void Ingest(HistoryTable table, IEnumerable<HistoryItem> sortedItems)
+    {
+        using var items = sortedItems.GetEnumerator();
+        if (!items.MoveNext())
+        {
+            return;
+        }
+
+        nint error = 0;
+        var path = Path.Combine(_directory.FullPath, "tail");
+        var writer = RocksDbApi.CreateWriter(_shared.File, _options[(int)table]);
+        try
+        {
+            RocksDbApi.OpenWriter(writer, path, ref error);
+            RocksDbApi.Check(error);
+            RocksDbApi.WriteDeletion(writer, OverlapMarker, OverlapMarker.Length, ref error);
+            RocksDbApi.Check(error);
+            var key = new byte[RocksDbItems.KeyBytes];
+            var value = new ByteWriter();
+            do
+            {
+                value.Clear();
+                RocksDbItems.WriteKey(key, items.Current.Key);
+                RocksDbItems.WriteValue(value, items.Current);
+                RocksDbApi.WriteItem(writer, key, key.Length, value.WrittenSpan, value.Length, ref error);
+                RocksDbApi.Check(error);
+            } while (items.MoveNext());
+
+            RocksDbApi.FinishWriter(writer, ref error);
+            RocksDbApi.Check(error);
+            RocksDbApi.IngestFiles(_handle, _families[(int)table], [path], 1, _shared.Ingest, ref error);
+            RocksDbApi.Check(error);
+        }
+        finally
+        {
+            RocksDbApi.DestroyWriter(writer);
+            File.Delete(path);
+        }
+    }
+
+    /// <summary>Puts a consistent set of the database's files in the snapshot directory.</summary>
+    public List<SnapshotFile> Checkpoint(SnapshotStore snapshots, CancellationToken stop)
+    {
+        nint error = 0;
+        RocksDbApi.DisableFileDeletions(_handle, ref error);
+        RocksDbApi.Check(error);
+        try
+        {
+            var files = _directory.Export(snapshots, ListFiles(), stop);
+
+            // Listing the column families verifies RocksDB's manifest, which has just been copied.
+            var families = RocksDbApi.ListFamilies(_options[0], _directory.FullPath, out var count, ref error);
+            RocksDbApi.DestroyFamilyList(families, count);
+            RocksDbApi.Check(error);
+            return files;
+        }
+        finally
+        {
+            error = 0;
+            RocksDbApi.EnableFileDeletions(_handle, ref error);
+            RocksDbApi.Check(error);
+        }
+    }
+
+    /// <summary>Counts the entries in a table's files, including deleted items. It does not read the disk.</summary>
+    public long CountEntries(HistoryTable table)
+    {
+        var text = RocksDbApi.GetProperty(_handle, _families[(int)table], "rocksdb.aggregated-table-properties");
+        var properties = RocksDbApi.TakeString(text).Split("; ");
+        return GetCount("# entries=") - Math.Min(GetCount("# deletions="), MaxIgnoredDeletions);
+
+        long GetCount(string prefix) =>
+            properties
+                .Where(property => property.StartsWith(prefix, StringComparison.Ordinal))
+                .Sum(property => long.Parse(property.AsSpan(prefix.Length)));
+    }
+
+    /// <summary>Rewrites tables without their deleted items, on another thread. A failure changes nothing.</summary>
+    public void StartCompaction(List<HistoryTable> tables)
+    {
+        _compaction = new Thread(() => tables.ForEach(Compact)) { IsBackground = true, Name = "ordo-compaction" };
+        _compaction.Start();
+
+        void Compact(HistoryTable table) =>
+            RocksDbApi.CompactRange(_handle, _families[(int)table], start: 0, startLength: 0, end: 0, endLength: 0);
+    }
+
+    public void Dispose()
+    {
+        Close();
+        Array.ForEach(_options, RocksDbApi.DestroyOptions);
+        Array.ForEach(_filters, RocksDbApi.DestroyFilter);
+        _directory.Dispose();
+    }
+
+    private void Open(IReadOnlyList<SnapshotFile> files)
+    {
+        nint error = 0;
+        var path = _directory.FullPath;
+        try
+        {
+            _handle = RocksDbApi.Open(
+                _options[0],
+                path,
+                FamilyNames.Length,
+                FamilyNames,
+                _options,
+                _families,
+                ref error
+            );
+            RocksDbApi.Check(error);
+        }
+        catch (DiskFullException) when (files.Count > 0)
+        {
+            error = 0;
+            IsReadOnly = true;
+            _handle = RocksDbApi.OpenReadOnly(
+                _options[0],
+                path,
+                FamilyNames.Length,
+                FamilyNames,
+                _options,
+                _families,
+                failIfLogExists: 0,
+                ref error
+            );
+            RocksDbApi.Check(error);
+        }
+
+        // RocksDB ignores a torn end of its manifest. The items in the files that it lists there would seem absent.
+        var tables = ListFiles().Select(file => file.Name).Where(RocksDbDirectory.IsTable).ToHashSet();
+        if (!tables.SetEquals(files.Select(file => file.Name).Where(RocksDbDirectory.IsTable)))
+        {
+            throw new HistoryReadException("The history store does not have the files that its snapshot lists.");
+        }
+
+        if (!IsReadOnly)
+        {
+            Array.ForEach(_families, EnableCompaction);
+        }
+    }
+
+    private void EnableCompaction(nint family)
+    {
+        try
+        {
+            nint error = 0;
+            RocksDbApi.ChangeOptions(_handle, family, 1, ["disable_auto_compactions"], ["false"], ref error);
+            RocksDbApi.Check(error);
+        }
+        catch (DiskFullException)
+        {
+            IsReadOnly = true;
+        }
+    }
+
+    private void Close()
+    {
+        if (_compaction is not null)
+        {
+            RocksDbApi.CancelManualCompaction(_handle);
+            _compaction.Join();
+        }
+
+        if (_handle != 0)
+        {
+            Array.ForEach(_families, RocksDbApi.DestroyFamily);
+            RocksDbApi.Close(_handle);
+        }
+    }
+
+    private List<RocksDbFile> ListFiles()
+    {
+        nint error = 0;
+        var list = RocksDbApi.CreateFileList(_handle, _shared.FileList, ref error);
+        RocksDbApi.Check(error);
+        List<RocksDbFile> files = [];
+        for (nint index = 0; index < RocksDbApi.GetFileCount(list); index++)
+        {
+            var name = Marshal.PtrToStringUTF8(RocksDbApi.GetFileName(list, index))!;
+            var checksum = RocksDbApi.AsSpan(RocksDbApi.GetFileChecksum(list, index), sizeof(uint));
+            var crc = RocksDbDirectory.IsTable(name) ? BinaryPrimitives.ReadUInt32BigEndian(checksum) : 0;
+            files.Add(new RocksDbFile(name, RocksDbApi.GetFileSize(list, index), crc));
+        }
+
+        RocksDbApi.DestroyFileList(list);
+        return files;
+    }
+}

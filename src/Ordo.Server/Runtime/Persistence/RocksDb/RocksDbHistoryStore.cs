@@ -1,0 +1,247 @@
+using Ordo.Replication;
+using Ordo.StateMachine;
+using Ordo.Storage;
+
+namespace Ordo.Server.Runtime;
+
+/// <summary>Stores the history in RocksDB. See <c>docs/internals/history.md</c>.</summary>
+/// <remarks>
+/// Nothing depends on RocksDB's own recovery. After a failed save, the database only serves reads. The next save
+/// replaces it with a new copy of the files that were saved last, as a restart would.
+/// </remarks>
+internal sealed class RocksDbHistoryStore : IHistoryStore
+{
+    private const int MinBatchItems = 4;
+    private const int MaxBatchItems = 1024;
+
+    /// <summary>The space that a new database needs for its own metadata.</summary>
+    private const int MetadataBytes = 256 * 1024;
+
+    /// <summary>How many calls of <see cref="ReclaimSpace"/> pass before a failed compaction is repeated.</summary>
+    private const int CompactionRetryCalls = 30;
+
+    private static readonly HistoryTable[] Tables = Enum.GetValues<HistoryTable>();
+
+    // Replacing the database takes both locks. Reads never wait for a save.
+    private readonly Lock _readLock = new();
+    private readonly Lock _writeLock = new();
+    private readonly PosixDisk _disk;
+    private RocksDbDatabase? _database; // Null until the first item is saved.
+    private IReadOnlyList<SnapshotFile> _savedFiles;
+    private IDisposable _savedFilesHold;
+    private volatile HistoryRetention _retention = HistoryRetention.All;
+    private HistoryCounts _retainedCounts;
+    private List<HistoryTable> _savedTablesWithSurplus = [];
+    private int _callsUntilCompaction;
+    private bool _isWritable;
+    private bool _isDisposed;
+
+    public RocksDbHistoryStore(PosixDisk disk, SnapshotStore snapshots, IReadOnlyList<SnapshotFile> files)
+    {
+        _ = RocksDbOptions.Load(); // Report a missing library now, and not at the first snapshot.
+        _disk = disk;
+        _savedFiles = files;
+        RocksDbDirectory.DeleteLeftovers(disk);
+        if (files.Count > 0)
+        {
+            RunMappingFailures(() => OpenSavedFiles(snapshots));
+        }
+
+        _savedFilesHold = snapshots.Hold(files);
+    }
+
+    public HistoryItem? Find(HistoryTable table, HistoryKey key) =>
+        Read((Table: table, Key: key), static (database, wanted) => database?.Find(wanted.Table, wanted.Key));
+
+    public IEnumerable<HistoryItem> Scan(HistoryKey start, bool isDescending) =>
+        ReadRange(HistoryTable.Records, start, start with { Offset = isDescending ? 0 : ulong.MaxValue });
+
+    public IEnumerable<HistoryItem> ReadAll(HistoryTable table) =>
+        ReadRange(table, default, new HistoryKey(ulong.MaxValue, ulong.MaxValue, ulong.MaxValue));
+
+    public IReadOnlyList<SnapshotFile> Save(HistoryUpdate update, SnapshotStore snapshots, CancellationToken stop)
+    {
+        lock (_writeLock)
+        {
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
+            var tails = update.Tails.Where(tail => !tail.IsStored).ToList();
+            if (_database is not null || tails.Count > 0)
+            {
+                RunMappingFailures(() => SaveTails(tails, update, snapshots, stop));
+            }
+
+            return _savedFiles;
+        }
+    }
+
+    public void SetRetention(HistoryRetention retention, HistoryCounts counts)
+    {
+        lock (_writeLock)
+        {
+            _retention = retention;
+            _retainedCounts = counts;
+            _savedTablesWithSurplus = [.. Tables.Where(HasSurplus)];
+            _callsUntilCompaction = 0;
+        }
+    }
+
+    public bool ReclaimSpace()
+    {
+        if (!_writeLock.TryEnter())
+        {
+            return false;
+        }
+
+        try
+        {
+            if (_database is not { IsCompacting: false } database || _savedTablesWithSurplus.Count == 0)
+            {
+                return false;
+            }
+
+            if (!_isWritable || !_savedTablesWithSurplus.TrueForAll(HasSurplus))
+            {
+                return true; // A save frees the old files, or makes the database writable again.
+            }
+
+            if (_callsUntilCompaction-- == 0)
+            {
+                _callsUntilCompaction = CompactionRetryCalls;
+                database.StartCompaction(_savedTablesWithSurplus);
+            }
+
+            return false;
+        }
+        finally
+        {
+            _writeLock.Exit();
+        }
+    }
+
+    public void Dispose()
+    {
+        lock (_writeLock)
+        {
+            ReplaceDatabase(null);
+            _savedFilesHold.Dispose();
+        }
+    }
+
+    private static void RunMappingFailures(Action action)
+    {
+        try
+        {
+            action();
+        }
+        catch (CorruptSnapshotException damage)
+        {
+            throw new HistoryReadException(damage.MessageWithoutAdvice, damage);
+        }
+        catch (IOException missing) when (missing is FileNotFoundException or DirectoryNotFoundException)
+        {
+            throw new HistoryReadException(missing.Message, missing);
+        }
+        catch (IOException failure) when (DiskFullException.IsDiskFull(failure))
+        {
+            throw new DiskFullException(PosixDisk.HistoryDirectoryName, failure);
+        }
+    }
+
+    private void SaveTails(
+        List<FrozenTail> tails,
+        HistoryUpdate update,
+        SnapshotStore snapshots,
+        CancellationToken stop
+    )
+    {
+        // Opening a large database is expensive, so a save that is likely to fail does not try it.
+        if (!_isWritable && _disk.FreeBytes >= MetadataBytes + tails.Sum(tail => tail.Items.SizeBytes))
+        {
+            OpenSavedFiles(snapshots);
+        }
+
+        if (!_isWritable || _database is not { } database)
+        {
+            throw new DiskFullException(PosixDisk.HistoryDirectoryName);
+        }
+
+        _isWritable = false;
+        foreach (var tail in tails)
+        {
+            foreach (var table in Tables)
+            {
+                stop.ThrowIfCancellationRequested();
+                var items = tail.Items.ReadAll(table);
+                database.Ingest(
+                    table,
+                    items.Where(item => update.Retention.IsRetained(table, item.Key.Scope, item.Stamp))
+                );
+            }
+        }
+
+        // Count first. If a compaction ended between the checkpoint and the count, the saved surplus would be missed.
+        SetRetention(update.Retention, update.Counts);
+        _savedFiles = database.Checkpoint(snapshots, stop);
+        _savedFilesHold.Dispose();
+        _savedFilesHold = snapshots.Hold(_savedFiles);
+        tails.ForEach(tail => tail.MarkStored());
+        _isWritable = true;
+    }
+
+    private bool HasSurplus(HistoryTable table) =>
+        _database is not null && IHistoryStore.HasSurplus(table, _database.CountEntries(table), _retainedCounts);
+
+    private void OpenSavedFiles(SnapshotStore snapshots) =>
+        ReplaceDatabase(new RocksDbDatabase(_disk, snapshots, _savedFiles, () => _retention));
+
+    private void ReplaceDatabase(RocksDbDatabase? database)
+    {
+        var replaced = _database;
+        lock (_readLock)
+        {
+            _database = database;
+            _isDisposed = database is null;
+        }
+
+        _isWritable = database is { IsReadOnly: false };
+        replaced?.Dispose();
+    }
+
+    /// <summary>Reads in batches, so that no native iterator can outlive its database.</summary>
+    private IEnumerable<HistoryItem> ReadRange(HistoryTable table, HistoryKey start, HistoryKey to)
+    {
+        for (var count = MinBatchItems; ; count = Math.Min(4 * count, MaxBatchItems))
+        {
+            // One more item shows where the next batch starts.
+            var items = Read(count + 1, (database, maxCount) => database?.Read(table, start, to, maxCount)) ?? [];
+            foreach (var item in items.Take(count))
+            {
+                yield return item;
+            }
+
+            if (items.Count <= count)
+            {
+                yield break;
+            }
+
+            start = items[count].Key;
+        }
+    }
+
+    private TResult Read<TArgument, TResult>(TArgument argument, Func<RocksDbDatabase?, TArgument, TResult> read)
+    {
+        lock (_readLock)
+        {
+            try
+            {
+                return _isDisposed
+                    ? throw new HistoryReadException("The history store is closed.")
+                    : read(_database, argument);
+            }
+            catch (IOException failure)
+            {
+                throw new HistoryReadException(failure.Message, failure);
+            }
+        }
+    }
+}

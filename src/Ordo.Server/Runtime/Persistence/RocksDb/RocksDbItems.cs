@@ -1,0 +1,81 @@
+using System.Buffers.Binary;
+using System.Runtime.InteropServices;
+using Ordo.Primitives;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.Runtime;
+
+/// <summary>Encodes the items of the history for RocksDB, and filters them during compactions.</summary>
+internal static class RocksDbItems
+{
+    public const int KeyBytes = 24;
+
+    private static readonly nint FilterName = Marshal.StringToCoTaskMemUTF8("ordo-retention");
+
+    /// <summary>Writes a key in big-endian order, so that its bytes sort like its fields.</summary>
+    public static void WriteKey(Span<byte> bytes, HistoryKey key)
+    {
+        BinaryPrimitives.WriteUInt64BigEndian(bytes, key.Scope);
+        BinaryPrimitives.WriteUInt64BigEndian(bytes[8..], key.Partition);
+        BinaryPrimitives.WriteUInt64BigEndian(bytes[16..], key.Offset);
+    }
+
+    public static void WriteValue(ByteWriter writer, in HistoryItem item)
+    {
+        writer.WriteVarInt64(item.Stamp);
+        writer.WriteBytes(item.Value.Span);
+    }
+
+    public static HistoryItem Read(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    {
+        var reader = new ByteReader(value);
+        var stamp = reader.ReadVarInt64();
+        if (key.Length != KeyBytes || reader.HasFailed)
+        {
+            throw new HistoryReadException("The history store contains an invalid item.");
+        }
+
+        var decodedKey = new HistoryKey(
+            BinaryPrimitives.ReadUInt64BigEndian(key),
+            BinaryPrimitives.ReadUInt64BigEndian(key[8..]),
+            BinaryPrimitives.ReadUInt64BigEndian(key[16..])
+        );
+        return new HistoryItem(decodedKey, stamp, value[reader.Position..].ToArray());
+    }
+
+    /// <summary>Creates a compaction filter, which must outlive its database.</summary>
+    /// <param name="isRetained">Receives the scope and the stamp of an item, on a thread of RocksDB.</param>
+    public static unsafe nint CreateFilter(Func<ulong, long, bool> isRetained) =>
+        RocksDbApi.CreateFilter(GCHandle.ToIntPtr(GCHandle.Alloc(isRetained)), &FreeState, &ShouldRemove, &GetName);
+
+    [UnmanagedCallersOnly]
+    private static void FreeState(nint state) => GCHandle.FromIntPtr(state).Free();
+
+    [UnmanagedCallersOnly]
+    private static nint GetName(nint state) => FilterName;
+
+    [UnmanagedCallersOnly]
+    private static byte ShouldRemove(
+        nint state,
+        int level,
+        nint key,
+        nint keyLength,
+        nint value,
+        nint valueLength,
+        nint newValue,
+        nint newValueLength,
+        nint isValueChanged
+    )
+    {
+        var reader = new ByteReader(RocksDbApi.AsSpan(value, valueLength));
+        var stamp = reader.ReadVarInt64();
+        if (keyLength != KeyBytes || reader.HasFailed)
+        {
+            return 0;
+        }
+
+        var isRetained = (Func<ulong, long, bool>)GCHandle.FromIntPtr(state).Target!;
+        var scope = BinaryPrimitives.ReadUInt64BigEndian(RocksDbApi.AsSpan(key, keyLength));
+        return isRetained(scope, stamp) ? (byte)0 : (byte)1;
+    }
+}

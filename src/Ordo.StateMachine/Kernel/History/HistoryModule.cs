@@ -1,0 +1,302 @@
+using System;
+using System.Collections.Generic;
+using System.Linq;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>Stores the records and idempotency keys that are too many for memory, on behalf of other modules.</summary>
+/// <remarks>
+/// <para>The items of one resource form a <em>scope</em>, which modules address by a name that is unique among all
+/// modules. A scope holds either expiring keys, or records and permanent keys.</para>
+/// <para>The working state has only the totals of the items, and the limits below which they are deleted. Quotas,
+/// hashes and results follow from those alone, so they do not depend on when a store reclaims space. Every read can
+/// throw <see cref="HistoryReadException"/>.</para>
+/// </remarks>
+internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, CoreModule core) : StateModule
+{
+    /// <summary>An expired key counts against its quota for at most this fraction of its retention.</summary>
+    private const int MinBucketsPerRetention = 8;
+
+    private readonly StoredRow<LastScopeRow> _lastScope = new(tracker, default);
+    private readonly RowTable<string, ScopeRow> _scopes = new(tracker);
+    private readonly Dictionary<ulong, string> _scopeNames = [];
+    private readonly RowTable<BucketId, UsageBucket> _buckets = new(tracker);
+    private readonly SortedSet<BucketId> _bucketsByScope = [];
+    private readonly SortedSet<BucketId> _bucketsByExpiry = new(
+        Comparer<BucketId>.Create(static (x, y) => (x.Stamp, x).CompareTo((y.Stamp, y)))
+    );
+
+    public override string SectionName => "history";
+
+    public HistoryLayers Layers { get; } = new();
+
+    public HistoryCounts Counts { get; private set; }
+
+    public long? NextExpiryAtMs => _bucketsByExpiry.Count > 0 ? _bucketsByExpiry.Min.Stamp : null;
+
+    /// <summary>Adds a record at an offset that has none. The caller must have checked the quota.</summary>
+    /// <param name="stamp">What <see cref="Trim"/> compares. It must be equal for all records of a partition.</param>
+    public void AddRecord(
+        string scope,
+        ulong partition,
+        ulong offset,
+        long stamp,
+        ReadOnlyMemory<byte> value,
+        ulong owner
+    )
+    {
+        var key = new HistoryKey(GetOrCreateScope(scope), partition, offset);
+        Add(HistoryTable.Records, new HistoryItem(key, stamp, value), stamp, owner);
+    }
+
+    /// <summary>Adds a key that <see cref="FindPermanentKey"/> does not find, with the stamp of its record.</summary>
+    public void AddPermanentKey(string scope, KeyDigest digest, long stamp, ReadOnlyMemory<byte> value, ulong owner)
+    {
+        var key = ToKey(GetOrCreateScope(scope), digest);
+        Add(HistoryTable.PermanentKeys, new HistoryItem(key, stamp, value), stamp, owner);
+    }
+
+    /// <summary>Adds a key that <see cref="FindExpiringKey"/> does not find, and returns when it expires.</summary>
+    public long AddExpiringKey(
+        string scope,
+        KeyDigest digest,
+        long retentionMs,
+        ReadOnlyMemory<byte> value,
+        CommandContext context
+    )
+    {
+        var expiresAtMs = context.ClusterTimeMs + retentionMs;
+
+        // A power of two keeps the buckets few, even if the retention changes often.
+        var bucketMs = 1L << (int)long.Log2(retentionMs / MinBucketsPerRetention);
+        var bucketEndMs = (expiresAtMs + bucketMs - 1) / bucketMs * bucketMs;
+        var item = new HistoryItem(ToKey(GetOrCreateScope(scope), digest), expiresAtMs, value);
+        Add(HistoryTable.ExpiringKeys, item, bucketEndMs, context.OwnerUserId);
+        return expiresAtMs;
+    }
+
+    public HistoryItem? FindPermanentKey(string scope, KeyDigest digest) =>
+        FindKey(HistoryTable.PermanentKeys, scope, digest);
+
+    public HistoryItem? FindExpiringKey(string scope, KeyDigest digest, long timeMs)
+    {
+        var item = FindKey(HistoryTable.ExpiringKeys, scope, digest);
+        return item?.Stamp > Math.Max(timeMs, core.Progress.ClusterTimeMs) ? item : null;
+    }
+
+    /// <inheritdoc cref="IHistoryReader.Scan"/>
+    public IEnumerable<HistoryItem> Scan(string scope, ulong partition, ulong from, bool isDescending = false)
+    {
+        if (!_scopes.TryGetValue(scope, out var row))
+        {
+            yield break;
+        }
+
+        tracker.Work.CountDiskRead();
+        foreach (var record in Layers.Reader.Scan(new HistoryKey(row.Id, partition, from), isDescending))
+        {
+            if (record.Stamp < row.Watermark)
+            {
+                yield break;
+            }
+
+            tracker.Work.CountRecords(1);
+            yield return record;
+        }
+    }
+
+    /// <summary>Deletes all items of a scope whose stamps are below a watermark. None may be added later.</summary>
+    public void Trim(string scope, long watermark)
+    {
+        if (_scopes.TryGetValue(scope, out var row) && watermark > row.Watermark)
+        {
+            _scopes.Set(scope, row with { Watermark = watermark });
+            Array.ForEach([.. GetBuckets(row.Id).TakeWhile(id => id.Stamp < watermark)], RemoveBucket);
+        }
+    }
+
+    /// <summary>Deletes all items of a scope. Its name can then be used again.</summary>
+    public void Delete(string scope) => Trim(scope, long.MaxValue);
+
+    public HistoryUpdate Freeze()
+    {
+        Layers.Freeze();
+        return new HistoryUpdate(Layers.Store, [.. Layers.FrozenTails], CaptureRetention(), Counts);
+    }
+
+    /// <inheritdoc cref="OrdoState.VerifyHistory"/>
+    public void Verify(Action<long>? onProgress)
+    {
+        var retention = CaptureRetention();
+        var (count, hashSum) = (0L, 0UL);
+        foreach (var table in new[] { HistoryTable.Records, HistoryTable.PermanentKeys })
+        {
+            foreach (
+                var item in Layers
+                    .Reader.ReadAll(table)
+                    .Where(item => retention.IsRetained(table, item.Key.Scope, item.Stamp))
+            )
+            {
+                count++;
+                hashSum += item.ComputeHash();
+                onProgress?.Invoke(count);
+            }
+        }
+
+        var expectedCount = Counts.Records + Counts.PermanentKeys;
+        var expectedSum = _buckets
+            .Values.Where(static bucket => !bucket.IsExpiring)
+            .Aggregate(0UL, static (sum, bucket) => sum + bucket.HashSum);
+        if (count != expectedCount || hashSum != expectedSum)
+        {
+            throw new HistoryReadException(
+                $"The history does not match its hash. It has {count} records and keys, and should have {expectedCount}."
+            );
+        }
+    }
+
+    public override void Register(ModuleRegistry registry) { }
+
+    public override void RemoveExpired(CommandContext context)
+    {
+        var remaining = limits.MaxKeyBucketsExpiredPerCommand;
+        while (remaining-- > 0 && _bucketsByExpiry.Count > 0 && _bucketsByExpiry.Min.Stamp <= context.ClusterTimeMs)
+        {
+            RemoveBucket(_bucketsByExpiry.Min);
+        }
+    }
+
+    public override void CaptureSnapshot(ICollection<ISnapshotPart> parts)
+    {
+        parts.Add(new RowsSnapshotPart<LastScopeRow>([_lastScope.Row]));
+        parts.Add(new RowsSnapshotPart<ScopeRow>([.. _scopes.Values], static (x, y) => x.Id.CompareTo(y.Id)));
+        parts.Add(new RowsSnapshotPart<UsageBucket>([.. _buckets.Values], static (x, y) => x.Id.CompareTo(y.Id)));
+    }
+
+    public override bool CanRecordFollow(byte previousKind, byte kind) =>
+        kind > previousKind || (kind == previousKind && kind != (byte)HistoryRecordKind.LastScope);
+
+    public override bool TryLoadRecord(
+        byte kind,
+        ref ByteReader fields,
+        ReadOnlySpan<byte> record,
+        CommandContext context
+    )
+    {
+        switch ((HistoryRecordKind)kind)
+        {
+            case HistoryRecordKind.LastScope:
+                _lastScope.Update(new LastScopeRow(fields.ReadVarUInt64()));
+                return _lastScope.Row.Id <= StateSnapshot.MaxCounter;
+            case HistoryRecordKind.Scope
+                when ScopeRow.Read(ref fields) is var scope && !_scopes.ContainsKey(scope.Name):
+                _scopes.Set(scope.Name, scope);
+                return scope.Id <= _lastScope.Row.Id
+                    && scope.Watermark >= 0
+                    && _scopeNames.TryAdd(scope.Id, scope.Name);
+            case HistoryRecordKind.UsageBucket
+                when UsageBucket.Read(ref fields) is var bucket && bucket.Id.CompareTo(_bucketsByScope.Max) > 0:
+                AddToBucket(bucket);
+                return _scopeNames.TryGetValue(bucket.Id.Scope, out var name)
+                    && bucket.Id.Stamp >= _scopes.GetValueOrDefault(name).Watermark
+                    && bucket.Id.Stamp <= StateSnapshot.MaxCounter;
+            default:
+                return false;
+        }
+    }
+
+    public override bool AreLoadedRecordsConsistent() => _scopeNames.Keys.All(HasBuckets);
+
+    private static HistoryKey ToKey(ulong scope, KeyDigest digest) =>
+        new(scope, (ulong)(digest.Value >> 64), (ulong)digest.Value);
+
+    private HistoryItem? FindKey(HistoryTable table, string scope, KeyDigest digest)
+    {
+        if (!_scopes.TryGetValue(scope, out var row))
+        {
+            return null;
+        }
+
+        // A store rules out most new keys with the filters in its memory.
+        tracker.Work.CountRecords(1);
+        if (Layers.Reader.Find(table, ToKey(row.Id, digest)) is not { } item)
+        {
+            return null;
+        }
+
+        tracker.Work.CountDiskRead();
+        return item.Stamp >= row.Watermark ? item : null;
+    }
+
+    private ulong GetOrCreateScope(string name)
+    {
+        if (!_scopes.TryGetValue(name, out var row))
+        {
+            _lastScope.Update(new LastScopeRow(_lastScope.Row.Id + 1));
+            row = new ScopeRow(_lastScope.Row.Id, name, Watermark: 0);
+            _scopes.Set(name, row);
+            _scopeNames.Add(row.Id, name);
+        }
+
+        return row.Id;
+    }
+
+    private void Add(HistoryTable table, in HistoryItem item, long bucketStamp, ulong owner)
+    {
+        Layers.Tail.Add(table, item);
+        var id = new BucketId(item.Key.Scope, bucketStamp, owner);
+        AddToBucket(new UsageBucket(id, HistoryCounts.One(table), item.Value.Length, item.ComputeHash()));
+    }
+
+    private void AddToBucket(in UsageBucket added)
+    {
+        if (!_buckets.TryGetValue(added.Id, out var bucket))
+        {
+            _bucketsByScope.Add(added.Id);
+            if (added.IsExpiring)
+            {
+                _bucketsByExpiry.Add(added.Id);
+            }
+        }
+
+        Counts = Counts.Plus(added.Counts);
+        _buckets.Set(
+            added.Id,
+            new UsageBucket(
+                added.Id,
+                bucket.Counts.Plus(added.Counts),
+                bucket.ValueBytes + added.ValueBytes,
+                bucket.HashSum + added.HashSum
+            )
+        );
+    }
+
+    private void RemoveBucket(BucketId id)
+    {
+        var bucket = _buckets.GetValueOrDefault(id);
+        Counts = Counts.Minus(bucket.Counts);
+        Layers.DeletedBytes += bucket.Charge.Usage.DiskBytes;
+        _buckets.Remove(id);
+        _bucketsByScope.Remove(id);
+        _bucketsByExpiry.Remove(id);
+        if (!HasBuckets(id.Scope) && _scopeNames.Remove(id.Scope, out var name))
+        {
+            _scopes.Remove(name);
+        }
+    }
+
+    /// <remarks>The count of a view would visit all of its elements.</remarks>
+    private bool HasBuckets(ulong scope) => GetBuckets(scope).Min != default;
+
+    private SortedSet<BucketId> GetBuckets(ulong scope) =>
+        _bucketsByScope.GetViewBetween(new BucketId(scope, 0, 0), new BucketId(scope, long.MaxValue, 0));
+
+    private HistoryRetention CaptureRetention() =>
+        new()
+        {
+            WatermarksByScope = _scopes.Values.ToDictionary(static row => row.Id, static row => row.Watermark),
+            LastScope = _lastScope.Row.Id,
+            ClusterTimeMs = core.Progress.ClusterTimeMs,
+        };
+}

@@ -1,0 +1,58 @@
+using System.Collections.Generic;
+
+namespace Ordo.StateMachine;
+
+/// <summary>Says which items of the history were deleted at one log position. Any thread may use it.</summary>
+/// <remarks>
+/// An item is deleted with its scope, or when the scope's watermark passes the item's stamp. The stamp of an expiring
+/// key is the cluster time at which it expires. None of this is ever undone, so an outdated retention is safe to use.
+/// </remarks>
+public sealed class HistoryRetention
+{
+    /// <summary>Retains everything.</summary>
+    public static HistoryRetention All { get; } = new();
+
+    /// <summary>The lowest retained stamp of each scope that exists.</summary>
+    public IReadOnlyDictionary<ulong, long> WatermarksByScope { get; init; } = new Dictionary<ulong, long>();
+
+    /// <summary>The newest scope. Higher ones are created later, so their items are retained.</summary>
+    public ulong LastScope { get; init; }
+
+    public long ClusterTimeMs { get; init; }
+
+    public bool IsRetained(HistoryTable table, ulong scope, long stamp)
+    {
+        if (table == HistoryTable.ExpiringKeys && stamp <= ClusterTimeMs)
+        {
+            return false;
+        }
+
+        return WatermarksByScope.TryGetValue(scope, out var watermark) ? stamp >= watermark : scope > LastScope;
+    }
+}
+
+/// <summary>Numbers of items in the tables of the history.</summary>
+public readonly record struct HistoryCounts(long Records, long PermanentKeys, long ExpiringKeys)
+{
+    public long Get(HistoryTable table) =>
+        table switch
+        {
+            HistoryTable.Records => Records,
+            HistoryTable.PermanentKeys => PermanentKeys,
+            _ => ExpiringKeys,
+        };
+
+    internal static HistoryCounts One(HistoryTable table) =>
+        table switch
+        {
+            HistoryTable.Records => new() { Records = 1 },
+            HistoryTable.PermanentKeys => new() { PermanentKeys = 1 },
+            _ => new() { ExpiringKeys = 1 },
+        };
+
+    internal HistoryCounts Plus(HistoryCounts other) =>
+        new(Records + other.Records, PermanentKeys + other.PermanentKeys, ExpiringKeys + other.ExpiringKeys);
+
+    internal HistoryCounts Minus(HistoryCounts other) =>
+        new(Records - other.Records, PermanentKeys - other.PermanentKeys, ExpiringKeys - other.ExpiringKeys);
+}

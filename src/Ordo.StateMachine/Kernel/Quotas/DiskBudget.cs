@@ -1,0 +1,18 @@
+using System;
+
+namespace Ordo.StateMachine;
+
+/// <summary>How large the history may become. It counts logical bytes, which are equal on all members.</summary>
+public static class DiskBudget
+{
+    /// <summary>The largest budget, 1 PiB. A new cluster has it until its members have lowered it.</summary>
+    public const long MaxBytes = 1L << 50;
+
+    /// <summary>Returns the default budget for a volume. Both sizes are in bytes.</summary>
+    /// <remarks>
+    /// A compaction and a snapshot transfer can each need another copy of the history. The last quarter is for the log.
+    /// </remarks>
+    public static long FromVolumeSize(long volumeBytes) => Math.Min(volumeBytes / 4, MaxBytes);
+
+    public static bool IsValid(long budgetBytes) => budgetBytes is >= 0 and <= MaxBytes;
+}

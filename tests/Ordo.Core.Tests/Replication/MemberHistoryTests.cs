@@ -1,0 +1,134 @@
+using Ordo.Primitives;
+using Ordo.StateMachine;
+
+namespace Ordo.Replication.Tests;
+
+/// <summary>Tests how members move their history to disk, and how they repair it.</summary>
+public sealed class MemberHistoryTests
+{
+    private const int TailBytes = 4096;
+
+    private static readonly MemberId[] MemberIds = [new(1), new(2), new(3)];
+    private static readonly NextIdsCommand OldRequest = new("orders", IdempotencyKey: "old");
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Retry_that_hits_damage_gets_no_second_id(int damagedCount)
+    {
+        var cluster = StartWithStoredKey();
+        var leader = cluster.LeaderId;
+        MemberId[] damaged = [leader, cluster.FirstFollowerId];
+        Array.ForEach(damaged[..damagedCount], cluster.DamageHistory);
+
+        Assert.NotNull(Run(cluster, leader, OldRequest).Failure);
+        RunUntilEqual(cluster);
+
+        Assert.All(MemberIds, id => Assert.True(Run(cluster, id, OldRequest).Result?.IsReplayed));
+    }
+
+    [Fact]
+    public void Damaged_member_passes_on_its_log_and_counts_for_the_quorum()
+    {
+        var cluster = StartWithStoredKey();
+        var (leader, damaged) = (cluster.LeaderId, cluster.FirstFollowerId);
+        var lagging = MemberIds.Single(id => id != leader && id != damaged);
+        cluster.GetSnapshotReplyDelay = _ => 60_000;
+        cluster.EnqueueInput(damaged, new HistoryDamagedInput("Damaged."));
+        cluster.IsolatedMemberIds.Add(lagging);
+        var request = new NextIdsCommand("orders", IdempotencyKey: "new");
+        Assert.NotNull(Run(cluster, leader, request).Result);
+
+        cluster.KillMemberWithPowerLoss(leader);
+        cluster.IsolatedMemberIds.Clear();
+        var read = cluster.SubmitRead(damaged, local: true);
+        cluster.RunUntil(() => cluster.LeaderId == lagging);
+
+        Assert.True(Run(cluster, lagging, request).Result?.IsReplayed);
+        Assert.Equal(Member.HistoryDamagedFailure, read.Failure);
+        Assert.True(cluster[damaged].IsAwaitingRepair);
+    }
+
+    [Fact]
+    public void Idle_peer_saves_a_snapshot_for_a_repair_at_the_same_index()
+    {
+        var cluster = StartWithStoredKey();
+        var follower = cluster.FirstFollowerId;
+        Run(cluster, follower, new NextIdsCommand("orders"));
+        var index = cluster[follower].AppliedIndex;
+
+        cluster.EnqueueInput(follower, new HistoryDamagedInput("Damaged."));
+        cluster.RunUntil(() => cluster[follower].IsAwaitingRepair);
+        RunUntilEqual(cluster);
+
+        Assert.Equal(index, cluster[follower].AppliedIndex);
+    }
+
+    [Fact]
+    public void Only_voter_serves_until_a_command_hits_the_damage()
+    {
+        var cluster = StartWithStoredKey(voterCount: 1);
+        var voter = cluster.LeaderId;
+        cluster.DamageHistory(voter);
+        cluster.RunUntil(() => cluster[voter].HistoryDamage is not null);
+
+        Assert.NotNull(Run(cluster, voter, new NextIdsCommand("orders")).Result);
+        var error = Assert.Throws<MemberInvariantException>(() => Run(cluster, voter, OldRequest));
+        Assert.Contains("backup", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Leader_that_cannot_save_its_tail_pauses_until_it_has_space()
+    {
+        var cluster = StartWithStoredKey();
+        var (full, other) = (cluster.LeaderId, cluster.FirstFollowerId);
+        var disk = cluster.GetDisk(full);
+        disk.CapacityBytes -= disk.FreeBytes;
+
+        for (var key = 0; key < 400; key++)
+        {
+            Assert.NotNull(Run(cluster, other, new NextIdsCommand("orders", IdempotencyKey: $"{key}")).Result);
+        }
+
+        cluster.RunUntil(() => !cluster.LeaderId.IsNone && cluster.LeaderId != full);
+        var history = cluster[full].State.History;
+        Assert.InRange(history.TailBytes + history.FrozenTails.Sum(tail => tail.Items.SizeBytes), 1, 3 * TailBytes);
+        Assert.Equal(Member.DiskFullMessage, Run(cluster, full, OldRequest).Failure?.Reason);
+
+        disk.CapacityBytes = long.MaxValue;
+        RunUntilEqual(cluster);
+    }
+
+    [Fact]
+    public void Deleted_history_causes_one_snapshot_on_each_idle_member()
+    {
+        var cluster = StartWithStoredKey();
+        var snapshots = cluster.TotalSnapshotsTaken;
+
+        Run(cluster, cluster.LeaderId, new ExpireSequenceKeysCommand("orders"));
+
+        cluster.RunUntil(() => cluster.TotalSnapshotsTaken == snapshots + MemberIds.Length, timeoutMs: 31_000);
+    }
+
+    private static ThreeMemberCluster StartWithStoredKey(int voterCount = 3)
+    {
+        var cluster = new ThreeMemberCluster(TailBytes, voterCount);
+        Run(cluster, MemberIds[0], OldRequest);
+        RunUntilEqual(cluster);
+        Array.ForEach(MemberIds, id => cluster.EnqueueInput(id, new SnapshotDueInput()));
+        cluster.RunUntil(() => MemberIds.All(id => cluster[id].State.History is { TailBytes: 0, FrozenTails: [] }));
+        return cluster;
+    }
+
+    private static ResultRecordingCallback Run(ThreeMemberCluster cluster, MemberId id, Command command)
+    {
+        var callback = cluster.SubmitCommand(id, command);
+        cluster.RunUntil(() => callback.Result is not null || callback.Failure is not null);
+        return callback;
+    }
+
+    private static void RunUntilEqual(ThreeMemberCluster cluster) =>
+        cluster.RunUntil(() =>
+            MemberIds.All(id => cluster[id].IsCaughtUp && cluster[id].State.Hash == cluster[MemberIds[0]].State.Hash)
+        );
+}

@@ -1,0 +1,84 @@
+using System.Net;
+using System.Net.Http.Json;
+using Ordo.EndToEnd.Tests.CrashPoints;
+
+namespace Ordo.EndToEnd.Tests;
+
+/// <summary>Tests that a member replaces a damaged history with that of a peer, without operator action.</summary>
+[Kind(TestKind.Exclusive)]
+public sealed class HistoryRepairTests
+{
+    private const string SequencePath = "v1/sequences/invoices";
+    private const int Victim = 1;
+    private const int OrderCount = 2000;
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Old_keys_keep_their_numbers_after_history_files_are_damaged_or_deleted(bool deletesFiles)
+    {
+        var tinyTail = new Dictionary<string, int> { ["snapshotIntervalBytes"] = 64 * 1024 };
+        await using var cluster = await OrdoServeCluster.StartAsync(3, tinyTail);
+        var victim = cluster.GetMemberClient(Victim);
+        await victim.TrySendAsync(HttpMethod.Put, SequencePath, JsonContent.Create(new { format = "R-{id}" }));
+        var numbers = await NumberOrdersAsync(victim);
+        await Eventually.TrueAsync("the history is on disk", () => FindTables(cluster).Count > 0);
+
+        await cluster.KillMemberAsync(Victim);
+        Action<string> damage = deletesFiles ? File.Delete : DamageFirstBlock;
+        FindTables(cluster).ForEach(damage);
+        cluster.StartMember(Victim);
+
+        Assert.Equal(numbers, await NumberOrdersAsync(victim));
+
+        // The quorum now depends on the repaired member.
+        await cluster.KillMemberAsync(Victim + 1);
+        Assert.Equal(numbers, await NumberOrdersAsync(victim));
+        Assert.Equal($"R-{OrderCount + 1}", await NumberOrderAsync(victim, OrderCount));
+        Assert.Contains(cluster.GetMemberStderrLines(Victim), line =>
+            line.Contains("damaged", StringComparison.Ordinal)
+        );
+        Assert.Empty(Directory.GetDirectories(cluster.GetDataDirectory(Victim), "quarantine-*"));
+    }
+
+    private static async Task<string[]> NumberOrdersAsync(MemberHttpClient member)
+    {
+        var numbers = new string[OrderCount];
+        var options = new ParallelOptions { MaxDegreeOfParallelism = 32, CancellationToken = Cancellation };
+        await Parallel.ForAsync(0, OrderCount, options, async (order, _) =>
+            numbers[order] = await NumberOrderAsync(member, order)
+        );
+        return numbers;
+    }
+
+    /// <summary>Uses HTTP, because the client library would move to a healthy member.</summary>
+    private static async Task<string> NumberOrderAsync(MemberHttpClient member, int order)
+    {
+        var request = new { date = "2026-05-01", idempotencyKey = $"order-{order}" };
+        MemberHttpResponse? response = null;
+        await Eventually.TrueAsync($"order {order} has a result", async () =>
+        {
+            response = await member.TrySendAsync(HttpMethod.Post, $"{SequencePath}/next", JsonContent.Create(request));
+            return response is { IsRetryable: false };
+        });
+        Assert.True(response!.StatusCode == HttpStatusCode.OK, response.Body);
+        return response.BodyJson.GetProperty("number").GetString()!;
+    }
+
+    private static List<string> FindTables(OrdoServeCluster cluster) =>
+        [
+            .. (cluster.ReadManifest(Victim)?.Files ?? [])
+                .Where(file => file.Name.EndsWith(".sst", StringComparison.Ordinal))
+                .Select(file => Path.Combine(cluster.GetDataDirectory(Victim), file.Path)),
+        ];
+
+    /// <summary>The file keeps its size and metadata, so only a read or the scrub notices the damage.</summary>
+    private static void DamageFirstBlock(string path)
+    {
+        var bytes = File.ReadAllBytes(path);
+        bytes[10] ^= 0x04;
+        File.WriteAllBytes(path, bytes);
+    }
+}

@@ -1,0 +1,220 @@
+using Ordo.Primitives;
+using Ordo.Replication;
+using Ordo.Server.Runtime;
+using Ordo.StateMachine;
+using Ordo.Storage;
+
+namespace Ordo.Server.Tests.Runtime;
+
+public sealed class SimpleHistoryStoreTests() : HistoryStoreTests(_ => new MemoryDisk());
+
+public sealed class RocksDbHistoryStoreTests() : HistoryStoreTests(path => PosixDisk.CreateDirectory(path));
+
+/// <summary>The contract of <see cref="IHistoryStore"/>. Each store is compared with a history in memory.</summary>
+public abstract class HistoryStoreTests : IDisposable
+{
+    private static readonly HistoryTable[] Tables = Enum.GetValues<HistoryTable>();
+
+    private readonly TemporaryFolder _folder = new();
+    private readonly MemoryHistory _model = new();
+    private readonly SnapshotStore _snapshots;
+    private IHistoryStore _store;
+    private MemoryHistory _tail = new();
+    private HistoryRetention _retention = HistoryRetention.All;
+
+    protected HistoryStoreTests(Func<string, IDisk> createDisk)
+    {
+        _snapshots = SnapshotStore.Open(createDisk(_folder.Path), default);
+        _store = DataDirectories.OpenHistoryStore(_snapshots, []);
+    }
+
+    private HistoryCounts Counts =>
+        new(Count(HistoryTable.Records), Count(HistoryTable.PermanentKeys), Count(HistoryTable.ExpiringKeys));
+
+    [Theory]
+    [InlineData(1UL)]
+    [InlineData(2UL)]
+    public void Random_operations_match_the_model(ulong seed)
+    {
+        var random = new SeededRandom(seed);
+        for (var round = 1; round <= 20; round++)
+        {
+            for (var count = random.Next(200); count > 0; count--)
+            {
+                Add(Tables[random.Next(Tables.Length)], NextKey(), stamp: round, valueBytes: random.Next(40));
+            }
+
+            DeleteBefore(Math.Max(0, round - 8));
+            Save();
+            _store.ReclaimSpace();
+            if (random.NextBool(0.15))
+            {
+                Restart();
+            }
+
+            foreach (var table in Tables)
+            {
+                AssertMatches(table, reader => reader.ReadAll(table));
+                var keys = Enumerable.Range(0, 50).Select(_ => NextKey()).ToList();
+                AssertMatches(table, reader => keys.Select(key => reader.Find(table, key)).OfType<HistoryItem>());
+                AssertMatches(HistoryTable.Records, reader => reader.Scan(keys[0], isDescending: false));
+                AssertMatches(HistoryTable.Records, reader => reader.Scan(keys[0], isDescending: true));
+            }
+        }
+
+        // The offsets include 0 and the largest value.
+        HistoryKey NextKey() =>
+            new((ulong)random.Next(2) + 1, (ulong)random.Next(2), unchecked((ulong)(random.Next(60) - 30)));
+    }
+
+    [Fact]
+    public void Restart_forgets_what_no_snapshot_lists()
+    {
+        AddItems(stamp: 1, count: 5);
+        Save();
+        AddItems(stamp: 2, count: 7);
+        _store.Save(Freeze(), _snapshots, CancellationToken.None);
+        Assert.Equal(12, _store.ReadAll(HistoryTable.Records).Count());
+
+        Restart();
+
+        Assert.Equal(5, _store.ReadAll(HistoryTable.Records).Count());
+    }
+
+    [Fact]
+    public void Failed_save_can_be_repeated_after_an_unpublished_one()
+    {
+        AddItems(stamp: 1, count: 5);
+        _store.Save(Freeze(), _snapshots, CancellationToken.None);
+        _snapshots.DeleteUnusedFiles();
+        AddItems(stamp: 2, count: 5);
+        var update = Freeze();
+
+        Assert.Throws<OperationCanceledException>(() =>
+            _store.Save(update, _snapshots, new CancellationToken(canceled: true))
+        );
+        Assert.False(update.Tails[0].IsStored);
+        _store.Save(update, _snapshots, CancellationToken.None);
+
+        Assert.True(update.Tails[0].IsStored);
+        Assert.All(Tables, table => AssertMatches(table, reader => reader.ReadAll(table)));
+    }
+
+    [Fact]
+    public async Task Deleted_items_leave_the_snapshot_of_an_idle_member()
+    {
+        AddItems(stamp: 1, count: 5000);
+        AddItems(stamp: 5, count: 3);
+        Save();
+        var bytesBefore = _snapshots.Latest!.TotalBytes;
+        DeleteBefore(2);
+        Save();
+        Restart();
+
+        await Eventually.TrueAsync("a small snapshot", () =>
+        {
+            if (_store.ReclaimSpace())
+            {
+                Save();
+            }
+
+            return _snapshots.Latest!.TotalBytes < bytesBefore / 10;
+        });
+
+        Restart();
+        Assert.All(Tables, table => Assert.Equal(3, _store.ReadAll(table).Count()));
+        Assert.False(_store.ReclaimSpace());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Damaged_or_missing_item_is_never_reported_as_absent(bool isMissing)
+    {
+        var key = new HistoryKey(1, 2, 3);
+        Add(HistoryTable.PermanentKeys, key, stamp: 1, valueBytes: 20_000);
+        Save();
+        var path = _snapshots.Latest!.HistoryFiles.MaxBy(file => file.SizeBytes)!.Path;
+        if (isMissing)
+        {
+            _snapshots.Disk.DeleteFile(path);
+        }
+        else
+        {
+            using var handle = _snapshots.Disk.OpenFile(path);
+            handle.Write(1000, "damage"u8);
+        }
+
+        Assert.True(Assert.Throws<CorruptSnapshotException>(() => _snapshots.Scrub().Sum()).IsHistory);
+        Assert.Throws<HistoryReadException>(() =>
+        {
+            Restart();
+            _store.Find(HistoryTable.PermanentKeys, key);
+        });
+    }
+
+    public void Dispose()
+    {
+        _store.Dispose();
+        _folder.Dispose();
+        GC.SuppressFinalize(this);
+    }
+
+    private void Add(HistoryTable table, HistoryKey key, long stamp, int valueBytes)
+    {
+        var item = new HistoryItem(key, stamp, Enumerable.Repeat((byte)stamp, valueBytes).ToArray());
+        _model.Add(table, item);
+        _tail.Add(table, item);
+    }
+
+    private void AddItems(long stamp, int count)
+    {
+        for (var offset = 0; offset < count; offset++)
+        {
+            var key = new HistoryKey(1, (ulong)stamp, (ulong)offset);
+            Array.ForEach(Tables, table => Add(table, key, stamp, valueBytes: 20));
+        }
+    }
+
+    private void DeleteBefore(long stamp) =>
+        _retention = new HistoryRetention
+        {
+            WatermarksByScope = new Dictionary<ulong, long> { [1] = stamp },
+            LastScope = 1,
+            ClusterTimeMs = stamp,
+        };
+
+    private HistoryUpdate Freeze()
+    {
+        var update = new HistoryUpdate(_store, [new FrozenTail(_tail)], _retention, Counts);
+        _tail = new MemoryHistory();
+        return update;
+    }
+
+    private void Save() =>
+        _snapshots.Save(
+            index: 1,
+            term: 1,
+            writer => writer.Write([1]),
+            () => _store.Save(Freeze(), _snapshots, CancellationToken.None)
+        );
+
+    private void Restart()
+    {
+        _store.Dispose();
+        _store = DataDirectories.OpenHistoryStore(_snapshots, _snapshots.Latest!.HistoryFiles);
+        _store.SetRetention(_retention, Counts);
+    }
+
+    private int Count(HistoryTable table) => DescribeRetained(table, _model.ReadAll(table)).Count;
+
+    private void AssertMatches(HistoryTable table, Func<IHistoryReader, IEnumerable<HistoryItem>> read) =>
+        Assert.Equal(DescribeRetained(table, read(_model)), DescribeRetained(table, read(_store)));
+
+    private List<string> DescribeRetained(HistoryTable table, IEnumerable<HistoryItem> items) =>
+        [
+            .. items
+                .Where(item => _retention.IsRetained(table, item.Key.Scope, item.Stamp))
+                .Select(item => $"{item.Key} {item.Stamp} {Convert.ToHexString(item.Value.Span)}"),
+        ];
+}

@@ -1,0 +1,45 @@
+using Ordo.Server.Backends.Etcd.Tests;
+
+namespace Ordo.Simulation.Tests.Runner;
+
+public sealed class HistoryFaultTests
+{
+    private const int MaxInjections = 20;
+
+    [Theory]
+    [InlineData("failing history reads", false)]
+    [InlineData("failing history reads", true)]
+    [InlineData("history file damaged", false)]
+    [InlineData("history file damaged", true)]
+    [InlineData("history file missing", false)]
+    [InlineData("history file missing", true)]
+    public void Member_repairs_its_history_while_clients_retry_old_keys(string faultName, bool usesEtcd)
+    {
+        var profile = LabExperiment.CreateProfile(memberCount: 3) with
+        {
+            HasPreparedDirectories = false,
+            SnapshotIntervalBytes = 4_000,
+            MaxThinkTime = TimeSpan.FromMilliseconds(150),
+        };
+        var world = usesEtcd ? new SimulatedEtcd(seed: 1, profile).World : new SimulationWorld(seed: 1, profile);
+        var fault = FaultKind.FromName(faultName);
+        var context = new FaultContext(world, world.CreateNamedRandom("script"), fault);
+        world.StartCluster();
+        world.StartClients();
+
+        // A damaged file can become obsolete before the member reads it.
+        for (var injection = 0; injection < MaxInjections && world.Counters.HistoryRepairs == 0; injection++)
+        {
+            world.RunUntil(world.EventQueue.Now + TimeSpan.FromSeconds(4));
+            fault.Inject(context);
+        }
+
+        world.StopClients();
+        world.WaitForConvergence();
+
+        world.CheckFinalHistory();
+        Assert.NotEqual(0, world.Counters.HistoryRepairs);
+        Assert.NotEqual(0, world.Counters.KeysFoundOnDisk);
+        Assert.Equal(0, world.Counters.DirectoriesQuarantined);
+    }
+}
