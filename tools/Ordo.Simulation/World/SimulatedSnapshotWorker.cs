@@ -1,6 +1,5 @@
 using Ordo.Primitives;
 using Ordo.Replication;
-using Ordo.StateMachine;
 
 namespace Ordo.Simulation;
 
