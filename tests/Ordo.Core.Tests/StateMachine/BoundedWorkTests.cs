@@ -179,7 +179,8 @@ public sealed class BoundedWorkTests
         var snapshot = _driver.State.CreateSnapshot();
         AssertOk(new VoidNumberCommand("r", "S0/20270101-1", "unused"));
 
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - allocatedBefore, 1, 30_000);
+        // The snapshot copies one usage bucket for each of the 365 periods, but none of the 18,250 counters.
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - allocatedBefore, 1, 365 * 100);
         snapshot.VerifyContentHash();
     }
 

@@ -6,7 +6,6 @@ using Ordo.Protocol.V1;
 using Ordo.Server.Operations;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
-using Ordo.Storage;
 
 namespace Ordo.Server.Features;
 
@@ -149,9 +148,9 @@ internal static class BackupOperations
             source.Write(call.Member.ClusterId, Send);
             return null;
         }
-        catch (CorruptSnapshotException damage)
+        catch (InvalidDataException damage)
         {
-            return $"{damage.MessageWithoutAdvice} Keep your earlier backups, and use another member.";
+            return $"{damage.Message} Keep your earlier backups, and use another member.";
         }
         catch (Exception failure) when (failure is OperationCanceledException or ChannelClosedException)
         {

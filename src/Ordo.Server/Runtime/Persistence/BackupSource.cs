@@ -50,7 +50,7 @@ internal sealed class BackupSource(SnapshotStore snapshots, MemberInbox inbox)
     }
 
     /// <summary>Writes the latest snapshot, whose files are kept until this method returns.</summary>
-    /// <exception cref="CorruptSnapshotException">A file is damaged. The member has been told to repair it.</exception>
+    /// <exception cref="InvalidDataException">A file is damaged. The member repairs it if it needs it.</exception>
     public void Write(Guid clusterId, Action<ReadOnlyMemory<byte>> sink)
     {
         using var hold = snapshots.TryHoldLatest() ?? throw new InvalidOperationException("There is no snapshot.");
@@ -61,12 +61,15 @@ internal sealed class BackupSource(SnapshotStore snapshots, MemberInbox inbox)
                 sink(chunk);
             }
         }
-        catch (CorruptSnapshotException damage) when (snapshots.Latest!.Files.Any(file => file.Path == damage.FileName))
+        catch (CorruptSnapshotException damage)
         {
             var summary = damage.MessageWithoutAdvice;
-            var isState = damage.FileName == hold.Manifest.StateFile.Path;
-            inbox.Post(isState ? new DiskCorruptionFoundInput(summary) : new HistoryDamagedInput(summary));
-            throw;
+            if (snapshots.Latest!.Files.Any(file => file.Path == damage.FileName))
+            {
+                inbox.Post(damage.IsHistory ? new HistoryDamagedInput(summary) : new DiskCorruptionFoundInput(summary));
+            }
+
+            throw new InvalidDataException(summary, damage);
         }
     }
 }

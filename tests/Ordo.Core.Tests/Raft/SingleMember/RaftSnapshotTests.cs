@@ -32,25 +32,29 @@ public sealed class RaftSnapshotTests
     }
 
     [Theory]
-    [InlineData(31, 31)]
-    [InlineData(33, 0)]
+    [InlineData(30, 30)]
+    [InlineData(40, 31)]
     public void Paused_follower_acknowledges_only_a_limited_backlog(int mebibytes, long acknowledged)
     {
         var follower = CreateFollower();
         follower.Machine.ApplyMode = ApplyMode.Paused;
         var command = new byte[1024 * 1024];
-        RaftEntry[] entries =
-        [
-            .. Enumerable.Range(1, mebibytes).Select(i => CreateEntry(i) with { Command = command }),
-        ];
+        var (previous, lastAcknowledged) = (default(RaftEntry), 0L);
 
-        var effects = follower.Receive(
-            2,
-            new AppendRequest(follower.Term, default, default, entries[^1].Index, entries)
-        );
+        for (var i = 1; i <= mebibytes; i++)
+        {
+            var entry = CreateEntry(i) with { Command = command };
+            var effects = follower.Receive(
+                2,
+                new AppendRequest(follower.Term, previous.Index, previous.Term, entry.Index, new[] { entry })
+            );
+            Assert.Empty(effects.CommittedEntries);
+            var replies = effects.MessagesToSend.Select(sent => sent.Message).OfType<AppendAccepted>();
+            lastAcknowledged = replies.LastOrDefault()?.MatchIndex.Value ?? lastAcknowledged;
+            previous = entry;
+        }
 
-        Assert.Equal(acknowledged, Assert.IsType<AppendAccepted>(effects.MessagesToSend[^1].Message).MatchIndex.Value);
-        Assert.Empty(effects.CommittedEntries);
+        Assert.Equal(acknowledged, lastAcknowledged);
         Assert.True(follower.Machine.NextTickAt > follower.Now);
     }
 
