@@ -704,7 +704,7 @@ public sealed class Member
         }
 
         _snapshotSchedule.CountWork(State.WorkDone - workBefore);
-        if (State.History.DeletedBytes > 0)
+        if (State.History.HasDeletions)
         {
             _snapshotSchedule.OnHistoryDeleted(Now);
         }

@@ -246,7 +246,7 @@ public sealed class OrdoState : IStateView
         )
         {
             var stored = response.ReadResultIfDigestMatches(ComputeDigest(command, request.Nonce), Registry.Results);
-            result = module.ReviseStoredResult(command, stored, ClusterTimeMs);
+            result = module.ReviseStoredResult(command, stored);
             return true;
         }
 
@@ -396,9 +396,7 @@ public sealed class OrdoState : IStateView
         var digest = StoredResponse.ComputeRequestDigest(command.Body, request.Nonce);
         if (_sessions.BeginOrReplayRequest(request, digest, context, out var result) is not { } session)
         {
-            return result.IsReplayed
-                ? registration.Module.ReviseStoredResult(command.ToCommand(), result, context.ClusterTimeMs)
-                : result;
+            return result.IsReplayed ? registration.Module.ReviseStoredResult(command.ToCommand(), result) : result;
         }
 
         result = ExecuteIfFenceHolds(registration, command, context);

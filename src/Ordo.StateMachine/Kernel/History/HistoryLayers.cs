@@ -26,8 +26,8 @@ public sealed class HistoryLayers
     /// <summary>The tails that wait for the store. There are several only after snapshots have failed.</summary>
     public IReadOnlyList<FrozenTail> FrozenTails => _frozen;
 
-    /// <summary>The logical size of the items that were deleted since the last snapshot began.</summary>
-    public long DeletedBytes { get; internal set; }
+    /// <summary>Whether items were deleted since the last snapshot began.</summary>
+    public bool HasDeletions { get; internal set; }
 
     internal MemoryHistory Tail { get; private set; } = new();
 
@@ -47,7 +47,7 @@ public sealed class HistoryLayers
 
     internal void Freeze()
     {
-        DeletedBytes = 0;
+        HasDeletions = false;
         if (TailBytes > 0)
         {
             _frozen.Add(new FrozenTail(Tail));

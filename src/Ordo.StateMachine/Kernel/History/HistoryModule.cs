@@ -276,7 +276,7 @@ internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, C
     {
         var bucket = _buckets.GetValueOrDefault(id);
         Counts = Counts.Minus(bucket.Counts);
-        Layers.DeletedBytes += bucket.Charge.Usage.DiskBytes;
+        Layers.HasDeletions = true;
         _buckets.Remove(id);
         _bucketsByScope.Remove(id);
         _bucketsByExpiry.Remove(id);

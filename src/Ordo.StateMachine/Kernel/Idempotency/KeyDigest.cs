@@ -45,7 +45,8 @@ internal readonly record struct KeyDigest(UInt128 Value)
         // A valid key is ASCII, so it has one byte per character.
         if (Of(writer.WrittenSpan[^key.Length..]) is { } digest)
         {
-            digest.WriteTo(writer);
+            writer.WriteUInt64((ulong)digest.Value);
+            writer.WriteUInt64((ulong)(digest.Value >> 64));
         }
     }
 
@@ -57,12 +58,6 @@ internal readonly record struct KeyDigest(UInt128 Value)
         return key;
     }
 
-    public static KeyDigest Read(ref ByteReader reader) =>
+    private static KeyDigest Read(ref ByteReader reader) =>
         new(new UInt128(lower: reader.ReadUInt64(), upper: reader.ReadUInt64()));
-
-    public void WriteTo(ByteWriter writer)
-    {
-        writer.WriteUInt64((ulong)Value);
-        writer.WriteUInt64((ulong)(Value >> 64));
-    }
 }

@@ -42,8 +42,7 @@ internal abstract class StateModule
     /// result can become unsafe to use, for example because an issued number is later voided. The method must not
     /// change the state.
     /// </summary>
-    public virtual CommandResult ReviseStoredResult(Command command, in CommandResult result, long clusterTimeMs) =>
-        result;
+    public virtual CommandResult ReviseStoredResult(Command command, in CommandResult result) => result;
 
     /// <summary>Turns the state of a backup into the initial state of a new cluster.</summary>
     /// <remarks>

@@ -11,7 +11,5 @@ public readonly record struct QuotaUsage(long RecordCount, long MemoryBytes, lon
     internal QuotaUsage Plus(QuotaUsage other) =>
         new(RecordCount + other.RecordCount, MemoryBytes + other.MemoryBytes, DiskBytes + other.DiskBytes);
 
-    internal QuotaUsage Minus(QuotaUsage other) => Plus(other.Times(-1));
-
     internal QuotaUsage Times(long factor) => new(RecordCount * factor, MemoryBytes * factor, DiskBytes * factor);
 }

@@ -1,6 +1,5 @@
 using System;
 using System.Collections.Generic;
-using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 
 namespace Ordo.StateMachine;
@@ -11,7 +10,7 @@ namespace Ordo.StateMachine;
 /// the overhead per record small, and lets snapshots and readers share the bytes without copying them.
 /// </remarks>
 /// <param name="getCharge">Returns the charge of an encoded record.</param>
-internal sealed class RecordLog(RecordTracker tracker, Func<ReadOnlySpan<byte>, Charge> getCharge)
+internal sealed class RecordLog(RecordTracker tracker, Func<ReadOnlySpan<byte>, Charge> getCharge, long firstOffset = 1)
 {
     // Blocks start small and grow with the log. A record that is larger than the maximum block size gets a block of its
     // own.
@@ -26,7 +25,7 @@ internal sealed class RecordLog(RecordTracker tracker, Func<ReadOnlySpan<byte>, 
     private readonly List<RecordBlock> _blocks = [];
 
     /// <summary>The offset of the oldest record. It equals <see cref="NextOffset"/> if the log is empty.</summary>
-    public long FirstOffset { get; private set; } = 1;
+    public long FirstOffset { get; private set; } = firstOffset;
 
     public int Count { get; private set; }
 
@@ -46,13 +45,6 @@ internal sealed class RecordLog(RecordTracker tracker, Func<ReadOnlySpan<byte>, 
         }
     }
 
-    /// <summary>Sets the offset that the first record will get. The log must be empty.</summary>
-    public void SetFirstOffset(long offset)
-    {
-        ArgumentOutOfRangeException.ThrowIfNotEqual(Count, 0);
-        FirstOffset = offset;
-    }
-
     public void Add(ReadOnlySpan<byte> record) => Add(record, getCharge(record));
 
     /// <summary>Appends a record whose charge is known, which saves decoding it.</summary>
@@ -61,7 +53,22 @@ internal sealed class RecordLog(RecordTracker tracker, Func<ReadOnlySpan<byte>, 
         var hash = tracker.Hash(record);
         tracker.AddHash(hash);
         tracker.AddCharge(charge);
-        Append(record, hash, charge);
+        if (_blocks.Count == 0 || !_blocks[^1].HasCapacity(record.Length))
+        {
+            Grow(record.Length);
+        }
+
+        var block = _blocks[^1];
+        block.Add(record);
+        Count++;
+        SizeBytes += record.Length;
+        if (block.CapacityBytes >= SmallBlockBytes)
+        {
+            var summaries = block.SummariesByOwner ??= [];
+            ref var total = ref CollectionsMarshal.GetValueRefOrAddDefault(summaries, charge.OwnerUserId, out _);
+            var usage = total.Charge.Usage.Plus(charge.Usage);
+            total = new(total.HashSum + hash, new Charge(charge.Resource, charge.OwnerUserId, usage));
+        }
     }
 
     /// <summary>Returns the total size of the oldest records without reading them.</summary>
@@ -150,27 +157,6 @@ internal sealed class RecordLog(RecordTracker tracker, Func<ReadOnlySpan<byte>, 
     public RecordLogSnapshot CaptureSnapshot() => new([.. _blocks], FirstOffset, NextOffset);
 
     private RecordSummary Summarize(ReadOnlySpan<byte> record) => new(tracker.Hash(record), getCharge(record));
-
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private void Append(ReadOnlySpan<byte> record, ulong hash, in Charge charge)
-    {
-        if (_blocks.Count == 0 || !_blocks[^1].HasCapacity(record.Length))
-        {
-            Grow(record.Length);
-        }
-
-        var block = _blocks[^1];
-        block.Add(record);
-        Count++;
-        SizeBytes += record.Length;
-        if (block.CapacityBytes >= SmallBlockBytes)
-        {
-            var summaries = block.SummariesByOwner ??= [];
-            ref var total = ref CollectionsMarshal.GetValueRefOrAddDefault(summaries, charge.OwnerUserId, out _);
-            var usage = total.Charge.Usage.Plus(charge.Usage);
-            total = new(total.HashSum + hash, new Charge(charge.Resource, charge.OwnerUserId, usage));
-        }
-    }
 
     /// <summary>Makes space for one more record. The unused space stays within about an eighth of the log.</summary>
     private void Grow(int recordLength)

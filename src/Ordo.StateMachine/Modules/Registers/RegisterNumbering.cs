@@ -19,7 +19,7 @@ internal sealed class RegisterNumbering(RegisterTable table, Register register) 
     public CommandResult RecordUsedNumbers(IReadOnlyList<string> numbers, CommandContext context) =>
         table.RecordUsedNumbers(register, numbers, context);
 
-    public bool TryGetIdempotencyKeyInfo(string key, long timeMs, out IdempotencyKeyInfo info) =>
+    public bool TryGetIdempotencyKeyInfo(string key, out IdempotencyKeyInfo info) =>
         RegisterTable.TryGetIdempotencyKeyInfo(register, key, out info);
 
     public bool TryDelete(bool isPurge) => register.TryDelete(isPurge);

@@ -25,7 +25,7 @@ internal sealed partial class RegisterTable
     /// Replaces the stored result of a retried request with a rejection if one of its numbers has been voided. This
     /// keeps the client from putting a voided number on a document. In doubt, the result is withheld.
     /// </summary>
-    public override CommandResult ReviseStoredResult(Command command, in CommandResult result, long clusterTimeMs)
+    public override CommandResult ReviseStoredResult(Command command, in CommandResult result)
     {
         if (result is not { Status: CommandStatus.Ok, Payload: IssuedIds { Template: { } template } ids })
         {
@@ -46,7 +46,7 @@ internal sealed partial class RegisterTable
         return hasVoid ? result with { Status = CommandStatus.NumberVoided } : result;
     }
 
-    /// <inheritdoc cref="ISequencesView.TryGetIdempotencyKeyInfo"/>
+    /// <inheritdoc cref="INumbering.TryGetIdempotencyKeyInfo"/>
     internal static bool TryGetIdempotencyKeyInfo(Register register, string key, out IdempotencyKeyInfo info)
     {
         var stored = register.FindByKey(KeyDigest.Of(key));

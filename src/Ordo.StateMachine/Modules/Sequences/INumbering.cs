@@ -19,8 +19,8 @@ internal interface INumbering
     /// <summary>Raises the counters past numbers that are in use.</summary>
     CommandResult RecordUsedNumbers(IReadOnlyList<string> numbers, CommandContext context);
 
-    /// <inheritdoc cref="ISequencesView.TryGetIdempotencyKeyInfo"/>
-    bool TryGetIdempotencyKeyInfo(string key, long timeMs, out IdempotencyKeyInfo info);
+    /// <summary>Finds the numbers of an idempotency key. Returns false if the key is unknown or trimmed.</summary>
+    bool TryGetIdempotencyKeyInfo(string key, out IdempotencyKeyInfo info);
 
     /// <summary>
     /// Deletes the counters. Returns false, and changes nothing, if there are entries that must be kept. A purge may

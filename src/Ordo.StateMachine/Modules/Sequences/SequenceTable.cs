@@ -265,7 +265,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         info = default;
         if (Find(name)?.Numbering is { } numbering)
         {
-            return numbering.TryGetIdempotencyKeyInfo(key, timeMs, out info);
+            return numbering.TryGetIdempotencyKeyInfo(key, out info);
         }
 
         if (!TryFindIdempotencyRecord(name, key, timeMs, out var sequence, out var record))

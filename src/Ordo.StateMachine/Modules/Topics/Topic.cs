@@ -19,8 +19,7 @@ internal sealed class Topic : StoredRow<TopicRow>
     {
         KeyScope = "/" + row.Name;
         _scope = tracker.CreateScope(RecordTracker.ComputeHashSeed(KeyScope));
-        Messages = new RecordLog(_scope, StoredMessage.GetCharge);
-        Messages.SetFirstOffset(row.FirstRetainedOffset);
+        Messages = new RecordLog(_scope, StoredMessage.GetCharge, row.FirstRetainedOffset);
         Consumers = new(_scope, StringComparer.Ordinal);
         SkippedMessages = new(_scope);
     }

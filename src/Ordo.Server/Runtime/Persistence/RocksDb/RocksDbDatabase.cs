@@ -213,7 +213,18 @@ internal sealed class RocksDbDatabase : IDisposable
 
     public void Dispose()
     {
-        Close();
+        if (_compaction is not null)
+        {
+            RocksDbApi.CancelManualCompaction(_handle);
+            _compaction.Join();
+        }
+
+        if (_handle != 0)
+        {
+            Array.ForEach(_families, RocksDbApi.DestroyFamily);
+            RocksDbApi.Close(_handle);
+        }
+
         Array.ForEach(_options, RocksDbApi.DestroyOptions);
         Array.ForEach(_filters, RocksDbApi.DestroyFilter);
         _directory.Dispose();
@@ -277,21 +288,6 @@ internal sealed class RocksDbDatabase : IDisposable
         catch (DiskFullException)
         {
             IsReadOnly = true;
-        }
-    }
-
-    private void Close()
-    {
-        if (_compaction is not null)
-        {
-            RocksDbApi.CancelManualCompaction(_handle);
-            _compaction.Join();
-        }
-
-        if (_handle != 0)
-        {
-            Array.ForEach(_families, RocksDbApi.DestroyFamily);
-            RocksDbApi.Close(_handle);
         }
     }
 
