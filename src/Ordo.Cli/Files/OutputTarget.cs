@@ -4,11 +4,10 @@ using Ordo.Storage;
 
 namespace Ordo.Cli.Files;
 
-/// <summary>What an output path refers to. It is a regular file, which need not exist yet, or a stream.</summary>
-/// <param name="FullPath">The path. For a regular file, symbolic links have been followed.</param>
-/// <param name="IsStream">Whether the target is not a file that may be replaced, such as a pipe or a device.</param>
+/// <summary>The regular file that an output path refers to. It need not exist yet.</summary>
+/// <param name="FullPath">The path after following symbolic links.</param>
 /// <param name="Status">The existing Unix file, or null.</param>
-internal sealed record OutputTarget(string FullPath, bool IsStream, UnixFileStatus? Status = null)
+internal sealed record OutputTarget(string FullPath, UnixFileStatus? Status = null)
 {
     public const string StandardOutputArgument = "-";
 
@@ -17,10 +16,14 @@ internal sealed record OutputTarget(string FullPath, bool IsStream, UnixFileStat
     private const string WindowsDevicePrefix = @"\\.\";
     private const int MaxLinks = 40; // Linux has the same limit.
 
-    /// <summary>Examines a path. The path <c>-</c> means standard output.</summary>
-    /// <exception cref="IOException">The path cannot be used.</exception>
-    public static OutputTarget Resolve(string path)
+    /// <exception cref="IOException">The path cannot be used, or refers to a stream such as a pipe.</exception>
+    public static OutputTarget ResolveRegularFile(string path)
     {
+        if (path == StandardOutputArgument)
+        {
+            throw NotRegularFile(path);
+        }
+
         if (OperatingSystem.IsWindows())
         {
             return ResolveOnWindows(path);
@@ -29,18 +32,9 @@ internal sealed record OutputTarget(string FullPath, bool IsStream, UnixFileStat
         var standardOutput = UnixFiles.GetStatus(StandardOutputPath);
 
         // .NET reads "link/.." as ".", unlike the kernel. A command must write where its other calls list and read.
-        var status = path == StandardOutputArgument ? standardOutput : UnixFiles.GetStatus(Path.GetFullPath(path));
-        return path == StandardOutputArgument || status?.IsSameFile(standardOutput) == true
-            ? new OutputTarget(path, IsStream: true, status)
-            : FollowLinks(path, status);
+        var status = UnixFiles.GetStatus(Path.GetFullPath(path));
+        return status?.IsSameFile(standardOutput) == true ? throw NotRegularFile(path) : FollowLinks(path, status);
     }
-
-    /// <summary>Examines a path that must not refer to a stream.</summary>
-    /// <exception cref="IOException">The path cannot be used.</exception>
-    public static OutputTarget ResolveRegularFile(string path) =>
-        Resolve(path) is { IsStream: false } target
-            ? target
-            : throw new IOException($"'{path}' is not a regular file, and was not changed. Choose another path.");
 
     /// <exception cref="IOException">The caller has closed standard output.</exception>
     public static Stream OpenStandardOutput() =>
@@ -51,28 +45,27 @@ internal sealed record OutputTarget(string FullPath, bool IsStream, UnixFileStat
     /// <summary>On Unix, flushes standard output to disk if it is redirected to a file or a block device.</summary>
     public static void FlushStandardOutput()
     {
-        if (Resolve(StandardOutputArgument).Status is { IsRegularFile: true } or { IsBlockDevice: true })
+        var status = OperatingSystem.IsWindows() ? null : UnixFiles.GetStatus(StandardOutputPath);
+        if (status is { IsRegularFile: true } or { IsBlockDevice: true })
         {
             using var handle = new SafeFileHandle(StandardOutput.Descriptor, ownsHandle: false);
             FileFlush.FlushFile(handle, StandardOutputPath);
         }
     }
 
+    private static IOException NotRegularFile(string path) =>
+        new($"'{path}' is not a regular file, and was not changed. Choose another path.");
+
     private static OutputTarget ResolveOnWindows(string path)
     {
-        if (path == StandardOutputArgument)
-        {
-            return new OutputTarget(path, IsStream: true);
-        }
-
         var file = new FileInfo(path);
         if (file.FullName.StartsWith(WindowsDevicePrefix, StringComparison.Ordinal))
         {
-            return new OutputTarget(file.FullName, IsStream: true);
+            throw NotRegularFile(path);
         }
 
         var target = file.LinkTarget is null ? file : file.ResolveLinkTarget(returnFinalTarget: true)!;
-        return new OutputTarget(target.FullName, IsStream: false);
+        return new OutputTarget(target.FullName);
     }
 
     private static OutputTarget FollowLinks(string path, UnixFileStatus? status)
@@ -84,14 +77,14 @@ internal sealed record OutputTarget(string FullPath, bool IsStream, UnixFileStat
             var directory = Path.GetDirectoryName(current) ?? current;
             if (UnixFiles.GetStatus(directory) is null)
             {
-                return new OutputTarget(Path.GetFullPath(current), IsStream: false);
+                return new OutputTarget(Path.GetFullPath(current));
             }
 
             directory = UnixFiles.GetRealPath(directory);
             var name = Path.GetFileName(current);
             if (directory == descriptors)
             {
-                return new OutputTarget(path, IsStream: true, status);
+                throw NotRegularFile(path);
             }
 
             current = Path.Combine(directory, name);
@@ -100,8 +93,9 @@ internal sealed record OutputTarget(string FullPath, bool IsStream, UnixFileStat
             {
                 // Check the status that will be used too, because the file may have been removed since it was read.
                 RejectForeignFileInSharedDirectory(current, status);
-                var isStream = status is { IsRegularFile: false };
-                return new OutputTarget(isStream ? path : current, isStream, status);
+                return status is { IsRegularFile: false }
+                    ? throw NotRegularFile(path)
+                    : new OutputTarget(current, status);
             }
 
             current = Path.Combine(directory, next);
