@@ -42,7 +42,7 @@ public static class BackupFile
         return headerChunks.Concat(manifest.Files.SelectMany(snapshots.Read));
     }
 
-    /// <summary>Backs up a small state without changing it, for a <see cref="SimpleHistoryStore"/>.</summary>
+    /// <summary>Backs up a small state for tests, in the format of a <see cref="SimpleHistoryStore"/>.</summary>
     public static void Write(Guid clusterId, OrdoState state, Action<ReadOnlySpan<byte>> sink)
     {
         var history = new MemoryHistory();

@@ -72,7 +72,7 @@ public sealed class Member
     /// Whether to save a snapshot without waiting for that index. The index may be committed only after a peer has
     /// caught up, and the peer may need a new snapshot for that.
     /// </summary>
-    private bool _isImmediateRepairDue;
+    private bool _isImmediateSnapshotDue;
 
     // The feature level of the latest snapshot, even if that snapshot is still being saved.
     private int _snapshotFeatureLevel;
@@ -474,7 +474,7 @@ public sealed class Member
                 StartRepair();
                 break;
             case SnapshotDueInput { IsImmediate: true }:
-                _isImmediateRepairDue = true;
+                _isImmediateSnapshotDue = true;
                 break;
             case SnapshotDueInput:
                 _pendingRepairUpToIndex = LogBackend.Status.LastIndex;
@@ -495,8 +495,8 @@ public sealed class Member
                 HandleSnapshotInstalled(installed);
                 break;
             case HistoryDamagedInput damage:
-                // An only voter continues, and a new snapshot can replace a file that is missing from the old one.
-                _isImmediateRepairDue |= !HasOtherVoters && !_isSavingSnapshot && damage.Summary != HistoryDamage;
+                // A sole voter continues, and a new snapshot can replace a file that is missing from the old one.
+                _isImmediateSnapshotDue |= !HasOtherVoters && !_isSavingSnapshot && damage.Summary != HistoryDamage;
                 OnHistoryDamaged(damage.Summary);
                 break;
             default:
@@ -718,7 +718,7 @@ public sealed class Member
         LogBackend.SetApplyMode(IsAwaitingRepair ? ApplyMode.AwaitingRepair : modeIfIntact);
     }
 
-    /// <summary>Handles damage that has not affected a command. An only voter keeps serving what it can read.</summary>
+    /// <summary>Handles damage that has not affected a command. A sole voter keeps serving what it can read.</summary>
     private void OnHistoryDamaged(string damage)
     {
         if (IsAwaitingRepair)
@@ -860,7 +860,7 @@ public sealed class Member
     private void SaveSnapshotIfDue()
     {
         var isRepair =
-            AppliedIndex > default(LogIndex) && (_isImmediateRepairDue || SnapshotCoversCorruption(AppliedIndex));
+            AppliedIndex > default(LogIndex) && (_isImmediateSnapshotDue || SnapshotCoversCorruption(AppliedIndex));
         var isDue = isRepair || State.ClusterFeatureLevel > _snapshotFeatureLevel || IsScheduledSnapshotDue();
         if (_isSavingSnapshot || IsAwaitingRepair || !isDue)
         {
@@ -868,7 +868,7 @@ public sealed class Member
         }
 
         _isSavingSnapshot = true;
-        _isImmediateRepairDue = false;
+        _isImmediateSnapshotDue = false;
         _snapshotFeatureLevel = State.ClusterFeatureLevel;
         _snapshotSchedule.Reset();
         _effects.SnapshotToSave = SnapshotToSave.Capture(AppliedIndex, _appliedTerm, State, isRepair);
@@ -893,14 +893,14 @@ public sealed class Member
         _effects.SnapshotRequestsToServe.Add(input);
         if (input.Request is ManifestRequest { Range.MinIndex: var index } && _snapshotSchedule.RetryAt is null)
         {
-            _isImmediateRepairDue |= !_isSavingSnapshot && _savedSnapshotIndex < index && index <= AppliedIndex;
+            _isImmediateSnapshotDue |= !_isSavingSnapshot && _savedSnapshotIndex < index && index <= AppliedIndex;
         }
     }
 
     private void StartRepair()
     {
         _hasCorruptFile = true;
-        _isImmediateRepairDue = true;
+        _isImmediateSnapshotDue = true;
         _pendingRepairUpToIndex = LogBackend.Status.LastIndex;
     }
 
@@ -919,7 +919,7 @@ public sealed class Member
         UpdateApplyMode();
         if (saved.IsHistoryDamaged && IsHistoryFull && HistoryDamage is { } damage)
         {
-            AbandonState(damage); // An only voter would otherwise pause forever.
+            AbandonState(damage); // A sole voter would otherwise pause forever.
         }
 
         var isRepair = SnapshotCoversCorruption(saved.Index);

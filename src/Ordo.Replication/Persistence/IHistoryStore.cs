@@ -17,7 +17,7 @@ public interface IHistoryStore : IHistoryReader, IDisposable
     /// <exception cref="HistoryReadException">The store is damaged.</exception>
     IReadOnlyList<SnapshotFile> Save(HistoryUpdate update, SnapshotStore snapshots, CancellationToken stop);
 
-    /// <summary>Tells a store that was just opened which items its snapshot retains.</summary>
+    /// <summary>Sets which items the snapshot retains. Call it after opening the store.</summary>
     void SetRetention(HistoryRetention retention, HistoryCounts counts);
 
     /// <summary>Starts to remove deleted items in the background, if that is due. Call it periodically.</summary>

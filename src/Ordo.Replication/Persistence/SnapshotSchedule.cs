@@ -26,10 +26,10 @@ internal sealed class SnapshotSchedule(MemberId self, long minBytes)
 
     private const int MinOverdueSeconds = 10;
 
-    /// <summary>Lets the default interval end after about two seconds of work, such as reads of the disk.</summary>
+    /// <summary>The work that counts as one byte of the interval. By default, it ends after about 2 seconds.</summary>
     private const int WorkPerIntervalByte = 120;
 
-    /// <summary>The tails together then need at most as much memory as a large working state.</summary>
+    /// <summary>Limits the tail, so that all tails together need no more memory than a large working state.</summary>
     private const int StateBytesPerTailByte = 2;
 
     /// <summary>Each failed snapshot can leave a frozen tail, which every lookup must search.</summary>
@@ -48,7 +48,7 @@ internal sealed class SnapshotSchedule(MemberId self, long minBytes)
     /// <summary>The size of the entries that were applied since the last snapshot.</summary>
     public long AppliedBytes { get; private set; }
 
-    /// <summary>When to repeat the last snapshot, or null unless it has failed.</summary>
+    /// <summary>When to repeat the last snapshot, or null if it has not failed.</summary>
     public Instant? RetryAt { get; private set; }
 
     public void OnApplied(int entryBytes, Instant now)

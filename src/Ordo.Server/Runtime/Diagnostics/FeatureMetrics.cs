@@ -14,7 +14,7 @@ internal sealed class FeatureMetrics : IStateListener
     private int _suspendedSequenceCount;
     private bool _areNewNamesSuspended;
     private long _idempotencyKeyCount;
-    private long _registeredNumberCount;
+    private long _registerRecordCount;
     private int _topicCount;
     private long _topicBytes;
     private int _leaseCount;
@@ -32,7 +32,7 @@ internal sealed class FeatureMetrics : IStateListener
 
     public long IdempotencyKeyCount => Volatile.Read(ref _idempotencyKeyCount);
 
-    public long RegisteredNumberCount => Volatile.Read(ref _registeredNumberCount);
+    public long RegisterRecordCount => Volatile.Read(ref _registerRecordCount);
 
     public int TopicCount => Volatile.Read(ref _topicCount);
 
@@ -77,7 +77,7 @@ internal sealed class FeatureMetrics : IStateListener
         Volatile.Write(ref _suspendedSequenceCount, state.Sequences.SuspendedCount);
         Volatile.Write(ref _areNewNamesSuspended, state.Sequences.AreNewNamesSuspended);
         Volatile.Write(ref _idempotencyKeyCount, state.HistoryCounts.ExpiringKeys);
-        Volatile.Write(ref _registeredNumberCount, state.HistoryCounts.Records);
+        Volatile.Write(ref _registerRecordCount, state.HistoryCounts.Records);
         Volatile.Write(ref _topicCount, topics.Count);
         Volatile.Write(ref _topicBytes, topics.TotalSizeBytes);
         Volatile.Write(ref _leaseCount, state.Leases.Count);

@@ -291,7 +291,7 @@ internal sealed class MemberMetrics : IDisposable
         );
         AddGauge("ordo.idempotency_keys", "Idempotency keys outside registers.", _ => Features.IdempotencyKeyCount);
         AddGauge("ordo.register.entries", "Records in all registers. The numbers of one request share a record.", _ =>
-            Features.RegisteredNumberCount
+            Features.RegisterRecordCount
         );
         AddGauge("ordo.topics", "The number of topics.", _ => Features.TopicCount);
         AddGauge("ordo.topic.size", "Bytes of topic messages and checkpoints.", _ => Features.TopicBytes, "By");

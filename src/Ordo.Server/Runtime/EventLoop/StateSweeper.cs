@@ -24,7 +24,7 @@ internal static class StateSweeper
         Task.WhenAll(
             SweepAsync(host, interval, new SweepTreeCommand(), state => state.Tree.NextSweepAtMs),
             SweepAsync(host, LockSweepInterval, new SweepLocksCommand(), state => state.Locks.NextSweepAtMs),
-            // Every command expires keys, so an idle cluster needs no special one.
+            // Every command removes expired keys, so the command that sweeps locks also serves for keys.
             SweepAsync(host, KeySweepInterval, new SweepLocksCommand(), state => state.NextKeyExpiryAtMs)
         );
 

@@ -31,8 +31,8 @@ public sealed record RegisterQuery(
     internal bool MayMatch(in PeriodRow period) =>
         (Series.Length == 0 || period.Series == Series) && (IsVoid != true || period.VoidedCount > 0);
 
-    internal bool Matches(in RegisterEntry number, bool isVoid) =>
-        (IsVoid is null || IsVoid == isVoid) && MatchesDate(number.IsRange ? default : number.DocumentDate);
+    internal bool Matches(in RegisterEntry entry, bool isVoid) =>
+        (IsVoid is null || IsVoid == isVoid) && MatchesDate(entry.IsRange ? default : entry.DocumentDate);
 
     private bool MatchesDate(DateOnly date) =>
         (FromDate is not { } from || date >= from) && (ToDate is not { } to || (date <= to && date != default));

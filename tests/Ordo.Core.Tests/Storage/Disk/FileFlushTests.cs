@@ -13,7 +13,7 @@ public sealed class FileFlushTests
         Assert.Contains(stream.Name, failure.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>Backups and register archives are written this way.</summary>
+    /// <summary>Backups are written this way.</summary>
     [Fact]
     public void New_file_can_be_flushed_and_renamed_while_it_is_open()
     {

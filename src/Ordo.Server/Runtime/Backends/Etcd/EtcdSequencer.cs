@@ -352,7 +352,7 @@ internal sealed class EtcdSequencer
 
     /// <summary>
     /// Continues after the installed snapshot if the log has a gap. Without a gap, the driver may be reading from its
-    /// current position. Delivery then goes on, and the member ignores the entries that the snapshot includes.
+    /// current position. Delivery then continues, and the member ignores the entries that the snapshot includes.
     /// </summary>
     private void SkipTrimmedBatches()
     {
