@@ -81,6 +81,10 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
         );
         Assert.Contains($"ordo {kind} expire-keys", rejection.Message, StringComparison.Ordinal);
         Assert.Matches(@"\(cluster\) +disk ", await RunAsync("cluster quotas"));
+        var advice = $"The {(kind == "seq" ? "sequence" : "topic")} 'filler' has the most expiring keys";
+        await Eventually.TrueAsync("the warning says which keys to expire", async () =>
+            (await RunAsync("cluster quotas")).Contains(advice, StringComparison.Ordinal)
+        );
 
         Assert.Equal("1", await RunAsync("next tickets"));
         Assert.Equal("1", await RunAsync("topic publish events hello"));

@@ -124,6 +124,9 @@ public sealed class OrdoState : IStateView
     }
 
     /// <inheritdoc/>
+    public (string Scope, long Count)? FindScopeWithMostExpiringKeys() => _history.FindScopeWithMostExpiringKeys();
+
+    /// <inheritdoc/>
     public TView GetView<TView>()
         where TView : class => Registry.GetView<TView>();
 

@@ -231,7 +231,7 @@ internal static class ClusterOperations
             var self = call.Caller.User?.Name;
             quotas = quotas
                 .Where(quota => quota.User is null || quota.User == self)
-                .Select(quota => quota with { LargestOwner = null });
+                .Select(quota => quota with { LargestOwner = null, MostKeys = null });
         }
 
         var ordered = quotas

@@ -41,7 +41,7 @@ internal static class QuotaAdvice
                 : $"{ToMebibytes(quota.Bytes):N2} of {ToMebibytes(quota.MaxBytes):N2} MiB";
         var level = quota.IsFull ? "full" : $"{Math.Floor(quota.UsedPercent)}% used";
         return $"The quota '{quota.Name}' of {owner} is {level} ({usage}){DescribeLargestOwner(quota)}. "
-            + $"{DescribeConsequence(quota)} {GetAdvice(quota)}"
+            + $"{DescribeConsequence(quota)} {GetAdvice(quota)}{DescribeMostKeys(quota)}"
             + (quota.LargestResource is null ? "" : DescribeBudget(quota.Budget, quota.Scope, budgets));
     }
 
@@ -82,6 +82,17 @@ internal static class QuotaAdvice
             { Kind: QuotaKind.Series } => $", and the sequence '{quota.LargestOwner}' has the most series",
             _ => $", and the largest user is '{quota.LargestOwner}'",
         };
+
+    private static string DescribeMostKeys(QuotaStatus quota)
+    {
+        if (quota.MostKeys is not var (scope, count))
+        {
+            return "";
+        }
+
+        var resource = scope.StartsWith('/') ? $"topic '{scope[1..]}'" : $"sequence '{scope}'";
+        return $" The {resource} has the most expiring keys in the cluster ({count:N0}).";
+    }
 
     private static string GetAdvice(QuotaStatus quota) =>
         quota switch

@@ -29,7 +29,7 @@ internal sealed partial class QuotaMonitor(FeatureMetrics metrics, ILogger log)
         _updatedAt = now;
         var quotas = member.State.Quotas;
         metrics.Budgets = new BudgetLimits(GetLimit(member, quotas.Memory), GetLimit(member, quotas.Disk));
-        metrics.Quotas = QuotaList.Create(member.State);
+        metrics.Quotas = ListQuotas(member.State);
 
         // The usage is outdated while the member is replaying its log.
         if (member.IsCaughtUp)
@@ -53,6 +53,20 @@ internal sealed partial class QuotaMonitor(FeatureMetrics metrics, ILogger log)
                 LogQuotaAlmostUsed(QuotaAdvice.FormatWarning(quota, metrics.Budgets));
             }
         }
+    }
+
+    private static IReadOnlyList<QuotaStatus> ListQuotas(IStateView state)
+    {
+        var quotas = QuotaList.Create(state);
+        if (!quotas.Any(IsDiskWarning))
+        {
+            return quotas;
+        }
+
+        var mostKeys = state.FindScopeWithMostExpiringKeys();
+        return [.. quotas.Select(quota => IsDiskWarning(quota) ? quota with { MostKeys = mostKeys } : quota)];
+
+        static bool IsDiskWarning(QuotaStatus quota) => quota is { Budget: BudgetKind.Disk, NeedsWarning: true };
     }
 
     private static BudgetLimit GetLimit(Member member, IBudgetView budget) =>

@@ -21,6 +21,7 @@ internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, C
     private readonly StoredRow<LastScopeRow> _lastScope = new(tracker, default);
     private readonly RowTable<string, ScopeRow> _scopes = new(tracker);
     private readonly Dictionary<ulong, string> _scopeNames = [];
+    private readonly Dictionary<ulong, long> _expiringKeysByScope = [];
     private readonly RowTable<BucketId, UsageBucket> _buckets = new(tracker);
     private readonly SortedSet<BucketId> _bucketsByScope = [];
     private readonly SortedSet<BucketId> _bucketsByExpiry = new(
@@ -118,6 +119,18 @@ internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, C
 
     /// <summary>Deletes all items of a scope. Its name can then be used again.</summary>
     public void Delete(string scope) => Trim(scope, long.MaxValue);
+
+    /// <inheritdoc cref="IStateView.FindScopeWithMostExpiringKeys"/>
+    public (string Scope, long Count)? FindScopeWithMostExpiringKeys()
+    {
+        if (_expiringKeysByScope.Count == 0)
+        {
+            return null;
+        }
+
+        var (scope, count) = _expiringKeysByScope.MaxBy(static entry => entry.Value);
+        return (_scopeNames[scope], count);
+    }
 
     public HistoryUpdate Freeze()
     {
@@ -261,6 +274,7 @@ internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, C
         }
 
         Counts = Counts.Plus(added.Counts);
+        CountExpiringKeys(added.Id.Scope, added.Counts.ExpiringKeys);
         _buckets.Set(
             added.Id,
             new UsageBucket(
@@ -276,6 +290,7 @@ internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, C
     {
         var bucket = _buckets.GetValueOrDefault(id);
         Counts = Counts.Minus(bucket.Counts);
+        CountExpiringKeys(id.Scope, -bucket.Counts.ExpiringKeys);
         Layers.HasDeletions = true;
         _buckets.Remove(id);
         _bucketsByScope.Remove(id);
@@ -283,6 +298,19 @@ internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, C
         if (!HasBuckets(id.Scope) && _scopeNames.Remove(id.Scope, out var name))
         {
             _scopes.Remove(name);
+        }
+    }
+
+    private void CountExpiringKeys(ulong scope, long change)
+    {
+        var count = _expiringKeysByScope.GetValueOrDefault(scope) + change;
+        if (count > 0)
+        {
+            _expiringKeysByScope[scope] = count;
+        }
+        else
+        {
+            _expiringKeysByScope.Remove(scope);
         }
     }
 
