@@ -60,9 +60,13 @@ internal sealed class SequenceUsage
             )),
         ];
 
-    /// <summary>Returns the last number of each period and series that has numbers but no row.</summary>
+    /// <summary>Returns the last number of each untrimmed period and series that has numbers but no row.</summary>
     public IEnumerable<string> FindUncoveredNumbers() =>
-        _periods.Keys.Except(_highest.Keys).Select(GetLastNumber).OfType<string>();
+        _periods
+            .Keys.Except(_highest.Keys)
+            .Where(counter => !_periods[counter].Trimmed)
+            .Select(GetLastNumber)
+            .OfType<string>();
 
     private string? AddId(string number)
     {
