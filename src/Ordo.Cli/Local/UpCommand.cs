@@ -2,9 +2,11 @@ using System.CommandLine;
 using Ordo.Cli.Commands;
 using Ordo.Cli.Serve;
 using Ordo.CommandLine;
+using Ordo.Replication;
 using Ordo.Server;
 using Ordo.Server.Metrics;
 using Ordo.Server.Options;
+using Ordo.Server.Runtime;
 
 namespace Ordo.Cli.Local;
 
@@ -94,6 +96,7 @@ internal static class UpCommand
                 Environment.SetEnvironmentVariable(ZooKeeperSuperUserOption.VariableName, credentials);
             }
 
+            RequireRocksDb();
             await PreviousRun.WaitForExitAsync(parsed.GetRequiredValue(data), PreviousRun.ExitTimeout);
             using var folder = LocalClusterDirectory.OpenOrCreate(
                 parsed.GetRequiredValue(data),
@@ -114,6 +117,18 @@ internal static class UpCommand
             );
         });
         return command;
+    }
+
+    private static void RequireRocksDb()
+    {
+        try
+        {
+            _ = RocksDbOptions.Load();
+        }
+        catch (MemberInvariantException failure)
+        {
+            throw new CommandException(failure.Message);
+        }
     }
 
     private static void ValidateEtcdPrefix(string? prefix, bool hasEtcd)
