@@ -29,6 +29,7 @@ internal static unsafe partial class RocksDbApi
         if (
             text.StartsWith("IO error", StringComparison.Ordinal)
             && !Mentions("While pread")
+            && !Mentions("ReadFile failed") // The same failure on Windows.
             && !Mentions("No such file")
         )
         {
