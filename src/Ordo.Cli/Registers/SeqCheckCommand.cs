@@ -85,8 +85,12 @@ internal static partial class SeqCheckCommand
             table.WriteToConsole();
         }
 
-        var trimmed =
-            result.TrimmedCount > 0 ? $"; {result.TrimmedCount} issued numbers were trimmed and were not compared" : "";
+        var trimmed = result.TrimmedCount switch
+        {
+            0 => "",
+            1 => "; 1 issued number was trimmed and was not compared",
+            var count => $"; {count} issued numbers were trimmed and were not compared",
+        };
         var older =
             result.OlderThanRegisterCount > 0
                 ? $"; {result.OlderThanRegisterCount} of your documents have numbers from before the start of the "

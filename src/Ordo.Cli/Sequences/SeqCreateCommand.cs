@@ -31,7 +31,8 @@ internal static class SeqCreateCommand
             SequenceRules.MaxStep
         );
         var retention = SeqCommand.CreateKeyRetentionOption(
-            "How long this sequence keeps idempotency keys. Default: 7d."
+            "How long this sequence keeps idempotency keys. The key of a document number lasts until its period is "
+                + "trimmed, which is possible only after this time. Default: 7d."
         );
         var format = CommonOptions.Text(
             "--format",

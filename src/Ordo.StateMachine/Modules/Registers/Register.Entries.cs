@@ -75,7 +75,8 @@ internal sealed partial class Register
     /// <remarks>
     /// The reset lets a user undo a mistyped date. Suppose that the register enforces date order, and a user types
     /// December for a March invoice. Later invoices then get the December date too. Voiding the misdated numbers makes
-    /// March dates possible again.
+    /// March dates possible again. If the period ends with more than <see cref="MaxTrailingVoids"/> (1,000) voids, the
+    /// date stays unchanged, unless all of its numbers are void.
     /// </remarks>
     public void AddVoid(PeriodRow period, in VoidEntry entry, ByteWriter scratch)
     {
