@@ -227,6 +227,12 @@ internal static class RestoreCommand
         {
             throw new CommandException($"The cluster was restored, but the report is incomplete: {failure.Message}");
         }
+        catch (CorruptSnapshotException damage)
+        {
+            throw new CommandException(
+                $"Nothing was restored: {damage.MessageWithoutAdvice} Use another member's directory, or a backup."
+            );
+        }
         catch (IOException failure) when (failure is FileNotFoundException or DirectoryNotFoundException)
         {
             throw new CommandException($"Nothing was restored: {failure.Message} Check the path.");

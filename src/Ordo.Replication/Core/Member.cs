@@ -171,12 +171,12 @@ public sealed class Member
     {
         get
         {
-            if (!IsAwaitingRepair && !IsPausedByFullDisk)
+            if (!IsAwaitingRepair && !IsPausedByFailedSave)
             {
                 return LogBackend.Health;
             }
 
-            var reason = IsAwaitingRepair ? HistoryDamagedMessage : DiskFullMessage;
+            var reason = HistoryDamage is null ? DiskFullMessage : HistoryDamagedMessage;
             return new LogBackendHealth(LogBackend.Health.Outage, reason, reason, IsStalled: true);
         }
     }
@@ -353,12 +353,15 @@ public sealed class Member
             AppliedIndex.Value,
             (long)State.Position,
             _proposals.Count,
-            _hasFreeDiskSpace && !IsPausedByFullDisk,
+            _hasFreeDiskSpace && !IsPausedByFailedSave,
             IsBackendHealthy: Health.Problem is null
         );
 
     /// <inheritdoc cref="LocalMemberInfo.Problem"/>
-    private string? Problem => Health.Problem ?? (_lagDetector.IsBehind(AppliedIndex) ? BehindMessage : null);
+    private string? Problem =>
+        Health.Problem
+        ?? (HistoryDamage is null ? null : HistoryDamagedMessage)
+        ?? (_lagDetector.IsBehind(AppliedIndex) ? BehindMessage : null);
 
     private IEnumerable<MemberId> CurrentAndFutureVoters =>
         Configuration.Members.Where(entry => entry.ShouldBeVoter).Select(entry => entry.Id);
@@ -370,7 +373,7 @@ public sealed class Member
 
     private bool IsHistoryFull => _snapshotSchedule.IsHistoryFull(State.History, ScheduledStateBytes);
 
-    private bool IsPausedByFullDisk => _snapshotSchedule.RetryAt is not null && !IsAwaitingRepair && IsHistoryFull;
+    private bool IsPausedByFailedSave => _snapshotSchedule.RetryAt is not null && !IsAwaitingRepair && IsHistoryFull;
 
     /// <remarks>While the log is replayed, the data directory can have a newer configuration than the state.</remarks>
     private bool HasOtherVoters
@@ -1057,7 +1060,10 @@ public sealed class Member
             _effects.ShouldScrub = true;
         }
 
-        if ((!_hasFreeDiskSpace || IsPausedByFullDisk || IsAwaitingRepair) && FindSuccessor() is { IsNone: false } peer)
+        if (
+            (!_hasFreeDiskSpace || IsPausedByFailedSave || IsAwaitingRepair)
+            && FindSuccessor() is { IsNone: false } peer
+        )
         {
             // Such a member should not lead. Keep trying, because a transfer can fail. The member also still wins an
             // election if it has the longest log, which it must pass on.

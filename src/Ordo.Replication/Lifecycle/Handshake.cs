@@ -36,6 +36,9 @@ public sealed record Handshake(
     /// <inheritdoc cref="MemberOptions.MaxBudgetBytes"/>
     public long MaxBudgetBytes { get; init; } = MemoryBudget.DefaultBytes;
 
+    /// <inheritdoc cref="MemberOptions.MaxDiskBudgetBytes"/>
+    public long MaxDiskBudgetBytes { get; init; } = DiskBudget.MaxBytes;
+
     /// <summary>Whether the sender can participate in an initialization. Null if it belongs to a cluster.</summary>
     public InitializationReport? InitializationReport { get; init; }
 

@@ -34,6 +34,9 @@ public sealed record LifecycleOptions
     /// <inheritdoc cref="MemberOptions.MaxBudgetBytes"/>
     public long MaxBudgetBytes { get; init; } = MemoryBudget.DefaultBytes;
 
+    /// <inheritdoc cref="MemberOptions.MaxDiskBudgetBytes"/>
+    public long MaxDiskBudgetBytes { get; init; } = DiskBudget.MaxBytes;
+
     public bool SupportsPeerTls { get; init; }
 
     /// <summary>The <see cref="ClusterConfiguration.AdminTokenHash"/> for a new cluster.</summary>

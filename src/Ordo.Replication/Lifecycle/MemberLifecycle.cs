@@ -169,6 +169,7 @@ public sealed partial class MemberLifecycle
             SenderSupportsTls = Options.SupportsPeerTls,
             ServerVersion = Options.ServerVersion,
             MaxBudgetBytes = Options.MaxBudgetBytes,
+            MaxDiskBudgetBytes = Options.MaxDiskBudgetBytes,
             InitializationReport = CreateInitializationReport(),
         };
     }

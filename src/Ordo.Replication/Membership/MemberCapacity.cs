@@ -3,7 +3,7 @@ using Ordo.StateMachine;
 
 namespace Ordo.Replication;
 
-/// <summary>Decides whether a member that does not vote has enough memory for the cluster's data.</summary>
+/// <summary>Decides whether a member that does not vote has enough memory and disk for the cluster's data.</summary>
 /// <remarks>
 /// The capacity of a member is the largest memory budget that fits in its heap. A voter needs no such check, because
 /// its <see cref="BudgetProposer"/> keeps the budget within its capacity.
@@ -13,9 +13,18 @@ internal static class MemberCapacity
     private const double MiB = 1024 * 1024;
 
     /// <summary>Returns why a member is too small to join or to become a voter, or null if it is not.</summary>
-    public static string? CheckCanJoin(MemberId member, long capacity, IQuotasView quotas)
+    public static string? CheckCanJoin(MemberId member, Handshake handshake, IQuotasView quotas)
     {
-        if (capacity >= MemoryBudget.GetRequiredBytes(quotas))
+        if (handshake.MaxDiskBudgetBytes < MemoryBudget.GetRequiredBytes(quotas.Disk))
+        {
+            return $"Member {member} has too little disk space. It supports a disk budget of "
+                + $"{handshake.MaxDiskBudgetBytes / MiB:N0} MiB, and the cluster already uses "
+                + $"{quotas.Disk.UsedBytes / MiB:N0} of {quotas.Disk.Bytes / MiB:N0} MiB. "
+                + "Restart the member with a larger volume, or with a higher quotas:diskBytes.";
+        }
+
+        var capacity = handshake.MaxBudgetBytes;
+        if (capacity >= MemoryBudget.GetRequiredBytes(quotas.Memory))
         {
             return null;
         }
@@ -28,7 +37,7 @@ internal static class MemberCapacity
 
     /// <summary>Returns the capacity below which a learner cannot hold the data.</summary>
     public static long GetMinimum(IQuotasView quotas) =>
-        Math.Min(quotas.Memory.UsedBytes, MemoryBudget.GetRequiredBytes(quotas));
+        Math.Min(quotas.Memory.UsedBytes, MemoryBudget.GetRequiredBytes(quotas.Memory));
 
     /// <summary>Returns why a learner must stop, or null if it can still hold the data.</summary>
     public static string? CheckCanContinue(MemberId member, long capacity, long minimum) =>

@@ -98,7 +98,7 @@ internal sealed class MembershipManager(
         var isFromReplacedDirectory = entry.IsWaitingToJoin && handshake?.SenderConfiguration is not null;
         return handshake is null || isFromReplacedDirectory
             ? null
-            : MemberCapacity.CheckCanJoin(entry.Id, handshake.MaxBudgetBytes, getQuotas());
+            : MemberCapacity.CheckCanJoin(entry.Id, handshake, getQuotas());
     }
 
     /// <summary>Validates and proposes a change. The request completes when the change has been applied.</summary>
@@ -384,7 +384,7 @@ internal sealed class MembershipManager(
             );
         }
 
-        if (MemberCapacity.CheckCanJoin(newMember.From, newMember.MaxBudgetBytes, getQuotas()) is { } refusal)
+        if (MemberCapacity.CheckCanJoin(newMember.From, newMember, getQuotas()) is { } refusal)
         {
             return (null, refusal);
         }

@@ -52,6 +52,7 @@ internal static class ProtobufMapper
             SupportsTls = handshake.SenderSupportsTls,
             ServerVersion = handshake.ServerVersion,
             MaxBudgetBytes = handshake.MaxBudgetBytes,
+            MaxDiskBudgetBytes = handshake.MaxDiskBudgetBytes,
             InitializationReport = handshake.InitializationReport is { } report ? ToMessage(report) : null,
             OfferedProposal = ToBytes(handshake.OfferedProposal),
             IsSnapshotTransfer = handshake.IsSnapshotTransfer,
@@ -68,6 +69,7 @@ internal static class ProtobufMapper
                 To: <= MemberId.MaxValue,
                 MaxFeatureLevel: <= byte.MaxValue,
                 MaxBudgetBytes: >= 0 and <= MemoryBudget.MaxBytes,
+                MaxDiskBudgetBytes: >= 0 and <= DiskBudget.MaxBytes,
                 DirectoryId.Length: GuidBytes,
             }
         )
@@ -100,6 +102,7 @@ internal static class ProtobufMapper
             SenderSupportsTls = message.SupportsTls,
             ServerVersion = message.ServerVersion,
             MaxBudgetBytes = message.MaxBudgetBytes,
+            MaxDiskBudgetBytes = message.MaxDiskBudgetBytes,
             InitializationReport = report,
             OfferedProposal = offered,
             IsSnapshotTransfer = message.IsSnapshotTransfer,

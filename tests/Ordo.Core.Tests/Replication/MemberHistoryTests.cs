@@ -72,6 +72,7 @@ public sealed class MemberHistoryTests
         cluster.DamageHistory(voter);
         cluster.RunUntil(() => cluster[voter].HistoryDamage is not null);
 
+        Assert.Contains("damaged", cluster[voter].GetInfo().Problem, StringComparison.Ordinal);
         Assert.NotNull(Run(cluster, voter, new NextIdsCommand("orders")).Result);
         var error = Assert.Throws<MemberInvariantException>(() => Run(cluster, voter, OldRequest));
         Assert.Contains("backup", error.Message, StringComparison.Ordinal);

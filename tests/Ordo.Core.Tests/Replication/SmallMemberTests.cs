@@ -48,6 +48,21 @@ public sealed class SmallMemberTests
     }
 
     [Fact]
+    public void Member_is_not_added_if_the_history_would_fill_its_disk_budget()
+    {
+        var callback = _cluster.SubmitCommand(_cluster.LeaderId, new NextIdsCommand("s", IdempotencyKey: "k"));
+        _cluster.RunUntil(() => callback.Result is not null);
+        var handshake = CreateHandshake(new MemberId(4), SmallBudget) with
+        {
+            MaxDiskBudgetBytes = Leader.State.Quotas.Disk.UsedBytes,
+        };
+
+        var refusal = Change(new MembershipChange.AddMember(handshake, IsLearner: false));
+
+        Assert.Contains("has too little disk space", refusal, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Member_as_large_as_the_voters_can_join_a_nearly_full_cluster()
     {
         Assert.Null(Change(new MembershipChange.PromoteLearner(LearnerId.Value)));

@@ -21,8 +21,12 @@ internal sealed partial class MemberEventLog(MemberHostOptions options, MemberMe
         {
             var consequence = member.IsAwaitingRepair
                 ? "This member rejects requests until it has copied the history from another member. Check the disk."
-                : "No other voter has a copy. This member stops if a command needs the damaged part. Restore a backup.";
-            metrics.RecordCorruptionRepair();
+                : "No other voter has a copy, so this member may stop. Export the registers, and restore a backup.";
+            if (member.IsAwaitingRepair)
+            {
+                metrics.RecordCorruptionRepair();
+            }
+
             LogHistoryDamaged(options.SelfId, damage, consequence);
         }
 

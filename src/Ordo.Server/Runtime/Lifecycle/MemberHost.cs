@@ -44,7 +44,7 @@ internal sealed class MemberHost : IAsyncDisposable
         );
         try
         {
-            _lifecycle = new MemberLifecycle(options.CreateLifecycleOptions(), directory, environment);
+            _lifecycle = new MemberLifecycle(options.CreateLifecycleOptions(disk.TotalBytes), directory, environment);
         }
         catch
         {

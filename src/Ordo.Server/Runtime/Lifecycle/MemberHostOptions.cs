@@ -49,7 +49,7 @@ internal sealed record MemberHostOptions : MemberSettings
 
     private long MaxBudgetBytes => MemoryBudget.FromHeapSize(EffectiveMemoryBytes);
 
-    public LifecycleOptions CreateLifecycleOptions()
+    public LifecycleOptions CreateLifecycleOptions(long volumeBytes)
     {
         // A new member normally listens for an existing cluster before it can be initialized. No cluster can
         // contact a member without a peer port, so such a member skips that discovery period.
@@ -72,6 +72,7 @@ internal sealed record MemberHostOptions : MemberSettings
             SupportsPeerTls = CertificateProvider is not null,
             AdminTokenHash = AdminTokenHash,
             MaxBudgetBytes = MaxBudgetBytes,
+            MaxDiskBudgetBytes = GetDiskBudgetBytes(volumeBytes),
             ServerVersion = ProductVersion.InformationalVersion,
             DataDirectory = DataDirectory,
             SettingPrefix = SettingPrefix,
@@ -86,7 +87,7 @@ internal sealed record MemberHostOptions : MemberSettings
             SnapshotIntervalBytes = SnapshotIntervalBytes,
             MaxPendingCommands = MaxPendingRequests,
             MaxWaitingBytes = EffectiveMemoryBytes / 4,
-            MaxDiskBudgetBytes = DiskBytes > 0 ? DiskBytes : DiskBudget.FromVolumeSize(volumeBytes),
+            MaxDiskBudgetBytes = GetDiskBudgetBytes(volumeBytes),
             MaxBudgetBytes = MaxBudgetBytes,
             SupportsPeerTls = CertificateProvider is not null,
             InitialConfiguration = identity.Configuration!,
@@ -99,4 +100,7 @@ internal sealed record MemberHostOptions : MemberSettings
                 HeartbeatInterval = HeartbeatInterval,
             },
         };
+
+    private long GetDiskBudgetBytes(long volumeBytes) =>
+        DiskBytes > 0 ? DiskBytes : DiskBudget.FromVolumeSize(volumeBytes);
 }

@@ -59,13 +59,13 @@ public static class MemoryBudget
     /// <summary>Returns the heap that a member needs for a budget. Both sizes are in bytes.</summary>
     public static long ToHeapSize(long budgetBytes) => BaselineHeapBytes + (budgetBytes * HeapToBudgetRatio);
 
-    /// <summary>Returns the smallest budget that a new member must have enough memory for.</summary>
+    /// <summary>Returns the smallest budget that a new member must support.</summary>
     /// <remarks>
     /// A new voter may lower the budget as long as the data stays below the reserve. A member that is as large as the
     /// others can always join. The last percent is ignored, because equal machines report slightly different sizes.
     /// </remarks>
-    public static long GetRequiredBytes(IQuotasView quotas) =>
-        Math.Min(quotas.Memory.UsedBytes * 100 / UnreservedPercent, quotas.Memory.Bytes * 99 / 100);
+    public static long GetRequiredBytes(IBudgetView budget) =>
+        Math.Min(budget.UsedBytes * 100 / UnreservedPercent, budget.Bytes * 99 / 100);
 
     public static bool IsValid(long budgetBytes) => budgetBytes is >= 0 and <= MaxBytes;
 

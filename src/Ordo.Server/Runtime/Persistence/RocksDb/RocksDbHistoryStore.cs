@@ -17,8 +17,9 @@ internal sealed class RocksDbHistoryStore : IHistoryStore
     /// <summary>The space that a new database needs for its own metadata.</summary>
     private const int MetadataBytes = 256 * 1024;
 
-    /// <summary>How many calls of <see cref="ReclaimSpace"/> pass before a failed compaction is repeated.</summary>
-    private const int CompactionRetryCalls = 30;
+    // The pause between two rewrites of a table is counted in calls of ReclaimSpace, which come every two seconds.
+    private const int MinPauseCalls = 15;
+    private const int ItemsPerPauseCall = 5000;
 
     private static readonly HistoryTable[] Tables = Enum.GetValues<HistoryTable>();
 
@@ -26,13 +27,14 @@ internal sealed class RocksDbHistoryStore : IHistoryStore
     private readonly Lock _readLock = new();
     private readonly Lock _writeLock = new();
     private readonly PosixDisk _disk;
+    private readonly Dictionary<HistoryTable, long> _callOfLastRewrite = [];
     private RocksDbDatabase? _database; // Null until the first item is saved.
     private IReadOnlyList<SnapshotFile> _savedFiles;
     private IDisposable _savedFilesHold;
     private volatile HistoryRetention _retention = HistoryRetention.All;
     private HistoryCounts _retainedCounts;
     private List<HistoryTable> _savedTablesWithSurplus = [];
-    private int _callsUntilCompaction;
+    private long _reclaimCallCount;
     private bool _isWritable;
     private bool _isDisposed;
 
@@ -81,12 +83,12 @@ internal sealed class RocksDbHistoryStore : IHistoryStore
             _retention = retention;
             _retainedCounts = counts;
             _savedTablesWithSurplus = [.. Tables.Where(HasSurplus)];
-            _callsUntilCompaction = 0;
         }
     }
 
     public bool ReclaimSpace()
     {
+        _reclaimCallCount++;
         if (!_writeLock.TryEnter())
         {
             return false;
@@ -104,10 +106,10 @@ internal sealed class RocksDbHistoryStore : IHistoryStore
                 return true; // A save frees the old files, or makes the database writable again.
             }
 
-            if (_callsUntilCompaction-- == 0)
+            if (_savedTablesWithSurplus.FindAll(IsRewriteDue) is { Count: > 0 } tables)
             {
-                _callsUntilCompaction = CompactionRetryCalls;
-                database.StartCompaction(_savedTablesWithSurplus);
+                tables.ForEach(table => _callOfLastRewrite[table] = _reclaimCallCount);
+                database.StartCompaction(tables);
             }
 
             return false;
@@ -190,6 +192,14 @@ internal sealed class RocksDbHistoryStore : IHistoryStore
 
     private bool HasSurplus(HistoryTable table) =>
         _database is not null && IHistoryStore.HasSurplus(table, _database.CountEntries(table), _retainedCounts);
+
+    /// <summary>Keeps a series of small deletions from rewriting the registers of all users again and again.</summary>
+    private bool IsRewriteDue(HistoryTable table)
+    {
+        var itemCount = table == HistoryTable.ExpiringKeys ? 0 : _retainedCounts.Get(table);
+        var pause = Math.Max(MinPauseCalls, itemCount / ItemsPerPauseCall);
+        return !_callOfLastRewrite.TryGetValue(table, out var last) || _reclaimCallCount - last >= pause;
+    }
 
     private void OpenSavedFiles(SnapshotStore snapshots) =>
         ReplaceDatabase(new RocksDbDatabase(_disk, snapshots, _savedFiles, () => _retention));
