@@ -17,6 +17,7 @@ namespace Ordo.Simulation;
 /// <param name="reloadChance">The probability of a reload after a generated command.</param>
 internal sealed class SnapshotEquivalenceChecker(Func<OrdoState> createState, SeededRandom random, double reloadChance)
 {
+    private readonly MemoryHistory _savedHistory = new();
     private OrdoState _reloadedState = createState();
 
     /// <summary>
@@ -71,13 +72,29 @@ internal sealed class SnapshotEquivalenceChecker(Func<OrdoState> createState, Se
         }
     }
 
+    private void SaveHistory()
+    {
+        // The first save also copies the history that the initial state got from a backup.
+        var unsaved =
+            _reloadedState.History.Store == _savedHistory
+                ? _reloadedState.FreezeHistory().Tails.SingleOrDefault()?.Items
+                : _reloadedState.History.Reader;
+        foreach (var table in Enum.GetValues<HistoryTable>())
+        {
+            foreach (var item in unsaved?.ReadAll(table) ?? [])
+            {
+                _savedHistory.Add(table, item);
+            }
+        }
+    }
+
     private void ReloadSnapshotAndCompareReads()
     {
         var loader = new StateSnapshotLoader(_reloadedState.Modules);
         _reloadedState.CreateSnapshot().WriteTo(loader.LoadChunk);
-        var history = _reloadedState.History.Reader;
+        SaveHistory();
         _reloadedState = loader.Complete();
-        _reloadedState.History.AttachStore(history);
+        _reloadedState.History.AttachStore(_savedHistory);
 
         // Run the reads after only a quarter of the reloads. A command might wrongly rely on a cache that is empty
         // after a reload. A read could fill that cache and hide the bug.
