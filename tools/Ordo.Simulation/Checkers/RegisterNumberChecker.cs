@@ -55,6 +55,15 @@ internal sealed class RegisterNumberChecker
         }
     }
 
+    /// <summary>Records the numbers in a backup, all of which the restored cluster must keep.</summary>
+    public void OnRestore(IReadOnlyList<IssuedNumberDescription> numbers)
+    {
+        foreach (var number in numbers)
+        {
+            _isVoidByIssuedNumber.Add(number.FormattedNumber, number.VoidReason is not null);
+        }
+    }
+
     /// <summary>Checks that a client received the numbers of its key, and returns the command that issued them.</summary>
     public CommandExecution CheckResponse(string key, IssuedIds ids)
     {

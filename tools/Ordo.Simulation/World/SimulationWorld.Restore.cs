@@ -89,6 +89,7 @@ internal sealed partial class SimulationWorld
             {
                 CommandApplied = CommandApplied,
             };
+            restored.Checkers.RegisterNumberChecker.OnRestore(DocumentNumberingClient.ListNumbers(state));
             restored.Checkers.LockCheckers?.OnRestore(
                 backup.LoadState(),
                 state.Position,
