@@ -80,6 +80,7 @@ internal sealed class TestCluster : IAsyncDisposable
                 DataDirectory = MemberConfigEntries[id - 1].Data,
                 Clock = Clock,
                 UsesGroupCommit = false,
+                DiskBytes = StateMachine.DiskBudget.MaxBytes, // The member then adds no command to the log by itself.
                 DiscoveryPeriod = TimeSpan.Zero,
                 ElectionTimeoutMin = IsSingleMember
                     ? SingleMemberFixture.ElectionTimeoutMin

@@ -19,9 +19,7 @@ public sealed partial class MetricsTests(SingleMemberFixture member) : IClassFix
         Assert.Equal((1, 1, 1), (metrics["ordo_running"], metrics["ordo_sequences"], metrics["ordo_idempotency_keys"]));
         Assert.Equal((1, 0), (metrics["ordo_role{role=\"leader\"}"], metrics["ordo_role{role=\"follower\"}"]));
         Assert.Equal(metrics["ordo_commit_index"], metrics["ordo_applied_index"]);
-
-        // The first command has set the disk budget.
-        Assert.Equal((1, 4), (metrics["ordo_leader"], metrics["ordo_position"]));
+        Assert.Equal((1, 3), (metrics["ordo_leader"], metrics["ordo_position"]));
         Assert.InRange(metrics["ordo_flushes_total"], 1, 100);
         Assert.InRange(metrics["process_resident_memory_bytes"], 1e6, 1e10);
         Assert.InRange(metrics["ordo_disk_free_bytes"], 1, 1e18);

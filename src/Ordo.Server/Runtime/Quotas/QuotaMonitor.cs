@@ -55,7 +55,7 @@ internal sealed partial class QuotaMonitor(FeatureMetrics metrics, ILogger log)
         }
     }
 
-    private static IReadOnlyList<QuotaStatus> ListQuotas(IStateView state)
+    private static IReadOnlyList<QuotaStatus> ListQuotas(OrdoState state)
     {
         var quotas = QuotaList.Create(state);
         if (!quotas.Any(IsDiskWarning))
