@@ -32,10 +32,6 @@ public interface IStateView
     /// <summary>The cluster time from which a command would free expired keys, or null if no key expires.</summary>
     long? NextKeyExpiryAtMs { get; }
 
-    /// <summary>Finds the sequence or topic with the most expiring keys. It visits each one that has any.</summary>
-    /// <remarks>The scope is the name of a sequence, or a slash and the name of a topic.</remarks>
-    (string Scope, long Count)? FindScopeWithMostExpiringKeys();
-
     IAccessView AccessControl { get; }
 
     IQuotasView Quotas { get; }

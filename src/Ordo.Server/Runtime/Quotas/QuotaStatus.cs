@@ -29,7 +29,7 @@ internal sealed record QuotaStatus(string? User, QuotaKind Kind, long Count, lon
     /// <summary>For a quota of the cluster, the user or the sequence that uses the most of it.</summary>
     public string? LargestOwner { get; init; }
 
-    /// <summary>For a disk warning, the result of <see cref="IStateView.FindScopeWithMostExpiringKeys"/>.</summary>
+    /// <summary>For a disk warning, the result of <see cref="OrdoState.FindScopeWithMostExpiringKeys"/>.</summary>
     public (string Scope, long Count)? MostKeys { get; init; }
 
     /// <summary>Whether this is a total of all users, each of whom is stopped at its share of the limit.</summary>

@@ -120,7 +120,7 @@ internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, C
     /// <summary>Deletes all items of a scope. Its name can then be used again.</summary>
     public void Delete(string scope) => Trim(scope, long.MaxValue);
 
-    /// <inheritdoc cref="IStateView.FindScopeWithMostExpiringKeys"/>
+    /// <inheritdoc cref="OrdoState.FindScopeWithMostExpiringKeys"/>
     public (string Scope, long Count)? FindScopeWithMostExpiringKeys()
     {
         if (_expiringKeysByScope.Count == 0)
