@@ -31,6 +31,7 @@ internal sealed partial class ConnectionLimiter(
 
     private readonly LogThrottle _logThrottle = new(clock);
     private readonly Lock _lock = new();
+    private long _closedCount;
 
     public UserFlows Anonymous => anonymous;
 
@@ -42,7 +43,7 @@ internal sealed partial class ConnectionLimiter(
     public FairPool AnonymousSlots { get; } = new(capacity: 1);
 
     /// <summary>The number of connections that have been evicted and closed.</summary>
-    public long ClosedCount { get; private set; }
+    public long ClosedCount => Volatile.Read(ref _closedCount);
 
     private long ClosingCount => UserSlots.EvictionCount + AnonymousSlots.EvictionCount - ClosedCount;
 
@@ -71,10 +72,11 @@ internal sealed partial class ConnectionLimiter(
     /// <summary>Closes a connection that one of the pools has evicted.</summary>
     public void CloseEvicted(ConnectionContext connection)
     {
+        // Count first, so that the metrics include every eviction that a client has seen.
+        Interlocked.Increment(ref _closedCount);
         connection.Abort();
         lock (_lock)
         {
-            ClosedCount++;
             if (_logThrottle.TryAcquireLogPermit(nameof(LogEvicted)))
             {
                 LogEvicted(log, $"{connection.RemoteEndPoint}", $"{connection.LocalEndPoint}", getSlotCount());
