@@ -28,9 +28,10 @@ internal sealed class RocksDbOptions
         + "block_based_table_factory={block_size=16K;block_cache=4M;index_block_restart_interval=16}";
 
     // Digests do not compress. These files are smaller, because building a filter takes memory for each key.
+    // Each false positive makes the event loop read a block. With 14 bits per key, their rate is about 0.2%.
     private const string KeySettings =
         "target_file_size_base=64M;compression=kNoCompression;"
-        + "block_based_table_factory={filter_policy=bloomfilter:10;block_cache=4M;index_block_restart_interval=16}";
+        + "block_based_table_factory={filter_policy=bloomfilter:14;block_cache=4M;index_block_restart_interval=16}";
 
     private static readonly Lazy<RocksDbOptions> Instance = new(() => new RocksDbOptions());
 
