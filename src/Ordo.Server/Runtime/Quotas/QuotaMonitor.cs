@@ -29,13 +29,16 @@ internal sealed partial class QuotaMonitor(FeatureMetrics metrics, ILogger log)
         _updatedAt = now;
         var quotas = member.State.Quotas;
         metrics.Budgets = new BudgetLimits(GetLimit(member, quotas.Memory), GetLimit(member, quotas.Disk));
-        metrics.Quotas = ListQuotas(member.State);
+        var statuses = ListQuotas(member.State);
 
         // The usage is outdated while the member is replaying its log.
         if (member.IsCaughtUp)
         {
-            LogWarnings(metrics.Quotas, now);
+            LogWarnings(statuses, now);
         }
+
+        // Publish last, so that a client does not see a warning before it is logged.
+        metrics.Quotas = statuses;
     }
 
     internal void LogWarnings(IEnumerable<QuotaStatus> quotas, Instant now)
