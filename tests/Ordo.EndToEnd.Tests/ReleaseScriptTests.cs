@@ -254,10 +254,15 @@ public sealed class ReleaseScriptTests(ReleaseFixture release) : IDisposable
             ["up", "--members", "1", "--base-port", $"{basePort}"]
         );
         await up.WaitForOutputLineAsync(line => line.StartsWith("ready", StringComparison.Ordinal));
-        Assert.Equal(["1"], await RunProgramAsync(ordo, "next", "invoices", "--server", $"127.0.0.1:{basePort + 10}"));
+        var server = $"127.0.0.1:{basePort + 10}";
+        Assert.Equal(["1"], await RunProgramAsync(ordo, "next", "invoices", "--key", "order", "--server", server));
+
+        // A backup saves a snapshot, which moves the key to RocksDB.
+        await RunProgramAsync(ordo, "backup", "ordo.backup", "--verify", "--server", server);
+        Assert.Equal(["1"], await RunProgramAsync(ordo, "next", "invoices", "--key", "order", "--server", server));
         foreach (var path in new[] { "metrics", "openapi/v1.json", "v1/cluster", "v1/sequences" })
         {
-            Assert.NotEmpty(await RunProgramAsync("curl", "--fail", "--silent", $"127.0.0.1:{basePort + 10}/{path}"));
+            Assert.NotEmpty(await RunProgramAsync("curl", "--fail", "--silent", $"{server}/{path}"));
         }
 
         Assert.Equal(0, await up.TerminateAndWaitAsync());

@@ -19,11 +19,12 @@ public sealed class WindowsTests(WineFixture wine) : IClassFixture<WineFixture>,
     [Fact]
     public async Task Cluster_issues_numbers_through_snapshots_a_crash_and_a_restore()
     {
+        const string NextWithKey = "ordo next invoices --date 2026-12-31 --count 2 --key order";
         await using (await StartClusterAsync("--data 'données 1'"))
         {
             await RunAsync("ordo context create local --server $ORDO_SERVER; ordo context use local");
             await RunAsync("ordo seq create invoices --format 'R-{id}'");
-            Assert.Equal(["R-1", "R-2"], await RunAsync("ordo next invoices --date 2026-12-31 --count 2"));
+            Assert.Equal(["R-1", "R-2"], await RunAsync(NextWithKey));
             await RunAsync("ordo seq void invoices R-2 --reason jam; ordo seq register invoices --csv");
             await RunAsync("ordo backup ordo.backup; ordo backup ordo.backup --verify");
 
@@ -35,6 +36,8 @@ public sealed class WindowsTests(WineFixture wine) : IClassFixture<WineFixture>,
 
         await using (await StartClusterAsync("--data 'données 1'"))
         {
+            Assert.NotEmpty(Directory.GetFiles(_folder["données 1"], "*.sst", SearchOption.AllDirectories));
+            Assert.Equal(["R-1", "R-2"], await RunAsync(NextWithKey));
             Assert.Equal(["R-3"], await RunAsync("ordo next invoices --date 2026-12-31"));
         }
 
@@ -42,6 +45,7 @@ public sealed class WindowsTests(WineFixture wine) : IClassFixture<WineFixture>,
         await using (await StartClusterAsync("--data restored"))
         {
             await RunAsync("echo invoices,R-3 | ordo seq resume --used - --all --yes");
+            Assert.Equal(["R-1", "R-2"], await RunAsync(NextWithKey));
             Assert.Equal(["R-4"], await RunAsync("ordo next invoices --date 2026-12-31"));
         }
     }

@@ -98,6 +98,23 @@ public sealed class QuotaWarningTests : IAsyncLifetime
         Assert.Matches("""quota="low-priority-memory",user="#\d+"} \d""", metrics);
     }
 
+    [Fact]
+    public async Task A_user_with_few_permissions_does_not_learn_which_sequence_has_the_most_keys()
+    {
+        AssertOk(await _api.PatchAsync("/v1/users/shop", """{"permissions":{"write":["shop."]}}""", _admin));
+        var disk = new QuotaStatus(User: null, Protocol.V1.QuotaKind.Disk, 0, 0, Bytes: 90 << 20, MaxBytes: 100 << 20)
+        {
+            LargestResource = QuotaResource.Keys,
+            MostKeys = ("payroll", 7),
+        };
+
+        // The clock stands still, so the member does not replace this list.
+        _cluster.GetHost(1).Metrics.Features.Quotas = [disk];
+
+        Assert.Contains("payroll", Assert.Single(await GetWarningsAsync(_admin)), StringComparison.Ordinal);
+        Assert.DoesNotContain("payroll", Assert.Single(await GetWarningsAsync(_shop)), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("/v1/sequences/orders", "next")]
     [InlineData("/v1/topics/events", "messages")]

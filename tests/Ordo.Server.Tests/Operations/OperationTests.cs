@@ -18,6 +18,27 @@ namespace Ordo.Server.Tests.Operations;
 public sealed class GrpcOperationTests(SingleMemberFixture member) : OperationTests(member)
 {
     [Fact]
+    public async Task A_backup_that_the_client_stops_reading_times_out()
+    {
+        await using var source = new SingleMemberFixture();
+        await source.InitializeAsync();
+        for (var i = 0; i < 10; i++)
+        {
+            // The backup must be larger than the buffers between the member and the client.
+            var response = await source.Api.PublishBatchAsync("/v1/topics/large", new string('x', 600_000));
+            response.RawResponse.EnsureSuccessStatusCode();
+        }
+
+        using var backup = new ClusterService.ClusterServiceClient(CreateInvoker(source)).Backup(new(), Options);
+        Assert.True(await backup.ResponseStream.MoveNext(Cancellation));
+
+        source.Clock.Advance(TimeSpan.FromMinutes(5));
+
+        var failure = await AssertFailsAsync(StatusCode.Unavailable, "unavailable", ReadAllAsync(backup));
+        Assert.Contains("less than 30 MB in 5 minutes", failure.Status.Detail, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Fence_metadata_is_rejected_instead_of_ignored()
     {
         var fenced = Options.WithHeaders(new Metadata { { "ordo-fence", "job=1" } });
@@ -602,7 +623,7 @@ public abstract class OperationTests(SingleMemberFixture member) : IClassFixture
         return (await leases.CreateLeaseAsync(new() { Ttl = new() { Seconds = 3600 } }, Options)).Id;
     }
 
-    private static async Task<List<T>> ReadAllAsync<T>(AsyncServerStreamingCall<T> call)
+    protected static async Task<List<T>> ReadAllAsync<T>(AsyncServerStreamingCall<T> call)
     {
         using (call)
         {

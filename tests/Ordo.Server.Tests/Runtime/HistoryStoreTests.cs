@@ -8,7 +8,34 @@ namespace Ordo.Server.Tests.Runtime;
 
 public sealed class SimpleHistoryStoreTests() : HistoryStoreTests(_ => new MemoryDisk());
 
-public sealed class RocksDbHistoryStoreTests() : HistoryStoreTests(path => PosixDisk.CreateDirectory(path));
+public sealed class RocksDbHistoryStoreTests() : HistoryStoreTests(path => PosixDisk.CreateDirectory(path))
+{
+    [Fact]
+    public async Task Second_rewrite_of_a_table_waits_for_a_pause()
+    {
+        AddItems(stamp: 1, count: 100);
+        AddItems(stamp: 3, count: 10);
+        AddItems(stamp: 5, count: 1);
+        Save();
+        var callCount = 0;
+
+        await DeleteAndReclaimAsync(stamp: 2);
+        Assert.Equal(2, callCount); // One call starts the rewrite, and the next one reports it.
+
+        await DeleteAndReclaimAsync(stamp: 4);
+        Assert.Equal(2 + 15, callCount);
+
+        async Task DeleteAndReclaimAsync(long stamp)
+        {
+            DeleteBefore(stamp);
+            Save();
+            while (++callCount < 100 && !Store.ReclaimSpace())
+            {
+                await Eventually.TrueAsync("no rewrite is running", () => !((RocksDbHistoryStore)Store).IsRewriting);
+            }
+        }
+    }
+}
 
 /// <summary>The contract of <see cref="IHistoryStore"/>. Each store is compared with a history in memory.</summary>
 public abstract class HistoryStoreTests : IDisposable
@@ -18,15 +45,16 @@ public abstract class HistoryStoreTests : IDisposable
     private readonly TemporaryFolder _folder = new();
     private readonly MemoryHistory _model = new();
     private readonly SnapshotStore _snapshots;
-    private IHistoryStore _store;
     private MemoryHistory _tail = new();
     private HistoryRetention _retention = HistoryRetention.All;
 
     protected HistoryStoreTests(Func<string, IDisk> createDisk)
     {
         _snapshots = SnapshotStore.Open(createDisk(_folder.Path), default);
-        _store = DataDirectories.OpenHistoryStore(_snapshots, []);
+        Store = DataDirectories.OpenHistoryStore(_snapshots, []);
     }
+
+    protected IHistoryStore Store { get; private set; }
 
     private HistoryCounts Counts =>
         new(Count(HistoryTable.Records), Count(HistoryTable.PermanentKeys), Count(HistoryTable.ExpiringKeys));
@@ -46,7 +74,7 @@ public abstract class HistoryStoreTests : IDisposable
 
             DeleteBefore(Math.Max(0, round - 8));
             Save();
-            _store.ReclaimSpace();
+            Store.ReclaimSpace();
             if (random.NextBool(0.15))
             {
                 Restart();
@@ -73,28 +101,28 @@ public abstract class HistoryStoreTests : IDisposable
         AddItems(stamp: 1, count: 5);
         Save();
         AddItems(stamp: 2, count: 7);
-        _store.Save(Freeze(), _snapshots, CancellationToken.None);
-        Assert.Equal(12, _store.ReadAll(HistoryTable.Records).Count());
+        Store.Save(Freeze(), _snapshots, CancellationToken.None);
+        Assert.Equal(12, Store.ReadAll(HistoryTable.Records).Count());
 
         Restart();
 
-        Assert.Equal(5, _store.ReadAll(HistoryTable.Records).Count());
+        Assert.Equal(5, Store.ReadAll(HistoryTable.Records).Count());
     }
 
     [Fact]
     public void Failed_save_can_be_repeated_after_an_unpublished_one()
     {
         AddItems(stamp: 1, count: 5);
-        _store.Save(Freeze(), _snapshots, CancellationToken.None);
+        Store.Save(Freeze(), _snapshots, CancellationToken.None);
         _snapshots.DeleteUnusedFiles();
         AddItems(stamp: 2, count: 5);
         var update = Freeze();
 
         Assert.Throws<OperationCanceledException>(() =>
-            _store.Save(update, _snapshots, new CancellationToken(canceled: true))
+            Store.Save(update, _snapshots, new CancellationToken(canceled: true))
         );
         Assert.False(update.Tails[0].IsStored);
-        _store.Save(update, _snapshots, CancellationToken.None);
+        Store.Save(update, _snapshots, CancellationToken.None);
 
         Assert.True(update.Tails[0].IsStored);
         Assert.All(Tables, table => AssertMatches(table, reader => reader.ReadAll(table)));
@@ -113,7 +141,7 @@ public abstract class HistoryStoreTests : IDisposable
 
         await Eventually.TrueAsync("a small snapshot", () =>
         {
-            if (_store.ReclaimSpace())
+            if (Store.ReclaimSpace())
             {
                 Save();
             }
@@ -122,8 +150,8 @@ public abstract class HistoryStoreTests : IDisposable
         });
 
         Restart();
-        Assert.All(Tables, table => Assert.Equal(3, _store.ReadAll(table).Count()));
-        Assert.False(_store.ReclaimSpace());
+        Assert.All(Tables, table => Assert.Equal(3, Store.ReadAll(table).Count()));
+        Assert.False(Store.ReclaimSpace());
     }
 
     [Theory]
@@ -149,25 +177,18 @@ public abstract class HistoryStoreTests : IDisposable
         Assert.Throws<HistoryReadException>(() =>
         {
             Restart();
-            _store.Find(HistoryTable.PermanentKeys, key);
+            Store.Find(HistoryTable.PermanentKeys, key);
         });
     }
 
     public void Dispose()
     {
-        _store.Dispose();
+        Store.Dispose();
         _folder.Dispose();
         GC.SuppressFinalize(this);
     }
 
-    private void Add(HistoryTable table, HistoryKey key, long stamp, int valueBytes)
-    {
-        var item = new HistoryItem(key, stamp, Enumerable.Repeat((byte)stamp, valueBytes).ToArray());
-        _model.Add(table, item);
-        _tail.Add(table, item);
-    }
-
-    private void AddItems(long stamp, int count)
+    protected void AddItems(long stamp, int count)
     {
         for (var offset = 0; offset < count; offset++)
         {
@@ -176,7 +197,7 @@ public abstract class HistoryStoreTests : IDisposable
         }
     }
 
-    private void DeleteBefore(long stamp) =>
+    protected void DeleteBefore(long stamp) =>
         _retention = new HistoryRetention
         {
             WatermarksByScope = new Dictionary<ulong, long> { [1] = stamp },
@@ -184,32 +205,39 @@ public abstract class HistoryStoreTests : IDisposable
             ClusterTimeMs = stamp,
         };
 
-    private HistoryUpdate Freeze()
-    {
-        var update = new HistoryUpdate(_store, [new FrozenTail(_tail)], _retention, Counts);
-        _tail = new MemoryHistory();
-        return update;
-    }
-
-    private void Save() =>
+    protected void Save() =>
         _snapshots.Save(
             index: 1,
             term: 1,
             writer => writer.Write([1]),
-            () => _store.Save(Freeze(), _snapshots, CancellationToken.None)
+            () => Store.Save(Freeze(), _snapshots, CancellationToken.None)
         );
+
+    private void Add(HistoryTable table, HistoryKey key, long stamp, int valueBytes)
+    {
+        var item = new HistoryItem(key, stamp, Enumerable.Repeat((byte)stamp, valueBytes).ToArray());
+        _model.Add(table, item);
+        _tail.Add(table, item);
+    }
+
+    private HistoryUpdate Freeze()
+    {
+        var update = new HistoryUpdate(Store, [new FrozenTail(_tail)], _retention, Counts);
+        _tail = new MemoryHistory();
+        return update;
+    }
 
     private void Restart()
     {
-        _store.Dispose();
-        _store = DataDirectories.OpenHistoryStore(_snapshots, _snapshots.Latest!.HistoryFiles);
-        _store.SetRetention(_retention, Counts);
+        Store.Dispose();
+        Store = DataDirectories.OpenHistoryStore(_snapshots, _snapshots.Latest!.HistoryFiles);
+        Store.SetRetention(_retention, Counts);
     }
 
     private int Count(HistoryTable table) => DescribeRetained(table, _model.ReadAll(table)).Count;
 
     private void AssertMatches(HistoryTable table, Func<IHistoryReader, IEnumerable<HistoryItem>> read) =>
-        Assert.Equal(DescribeRetained(table, read(_model)), DescribeRetained(table, read(_store)));
+        Assert.Equal(DescribeRetained(table, read(_model)), DescribeRetained(table, read(Store)));
 
     private List<string> DescribeRetained(HistoryTable table, IEnumerable<HistoryItem> items) =>
         [

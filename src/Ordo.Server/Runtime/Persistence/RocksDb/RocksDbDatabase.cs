@@ -20,6 +20,7 @@ internal sealed class RocksDbDatabase : IDisposable
     private readonly nint[] _options = new nint[FamilyNames.Length];
     private readonly nint[] _families = new nint[FamilyNames.Length];
     private nint _handle;
+    private long _ingestCount;
     private Thread? _compaction;
 
     /// <summary>Opens a linked copy of saved files. It is read-only if the disk is full.</summary>
@@ -132,8 +133,9 @@ internal sealed class RocksDbDatabase : IDisposable
             return;
         }
 
+        // Ingesting links the file. If its deletion were delayed, reusing the name would overwrite a table.
+        var path = Path.Combine(_directory.FullPath, $"tail-{++_ingestCount}");
         nint error = 0;
-        var path = Path.Combine(_directory.FullPath, "tail");
         var writer = RocksDbApi.CreateWriter(_shared.File, _options[(int)table]);
         try
         {

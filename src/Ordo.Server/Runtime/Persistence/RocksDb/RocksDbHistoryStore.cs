@@ -52,6 +52,8 @@ internal sealed class RocksDbHistoryStore : IHistoryStore
         _savedFilesHold = snapshots.Hold(files);
     }
 
+    internal bool IsRewriting => _database is { IsCompacting: true };
+
     public HistoryItem? Find(HistoryTable table, HistoryKey key) =>
         Read((Table: table, Key: key), static (database, wanted) => database?.Find(wanted.Table, wanted.Key));
 
