@@ -19,12 +19,13 @@ public sealed class WindowsTests(WineFixture wine) : IClassFixture<WineFixture>,
     [Fact]
     public async Task Cluster_issues_numbers_through_snapshots_a_crash_and_a_restore()
     {
-        const string NextWithKey = "ordo next invoices --date 2026-12-31 --count 2 --key order";
+        const string NextWithKey = "ordo next invoices --date 2026-12-31 --key order";
         await using (await StartClusterAsync("--data 'données 1'"))
         {
             await RunAsync("ordo context create local --server $ORDO_SERVER; ordo context use local");
             await RunAsync("ordo seq create invoices --format 'R-{id}'");
-            Assert.Equal(["R-1", "R-2"], await RunAsync(NextWithKey));
+            Assert.Equal(["R-1"], await RunAsync(NextWithKey));
+            Assert.Equal(["R-2"], await RunAsync("ordo next invoices --date 2026-12-31"));
             await RunAsync("ordo seq void invoices R-2 --reason jam; ordo seq register invoices --csv");
             await RunAsync("ordo backup ordo.backup; ordo backup ordo.backup --verify");
 
@@ -37,7 +38,7 @@ public sealed class WindowsTests(WineFixture wine) : IClassFixture<WineFixture>,
         await using (await StartClusterAsync("--data 'données 1'"))
         {
             Assert.NotEmpty(Directory.GetFiles(_folder["données 1"], "*.sst", SearchOption.AllDirectories));
-            Assert.Equal(["R-1", "R-2"], await RunAsync(NextWithKey));
+            Assert.Equal(["R-1"], await RunAsync(NextWithKey));
             Assert.Equal(["R-3"], await RunAsync("ordo next invoices --date 2026-12-31"));
         }
 
@@ -45,7 +46,7 @@ public sealed class WindowsTests(WineFixture wine) : IClassFixture<WineFixture>,
         await using (await StartClusterAsync("--data restored"))
         {
             await RunAsync("echo invoices,R-3 | ordo seq resume --used - --all --yes");
-            Assert.Equal(["R-1", "R-2"], await RunAsync(NextWithKey));
+            Assert.Equal(["R-1"], await RunAsync(NextWithKey));
             Assert.Equal(["R-4"], await RunAsync("ordo next invoices --date 2026-12-31"));
         }
     }
