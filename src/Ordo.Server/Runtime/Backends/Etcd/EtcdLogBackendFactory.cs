@@ -16,8 +16,8 @@ internal sealed class EtcdLogBackendFactory : ILogBackendFactory
     public string? LeaderTransferRejection => "A cluster on etcd has no leader, so there is no leadership to transfer.";
 
     public string DescribeBarrierTimeout(TimeSpan timeout) =>
-        $"etcd did not answer this member within {timeout.TotalMilliseconds} ms, so the member cannot serve "
-        + "requests. Check that a quorum of the etcd servers is running.";
+        $"This member did not catch up with etcd within {timeout.TotalMilliseconds} ms, so it cannot serve requests. "
+        + "If no other member is ready either, check that a quorum of the etcd servers is running.";
 
     public ILogBackend Create(LogBackendSetup setup) => new EtcdLogBackend(setup);
 }
