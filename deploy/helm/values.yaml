@@ -27,11 +27,11 @@ admin:
 checkSecrets: true
 
 storage:
-  # A quarter of this size becomes the disk budget for registers and idempotency keys.
+  # A quarter of this size becomes the disk budget for registers, messages and idempotency keys.
   size: 10Gi
   className: ""
 
-# The memory budget for data follows from the memory limit.
+# The memory budget follows from the memory limit.
 resources:
   requests: { cpu: 500m, memory: 2Gi }
   limits: { memory: 2Gi }

@@ -1,6 +1,6 @@
 namespace Ordo.StateMachine;
 
-/// <summary>A kind of data in the state. All kinds use memory. Keys and registers also use the disk budget.</summary>
+/// <summary>A kind of data in the state. All use memory. Keys, registers and messages mainly use the disk.</summary>
 /// <remarks>Encoded command results contain the numeric values of this enum. Add new resources at the end.</remarks>
 public enum QuotaResource
 {

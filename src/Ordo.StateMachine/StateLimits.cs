@@ -63,10 +63,12 @@ public sealed record StateLimits
     public int MaxLockClaims { get; init; } = 50_000;
 
     /// <summary>
-    /// The maximum number of expired messages that are trimmed before each command. The limit keeps the cleanup from
-    /// delaying the command for long.
+    /// The maximum number of topics whose expired messages are trimmed before each command. Each one needs a few reads.
     /// </summary>
-    public int MaxMessagesExpiredPerCommand { get; init; } = 64;
+    public int MaxTopicsExpiredPerCommand { get; init; } = 2;
+
+    /// <summary>The smallest size at which a topic starts a new segment. See <see cref="MessageLog"/>.</summary>
+    public int MinSegmentBytes { get; init; } = 64 * 1024;
 
     /// <summary>
     /// The maximum number of buckets of expired idempotency keys that are removed before each command. A command adds

@@ -60,6 +60,8 @@ public sealed class BackupTests(SharedMember shared)
         Assert.Equal(8, (await restored.NextIdsAsync("new")).FirstIssuedId);
         Assert.Equal(102, (await restored.NextIdsAsync("tickets")).FirstIssuedId);
         Assert.Equal(["1"], (await RunOnRestoredAsync("next", "newer")).AssertSuccess());
+
+        // A backup has its messages only in the files of RocksDB.
         Assert.Equal(["1\thello"], (await RunOnRestoredAsync("topic", "read", "news")).AssertSuccess());
 
         Task<ProcessResult> RunOnRestoredAsync(params string[] arguments) =>

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Http.Json;
 using Ordo.Client;
 
 namespace Ordo.EndToEnd.Tests;
@@ -22,7 +23,8 @@ public sealed class MemoryLimitTests
         );
         using var api = new MemberHttpClient(1, $"127.0.0.1:{port}");
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
-        var message = new byte[900_000];
+        var node = new { data = new string('x', 900_000) };
+        var nodeCount = 0;
 
         await using (StartMember())
         {
@@ -30,12 +32,10 @@ public sealed class MemoryLimitTests
                 await TestChildProcess.RunOrdoAsync(folder.Path, "cluster", "init", "--server", api.ApiAddress)
             ).AssertSuccess();
 
-            // The member must start rejecting messages before 400 have been published. The size of 400 messages is
-            // close to the heap limit.
-            var attempts = 0;
+            // The size of 400 nodes is close to the heap limit.
             while (!await IsRejectedAsFullAsync())
             {
-                Assert.True(++attempts < 400, "The quota was never reached.");
+                Assert.True(++nodeCount < 400, "The quota was never reached.");
             }
         }
 
@@ -45,11 +45,9 @@ public sealed class MemoryLimitTests
                 restarted.ExitCodeTask.IsCompleted || await api.IsReadyAsync()
             );
             Assert.True(await IsRejectedAsFullAsync(), "The restarted member must still enforce the quota.");
-            Assert.InRange(
-                (await api.SendAsync(HttpMethod.Get, "v1/topics/t")).BodyJson.GetProperty("lastOffset").GetInt64(),
-                66,
-                68
-            );
+            Assert.InRange(nodeCount, 66, 68);
+            var newest = await api.SendAsync(HttpMethod.Get, $"v1/nodes/{nodeCount - 1}");
+            Assert.Equal(HttpStatusCode.OK, newest.StatusCode);
         }
 
         TestChildProcess StartMember()
@@ -65,8 +63,7 @@ public sealed class MemoryLimitTests
 
         async Task<bool> IsRejectedAsFullAsync()
         {
-            using var body = new ByteArrayContent(message);
-            using var response = await http.PostAsync("/v1/topics/t/messages", body, cancellation);
+            using var response = await http.PutAsJsonAsync($"/v1/nodes/{nodeCount}", node, cancellation);
             return response.StatusCode == HttpStatusCode.Conflict
                 && (await response.Content.ReadAsStringAsync(cancellation)).Contains(
                     "quota-exceeded",

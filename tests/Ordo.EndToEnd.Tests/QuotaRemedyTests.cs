@@ -17,6 +17,8 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
     /// <summary>A heap of this size has a budget of 8 MiB.</summary>
     private const long SmallHeapBytes = 128L << 20;
 
+    private static readonly string NodeData = new('x', 100_000);
+
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
     private OrdoServeCluster _cluster = null!;
 
@@ -29,7 +31,7 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("topic update events --max-bytes 1000000")]
+    [InlineData("topic update events --max-bytes 300000")]
     [InlineData("topic delete events --yes")]
     public async Task Messages_can_be_freed(string command)
     {
@@ -64,10 +66,11 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
     [Theory]
     [InlineData("seq")]
     [InlineData("topic")]
-    public async Task Keys_that_fill_the_disk_budget_block_nothing_else_and_can_be_expired(string kind)
+    public async Task Keys_that_fill_the_disk_budget_block_no_document_number_and_can_be_expired(string kind)
     {
         const string nextInvoice = "next invoices --date 2026-05-01 --key order-1";
         await RunAsync("seq create invoices --format R-{id}");
+        await RunAsync("topic create filler --max-messages 1");
         await using var client = new OrdoClient(
             new OrdoClientOptions
             {
@@ -86,8 +89,10 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
             (await RunAsync("cluster quotas")).Contains(advice, StringComparison.Ordinal)
         );
 
+        // A key without a message may still fit.
+        await FillAsync(attempt => PostAsync($"sequences/rest/next?idempotencyKey={attempt}"));
         Assert.Equal("1", await RunAsync("next tickets"));
-        Assert.Equal("1", await RunAsync("topic publish events hello"));
+        await AssertAcceptedAsync(CreateNodeAsync);
         Assert.Equal("R-1", await RunAsync(nextInvoice));
         (await TryRunAsync($"{kind} expire-keys filler")).AssertFailedWithOneErrorLine(2, "--yes");
         Assert.Equal(ExitCodes.Rejected, (await TryRunAsync("seq expire-keys invoices --yes")).ExitCode);
@@ -116,13 +121,14 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
     [Fact]
     public async Task A_rejection_names_the_largest_kind_of_data_instead_of_the_requested_one()
     {
-        var node = JsonSerializer.Serialize(new { data = new string('x', 200_000) });
-        await FillAsync(attempt => SendAsync(HttpMethod.Put, $"nodes/node-{attempt}", node));
-        Assert.Contains("'ordo node delete PATH'", await FillAsync(PublishAsync), StringComparison.Ordinal);
+        await FillAsync(CreateNodeAsync);
+        Assert.Contains("'ordo node delete PATH'", await FillAsync(CreateTopicAsync), StringComparison.Ordinal);
 
         await RunAsync("node delete /node-0");
 
-        await AssertAcceptedAsync(PublishAsync);
+        await AssertAcceptedAsync(CreateTopicAsync);
+
+        Task<MemberHttpResponse> CreateTopicAsync(int attempt) => SendAsync(HttpMethod.Put, $"topics/t{attempt}", "{}");
     }
 
     [Fact]
@@ -149,7 +155,7 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
     public async Task An_admin_is_warned_and_can_raise_a_limit_without_repeating_the_permissions()
     {
         await RunAsync("user update admin --quota-percent 10");
-        Assert.Contains("This user's quota", await FillAsync(PublishAsync), StringComparison.Ordinal);
+        Assert.Contains("This user's quota", await FillAsync(CreateNodeAsync), StringComparison.Ordinal);
         const string warning = "warning: The quota 'low-priority-memory' of user 'admin' is";
         await Eventually.TrueAsync("the health check warns", async () =>
             (await RunAsync("cluster health")).Contains(warning, StringComparison.Ordinal)
@@ -158,7 +164,7 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
 
         Assert.Matches(@"\nadmin .* yes +100%$", await RunAsync("user update admin --quota-percent 100"));
 
-        await AssertAcceptedAsync(PublishAsync);
+        await AssertAcceptedAsync(CreateNodeAsync);
         (await TryRunAsync("user update nobody --quota-percent 5")).AssertFailedWithOneErrorLine(
             ExitCodes.Rejected,
             "no user 'nobody'"
@@ -168,14 +174,14 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
     [Fact]
     public async Task More_memory_raises_the_budget()
     {
-        Assert.Contains("the cluster's quota", await FillAsync(PublishAsync), StringComparison.Ordinal);
+        Assert.Contains("the cluster's quota", await FillAsync(CreateNodeAsync), StringComparison.Ordinal);
 
         await _cluster.KillMemberAsync(1);
         _cluster.SetConfigSection("quotas", new JsonObject { ["memoryBytes"] = 2 * SmallHeapBytes });
         _cluster.StartMember(1);
         await _cluster.WaitUntilReadyAsync(1);
 
-        await Eventually.TrueAsync("a message is accepted", async () => IsAccepted(await PublishAsync(0)));
+        await Eventually.TrueAsync("a node is accepted", async () => IsAccepted(await CreateNodeAsync(MaxRequests)));
     }
 
     private static bool IsAccepted(MemberHttpResponse response) =>
@@ -215,6 +221,9 @@ public sealed class QuotaRemedyTests : IAsyncLifetime
         _http.BaseAddress = new Uri($"http://{_cluster.GetMemberClient(1).ApiAddress}/v1/");
         _http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", AdminToken);
     }
+
+    private Task<MemberHttpResponse> CreateNodeAsync(int attempt) =>
+        SendAsync(HttpMethod.Put, $"nodes/node-{attempt}", JsonSerializer.Serialize(new { data = NodeData }));
 
     private Task<MemberHttpResponse> PublishAsync(int attempt) =>
         PostAsync("topics/events/messages", $"{attempt}".PadRight(100_000));

@@ -83,12 +83,21 @@ public sealed class TopicCommandTests(SharedMember shared)
             "news",
             "--max-age",
             "7d",
+            "--key-retention",
+            "36h",
             "--max-messages",
             "1"
         );
         Assert.Equal(
-            ["max messages: 1", "max bytes: none", "max age: 7d", "require checkpoint: no", "consumers: 0"],
-            output.TakeLast(5)
+            [
+                "max messages: 1",
+                "max bytes: none",
+                "max age: 7d",
+                "require checkpoint: no",
+                "key retention: 36h",
+                "consumers: 0",
+            ],
+            output.TakeLast(6)
         );
         (await cluster.RunOrdoAsync("topic", "read", "news", "--offset", "1")).AssertFailedWithOneErrorLine(
             ExitCodes.Rejected,

@@ -11,11 +11,8 @@ internal sealed record MutationTarget(string Name, string Project, string[] Slow
             "state-machine",
             "Ordo.StateMachine",
             [
-                "A_command_above_the_limit_evicts_only",
                 "A_state_from_a_snapshot_has_the_same_results",
-                "Commands_within_the_limit_notify_every_watcher",
                 "Distinct_numbers_never_format_to_the_same_text",
-                "Every_key_of_a_sharded_index",
                 "Every_number_is_issued_once_and_accounted_for",
                 "Incremental_hash_equals_the_recomputed_hash",
                 "No_text_repeats_across_series",

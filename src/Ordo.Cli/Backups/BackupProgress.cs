@@ -6,7 +6,7 @@ namespace Ordo.Cli.Backups;
 /// <summary>Shows the progress of a backup or restore. Each report throws if the command has been canceled.</summary>
 internal sealed class BackupProgress(string activity, CancellationToken stop) : IProgress<long>, IDisposable
 {
-    private const int ItemsPerUpdate = 100_000;
+    private const int MaxItemsPerUpdate = 100_000;
 
     private readonly ProgressLine _line = new();
     private long _shownMegabytes;
@@ -26,13 +26,14 @@ internal sealed class BackupProgress(string activity, CancellationToken stop) : 
     /// <summary>Runs <see cref="OrdoState.VerifyHistory"/>, and shows its progress.</summary>
     public void VerifyHistory(OrdoState state)
     {
-        var total = state.HistoryCounts.Records + state.HistoryCounts.PermanentKeys;
+        var total = state.HistoryCounts.Records + state.HistoryCounts.PermanentKeys + state.HistoryCounts.Messages;
+        var itemsPerUpdate = Math.Clamp(total / 100, 1, MaxItemsPerUpdate);
         state.VerifyHistory(count =>
         {
             stop.ThrowIfCancellationRequested();
-            if (count % ItemsPerUpdate == 0)
+            if (count % itemsPerUpdate == 0)
             {
-                _line.Show($"checking: {count:N0} of {total:N0} records and keys");
+                _line.Show($"checking: {count:N0} of {total:N0} records, keys and messages");
             }
         });
     }

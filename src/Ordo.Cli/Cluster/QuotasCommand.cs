@@ -27,7 +27,7 @@ internal static class QuotasCommand
         var command = new CliCommand(
             "quotas",
             "Shows how full the memory and disk budgets are, which kinds of data fill them, and which users own that "
-                + "data. Keys and registers are on disk, and the other kinds are in memory.",
+                + "data. Keys, registers and messages are on disk, and the rest is in memory.",
             "ordo cluster quotas"
         )
         {

@@ -19,6 +19,8 @@ internal static class CommonOptions
             CustomParser = CliOptions.CreateValidatingParser(text => text is "" ? $"{name} is empty" : null),
         };
 
+    public static DurationOption KeyRetention(string description) => new("--key-retention", description, "1s", "30d");
+
     public static Option<DateOnly?> Date(string name, string description) =>
         new(name)
         {

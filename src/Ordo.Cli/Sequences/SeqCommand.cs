@@ -38,9 +38,6 @@ internal static class SeqCommand
             SeqCheckCommand.Create(),
         };
 
-    public static DurationOption CreateKeyRetentionOption(string description) =>
-        new("--key-retention", description, "1s", "30d");
-
     private static CliCommand CreateListCommand()
     {
         var prefix = CommonOptions.Prefix();
@@ -107,7 +104,7 @@ internal static class SeqCommand
     private static CliCommand CreateUpdateCommand()
     {
         var name = CreateNameArgument();
-        var retention = CreateKeyRetentionOption(
+        var retention = CommonOptions.KeyRetention(
             "How long new idempotency keys are kept. Existing keys keep their retention. The key of a document "
                 + "number lasts until its period is trimmed."
         );

@@ -30,7 +30,7 @@ internal static class SeqCreateCommand
             1,
             SequenceRules.MaxStep
         );
-        var retention = SeqCommand.CreateKeyRetentionOption(
+        var retention = CommonOptions.KeyRetention(
             "How long this sequence keeps idempotency keys. The key of a document number lasts until its period is "
                 + "trimmed, which is possible only after this time. Default: 7d."
         );

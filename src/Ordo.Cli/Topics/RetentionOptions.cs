@@ -5,7 +5,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Cli.Topics;
 
-/// <summary>The options for a topic's retention.</summary>
+/// <summary>The options for a topic's retention and key retention.</summary>
 internal sealed class RetentionOptions
 {
     public Option<long?> MaxMessages { get; } =
@@ -19,7 +19,7 @@ internal sealed class RetentionOptions
     public Option<long?> MaxBytes { get; } =
         CliOptions.IntegerOption(
             "--max-bytes",
-            "The maximum total size of the topic's messages, in bytes. The oldest are trimmed first.",
+            "The maximum total size of the topic's messages, in bytes. A larger topic is trimmed to 99% of it.",
             1,
             long.MaxValue
         );
@@ -34,7 +34,10 @@ internal sealed class RetentionOptions
                 + "state). This option is required for a topic that stores replicated state (AddOrdoReplica).",
         };
 
-    public Option[] All => [MaxMessages, MaxBytes, MaxAge, RequireCheckpoint];
+    public DurationOption KeyRetention { get; } =
+        CommonOptions.KeyRetention("How long new idempotency keys are kept. The default for a new topic is 7d.");
+
+    public Option[] All => [MaxMessages, MaxBytes, MaxAge, RequireCheckpoint, KeyRetention];
 
     public TopicRetention Parse(ParseResult parsed) =>
         new()

@@ -77,7 +77,7 @@ internal static class TopicCommand
         var retention = new RetentionOptions();
         var command = new CliCommand(
             "create",
-            "Creates a topic. If the topic already exists with the same retention, the command "
+            "Creates a topic. If the topic already exists with the same settings, the command "
                 + "succeeds and changes nothing.",
             "ordo topic create events --max-age 7d",
             "ordo topic create events --max-messages 100000 --max-bytes 10000000"
@@ -89,9 +89,12 @@ internal static class TopicCommand
         command.SetAction(async parsed =>
         {
             using var client = await parsed.ConnectAsync();
-            var topic = await client
-                .GetTopic(parsed.GetRequiredValue(name))
-                .CreateAsync(new TopicOptions { Retention = retention.Parse(parsed) });
+            var options = new TopicOptions
+            {
+                Retention = retention.Parse(parsed),
+                KeyRetention = parsed.GetValue(retention.KeyRetention),
+            };
+            var topic = await client.GetTopic(parsed.GetRequiredValue(name)).CreateAsync(options);
             var summary = $"{(topic.AlreadyExisted is true ? "exists" : "created")} {topic.Name}";
             parsed.PrintResult(summary, topic.ToProto());
         });
@@ -112,8 +115,8 @@ internal static class TopicCommand
         clear.AcceptOnlyFromAmong([.. limits.Keys]);
         var command = new CliCommand(
             "update",
-            "Changes the retention of a topic. Limits that you omit stay the same. If you lower a "
-                + "limit, the oldest messages may be trimmed immediately.",
+            "Changes the retention or the key retention of a topic. Settings that you omit stay the same. "
+                + "If you lower a limit, the oldest messages may be trimmed immediately.",
             "ordo topic update events --max-age 2h",
             "ordo topic update events --clear max-messages"
         )
@@ -129,6 +132,7 @@ internal static class TopicCommand
             var update = new TopicUpdate
             {
                 Retention = retention.Parse(parsed),
+                KeyRetention = parsed.GetValue(retention.KeyRetention),
                 Clear = [.. (parsed.GetValue(clear) ?? []).Select(limit => limits[limit])],
             };
             var topic = await client.GetTopic(parsed.GetRequiredValue(name)).UpdateAsync(update);
@@ -266,6 +270,7 @@ internal static class TopicCommand
             max bytes: {FormatOptional(topic.Retention.MaxBytes)}
             max age: {(topic.Retention.MaxAge is { } age ? SettingText.FormatDuration(age) : "none")}
             require checkpoint: {(topic.Retention.RequireCheckpoint is true ? "yes" : "no")}
+            key retention: {SettingText.FormatDuration(topic.KeyRetention)}
             consumers: {topic.ConsumerCount}
             """;
 

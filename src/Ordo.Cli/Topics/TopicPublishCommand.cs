@@ -24,7 +24,8 @@ internal static class TopicPublishCommand
             Arity = ArgumentArity.ZeroOrOne,
         };
         var key = CommonOptions.IdempotencyKey(
-            "An idempotency key. Repeating the command with the same key within 7 days publishes nothing new. "
+            "An idempotency key. Repeating the command with the same key publishes nothing new during the "
+                + "topic's key retention, which is 7 days by default. "
                 + "When the messages come from standard input, each line is sent in a separate request with its own "
                 + "key: KEY-1, KEY-2 and so on."
         );

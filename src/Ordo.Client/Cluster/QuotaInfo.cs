@@ -18,7 +18,7 @@ public sealed record QuotaInfo
     /// <summary>How many items the quota allows, or null if it does not limit their number.</summary>
     public long? MaxCount { get; init; }
 
-    /// <summary>The disk space in use for the disk quotas, keys and registers, and otherwise the memory.</summary>
+    /// <summary>The disk space for the disk quotas, keys, registers and messages, and else the memory.</summary>
     public long Bytes { get; init; }
 
     /// <summary>The maximum number of bytes, or null if the resource has no such limit of its own.</summary>
@@ -82,11 +82,11 @@ public enum QuotaKind
     /// <summary>The nodes of the tree.</summary>
     Tree = 15,
 
-    /// <summary>The history on disk, which consists of registers and idempotency keys.</summary>
+    /// <summary>The history on disk, which consists of registers, idempotency keys, messages and checkpoints.</summary>
     Disk = 16,
 
     /// <summary>
-    /// The same usage, with the lower limit at which the keys of plain sequences and topics are rejected.
+    /// The same usage, with the lower limit at which messages and expiring keys are rejected.
     /// </summary>
     LowPriorityDisk = 17,
 }

@@ -25,21 +25,20 @@ internal sealed record SequenceDeclaration(string Name, SequenceOptions Options)
         client.GetSequence(Name).CreateAsync(Options, cancellationToken);
 }
 
-internal sealed record TopicDeclaration(string Name, TopicRetention? Retention) : Declaration(TopicKind, Name)
+internal sealed record TopicDeclaration(string Name, TopicOptions Options) : Declaration(TopicKind, Name)
 {
     public override async Task ApplyAsync(IOrdoClient client, CancellationToken cancellationToken)
     {
         try
         {
-            await client
-                .GetTopic(Name)
-                .CreateAsync(new TopicOptions { Retention = Retention }, cancellationToken)
-                .ConfigureAwait(false);
+            await client.GetTopic(Name).CreateAsync(Options, cancellationToken).ConfigureAwait(false);
         }
         catch (OrdoRejectedException rejection)
-            when (Retention is null && rejection.ErrorCode == OrdoErrorCode.ConfigurationMismatch)
+            when (Options is { Retention: null, KeyRetention: null }
+                && rejection.ErrorCode == OrdoErrorCode.ConfigurationMismatch
+            )
         {
-            // The topic exists, and the application leaves its retention to the operator.
+            // The topic exists, and the application leaves its settings to the operator.
         }
     }
 }

@@ -54,18 +54,22 @@ public static class OrdoDeclarationServiceCollectionExtensions
     /// <param name="services">The application's services.</param>
     /// <param name="name">The name of the topic. Do not declare the topic of a replica, which creates its own.</param>
     /// <param name="options">
-    /// The settings. Without a retention, a new topic keeps all messages, and an existing one keeps its retention.
+    /// The settings. Without any, a new topic keeps all messages, and an existing one keeps its settings.
     /// </param>
     /// <param name="serviceKey">The key of the <see cref="IOrdoClient"/>, or null for the default client.</param>
     /// <returns>The same services, for chaining.</returns>
-    /// <exception cref="ArgumentException">The name is invalid.</exception>
+    /// <exception cref="ArgumentException">An argument is outside its limits.</exception>
     /// <exception cref="InvalidOperationException">The topic is already declared differently.</exception>
     public static IServiceCollection AddOrdoTopic(
         this IServiceCollection services,
         string name,
         TopicOptions? options = null,
         string? serviceKey = null
-    ) => Add(services, new TopicDeclaration(name, options?.Retention), serviceKey);
+    )
+    {
+        ClientLimits.CheckKeyRetention(options?.KeyRetention);
+        return Add(services, new TopicDeclaration(name, options ?? new TopicOptions()), serviceKey);
+    }
 
     private static IServiceCollection Add(IServiceCollection services, Declaration declaration, string? serviceKey)
     {

@@ -54,8 +54,9 @@ public interface IReplica<out TState> : IAsyncDisposable
     /// <typeparam name="TResult">The result type of the state.</typeparam>
     /// <param name="command">The command, which is sent as JSON.</param>
     /// <param name="idempotencyKey">
-    /// An idempotency key of 1 to 200 visible ASCII characters, or null. For 7 days, any process can retry the command
-    /// with this key, and the command is still applied only once. A retry returns a copy of the original result.
+    /// An idempotency key of 1 to 200 visible ASCII characters, or null. During the topic's key retention, 7 days by
+    /// default, any process can retry the command with this key, and the command is still applied only once. A retry
+    /// returns a copy of the original result.
     /// </param>
     /// <param name="fence">
     /// The lock that must be held when the cluster accepts the command, or null. If it has been lost, the call fails

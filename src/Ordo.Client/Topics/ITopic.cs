@@ -36,8 +36,8 @@ public interface ITopic
     /// <summary>Publishes one message.</summary>
     /// <param name="message">The message, with its content type and headers.</param>
     /// <param name="idempotencyKey">
-    /// A key of 1 to 200 visible ASCII characters, or null. For 7 days, a retry with the same key returns the same
-    /// offset in any process.
+    /// A key of 1 to 200 visible ASCII characters, or null. During the topic's key retention, 7 days by default, a
+    /// retry with the same key returns the same offset in any process.
     /// </param>
     /// <param name="expectedOffset">
     /// The offset that the message must get, at least 1, or null for any offset. If the message would get a different
@@ -60,8 +60,8 @@ public interface ITopic
     /// 1 to 1,000 messages with at most 1,010,000 bytes in total, including content types and headers.
     /// </param>
     /// <param name="idempotencyKey">
-    /// A key of 1 to 200 visible ASCII characters, or null. For 7 days, a retry with the same key returns the same
-    /// offsets in any process.
+    /// A key of 1 to 200 visible ASCII characters, or null. During the topic's key retention, 7 days by default, a
+    /// retry with the same key returns the same offsets in any process.
     /// </param>
     /// <param name="expectedOffset">
     /// The offset that the first message must get, at least 1, or null for any offset. If that message would get a
@@ -140,24 +140,26 @@ public interface ITopic
         CancellationToken cancellationToken = default
     );
 
-    /// <summary>Changes some retention limits and keeps the others. Messages may be trimmed at once.</summary>
-    /// <remarks>The update is atomic, so concurrent updates of different limits all take effect.</remarks>
-    /// <param name="update">The limits to change.</param>
-    /// <param name="cancellationToken">Ends the wait. The limits may still be changed.</param>
+    /// <summary>Changes some settings and keeps the others. Messages may be trimmed at once.</summary>
+    /// <remarks>The update is atomic, so concurrent updates of different settings all take effect.</remarks>
+    /// <param name="update">The settings to change.</param>
+    /// <param name="cancellationToken">Ends the wait. The settings may still be changed.</param>
     /// <returns>The topic after the change.</returns>
+    /// <exception cref="ArgumentException">The key retention is outside its limits.</exception>
     /// <exception cref="OrdoRejectedException">The topic does not exist, or a limit is invalid.</exception>
-    /// <exception cref="OrdoUnavailableException">The limits were not changed.</exception>
-    /// <exception cref="OrdoOutcomeUnknownException">The limits may have been changed. A retry is safe.</exception>
+    /// <exception cref="OrdoUnavailableException">The settings were not changed.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">The settings may have been changed. A retry is safe.</exception>
     Task<TopicInfo> UpdateAsync(TopicUpdate update, CancellationToken cancellationToken = default);
 
     /// <summary>
-    /// Creates the topic. The call also succeeds if the topic already exists with the same retention.
+    /// Creates the topic. The call also succeeds if the topic already exists with the same settings.
     /// </summary>
     /// <param name="options">The settings, or null to keep all messages.</param>
     /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
     /// <returns>The topic.</returns>
+    /// <exception cref="ArgumentException">The key retention is outside its limits.</exception>
     /// <exception cref="OrdoRejectedException">
-    /// The topic exists with another retention, or a quota is exhausted.
+    /// The topic exists with other settings, or a quota is exhausted.
     /// </exception>
     /// <exception cref="OrdoUnavailableException">The timeout expired, and nothing happened.</exception>
     /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect. A retry is safe.</exception>

@@ -141,6 +141,7 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
         CancellationToken cancellationToken = default
     )
     {
+        ClientLimits.CheckKeyRetention(options?.KeyRetention);
         var reply = await client
             .WriteInvoker.InvokeAsync(
                 static (member, request, call) => member.Topics.CreateTopicAsync(request, call),
@@ -149,6 +150,7 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
                     Name = name,
                     Fence = Fence,
                     Retention = options?.Retention?.ToProto(),
+                    KeyRetention = options?.KeyRetention?.ToProto(),
                 },
                 static (request, session) => request.Session = session,
                 cancellationToken
@@ -175,6 +177,7 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
     public async Task<TopicInfo> UpdateAsync(TopicUpdate update, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(update);
+        ClientLimits.CheckKeyRetention(update.KeyRetention);
         var reply = await client
             .WriteInvoker.InvokeAsync(
                 static (member, request, call) => member.Topics.UpdateTopicAsync(request, call),
@@ -183,6 +186,7 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
                     Name = name,
                     Fence = Fence,
                     Retention = update.Retention?.ToProto(),
+                    KeyRetention = update.KeyRetention?.ToProto(),
                     Clear = { update.Clear.Select(limit => (Protocol.V1.RetentionLimit)limit) },
                 },
                 static (request, session) => request.Session = session,

@@ -15,11 +15,15 @@ public sealed record TopicInfo
     /// <summary>The offset of the last published message, or 0.</summary>
     public long LastOffset { get; init; }
 
-    /// <summary>How much of the cluster's memory budget the topic uses.</summary>
+    /// <summary>The size of the messages and checkpoints.</summary>
+    /// <remarks>A message counts with its data, content type, headers and 48 more bytes.</remarks>
     public long Bytes { get; init; }
 
     /// <summary>When its messages are trimmed.</summary>
     public required TopicRetention Retention { get; init; }
+
+    /// <summary>How long new idempotency keys are kept.</summary>
+    public TimeSpan KeyRetention { get; init; }
 
     /// <summary>The offset of the newest checkpoint, or null.</summary>
     public long? CheckpointOffset { get; init; }

@@ -10,9 +10,11 @@ public sealed record TopicRetention
     public long? MaxMessages { get; init; }
 
     /// <summary>The maximum total size of the messages in bytes. The newest message is always kept.</summary>
+    /// <remarks>A topic that exceeds this size is trimmed to 99% of it.</remarks>
     public long? MaxBytes { get; init; }
 
     /// <summary>The maximum age of a message, as measured by the cluster's clock.</summary>
+    /// <remarks>A message can stay 1% longer, up to a minute, and another 20 seconds in an idle cluster.</remarks>
     public TimeSpan? MaxAge { get; init; }
 
     /// <summary>

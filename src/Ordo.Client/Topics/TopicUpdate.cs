@@ -8,4 +8,10 @@ public sealed record TopicUpdate
 
     /// <summary>The limits that no longer apply.</summary>
     public IReadOnlyList<RetentionLimit> Clear { get; init; } = [];
+
+    /// <summary>
+    /// How long new idempotency keys are kept, from 1 second to 30 days, or null to keep the value. Existing keys keep
+    /// their retention.
+    /// </summary>
+    public TimeSpan? KeyRetention { get; init; }
 }

@@ -25,9 +25,10 @@ public interface IHistoryStore : IHistoryReader, IDisposable
     bool ReclaimSpace();
 
     /// <summary>Returns whether a table has enough deleted items to be rewritten.</summary>
-    /// <remarks>Keys expire all the time. Other deletions are rare, and the law may require them.</remarks>
-    static bool HasSurplus(HistoryTable table, long storedCount, HistoryCounts retained) =>
-        storedCount > (table == HistoryTable.ExpiringKeys ? retained.ExpiringKeys * 3 / 2 : retained.Get(table));
+    /// <remarks>Keys and messages expire all the time. Other deletions are rare, and the law may require them.</remarks>
+    /// <param name="stored">The size of the table, in the same unit as <paramref name="retained"/>.</param>
+    static bool HasSurplus(HistoryTable table, long stored, long retained) =>
+        stored > (table is HistoryTable.ExpiringKeys or HistoryTable.Messages ? retained * 3 / 2 : retained);
 }
 
 /// <summary>Replaces a store that could not be opened, so that no read reports an item as absent.</summary>
@@ -35,7 +36,8 @@ internal sealed class DamagedHistoryStore(string damage) : IHistoryStore
 {
     public HistoryItem? Find(HistoryTable table, HistoryKey key) => throw new HistoryReadException(damage);
 
-    public IEnumerable<HistoryItem> Scan(HistoryKey start, bool isDescending) => throw new HistoryReadException(damage);
+    public IEnumerable<HistoryItem> Scan(HistoryTable table, HistoryKey start, bool isDescending) =>
+        throw new HistoryReadException(damage);
 
     public IEnumerable<HistoryItem> ReadAll(HistoryTable table) => throw new HistoryReadException(damage);
 

@@ -64,8 +64,8 @@ internal sealed class SimpleHistoryFile : IHistoryReader, IDisposable
     public HistoryItem? Find(HistoryTable table, HistoryKey key) =>
         _index.Find(table, key) is { } entry ? Read(entry) : null;
 
-    public IEnumerable<HistoryItem> Scan(HistoryKey start, bool isDescending) =>
-        _index.Scan(start, isDescending).Select(Read);
+    public IEnumerable<HistoryItem> Scan(HistoryTable table, HistoryKey start, bool isDescending) =>
+        _index.Scan(table, start, isDescending).Select(Read);
 
     public IEnumerable<HistoryItem> ReadAll(HistoryTable table) => _index.ReadAll(table).Select(Read);
 

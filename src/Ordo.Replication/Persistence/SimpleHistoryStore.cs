@@ -26,7 +26,8 @@ public sealed class SimpleHistoryStore : IHistoryStore
 
     public HistoryItem? Find(HistoryTable table, HistoryKey key) => _reader.Find(table, key);
 
-    public IEnumerable<HistoryItem> Scan(HistoryKey start, bool isDescending) => _reader.Scan(start, isDescending);
+    public IEnumerable<HistoryItem> Scan(HistoryTable table, HistoryKey start, bool isDescending) =>
+        _reader.Scan(table, start, isDescending);
 
     public IEnumerable<HistoryItem> ReadAll(HistoryTable table) => _reader.ReadAll(table);
 
@@ -56,7 +57,7 @@ public sealed class SimpleHistoryStore : IHistoryStore
         bool HasSurplus(HistoryTable table)
         {
             var count = _files.Sum(file => file.Count(table)) + added.ReadAll(table).Count();
-            return IHistoryStore.HasSurplus(table, count, update.Counts);
+            return IHistoryStore.HasSurplus(table, count, update.Counts.Get(table));
         }
     }
 

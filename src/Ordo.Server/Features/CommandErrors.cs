@@ -63,7 +63,7 @@ internal static class CommandErrors
             AcquireLockCommand =>
                 $"The lock '{name}' is in use with {difference}. Use the same maximum as its holders.",
             TopicCommand =>
-                $"The topic '{name}' exists with {difference}. Use the existing retention, or update the topic.",
+                $"The topic '{name}' exists with {difference}. Use the existing settings, or update the topic.",
             _ => $"The sequence '{name}' exists with {difference}. Use the existing settings, which "
                 + $"'ordo seq get {name}' lists, or choose another name.",
         };

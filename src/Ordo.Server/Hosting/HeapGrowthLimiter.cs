@@ -4,10 +4,9 @@ namespace Ordo.Server;
 
 /// <summary>Starts a garbage collection whenever the heap has grown by an eighth.</summary>
 /// <remarks>
-/// On its own, .NET lets a heap of long-lived objects grow to several times their size before it collects. A topic
-/// that trims old messages produces exactly such garbage. Without this class, a member in the benchmark
-/// <c>topic-capacity</c> needs two to three times as much memory. Only a standalone member uses it, because the heap of
-/// an embedded member belongs to the application.
+/// On its own, .NET lets a heap of long-lived objects grow to several times their size before it collects. Each saved
+/// tail of the history becomes such garbage. Only a standalone member uses this class, because the heap of an embedded
+/// member belongs to the application.
 /// </remarks>
 internal static class HeapGrowthLimiter
 {

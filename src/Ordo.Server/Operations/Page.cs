@@ -15,10 +15,26 @@ internal static class Page
     /// <param name="limit">A validated limit. Protobuf returns 0 if the field is absent.</param>
     public static int GetSize(uint limit) => limit == 0 ? MaxSize : RequestFields.ToInt32(limit);
 
-    public static Page<T> Take<T>(IEnumerable<T> items, uint limit, Func<T, string> getName)
+    /// <param name="endsEarly">Receives the number of items so far. It must return false for 0.</param>
+    public static Page<T> Take<T>(
+        IEnumerable<T> items,
+        uint limit,
+        Func<T, string> getName,
+        Func<int, bool>? endsEarly = null
+    )
     {
         var size = GetSize(limit);
-        var page = items.Take(size + 1).ToList();
-        return page.Count > size ? new(page[..size], getName(page[size - 1])) : new(page, NextAfter: "");
+        List<T> page = [];
+        foreach (var item in items)
+        {
+            if (page.Count == size || endsEarly?.Invoke(page.Count) == true)
+            {
+                return new(page, getName(page[^1]));
+            }
+
+            page.Add(item);
+        }
+
+        return new(page, NextAfter: "");
     }
 }

@@ -48,7 +48,7 @@ public sealed class OrdoState : IStateView
         Modules = modules;
         _core = new CoreModule(_tracker, modules.MaxFeatureLevel);
         _quotas = new QuotaTable(_tracker, limits);
-        _history = new HistoryModule(_tracker, limits, _core);
+        _history = new HistoryModule(_tracker, limits, _core, _quotas);
         _sessions = new SessionTable(_tracker, limits, _quotas, Registry.Results);
         _access = new AccessTable(_tracker, _sessions);
 
@@ -79,7 +79,7 @@ public sealed class OrdoState : IStateView
     /// <inheritdoc/>
     public long? NextKeyExpiryAtMs => _history.NextExpiryAtMs;
 
-    /// <summary>Where the register entries and idempotency keys are. A <see cref="StateSnapshot"/> omits them.</summary>
+    /// <summary>Where the register entries, keys and messages are. A <see cref="StateSnapshot"/> omits them.</summary>
     public HistoryLayers History => _history.Layers;
 
     /// <summary>The part of the used memory budget that a <see cref="StateSnapshot"/> contains.</summary>
@@ -277,8 +277,8 @@ public sealed class OrdoState : IStateView
     public HistoryUpdate FreezeHistory() => _history.Freeze();
 
     /// <summary>
-    /// Reads all records and permanent keys, and compares them with their counts and hashes in the working state. This
-    /// finds any that are missing or changed, such as the key of a register entry.
+    /// Reads all records, permanent keys and messages, and compares them with their counts and hashes in the working
+    /// state. This finds any that are missing or changed, such as the key of a register entry.
     /// </summary>
     /// <param name="onProgress">Receives the number of items that have been read, after each item.</param>
     /// <exception cref="HistoryReadException">The history is damaged or incomplete.</exception>

@@ -45,7 +45,7 @@ public sealed partial class ModuleIsolationTests
     public void Only_tables_update_the_hash_and_the_usage() =>
         Assert.Equal(
             // These are tables with a memory layout of their own. Register only charges its fixed overhead.
-            ["Checkpoint", "PeriodTable", "Register", "SeriesTable", "TreeDraft"],
+            ["PeriodTable", "Register", "SeriesTable", "TreeDraft"],
             StateMachineTypes
                 .Where(IsFeatureType)
                 .Where(type => ILReferenceScanner.Scan([type]).ReferencedNames.MemberNames.Any(TableBypass().IsMatch))

@@ -67,6 +67,9 @@ public sealed class AgingTests
         // The keys of two resources stay for less than eight days, in at most eleven buckets each.
         const int maxKeyBytes =
             (2 * 11 * BytesPerBucket) + (8 * (MinutesPerDay - NumbersPerDay) * UsageBucket.IndexBytesPerKey);
+
+        // The events have up to ten segments. The settings have up to two segments and two checkpoints.
+        const int maxMessageBytes = 14 * BytesPerBucket;
         var counterBytes = (TenantCount + (dayCount * BranchCount)) * MaxBytesPerCounter;
         var documentedBytes = counterBytes + ((TenantCount + dayCount) * BytesPerBucket) + MaxBytesPerFormat;
         foreach (var (resource, bytes) in after.BytesByResource)
@@ -78,6 +81,7 @@ public sealed class AgingTests
                     + documentedBytes
                     + (dayCount * NumbersPerDay * UsageBucket.IndexBytesPerKey),
                 QuotaResource.Keys => maxKeyBytes,
+                QuotaResource.Messages => maxMessageBytes,
                 _ => earlier * tolerance,
             };
             Assert.True(bytes <= allowed, $"{resource} grew from {earlier} to {bytes} bytes in one year.");
@@ -123,8 +127,12 @@ public sealed class AgingTests
         RunNightlyJob(day);
         _driver.Events.Clear();
 
-        // No request refers to an earlier day, so the test needs no memory for what a member would keep on disk.
-        _driver.State.ReplaceHistory(new MemoryHistory());
+        // Only messages are read again, so the test needs no memory for the rest of what a member would keep on disk.
+        if (day.Day == 1)
+        {
+            _driver.State.ReplaceHistory(_driver.State.CopyHistory((table, _) => table == HistoryTable.Messages));
+            _driver.State.CompactHistory();
+        }
     }
 
     private (Principal Sender, Command Command) CreateRequest(DateOnly day, int minute)

@@ -63,7 +63,7 @@ public sealed class BoundedWorkTests
     }
 
     [Fact]
-    public void A_batch_fits_in_a_step_while_each_of_its_commands_expires_messages()
+    public void A_batch_fits_in_a_step_while_many_messages_expire()
     {
         _driver.Apply(new CreateTopicCommand("t", new TopicRetention { MaxAgeMs = StateMachineDriver.HourMs }));
         FillAsTwoUsers(PublishBatch);
@@ -71,26 +71,6 @@ public sealed class BoundedWorkTests
         var items = Enumerable.Repeat(new BatchItem(new NextIdsCommand("a")), BatchCommand.MaxItems);
 
         AssertFitsInOneStep(new BatchCommand([.. items]), QuotaResource.Messages);
-    }
-
-    [Fact]
-    public void A_batch_fits_in_a_step_while_a_full_quota_rejects_each_of_its_messages()
-    {
-        _driver.Apply(new CreateTopicCommand("t", new TopicRetention { MaxAgeMs = StateMachineDriver.HourMs }));
-        FillAsTwoUsers(PublishBatch);
-        var limited = _driver.CreateOrUpdateUserWithPermission("c", Permission.Write, quotaPercent: 1);
-        _driver.SetBudget(1000);
-        _driver.ClusterTimeMs += StateMachineDriver.DayMs;
-        _driver.SenderPrincipal = limited.CertificatePrincipal;
-        var publish = new BatchItem(new PublishCommand("t", [new MessageContent(new byte[1])]));
-        var workBefore = _driver.State.WorkDone;
-
-        var result = _driver.Apply(new BatchCommand([.. Enumerable.Repeat(publish, BatchCommand.MaxItems)]));
-
-        Assert.All(result.GetPayload<BatchResults>().Results, item =>
-            Assert.Equal(QuotaScope.User, item.ExhaustedScope)
-        );
-        Assert.InRange(_driver.State.WorkDone - workBefore, 1, MemberOptions.DefaultMaxWorkPerStep);
     }
 
     [Fact]
@@ -238,26 +218,6 @@ public sealed class BoundedWorkTests
         AssertFitsInOneStep(new TrimTopicCommand("t", RecordCount / 2), QuotaResource.Messages);
         AssertFitsInOneStep(new UpdateRetentionCommand("t", MaxMessages: 1), QuotaResource.Messages);
         Assert.Equal(RecordCount, Assert.Single(_driver.State.Topics.ReadPage("t", default)!.Messages).Offset);
-    }
-
-    [Fact]
-    public void Trimming_to_a_much_lower_quota_fits_in_one_step()
-    {
-        const int budgetBytes = 100_000;
-        FillAsTwoUsers(PublishBatch);
-        _driver.Apply(new UpdateRetentionCommand("t", RequireCheckpoint: true));
-        _driver.Apply(new CheckpointPartCommand("t", UploadId: 1, PartIndex: 0, new byte[1]));
-        _driver.Apply(new SealCheckpointCommand("t", UploadId: 1, PartCount: 1, RecordCount));
-        _driver.SetBudget(budgetBytes);
-
-        AssertFitsInOneStep(new PublishCommand("t", [new MessageContent(new byte[1])]), QuotaResource.Messages);
-        var quotas = _driver.State.Quotas;
-        Assert.InRange(
-            quotas.Memory.GetMaxBytes(QuotaResource.Messages, user: null) - quotas.Memory.GetUsedBytes(user: null),
-            0,
-            64
-        );
-        Assert.InRange(quotas.Memory.UsedBytes, budgetBytes / 2, budgetBytes);
     }
 
     private void AssertOk(Command command) => Assert.Equal(CommandStatus.Ok, _driver.Apply(command).Status);

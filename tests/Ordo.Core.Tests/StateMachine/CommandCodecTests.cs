@@ -106,12 +106,12 @@ public sealed class CommandCodecTests
             )
         );
         AssertEncodingAfterHeader(
-            "31" + "0161" + "05" + "E807" + "00" + "01",
+            "31" + "0161" + "05" + "E807" + "00" + "01" + "00",
             new CreateTopicCommand("a", new TopicRetention(5, 1000, RequireCheckpoint: true))
         );
         AssertEncodingAfterHeader(
-            "38" + "0161" + "0105" + "00" + "00" + "0100",
-            new UpdateRetentionCommand("a", MaxMessages: 5, RequireCheckpoint: false)
+            "38" + "0161" + "0105" + "00" + "00" + "0100" + "01E807",
+            new UpdateRetentionCommand("a", MaxMessages: 5, RequireCheckpoint: false, KeyRetentionMs: 1000)
         );
         AssertEncodingAfterHeader(
             "40" + "00" + "0161" + "00" + "01" + "020162" + "14",
@@ -317,6 +317,7 @@ public sealed class CommandCodecTests
             new PublishCommand("a", [new MessageContent(new byte[600_000]), new MessageContent(new byte[600_000])])
         );
         AssertEncodeThrows(origin, 0, null, new CreateTopicCommand("a", new TopicRetention(-1)));
+        AssertEncodeThrows(origin, 0, null, new UpdateRetentionCommand("a", KeyRetentionMs: 999));
         AssertEncodeThrows(origin, 0, null, new CreateConsumerCommand("a", "r", new TopicStart.Last(-1)));
         AssertEncodeThrows(origin, 0, null, new MoveConsumerCommand("a", "r", new TopicStart.At(new(0, -1))));
         AssertEncodeThrows(origin, 0, null, new AcknowledgeCommand("a", "r", AckId.ParseOrDefault("7")));

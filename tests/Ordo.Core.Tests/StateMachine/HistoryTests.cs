@@ -116,6 +116,23 @@ public sealed class HistoryTests
     }
 
     [Fact]
+    public void The_messages_of_many_users_leave_space_for_numbers()
+    {
+        var publish = new PublishCommand("t", [new MessageContent(new byte[100])]);
+        _driver.SetDiskBudget(BudgetBytes);
+        AssertFills(0.8, _ => publish);
+        for (var i = 0; i < 40; i++)
+        {
+            var user = _driver.CreateOrUpdateUserWithPermission($"user{i}", Permission.Admin).TokenPrincipal;
+            var statuses = Enumerable.Range(0, 200).Select(_ => _driver.ApplyAs(user, publish).Status).ToList();
+            Assert.Equal(CommandStatus.QuotaExceeded, statuses[^1]);
+        }
+
+        _driver.SenderPrincipal = _driver.CreateOrUpdateUserWithPermission("shop", Permission.Write).TokenPrincipal;
+        Assert.All(Enumerable.Range(0, 20), n => Require(Issue(2026, $"k{n}")));
+    }
+
+    [Fact]
     public void Closing_and_trimming_need_no_space()
     {
         Require(Create with { RegisterName = "s", FormatPattern = "{series}-{yyyy}-{id}" });
@@ -146,9 +163,11 @@ public sealed class HistoryTests
     [Theory]
     [InlineData(HistoryTable.Records)]
     [InlineData(HistoryTable.PermanentKeys)]
+    [InlineData(HistoryTable.Messages)]
     public void Verification_finds_a_lost_or_changed_item(HistoryTable damaged)
     {
         Require(Issue(2026, "k"));
+        Require(new PublishCommand("t", [new MessageContent(default)]));
         var item = State.History.Reader.ReadAll(damaged).Single();
         var store = State.CopyHistory((table, _) => table != damaged);
         State.ReplaceHistory(store);

@@ -24,9 +24,9 @@ public sealed class MemoryBudgetTests
         );
     }
 
-    public static TheoryData<string> LowPriorityKinds => ["messages", "nodes"];
+    public static TheoryData<string> LowPriorityKinds => ["topics", "nodes"];
 
-    public static TheoryData<string> AllKinds => ["numbers", "sequences", "leases", "messages", "nodes"];
+    public static TheoryData<string> AllKinds => ["numbers", "sequences", "leases", "nodes"];
 
     /// <summary>Each kind, with counts of numbers that take about 0, 5 and 65 percent of the budget.</summary>
     public static MatrixTheoryData<string, int> AllKindsAndSizes =>
@@ -62,7 +62,7 @@ public sealed class MemoryBudgetTests
     public void A_user_who_fills_everything_leaves_space_for_small_and_large_users(string kind, int existingCount)
     {
         Add(_other, "numbers", existingCount);
-        Fill(_shop, "messages");
+        Fill(_shop, "nodes");
         Fill(_shop, "numbers");
         Fill(_shop, "leases");
         Add(_shop, "sessions", count: 1000);
@@ -70,8 +70,8 @@ public sealed class MemoryBudgetTests
         Add(_other, kind, count: 3);
         Assert.All([_shop, _other], user =>
             Assert.Equal(
-                Quotas.Memory.GetMaxBytes(QuotaResource.Messages, user),
-                _driver.Restart().State.Quotas.Memory.GetMaxBytes(QuotaResource.Messages, user)
+                Quotas.Memory.GetMaxBytes(QuotaResource.Tree, user),
+                _driver.Restart().State.Quotas.Memory.GetMaxBytes(QuotaResource.Tree, user)
             )
         );
     }
@@ -82,7 +82,7 @@ public sealed class MemoryBudgetTests
         Add(_shop, "numbers", count: 4000);
         for (var i = 0; i < 40; i++)
         {
-            Fill(_driver.CreateOrUpdateUserWithPermission($"publisher{i}", Permission.Write), "messages");
+            Fill(_driver.CreateOrUpdateUserWithPermission($"publisher{i}", Permission.Write), "topics");
         }
 
         Add(_shop, "numbers", count: 400);
@@ -93,9 +93,12 @@ public sealed class MemoryBudgetTests
     {
         for (var round = 0; round < 5; round++)
         {
-            Fill(_shop, "messages");
+            Fill(_shop, "topics");
             Add(_other, "numbers", count: 500);
-            _driver.Apply(new DeleteTopicCommand("events"));
+            foreach (var topic in _driver.State.Topics.List("", int.MaxValue))
+            {
+                _driver.Apply(new DeleteTopicCommand(topic.Name));
+            }
         }
 
         Fill(_shop, "numbers");
@@ -109,12 +112,12 @@ public sealed class MemoryBudgetTests
         var limited = _driver.CreateOrUpdateUserWithPermission("shop", Permission.Write, quotaPercent: 10);
 
         Assert.Equal(
-            new ExceededQuota(QuotaResource.Messages, QuotaScope.User, QuotaResource.Messages),
-            Fill(limited, "messages")
+            new ExceededQuota(QuotaResource.Tree, QuotaScope.User, QuotaResource.Tree),
+            Fill(limited, "nodes")
         );
         Add(limited, "numbers", count: 100);
         Assert.Equal(
-            new ExceededQuota(QuotaResource.Registers, QuotaScope.User, QuotaResource.Messages),
+            new ExceededQuota(QuotaResource.Registers, QuotaScope.User, QuotaResource.Tree),
             Fill(limited, "numbers")
         );
 
@@ -176,7 +179,7 @@ public sealed class MemoryBudgetTests
             "sequences" => new NextIdsCommand(unique),
             "leases" => new CreateLeaseCommand(TtlMs: 10_000),
             "sessions" => new CreateSessionCommand(),
-            "messages" => new PublishCommand("events", [new MessageContent(new byte[100])]),
+            "topics" => new PublishCommand(unique, [new MessageContent(new byte[100])]),
             "nodes" => new UpdateTreeCommand([new CreateNode($"/{unique}", null)], AclIdentity.Anyone),
             _ => throw new ArgumentOutOfRangeException(nameof(kind)),
         };

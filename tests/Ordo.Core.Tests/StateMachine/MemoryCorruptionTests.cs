@@ -14,15 +14,14 @@ public sealed class MemoryCorruptionTests
         Assert.Equal(
             [
                 "ApplyProgressRow",
-                "Checkpoint",
-                "CheckpointSealRow",
+                "CheckpointRow",
                 "ConsumerState",
                 "FeatureLevelRow",
                 "LastAppliedCommandRow",
                 "LastScopeRow",
+                "MessageLogRow",
                 "NumberFormatRow",
                 "PeriodTable",
-                "RecordLog",
                 "RegisterRow",
                 "ScopeRow",
                 "SequenceState",

@@ -18,7 +18,6 @@ public sealed class QuotaTests
         _driver.CreateOrUpdateUserWithPermission("root", Permission.Admin);
         _driver.Apply(new CreateRegisterCommand("daily", "{yyyy}{MM}{dd}-{id}", new PeriodRule(PeriodKind.Day)));
         _driver.Apply(CreatePublishCommand("events", bytes: 1));
-        _driver.Apply(new UpdateRetentionCommand("events", RequireCheckpoint: true));
     }
 
     public static TheoryData<string> FloodScenarioNames => [.. FloodScenarios.Keys];
@@ -51,31 +50,25 @@ public sealed class QuotaTests
                 AclIdentity.Anyone
             )),
             ["topics"] = (QuotaResource.Topics, n => CreatePublishCommand($"t{n}", bytes: 1)),
-            ["checkpoint parts"] = (QuotaResource.Topics, n => new CheckpointPartCommand("events", 1, n - 1, default)),
             ["consumers"] = (QuotaResource.Consumers, n => new CreateConsumerCommand(
                 "events",
                 $"c{n:D10}",
                 TopicStart.Oldest
             )),
-            ["messages"] = (QuotaResource.Messages, _ => CreatePublishCommand("events", bytes: 100)),
-            ["large messages"] = (QuotaResource.Messages, _ => CreatePublishCommand("events", bytes: 66_000)),
         };
 
     [Theory]
     [MemberData(nameof(FloodScenarioNames))]
     public void A_user_who_exhausts_a_quota_does_not_block_another_user(string flood)
     {
-        // What one user leaves for the others must be more than one message.
         var (resource, command) = FloodScenarios[flood];
-        var budget = flood == "large messages" ? 4 * SmallBudget : SmallBudget;
-        _driver.SetBudget(budget);
         var greedy = _driver.CreateOrUpdateUserWithPermission("greedy", Permission.Admin);
         var modest = _driver.CreateOrUpdateUserWithPermission("modest", Permission.Admin);
 
         var (number, rejection) = FloodUntilRejected(greedy.TokenPrincipal, command);
 
         Assert.Equal(QuotaScope.Cluster, rejection.ExhaustedScope);
-        Assert.InRange(_driver.State.Quotas.GetUsage(resource, greedy).MemoryBytes, budget / 4, budget);
+        Assert.InRange(_driver.State.Quotas.GetUsage(resource, greedy).MemoryBytes, SmallBudget / 4, SmallBudget);
         Assert.Equal(CommandStatus.Ok, _driver.ApplyAs(modest.TokenPrincipal, command(number)).Status);
 
         var restarted = _driver.Restart();
@@ -245,21 +238,6 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void A_writer_at_its_quota_can_keep_publishing_to_a_topic_with_retention()
-    {
-        // The limit has space for nine messages, but not for ten.
-        var writer = _driver
-            .CreateOrUpdateUserWithPermission("writer", Permission.Write, quotaPercent: 16)
-            .TokenPrincipal;
-        _driver.Apply(new CreateTopicCommand("ring", new TopicRetention(MaxMessages: 9)));
-
-        for (var round = 0; round < 100; round++)
-        {
-            Assert.Equal(CommandStatus.Ok, _driver.ApplyAs(writer, CreatePublishCommand("ring", bytes: 11_000)).Status);
-        }
-    }
-
-    [Fact]
     public void Periods_created_for_used_numbers_count_against_the_quota()
     {
         var admin = _driver.CreateOrUpdateUserWithPermission("tenant", Permission.Admin, "daily").TokenPrincipal;
@@ -272,31 +250,12 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public void A_user_over_its_share_does_not_trim_the_messages_of_others()
-    {
-        var writer = _driver
-            .CreateOrUpdateUserWithPermission("writer", Permission.Write, quotaPercent: 1)
-            .TokenPrincipal;
-        _driver.Apply(new CheckpointPartCommand("events", UploadId: 1, PartIndex: 0, default));
-        _driver.Apply(new SealCheckpointCommand("events", UploadId: 1, PartCount: 1, LastCoveredOffset: 1));
-
-        Assert.Equal(
-            QuotaScope.User,
-            _driver.ApplyAs(writer, CreatePublishCommand("events", bytes: 10_000)).ExhaustedScope
-        );
-        Assert.Equal(1, _driver.State.Topics.Find("events")!.FirstRetainedOffset);
-    }
-
-    [Fact]
-    public void Memory_is_released_when_keys_expire_and_messages_are_trimmed()
+    public void Memory_is_released_when_keys_expire()
     {
         _driver.NextIds("ids", key: "first");
         var before = MeasureHeapBytes(_driver.State);
         Enumerable.Range(0, 10_000).ToList().ForEach(n => _driver.NextIds("ids", key: $"{n}"));
-        _driver.SetBudget(2 * SmallBudget);
-        FloodUntilRejected(Principal.System, FloodScenarios["messages"].Command);
 
-        _driver.Apply(new UpdateRetentionCommand("events", MaxMessages: 1, RequireCheckpoint: false));
         _driver.ClusterTimeMs += 8 * StateMachineDriver.DayMs;
         while (_driver.State.HistoryCounts.ExpiringKeys > 0)
         {

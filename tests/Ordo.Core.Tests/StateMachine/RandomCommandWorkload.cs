@@ -27,7 +27,8 @@ internal sealed class RandomCommandWorkload(ulong seed, bool topicsOnly = false)
             MaxStoredResponses = 6,
             GuaranteedSessionBytesPerUser = 0,
             MaxTopics = 3,
-            MaxMessagesExpiredPerCommand = 2,
+            MaxTopicsExpiredPerCommand = 1,
+            MinSegmentBytes = 300,
             MaxSessionsExpiredPerCommand = 1,
         };
 

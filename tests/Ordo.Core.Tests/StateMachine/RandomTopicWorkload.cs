@@ -71,7 +71,7 @@ internal sealed class RandomTopicWorkload(ulong seed, bool hasTightBudget)
 
     private long NextBudget()
     {
-        var bytes = _random.NextBool(0.9) ? _random.NextInRange(5300, 8800) : _random.NextInRange(0, 8800);
+        var bytes = _random.NextBool(0.9) ? _random.NextInRange(7500, 14_000) : _random.NextInRange(0, 14_000);
         return hasTightBudget ? bytes : MemoryBudget.DefaultBytes - bytes;
     }
 
@@ -85,7 +85,7 @@ internal sealed class RandomTopicWorkload(ulong seed, bool hasTightBudget)
     {
         var retention = new TopicRetention(
             _random.NextBool(0.5) ? 0 : 1 + _random.Next(9),
-            _random.NextBool(0.5) ? 0 : _random.NextInRange(1, 300),
+            _random.NextBool(0.5) ? 0 : _random.NextInRange(1, 600),
             _random.NextBool(0.5) ? 0 : _random.NextInRange(1, 3000)
         );
         return retention with { RequireCheckpoint = _random.NextBool(0.7) };

@@ -99,6 +99,12 @@ public sealed class ReferenceStateModelTests
                 }
             }
 
+            if (step % 100 == 0)
+            {
+                state.CompactHistory();
+                state.VerifyHistory();
+            }
+
             seen.Add((applied.Outcome, applied.Result));
             workload.ObserveResult(applied.Result);
         }

@@ -8,7 +8,7 @@ namespace Ordo.StateMachine.Tests;
 /// </summary>
 internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyMemoryModel keys)
 {
-    private const int BytesPerPart = 48;
+    private const int BytesPerBucket = ReferenceKeyMemoryModel.BytesPerBucket;
     private const int BytesPerSkippedMessage = 128;
 
     private readonly SortedDictionary<string, ModelTopic> _topics = new(StringComparer.Ordinal);
@@ -18,12 +18,9 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
     public (QuotaResource Resource, long Bytes)[] BytesByResource =>
         [
             (QuotaResource.Keys, keys.SizeBytes),
-            (
-                QuotaResource.Topics,
-                _topics.Sum(entry => GetTopicBytes(entry.Key) + (BytesPerPart * entry.Value.PartCount))
-            ),
+            (QuotaResource.Topics, _topics.Keys.Sum(GetTopicBytes)),
             (QuotaResource.Consumers, ConsumerRecordSizes.Sum()),
-            (QuotaResource.Messages, _topics.Values.Sum(topic => topic.SizeBytes)),
+            (QuotaResource.Messages, BytesPerBucket * _topics.Values.Sum(topic => topic.BucketCount)),
         ];
 
     private long UsedBytes => BytesByResource.Sum(usage => usage.Bytes);
@@ -74,7 +71,7 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
                         .ReadPage(description.Name, new TopicCursor(description.Id, description.FirstRetainedOffset))
                         ?.Messages
                         ?? [];
-                    var checkpoint = topics.FindCheckpoint(description.Name);
+                    var checkpoint = topics.ReadCheckpointPart(description.Name);
                     Assert.Equal(description.CheckpointOffset, checkpoint?.LastCoveredOffset ?? 0);
                     return FormatTopic(
                         description.Name,
@@ -99,7 +96,7 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
                         new ModelCheckpoint(
                             0,
                             description.CheckpointOffset,
-                            [.. checkpoint?.Parts.Select(part => part.ToArray()) ?? []]
+                            [.. topics.ReadCheckpointParts(description.Name)]
                         )
                     );
                 })
@@ -119,12 +116,12 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
             }
         }
 
-        for (var remaining = limits.MaxMessagesExpiredPerCommand; remaining > 0; remaining--)
+        for (var remaining = limits.MaxTopicsExpiredPerCommand; remaining > 0; remaining--)
         {
             _topics
-                .Values.Where(topic => topic.CanTrimFirstMessage && topic.IsMessageExpired(topic.Messages[0], timeMs))
-                .MinBy(topic => topic.Messages[0].ClusterTimeMs + topic.Retention.MaxAgeMs)
-                ?.Messages.RemoveAt(0);
+                .Values.Where(topic => topic.ExpiryMs <= timeMs)
+                .MinBy(topic => topic.ExpiryMs)
+                ?.TrimMessages(timeMs);
         }
     }
 
@@ -189,9 +186,7 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
         )
         + $" checkpoint {checkpoint.Offset} {string.Join('+', checkpoint.Parts.Select(Convert.ToHexString))}\n";
 
-    private static int GetVarIntLength(long value) => value < 0x80 ? 1 : 1 + GetVarIntLength(value >> 7);
-
-    private static long GetTopicBytes(string name) => 1280 + (4 * name.Length);
+    private static long GetTopicBytes(string name) => 1536 + (6 * name.Length);
 
     private static long GetConsumerBytes(string name) => 1024 + (2 * name.Length);
 
@@ -268,17 +263,18 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
             return CommandResult.FromStatus(CommandStatus.OffsetMismatch, new NearestOffset(nextOffset));
         }
 
-        if (topic is null && _topics.Count >= limits.MaxTopics)
+        var topicBytes = topic is null ? GetTopicBytes(publish.TopicName) : 0;
+        if (topic is null && CheckQuota(QuotaResource.Topics, _topics.Count, topicBytes) is { } rejection)
         {
-            return new ExceededQuota(QuotaResource.Topics, QuotaScope.Cluster).ToResult();
+            return rejection;
         }
 
-        if (!TryTrimMessagesToFitQuota(topic, publish, context.ClusterTimeMs))
+        var keyBytes = publish.IdempotencyKey is null ? 0 : ReferenceKeyMemoryModel.BytesPerKey + BytesPerBucket;
+        if (UsedBytes + topicBytes + keyBytes + BytesPerBucket > TopicLimit)
         {
             return RejectAsFull(QuotaResource.Messages);
         }
 
-        var bytesBefore = UsedBytes;
         topic ??= _topics[publish.TopicName] = new ModelTopic
         {
             Id = TopicIds.Create(context.LogPosition, wallClockMs),
@@ -287,7 +283,8 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
         var response = CommandResult.Ok(
             new PublishedOffsets(nextOffset, topic.LastOffset + publish.Messages.Count, expiresAtMs)
         );
-        topic.Messages.AddRange(
+        topic.Append(
+            limits.MinSegmentBytes,
             publish.Messages.Select(message => new ModelMessage(
                 ++topic.LastOffset,
                 wallClockMs,
@@ -296,8 +293,7 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
                 message.Data.ToArray()
             ))
         );
-        topic.TrimMessages(context.ClusterTimeMs);
-        Assert.True(UsedBytes <= Math.Max(TopicLimit, bytesBefore), "Messages grew beyond the limit.");
+        topic.TrimMessages(timeMs: null);
         if (publish.IdempotencyKey is not null)
         {
             keys.Add($"/{publish.TopicName}", context.ClusterTimeMs, 7 * StateMachineDriver.DayMs);
@@ -305,54 +301,6 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
         }
 
         return response;
-    }
-
-    /// <summary>
-    /// Trims old messages to free space, and returns whether the new messages then fit the quota. Each new message
-    /// counts with its maximum encoded size. Messages that retention would trim after the publish count as free space.
-    /// </summary>
-    private bool TryTrimMessagesToFitQuota(ModelTopic? topic, PublishCommand publish, long timeMs)
-    {
-        var bytes = publish.Messages.Sum(message => message.ContentType.Length + message.Data.Length + 3);
-        var trimCount = topic?.CountMessagesToTrim(publish.Messages.Count, bytes, timeMs) ?? 0;
-        if (topic is { IsCheckpointed: true })
-        {
-            topic.Messages.RemoveRange(0, trimCount);
-            trimCount = 0;
-        }
-
-        var addedBytes =
-            bytes
-            + (32 * publish.Messages.Count)
-            + (
-                publish.IdempotencyKey is null
-                    ? 0
-                    : ReferenceKeyMemoryModel.BytesPerKey + ReferenceKeyMemoryModel.BytesPerBucket
-            )
-            + (topic is null ? GetTopicBytes(publish.TopicName) : 0);
-        var freedBytes = topic?.Messages.Take(trimCount).Sum(message => message.SizeBytes) ?? 0;
-        return TryTrimMessagesToFitQuota(topic, addedBytes - freedBytes);
-    }
-
-    private bool TryTrimMessagesToFitQuota(ModelTopic? topic, long bytes)
-    {
-        foreach (var candidate in _topics.Values.OrderBy(candidate => candidate != topic))
-        {
-            // Trimming also removes the records of skipped messages, but that does not count as freed space in advance.
-            var missingBytes = bytes > 0 ? UsedBytes + bytes - TopicLimit : 0;
-            if (missingBytes > _topics.Values.Sum(other => other.SizeBytes))
-            {
-                return false;
-            }
-
-            while (missingBytes > 0 && candidate.CanTrimFirstMessage && candidate.IsCheckpointed)
-            {
-                missingBytes -= candidate.Messages[0].SizeBytes;
-                candidate.Messages.RemoveAt(0);
-            }
-        }
-
-        return bytes <= 0 || UsedBytes + bytes <= TopicLimit;
     }
 
     private CommandResult CreateTopic(CreateTopicCommand create, long wallClockMs, CommandContext context)
@@ -426,21 +374,21 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
             return CommandResult.FromStatus(CommandStatus.CheckpointIncomplete);
         }
 
-        var discarded = isFirstPart ? topic.PendingCheckpoint : null;
-        var freedBytes = discarded is null ? 0 : discarded.SizeBytes + (BytesPerPart * discarded.Parts.Count);
-        var bytes = part.Data.Length + 21 + BytesPerPart - freedBytes;
-        if (!TryTrimMessagesToFitQuota(topic, bytes) && UsedBytes + bytes > CheckpointLimit)
+        topic.PendingCheckpoint = isFirstPart ? null : topic.PendingCheckpoint;
+        if (UsedBytes + BytesPerBucket > CheckpointLimit)
         {
             return RejectAsFull(QuotaResource.Messages);
         }
 
-        topic.PendingCheckpoint = isFirstPart ? new ModelCheckpoint(part.UploadId, 0, []) : topic.PendingCheckpoint;
-        topic.PendingCheckpoint!.Parts.Add(part.Data.ToArray());
+        topic.PendingCheckpoint ??= new ModelCheckpoint(part.UploadId, 0, []);
+        topic.PendingCheckpoint.Parts.Add(part.Data.ToArray());
         return CommandResult.FromStatus(CommandStatus.Ok);
     }
 
     private sealed class ModelTopic
     {
+        private readonly List<List<ModelMessage>> _segments = [];
+
         public required ulong Id { get; init; }
 
         public TopicRetention Retention { get; set; }
@@ -470,35 +418,46 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
         public long FirstOffset => Messages.Count > 0 ? Messages[0].Offset : LastOffset + 1;
 
         public long SizeBytes =>
-            Messages.Sum(item => item.SizeBytes)
-            + Checkpoints.Sum(item => item.SizeBytes)
-            + (PendingCheckpoint?.SizeBytes ?? 0);
+            MessageBytes + Checkpoints.Sum(item => item.SizeBytes) + (PendingCheckpoint?.SizeBytes ?? 0);
 
-        public int PartCount => Checkpoints.Sum(item => item.Parts.Count) + (PendingCheckpoint?.Parts.Count ?? 0);
+        public int BucketCount =>
+            _segments.Count(segment => segment[^1].Offset >= FirstOffset)
+            + Checkpoints.Count
+            + (PendingCheckpoint is null ? 0 : 1);
 
-        public bool CanTrimFirstMessage => Messages.Count > 0 && CanTrimMessage(Messages[0]);
+        public long? ExpiryMs =>
+            Retention.MaxAgeMs > 0 && CanTrimFirstMessage
+                ? Messages[0].ClusterTimeMs + (Retention.MaxAgeMs * 101 / 100)
+                : null;
 
-        public bool IsMessageExpired(ModelMessage message, long timeMs) =>
-            Retention.MaxAgeMs > 0 && message.ClusterTimeMs + Retention.MaxAgeMs <= timeMs;
+        private long MessageBytes => Messages.Sum(message => message.SizeBytes);
 
-        public void TrimMessages(long timeMs) => Messages.RemoveRange(0, CountMessagesToTrim(0, 0, timeMs));
+        private bool CanTrimFirstMessage => Messages.Count > 0 && CanTrimMessage(Messages[0]);
 
-        /// <summary>Returns how many messages retention trims if the given messages and bytes are added.</summary>
-        public int CountMessagesToTrim(int addedCount, long addedBytes, long timeMs)
+        public void Append(int minSegmentBytes, IEnumerable<ModelMessage> messages)
         {
-            var trimCount = 0;
-            while (
-                trimCount < Messages.Count
-                && CanTrimMessage(Messages[trimCount])
-                && (
-                    ExceedsRetention(trimCount, addedCount, addedBytes) || IsMessageExpired(Messages[trimCount], timeMs)
-                )
-            )
+            var segmentBytes = Math.Max(minSegmentBytes, MessageBytes / 8);
+            if (Messages.Count == 0 || _segments[^1].Sum(message => message.SizeBytes) >= segmentBytes)
             {
-                trimCount++;
+                _segments.Add([]);
             }
 
-            return trimCount;
+            foreach (var message in messages)
+            {
+                Messages.Add(message);
+                _segments[^1].Add(message);
+            }
+        }
+
+        public void TrimMessages(long? timeMs)
+        {
+            var (maxMessages, maxBytes, maxAgeMs, _) = Retention;
+            TrimWhile(() => maxMessages > 0 && Messages.Count > maxMessages);
+            TrimWhile(() => maxAgeMs > 0 && Messages[0].ClusterTimeMs + maxAgeMs <= timeMs);
+            if (maxBytes > 0 && MessageBytes > maxBytes)
+            {
+                TrimWhile(() => Messages.Count > 1 && MessageBytes > maxBytes - (maxBytes / 100));
+            }
         }
 
         public CommandResult UpdateRetention(UpdateRetentionCommand update, long timeMs)
@@ -593,17 +552,12 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
         private bool CanTrimMessage(ModelMessage message) =>
             IsCheckpointed ? message.Offset <= Checkpoints[0].Offset : !Retention.RequireCheckpoint;
 
-        private bool ExceedsRetention(int trimCount, int addedCount, long addedBytes)
+        private void TrimWhile(Func<bool> exceedsLimit)
         {
-            var remaining = Messages.Count - trimCount + addedCount;
-            return remaining > 1
-                && (
-                    (Retention.MaxMessages > 0 && remaining > Retention.MaxMessages)
-                    || (
-                        Retention.MaxBytes > 0
-                        && Messages.Skip(trimCount).Sum(message => message.SizeBytes) + addedBytes > Retention.MaxBytes
-                    )
-                );
+            while (CanTrimFirstMessage && exceedsLimit())
+            {
+                Messages.RemoveAt(0);
+            }
         }
     }
 
@@ -617,19 +571,12 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits, ReferenceKeyM
     {
         public bool IsSkipped { get; set; }
 
-        public long SizeBytes { get; } =
-            1
-            + GetVarIntLength(Offset)
-            + GetVarIntLength(WallClockMs)
-            + GetVarIntLength(ClusterTimeMs)
-            + 3
-            + ContentType.Length
-            + Data.Length;
+        public long SizeBytes => 48 + ContentType.Length + Data.Length;
     }
 
     private sealed record ModelCheckpoint(ulong UploadId, long Offset, List<byte[]> Parts)
     {
-        public long SizeBytes => Parts.Sum(part => part.Length + 21);
+        public long SizeBytes => Parts.Sum(part => part.Length);
     }
 }
 

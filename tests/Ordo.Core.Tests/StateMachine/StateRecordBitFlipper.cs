@@ -1,5 +1,4 @@
 using System.Reflection;
-using System.Runtime.InteropServices;
 
 namespace Ordo.StateMachine.Tests;
 
@@ -98,15 +97,10 @@ internal static class StateRecordBitFlipper
     }
 
     /// <summary>
-    /// Finds the messages, consumers and checkpoint parts of a topic, which the general search cannot change.
+    /// Finds the consumers of a topic, which the general search cannot change.
     /// </summary>
     private static IEnumerable<(Type, Action<int>)> FindFlippableRecordsInTopic(Topic topic)
     {
-        foreach (var message in FindFlippableRecordsInLog(topic.Messages))
-        {
-            yield return message;
-        }
-
         var consumers =
             (IDictionary<string, ConsumerState>)
                 GetField<RowTable<string, ConsumerState>>("_rows").GetValue(topic.Consumers)!;
@@ -118,16 +112,6 @@ internal static class StateRecordBitFlipper
                     Cursor = consumer.Cursor with { NextOffset = consumer.Cursor.NextOffset ^ (1L << (bit % 64)) },
                 }
             );
-        }
-
-        foreach (
-            var part in topic
-                .Checkpoints.Append(topic.UploadingCheckpoint)
-                .OfType<Checkpoint>()
-                .SelectMany(checkpoint => checkpoint.PartRecords)
-        )
-        {
-            yield return (typeof(Checkpoint), bit => FlipBit(part, bit));
         }
     }
 
@@ -150,15 +134,6 @@ internal static class StateRecordBitFlipper
         }
     }
 
-    private static IEnumerable<(Type Type, Action<int> FlipBit)> FindFlippableRecordsInLog(RecordLog log)
-    {
-        for (var offset = log.FirstOffset; offset < log.NextOffset; offset++)
-        {
-            Assert.True(MemoryMarshal.TryGetArray(log[offset], out var record));
-            yield return (typeof(RecordLog), bit => FlipBit(record, bit));
-        }
-    }
-
     private static IEnumerable<(Type, Action<int>)> FindFlippableRows<TKey, TRow>(object? table)
         where TKey : notnull
         where TRow : IStateRecord
@@ -170,8 +145,7 @@ internal static class StateRecordBitFlipper
         }
     }
 
-    private static void FlipBit(ArraySegment<byte> bytes, int bit) =>
-        bytes[bit / 8 % bytes.Count] ^= (byte)(1 << (bit % 8));
+    private static void FlipBit(byte[] bytes, int bit) => bytes[bit / 8 % bytes.Length] ^= (byte)(1 << (bit % 8));
 
     private static FieldInfo GetField<T>(string name) => typeof(T).GetField(name, InstanceFieldBindingFlags)!;
 
@@ -188,7 +162,7 @@ internal static class StateRecordBitFlipper
         {
             byte number => (byte)(number ^ (1 << (bit % 8))),
             TopicRetention retention => FlipBitInField(retention, bit * 7),
-            BucketId or HistoryCounts => FlipBitInField(value, bit * 7),
+            BucketId or HistoryCounts or MessagePosition => FlipBitInField(value, bit * 7),
             BudgetKind kind => (BudgetKind)((int)kind ^ 1),
             Suspension suspension => (Suspension)FlipBitInValue((byte)suspension, bit),
             bool flag => !flag,

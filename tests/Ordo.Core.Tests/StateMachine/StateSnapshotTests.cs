@@ -9,7 +9,7 @@ public sealed class StateSnapshotTests
 
     private const int CommandsPerSeed = 2000;
     private const string DefaultMemoryBudgetHex = "01 8080808004";
-    private const string DefaultDiskBudgetHex = "03 8080808080808002";
+    private const string DefaultDiskBudgetHex = "03 808080808020";
 
     [Fact]
     public void Same_commands_produce_identical_snapshots()
@@ -249,7 +249,7 @@ public sealed class StateSnapshotTests
             SectionHeaderHex("history"),
             "01 01",
             "02 01 026162 00",
-            $"03 01 8030 00 00 00 01 {FormatBucketTotalsAsHex(expiresAtMs: 3000, "050A")}",
+            $"03 01 8030 00 00 00 01 00 {FormatKeyTotalsAsHex(scope: 1, expiresAtMs: 3000, "050A")}",
             SectionHeaderHex("sessions"),
             "01 0200000000000000 E803000000000000 0600000000000000 00 00",
             $"02 0700000000000000 {digest} 01 00 10 14 1E 0A F02E 00",
@@ -279,6 +279,7 @@ public sealed class StateSnapshotTests
         driver.Apply(new SealCheckpointCommand("ab", 7, 1, 1));
         driver.Apply(new CheckpointPartCommand("ab", 8, 0, "z"u8.ToArray()));
 
+        string[] messages = ["00 E807 D00F 00 0174 0401680176 78", "36 E807 D00F 00 00 00"];
         string[] hashedFields = ["74", "68", "76", "78", "", ""];
         var digest = FormatVarUInt64AsHex(
             hashedFields.Aggregate(5UL, (hash, hex) => Hash64.Compute(Convert.FromHexString(hex), hash))
@@ -293,18 +294,23 @@ public sealed class StateSnapshotTests
             DefaultMemoryBudgetHex,
             DefaultDiskBudgetHex,
             SectionHeaderHex("history"),
-            "01 01",
-            "02 01 032F6162 00",
-            $"03 01 8080808005 00 00 00 01 {FormatBucketTotalsAsHex(expiresAtMs: 604_801_000, digest + "01")}",
+            "01 04",
+            $"02 01 0B{Convert.ToHexString("messages/ab"u8)} 00",
+            "02 02 032F6162 00",
+            $"02 03 0C{Convert.ToHexString("checkpoint/5"u8)} 00",
+            $"02 04 0C{Convert.ToHexString("checkpoint/7"u8)} 00",
+            $"03 01 02 00 00 00 00 02 {FormatTotalsAsHex(new(1, 0, 1), stamp: 1, messages)}",
+            $"03 02 8080808005 00 00 00 01 00 {FormatKeyTotalsAsHex(scope: 2, 604_801_000, digest + "01")}",
+            $"03 03 00 00 00 00 00 01 {FormatTotalsAsHex(new(3, 0, 0), stamp: 0, "79")}",
+            $"03 04 00 00 00 00 00 01 {FormatTotalsAsHex(new(4, 0, 0), stamp: 0, "7A")}",
             SectionHeaderHex("topics"),
-            $"01 02 6162 {FormatUInt64AsHex(TopicIds.Create(1, 2000))} 0100000000000000 0500000000000000 5802000000000000 581B000000000000 01 00",
-            "02 01 D00F E807 00 0174 0401680176 78",
-            "02 02 D00F E807 00 00 00",
+            $"01 02 6162 {FormatUInt64AsHex(TopicIds.Create(1, 2000))} 00840C2400000000 0500000000000000 5802000000000000 581B000000000000 01 00",
+            "02 0100000000000000 0100000000000000 0000000000000000 E803000000000000 0100000000000000 0000000000000000"
+                + "0300000000000000 6600000000000000 D007000000000000",
             $"03 0172 00 {FormatVarUInt64AsHex(TopicIds.Create(3, 2000))} 06 0000 0000 00 00",
             "04 0200000000000000",
-            "05 0700000000000000 00000000 0000000000000000 79",
-            "06 0700000000000000 0100000000000000",
-            "05 0800000000000000 00000000 0000000000000000 7A"
+            "05 05 0700000000000000 01 01 02",
+            "05 07 0800000000000000 01 01 00"
         );
     }
 
@@ -389,16 +395,29 @@ public sealed class StateSnapshotTests
             .Append($"FF {FormatUInt64AsHex((ulong)records.Length)} {FormatUInt64AsHex(state.Hash.ContentHash)}")
             .Select(record => record.Replace(" ", ""))
             .Select(record => $"{record.Length / 2:X2}{record}");
-        Assert.Equal("12" + string.Concat(expected), Convert.ToHexString(state.ToSnapshotBytes()));
+        Assert.Equal("13" + string.Concat(expected), Convert.ToHexString(state.ToSnapshotBytes()));
     }
 
-    /// <summary>Returns the value size and the hash of a bucket that has only the key "k" of the first scope.</summary>
-    private static string FormatBucketTotalsAsHex(long expiresAtMs, string valueHex)
+    /// <summary>Returns the value size and the hash of a bucket that has only the key "k".</summary>
+    private static string FormatKeyTotalsAsHex(ulong scope, long expiresAtMs, string valueHex)
     {
         var digest = Convert.FromHexString(KeyDigestHex);
-        var key = new HistoryKey(Scope: 1, BitConverter.ToUInt64(digest, 8), BitConverter.ToUInt64(digest, 0));
-        var item = new HistoryItem(key, expiresAtMs, Convert.FromHexString(valueHex));
-        return $"{item.Value.Length:X2} {FormatUInt64AsHex(item.ComputeHash())}";
+        var key = new HistoryKey(scope, BitConverter.ToUInt64(digest, 8), BitConverter.ToUInt64(digest, 0));
+        return FormatTotalsAsHex(key, expiresAtMs, valueHex);
+    }
+
+    /// <summary>Returns the value size and the hash of a bucket whose items have consecutive offsets.</summary>
+    private static string FormatTotalsAsHex(HistoryKey key, long stamp, params string[] valuesHex)
+    {
+        var (bytes, hashSum) = (0, 0UL);
+        foreach (var value in valuesHex.Select(hex => Convert.FromHexString(hex.Replace(" ", ""))))
+        {
+            bytes += value.Length;
+            hashSum += new HistoryItem(key, stamp, value).ComputeHash();
+            key = key with { Offset = key.Offset + 1 };
+        }
+
+        return $"{bytes:X2} {FormatUInt64AsHex(hashSum)}";
     }
 
     private static string SectionHeaderHex(string name) =>

@@ -4,10 +4,6 @@ namespace Ordo.StateMachine.Tests;
 
 public sealed class TopicCheckpointTests
 {
-    // How many bytes the quota check overestimates per message. The check assumes the longest possible message header,
-    // but the headers in these tests are shorter.
-    private const int MessageHeaderSlackBytes = 23;
-
     private readonly TopicDriver _topicDriver = new();
 
     public TopicCheckpointTests() => _topicDriver.SetRetention(new TopicRetention(RequireCheckpoint: true));
@@ -30,8 +26,6 @@ public sealed class TopicCheckpointTests
         _topicDriver.Publish("a", "b", "c", "d");
         _topicDriver.SaveCheckpoint(2);
         _topicDriver.SetRetention(default);
-        _topicDriver.LimitFreeBytes(MessageHeaderSlackBytes);
-        Assert.Equal(QuotaResource.Messages, _topicDriver.Publish("e").ExhaustedResource);
         Assert.Equal("1a 2b 3c 4d", _topicDriver.FormatRetainedMessages());
 
         _topicDriver.SetRetention(new TopicRetention(MaxMessages: 2));
@@ -39,7 +33,7 @@ public sealed class TopicCheckpointTests
 
         _topicDriver.SetRetention(new TopicRetention(MaxMessages: 1));
         Assert.Equal("4d", _topicDriver.FormatRetainedMessages());
-        Assert.Null(_topicDriver.State.Topics.FindCheckpoint("t"));
+        Assert.Null(_topicDriver.State.Topics.ReadCheckpointPart("t"));
     }
 
     [Fact]
@@ -62,7 +56,7 @@ public sealed class TopicCheckpointTests
         _topicDriver.Publish("a", "b");
         _topicDriver.Apply(CreateCheckpointPartCommand(7, 0, "one"));
         _topicDriver.Apply(CreateCheckpointPartCommand(7, 1, "two"));
-        Assert.Null(_topicDriver.State.Topics.FindCheckpoint("t"));
+        Assert.Null(_topicDriver.State.Topics.ReadCheckpointPart("t"));
 
         Assert.Equal(CommandStatus.Ok, SealCheckpoint(7, partCount: 2, offset: 2));
         Assert.Equal((2, "one+two"), GetLatestCheckpoint());
@@ -152,7 +146,7 @@ public sealed class TopicCheckpointTests
     }
 
     [Fact]
-    public void Nothing_is_trimmed_without_retention_or_quota_pressure()
+    public void Nothing_is_trimmed_without_retention()
     {
         _topicDriver.Publish("a", "b");
         _topicDriver.SaveCheckpoint(1);
@@ -161,90 +155,17 @@ public sealed class TopicCheckpointTests
     }
 
     [Fact]
-    public void Full_quota_rejects_writes_without_dropping_retained_messages()
+    public void Full_disk_budget_rejects_writes_without_dropping_messages()
     {
         _topicDriver.Publish("a", "b");
-        _topicDriver.LimitFreeBytes(28);
-        Assert.Equal(
-            QuotaResource.Messages,
-            _topicDriver
-                .GetResultExpectingNoChange(new PublishCommand("t", [new MessageContent(default)]))
-                .ExhaustedResource
-        );
-        Assert.Equal(
-            QuotaResource.Messages,
-            _topicDriver
-                .GetResultExpectingNoChange(new PublishCommand("u", [new MessageContent(default)]))
-                .ExhaustedResource
-        );
-        Assert.Equal(
-            QuotaResource.Messages,
-            _topicDriver
-                .GetResultExpectingNoChange(CreateCheckpointPartCommand(7, 0, new string('x', 500)))
-                .ExhaustedResource
-        );
+        _topicDriver.SaveCheckpoint(2);
+        _topicDriver.StateMachineDriver.SetDiskBudget(0);
+        var publish = new PublishCommand("t", [new MessageContent(default)], IdempotencyKey: "k");
+        Command[] writes = [publish, publish with { TopicName = "u" }, CreateCheckpointPartCommand(7, 0, "")];
 
-        _topicDriver.SetRetention(new TopicRetention(MaxMessages: 2));
-        Assert.Equal(
-            QuotaResource.Messages,
-            _topicDriver
-                .GetResultExpectingNoChange(new PublishCommand("t", [new MessageContent(new byte[100])]))
-                .ExhaustedResource
+        Assert.All(writes, write =>
+            Assert.Equal(QuotaResource.Messages, _topicDriver.GetResultExpectingNoChange(write).ExhaustedResource)
         );
-        Assert.Equal("1a 2b", _topicDriver.FormatRetainedMessages());
-        Assert.Equal((3, 3), (_topicDriver.Publish("c").Offsets.LastOffset, _topicDriver.TopicDescription.LastOffset));
-        Assert.Equal("2b 3c", _topicDriver.FormatRetainedMessages());
-    }
-
-    [Fact]
-    public void Checkpoint_is_accepted_at_full_quota_and_frees_space()
-    {
-        _topicDriver.Publish("a", "b", new string('c', 100));
-        _topicDriver.LimitFreeBytes(20);
-        Assert.Equal(
-            QuotaResource.Messages,
-            _topicDriver
-                .GetResultExpectingNoChange(new PublishCommand("t", [new MessageContent(default)]))
-                .ExhaustedResource
-        );
-        Assert.Equal(CommandStatus.Ok, _topicDriver.Apply(CreateCheckpointPartCommand(7, 0, "all")).Status);
-        Assert.Equal(CommandStatus.Ok, SealCheckpoint(7, partCount: 1, offset: 3));
-        Assert.Equal(4, _topicDriver.Publish("d").Offsets.LastOffset);
-    }
-
-    [Fact]
-    public void Quota_pressure_trims_only_as_many_checkpointed_messages_as_needed()
-    {
-        _topicDriver.PublishTo("s", key: null, "x");
-        _topicDriver.Apply(new CreateTopicCommand("u", default));
-        _topicDriver.Publish("a", "b", "c", "d");
-        _topicDriver.SaveCheckpoint(3);
-        _topicDriver.LimitFreeBytes(MessageHeaderSlackBytes);
-        _topicDriver.PublishTo("u", key: null, "y");
-        Assert.Equal(
-            ("2b 3c 4d", "1x", "1y"),
-            (
-                _topicDriver.FormatRetainedMessages(),
-                _topicDriver.FormatRetainedMessages("s"),
-                _topicDriver.FormatRetainedMessages("u")
-            )
-        );
-        _topicDriver.Publish("e");
-        Assert.Equal("3c 4d 5e", _topicDriver.FormatRetainedMessages());
-        Assert.Equal(QuotaResource.Messages, _topicDriver.Publish(new string('f', 20)).ExhaustedResource);
-        Assert.Equal("4d 5e", _topicDriver.FormatRetainedMessages());
-    }
-
-    [Fact]
-    public void Checkpointed_messages_are_trimmed_for_the_key_and_the_topic_of_a_publish()
-    {
-        _topicDriver.Publish([.. Enumerable.Repeat(new string('a', 100), 100)]);
-        _topicDriver.SaveCheckpoint(100);
-        _topicDriver.LimitFreeBytes(0);
-
-        Assert.Equal(CommandStatus.Ok, _topicDriver.PublishTo("t", key: "first", "b").Status);
-        Assert.Equal(CommandStatus.Ok, _topicDriver.PublishTo("t", key: "second", "c").Status);
-        Assert.Equal(CommandStatus.Ok, _topicDriver.PublishTo("u", key: null, "d").Status);
     }
 
     [Fact]
@@ -262,30 +183,27 @@ public sealed class TopicCheckpointTests
     }
 
     [Fact]
-    public void Message_trimmed_by_retention_is_not_counted_twice_as_freed_space()
+    public void Only_existing_parts_of_the_last_two_checkpoints_can_be_read()
     {
-        _topicDriver.SetRetention(new TopicRetention(MaxMessages: 4));
-        _topicDriver.Publish("a", "b", "c", "d");
-        _topicDriver.SaveCheckpoint(4);
-        var quota = _topicDriver.State.Topics.TotalSizeBytes + MessageHeaderSlackBytes;
-        _topicDriver.LimitFreeBytes(MessageHeaderSlackBytes);
-        _topicDriver.Publish(new string('e', 10));
-        Assert.Equal("3c 4d 5eeeeeeeeee", _topicDriver.FormatRetainedMessages());
-        Assert.InRange(_topicDriver.State.Topics.TotalSizeBytes, 1, quota);
+        _topicDriver.Publish("a", "b", "c");
+        _topicDriver.SaveCheckpoint(1);
+        _topicDriver.SaveCheckpoint(2, "one", "two");
+        _topicDriver.SaveCheckpoint(3);
+        _topicDriver.State.CompactHistory();
+        var topics = _topicDriver.State.Topics;
+
+        Assert.Equal("two"u8, topics.ReadCheckpointPart("t", offset: 2, index: 1)!.Data.Span);
+        Assert.Null(topics.ReadCheckpointPart("t", offset: 2, index: 2));
+        Assert.Null(topics.ReadCheckpointPart("t", offset: 2, index: -1));
+        Assert.Null(topics.ReadCheckpointPart("t", offset: 1));
     }
 
     [Fact]
-    public void New_upload_replaces_the_pending_upload_only_if_it_fits()
+    public void New_upload_can_use_the_space_of_the_pending_upload()
     {
         _topicDriver.Publish("a");
         _topicDriver.Apply(CreateCheckpointPartCommand(7, 0, "one"));
-        _topicDriver.LimitFreeBytes(0);
-        Assert.Equal(
-            QuotaResource.Messages,
-            _topicDriver
-                .GetResultExpectingNoChange(CreateCheckpointPartCommand(8, 0, new string('4', 500)))
-                .ExhaustedResource
-        );
+        _topicDriver.StateMachineDriver.LimitFreeBytes(QuotaResource.Messages, 0);
         Assert.Equal(CommandStatus.Ok, _topicDriver.Apply(CreateCheckpointPartCommand(8, 0, "two")).Status);
         Assert.Equal(CommandStatus.Ok, SealCheckpoint(8, partCount: 1, offset: 1));
     }
@@ -298,10 +216,8 @@ public sealed class TopicCheckpointTests
 
     private (long Offset, string Parts) GetLatestCheckpoint(OrdoState? state = null)
     {
-        var checkpoint = (state ?? _topicDriver.State).Topics.FindCheckpoint("t")!;
-        return (
-            checkpoint.LastCoveredOffset,
-            string.Join('+', checkpoint.Parts.Select(part => Encoding.ASCII.GetString(part.Span)))
-        );
+        var topics = (state ?? _topicDriver.State).Topics;
+        var parts = topics.ReadCheckpointParts("t").Select(part => Encoding.ASCII.GetString(part));
+        return (topics.ReadCheckpointPart("t")!.LastCoveredOffset, string.Join('+', parts));
     }
 }

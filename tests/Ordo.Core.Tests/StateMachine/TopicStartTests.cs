@@ -22,6 +22,7 @@ public sealed class TopicStartTests
     [InlineData(new int[0])]
     [InlineData(new[] { 1, 3, 3, 3, 5, 8 })]
     [InlineData(new[] { 1, 7, 2, 3, 4, 3, 8, 5 })]
+    [InlineData(new[] { 1, 2, int.MaxValue, 3, 4 })]
     [InlineData(new[] { 8, 6, 4, 2 })]
     public void Since_finds_the_first_match_even_if_timestamps_are_out_of_order(int[] times)
     {
@@ -35,6 +36,20 @@ public sealed class TopicStartTests
         Assert.All(Enumerable.Range(0, 10), since =>
             AssertStartsAt(1 + times.TakeWhile(time => time < since).Count(), new TopicStart.Since(since))
         );
+    }
+
+    [Fact]
+    public void A_timestamp_far_in_the_future_does_not_affect_later_messages()
+    {
+        var nextYear = _topics.StateMachineDriver.ClusterTimeMs + (365 * StateMachineDriver.DayMs);
+        foreach (var time in new long[] { 1, 2, nextYear, 4, 5, 6, 7, 8 })
+        {
+            _topics.StateMachineDriver.WallClockMs = time;
+            _topics.Publish("a");
+        }
+
+        _topics.Apply(new TrimTopicCommand("t", 4));
+        AssertStartsAt(7, new TopicStart.Since(7));
     }
 
     [Fact]

@@ -103,7 +103,7 @@ public sealed class TopicTests
         driver.SetBudget(0);
         var request = new SessionRequestId(driver.OpenSession(), 1, 1);
         var publish = new PublishCommand("t", [new MessageContent(default)]);
-        Assert.Equal(QuotaResource.Messages, driver.Apply(publish, request).ExhaustedResource);
+        Assert.Equal(QuotaResource.Topics, driver.Apply(publish, request).ExhaustedResource);
         driver.SetBudget(10_000);
         Assert.Equal(
             (CommandStatus.Ok, false),
@@ -209,17 +209,23 @@ public sealed class TopicTests
     }
 
     [Fact]
-    public void Full_disk_budget_rejects_a_publish_with_a_new_key()
+    public void Key_retention_applies_to_later_keys_and_is_confirmed_only_if_given()
     {
-        var topics = new TopicDriver();
-        topics.StateMachineDriver.SetDiskBudget(0);
-        Assert.Equal(
-            QuotaResource.Keys,
-            topics
-                .GetResultExpectingNoChange(new PublishCommand("u", [new MessageContent(default)], IdempotencyKey: "l"))
-                .ExhaustedResource
-        );
-        Assert.Equal(CommandStatus.Ok, topics.Publish("b").Status);
+        var create = new CreateTopicCommand("t", default, KeyRetentionMs: 5000);
+        _topicDriver.Apply(create);
+        _topicDriver.PublishTo("t", "long", "a");
+        _topicDriver.Apply(new UpdateRetentionCommand("t", KeyRetentionMs: 1000));
+        _topicDriver.SetRetention(default);
+        _topicDriver.PublishTo("t", "short", "b");
+        Assert.Equal(CommandStatus.ConfigurationMismatch, _topicDriver.ApplyExpectingNoChange(create));
+        Assert.Equal(CommandStatus.Ok, _topicDriver.ApplyExpectingNoChange(create with { KeyRetentionMs = null }));
+        Assert.Equal(1000, _topicDriver.State.Reload().Topics.Find("t")!.KeyRetentionMs);
+
+        _topicDriver.StateMachineDriver.ClusterTimeMs += 4999;
+        Assert.False(_topicDriver.PublishTo("t", "short", "b").IsReplayed);
+        Assert.True(_topicDriver.PublishTo("t", "long", "a").IsReplayed);
+        _topicDriver.StateMachineDriver.ClusterTimeMs++;
+        Assert.False(_topicDriver.PublishTo("t", "long", "a").IsReplayed);
     }
 
     [Fact]
@@ -251,13 +257,13 @@ public sealed class TopicTests
     }
 
     [Fact]
-    public void Age_retention_trims_expired_messages_on_any_command()
+    public void Age_retention_trims_on_any_command_at_most_one_percent_late()
     {
         _topicDriver.SetRetention(new TopicRetention(MaxAgeMs: 1000));
         _topicDriver.Publish("a");
         _topicDriver.StateMachineDriver.ClusterTimeMs += 500;
         _topicDriver.Publish("b");
-        _topicDriver.StateMachineDriver.ClusterTimeMs += 499;
+        _topicDriver.StateMachineDriver.ClusterTimeMs += 509;
         _topicDriver.StateMachineDriver.NextIds();
         Assert.Equal("1a 2b", _topicDriver.FormatRetainedMessages());
         _topicDriver.StateMachineDriver.ClusterTimeMs += 1;
@@ -280,7 +286,7 @@ public sealed class TopicTests
     [Fact]
     public void Expired_messages_are_trimmed_incrementally_in_expiry_order()
     {
-        var topics = new TopicDriver(new StateLimits { MaxMessagesExpiredPerCommand = 2 });
+        var topics = new TopicDriver(new StateLimits { MaxTopicsExpiredPerCommand = 1 });
         topics.SetRetention(new TopicRetention(MaxAgeMs: 1000));
         topics.Apply(new CreateTopicCommand("u", new TopicRetention(MaxAgeMs: 500)));
         topics.Publish("a", "b", "c");
@@ -288,7 +294,7 @@ public sealed class TopicTests
         topics.StateMachineDriver.ClusterTimeMs += 5000;
 
         topics.StateMachineDriver.NextIds();
-        Assert.Equal(("2b 3c", ""), (topics.FormatRetainedMessages(), topics.FormatRetainedMessages("u")));
+        Assert.Equal(("1a 2b 3c", ""), (topics.FormatRetainedMessages(), topics.FormatRetainedMessages("u")));
         topics.StateMachineDriver.NextIds();
         Assert.Equal("", topics.FormatRetainedMessages());
     }
@@ -486,6 +492,8 @@ public sealed class TopicTests
         _topicDriver.Apply(new SkipMessageCommand("t", 1));
         _topicDriver.SaveCheckpoint(1);
         _topicDriver.Apply(new CheckpointPartCommand("t", 9, 0, new byte[5]));
+        _topicDriver.Publish("c", "d");
+        _topicDriver.State.CompactHistory();
         var cursor = new TopicCursor(_topicDriver.TopicDescription.Id, 2);
         Assert.Equal(CommandStatus.Ok, _topicDriver.Apply(new DeleteTopicCommand("t")).Status);
         Assert.Equal(
@@ -507,25 +515,27 @@ public sealed class TopicTests
         Assert.NotEqual(cursor.TopicId, _topicDriver.TopicDescription.Id);
         Assert.Equal(0, _topicDriver.TopicDescription.ConsumerCount);
         Assert.Equal("1x 2y 3z", _topicDriver.FormatRetainedMessages());
+        Assert.Null(_topicDriver.State.Topics.ReadCheckpointPart("t"));
+        _topicDriver.State.VerifyHistory();
     }
 
     [Fact]
     public void Removed_topic_leaves_no_state()
     {
         _topicDriver.SetRetention(new TopicRetention(MaxAgeMs: 1000));
-        var hashBefore = _topicDriver.State.ComputeHashExcludingApplyProgress();
+        var bytesBefore = _topicDriver.State.ToSnapshotBytes().Length;
         for (var round = 0; round < 2; round++)
         {
             _topicDriver.Apply(new CreateTopicCommand("u", new TopicRetention(MaxAgeMs: 10)));
             _topicDriver.PublishTo("u", key: null, "a", "b");
             _topicDriver.Apply(new DeleteTopicCommand("u"));
-            Assert.Equal(hashBefore, _topicDriver.State.ComputeHashExcludingApplyProgress());
+            Assert.Equal(bytesBefore, _topicDriver.State.ToSnapshotBytes().Length);
             _topicDriver.StateMachineDriver.ClusterTimeMs += 5000;
         }
     }
 
     [Fact]
-    public void Rejected_command_changes_nothing_except_trimming_checkpointed_messages()
+    public void Rejected_command_changes_nothing_except_discarding_an_upload()
     {
         foreach (var seed in TestSeed.GetSeeds(10))
         {
@@ -534,20 +544,14 @@ public sealed class TopicTests
             for (var step = 0; step < 1000; step++)
             {
                 topics.StateMachineDriver.WallClockMs = workload.NextWallClockMs();
-                var (hashBefore, bytes, command) = (
-                    topics.State.ComputeHashExcludingApplyProgress(),
-                    topics.State.Topics.TotalSizeBytes,
-                    workload.NextCommand()
-                );
+                var hashBefore = topics.State.ComputeHashExcludingApplyProgress();
+                var command = workload.NextCommand();
                 var result = topics.Apply(command);
                 workload.ObserveResult(command, result);
                 var isRejected = result.Status is not (CommandStatus.Ok or CommandStatus.CheckpointOutdated);
-                var hasTrimmed =
-                    result.Payload is ExceededQuota { Resource: QuotaResource.Messages }
-                    && topics.State.Topics.TotalSizeBytes < bytes
-                    && topics.State.Topics.List("", 100).Any(description => description.CheckpointOffset > 0);
+                var mayDiscard = command is CheckpointPartCommand { PartIndex: 0 } && result.Payload is ExceededQuota;
                 Assert.True(
-                    !isRejected || hasTrimmed || hashBefore == topics.State.ComputeHashExcludingApplyProgress(),
+                    !isRejected || mayDiscard || hashBefore == topics.State.ComputeHashExcludingApplyProgress(),
                     $"seed {seed}, step {step}: {command} gave {result.Status}"
                 );
             }
@@ -576,8 +580,6 @@ internal sealed class TopicDriver
     public OrdoState State => StateMachineDriver.State;
 
     public TopicDescription TopicDescription => State.Topics.Find("t")!;
-
-    public void LimitFreeBytes(long bytes) => StateMachineDriver.LimitFreeBytes(QuotaResource.Messages, bytes);
 
     public CommandResult Apply(Command command) => StateMachineDriver.Apply(command);
 

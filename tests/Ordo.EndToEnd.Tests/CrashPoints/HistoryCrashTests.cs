@@ -2,7 +2,7 @@ using static Ordo.EndToEnd.Tests.CrashPoints.CrashTesting;
 
 namespace Ordo.EndToEnd.Tests.CrashPoints;
 
-/// <summary>Kills a member with the smallest tail while it opens RocksDB and moves document numbers there.</summary>
+/// <summary>Kills a member with the smallest tail while it opens RocksDB and moves its history there.</summary>
 [Part(TestPart.CrashPoints)]
 [Kind(TestKind.Exclusive)]
 public sealed class HistoryCrashTests
@@ -11,12 +11,13 @@ public sealed class HistoryCrashTests
     private const int BatchSize = 32;
 
     [Fact]
-    public async Task Every_key_keeps_its_number_after_a_crash_while_history_is_stored()
+    public async Task Numbers_and_messages_survive_a_crash_while_history_is_stored()
     {
         await using var cluster = await StartClusterAsync(1, snapshotIntervalBytes: 64 << 10);
         var member = cluster.GetMemberClient(1);
         var original = await Workload.PopulateAsync(member);
         await original.SendAsync(member, HttpMethod.Put, RegisterPath, new { format = "R-{id}" });
+        await new TopicWorkload(original, member).PopulateAsync();
         List<long> originalIds = [];
         await IssueUntilSavedAsync(originalIds, snapshotCount: 3, TestContext.Current.CancellationToken);
         await cluster.SaveAsTemplateAsync(1);
@@ -25,10 +26,16 @@ public sealed class HistoryCrashTests
         {
             List<long> ids = [.. originalIds];
             cluster.CopyTemplateTo(cluster.GetDataDirectory(1));
-            await run.CrashMemberAsync(cluster, 1, exited => IssueUntilSavedAsync(ids, snapshotCount: 2, exited));
+            var topic = new TopicWorkload(original, member);
+            await run.CrashMemberAsync(cluster, 1, async exited =>
+            {
+                await topic.ApplyPendingChangesAsync(exited);
+                await IssueUntilSavedAsync(ids, snapshotCount: 2, exited);
+            });
             await cluster.AssertResumesAsync(1, original with { });
 
-            // This repeats the interrupted batch, and shows that the member can still store its tail.
+            // This repeats the interrupted requests, and shows that the member can still store its tail.
+            await topic.ApplyPendingChangesAsync(TestContext.Current.CancellationToken);
             await IssueUntilSavedAsync(ids, snapshotCount: 1, TestContext.Current.CancellationToken);
             Assert.Equal(Enumerable.Range(1, ids.Count).Select(id => (long)id), ids.Order());
             foreach (var (index, batch) in ids.Chunk(BatchSize).Index())
@@ -36,6 +43,7 @@ public sealed class HistoryCrashTests
                 Assert.Equal(batch, await SendBatchAsync(index * BatchSize, TestContext.Current.CancellationToken));
             }
 
+            await topic.AssertIntactAsync();
             await cluster.KillAndDeleteMemberAsync(1);
         });
 

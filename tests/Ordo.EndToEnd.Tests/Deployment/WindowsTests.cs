@@ -27,6 +27,9 @@ public sealed class WindowsTests(WineFixture wine) : IClassFixture<WineFixture>,
             Assert.Equal(["R-1"], await RunAsync(NextWithKey));
             Assert.Equal(["R-2"], await RunAsync("ordo next invoices --date 2026-12-31"));
             await RunAsync("ordo seq void invoices R-2 --reason jam; ordo seq register invoices --csv");
+
+            // The backup saves a snapshot, which moves the numbers and the message to RocksDB.
+            await RunAsync("ordo topic publish news hello");
             await RunAsync("ordo backup ordo.backup; ordo backup ordo.backup --verify");
 
             // This fills several log segments, so members replace snapshots and reuse segments.
@@ -39,6 +42,7 @@ public sealed class WindowsTests(WineFixture wine) : IClassFixture<WineFixture>,
         {
             Assert.NotEmpty(Directory.GetFiles(_folder["données 1"], "*.sst", SearchOption.AllDirectories));
             Assert.Equal(["R-1"], await RunAsync(NextWithKey));
+            Assert.Equal(["1\thello"], await RunAsync("ordo topic read news"));
             Assert.Equal(["R-3"], await RunAsync("ordo next invoices --date 2026-12-31"));
         }
 
@@ -47,6 +51,7 @@ public sealed class WindowsTests(WineFixture wine) : IClassFixture<WineFixture>,
         {
             await RunAsync("echo invoices,R-3 | ordo seq resume --used - --all --yes");
             Assert.Equal(["R-1"], await RunAsync(NextWithKey));
+            Assert.Equal(["1\thello"], await RunAsync("ordo topic read news"));
             Assert.Equal(["R-4"], await RunAsync("ordo next invoices --date 2026-12-31"));
         }
     }

@@ -5,7 +5,7 @@ using Ordo.EndToEnd.Tests.CrashPoints;
 
 namespace Ordo.EndToEnd.Tests.Failover;
 
-/// <summary>Adds a member to a busy cluster with a large state. The test needs about 10 GB of memory.</summary>
+/// <summary>Adds a member to a busy cluster with a gibibyte of messages.</summary>
 [Part(TestPart.Faults)]
 [Kind(TestKind.Exclusive)]
 public sealed class LargeTransferTests
@@ -65,7 +65,7 @@ public sealed class LargeTransferTests
             {
                 cluster.ExecutablePath = executablePath;
                 cluster.SetConfigSection("election", new() { ["timeoutMax"] = "600ms" }); // The default.
-                cluster.SetConfigSection("quotas", new() { ["memoryBytes"] = 8 * StateBytes });
+                cluster.SetConfigSection("quotas", new() { ["diskBytes"] = 8 * StateBytes });
                 etcd?.ConfigureAsOrdoBackend(cluster, ("maxBytes", 8 * StateBytes));
                 cluster.LimitConfigToInitialMembers(NewMember - 1);
             },

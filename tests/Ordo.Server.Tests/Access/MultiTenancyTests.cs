@@ -15,7 +15,7 @@ public sealed class MultiTenancyTests
     {
         await using var cluster = new TestCluster(1)
         {
-            ConfigureOptions = options => options with { MemoryBytes = 128 * 1024 * 1024 }, // A budget of 8 MiB.
+            ConfigureOptions = options => options with { DiskBytes = 8 * 1024 * 1024 },
         };
         await cluster.StartMemberAsync(1);
         var api = cluster.CreateApiClient(1);
@@ -34,7 +34,7 @@ public sealed class MultiTenancyTests
         var rows = quotas
             .Where(row => (string?)row!["user"] == "greedy")
             .ToDictionary(row => (string)row!["resource"]!);
-        Assert.InRange((long)rows["low-priority-memory"]!["maxBytes"]!, 250_000, 300_000);
+        Assert.InRange((long)rows["low-priority-disk"]!["maxBytes"]!, 250_000, 300_000);
         Assert.InRange((long)rows["messages"]!["bytes"]!, 200_000, 200_100);
 
         await api.PatchAsync("/v1/users/greedy", """{"quotaPercent":50}""", admin);

@@ -20,7 +20,7 @@ public sealed class QuotaWarningTests : IAsyncLifetime
     public QuotaWarningTests() =>
         _cluster = new TestCluster(1)
         {
-            ConfigureOptions = options => options with { MemoryBytes = 128 * 1024 * 1024 }, // A budget of 8 MiB.
+            ConfigureOptions = options => options with { DiskBytes = 8 * 1024 * 1024 },
             LoggerFactory = _log,
         };
 
@@ -52,12 +52,12 @@ public sealed class QuotaWarningTests : IAsyncLifetime
 
         var warning = Assert.Single(await WaitForWarningsAsync(_admin, count: 1));
 
-        Assert.Matches("^The quota 'low-priority-memory' of user 'shop' is 8.% used.*ordo topic update", warning);
+        Assert.Matches("^The quota 'low-priority-disk' of user 'shop' is 8.% used.*ordo topic update", warning);
         Assert.Equal([warning], await GetWarningsAsync(_shop));
         Assert.Contains($"{warning} See 'ordo cluster quotas'.", _log.GetMessages(LogLevel.Warning));
         var metrics = await GetMetricsAsync(_admin);
-        Assert.Matches("""ordo_quota_used_percent{quota="low-priority-memory",user="shop"} 8\d\.\d""", metrics);
-        Assert.Matches("""ordo_quota_used_percent{quota="memory"} 7\.\d""", metrics);
+        Assert.Matches("""ordo_quota_used_percent{quota="low-priority-disk",user="shop"} 8\d\.\d""", metrics);
+        Assert.Matches("""ordo_quota_used_percent{quota="disk"} 7\.\d""", metrics);
         Assert.Matches("""ordo_data_size_bytes{kind="messages"} 600\d{3}\n""", metrics);
     }
 
@@ -89,13 +89,13 @@ public sealed class QuotaWarningTests : IAsyncLifetime
         );
 
         var warnings = await GetWarningsAsync(guest);
-        Assert.StartsWith("The quota 'memory' of the cluster", warnings[0], StringComparison.Ordinal);
+        Assert.StartsWith("The quota 'disk' of the cluster", warnings[0], StringComparison.Ordinal);
         Assert.Contains("before 100%", warnings[0], StringComparison.Ordinal);
         Assert.DoesNotContain("shop", string.Concat(warnings), StringComparison.Ordinal);
         var metrics = await GetMetricsAsync(guest);
         Assert.DoesNotContain("shop", metrics, StringComparison.Ordinal);
         Assert.Contains("user=\"guest\"", metrics, StringComparison.Ordinal);
-        Assert.Matches("""quota="low-priority-memory",user="#\d+"} \d""", metrics);
+        Assert.Matches("""quota="low-priority-disk",user="#\d+"} \d""", metrics);
     }
 
     [Fact]
@@ -124,16 +124,16 @@ public sealed class QuotaWarningTests : IAsyncLifetime
         AssertOk(await _api.PostAsync(keyedPath, _shop));
 
         AssertError(403, "forbidden", await _api.PostAsync($"{path}/expire-keys", _shop));
-        Assert.True(await GetDiskBytesAsync() > 0);
+        Assert.True(await GetKeyBytesAsync() > 0);
         AssertNoContent(await _api.PostAsync($"{path}/expire-keys", _admin));
 
-        Assert.Equal(0, await GetDiskBytesAsync());
+        Assert.Equal(0, await GetKeyBytesAsync());
         Assert.Equal(2, (long)AssertOk(await _api.PostAsync(keyedPath, _shop))["first"]!);
 
-        async Task<long> GetDiskBytesAsync()
+        async Task<long> GetKeyBytesAsync()
         {
             var quotas = AssertOk(await _api.SendAsync("GET", "/v1/cluster/quotas", headers: _admin))["quotas"]!;
-            return (long)quotas.AsArray().First(quota => (string?)quota!["resource"] == "disk")!["bytes"]!;
+            return (long)quotas.AsArray().First(quota => (string?)quota!["resource"] == "keys")!["bytes"]!;
         }
     }
 
@@ -147,8 +147,9 @@ public sealed class QuotaWarningTests : IAsyncLifetime
 
         await WaitForMetricsAsync(metrics => !metrics.Contains("user=\"shop\"", StringComparison.Ordinal));
         var quotas = AssertOk(await _api.SendAsync("GET", "/v1/cluster/quotas", headers: _admin))["quotas"]!.AsArray();
-        var deleted = quotas.Single(quota => (string?)quota!["user"] == "(deleted)")!;
-        Assert.Equal((long)quotas[0]!["bytes"]!, (long)deleted["bytes"]!);
+        var deleted = quotas.Where(quota => (string?)quota!["user"] == "(deleted)");
+        long[] memoryAndDisk = [(long)quotas[0]!["bytes"]!, (long)quotas[1]!["bytes"]!];
+        Assert.Equal(memoryAndDisk, deleted.Select(quota => (long)quota!["bytes"]!));
     }
 
     [Fact]

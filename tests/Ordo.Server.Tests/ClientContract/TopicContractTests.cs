@@ -54,6 +54,28 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
 
     [Theory]
     [ClassData(typeof(AllTransports))]
+    public async Task Key_retention_is_confirmed_and_changed_only_if_it_is_sent(Transport transport)
+    {
+        var token = TestCancellationToken;
+        var (hour, day) = (TimeSpan.FromHours(1), TimeSpan.FromDays(1));
+        var topic = clients.GetClient(transport).GetTopic($"key-retention-{transport}");
+        Assert.Equal(hour, (await topic.CreateAsync(new() { KeyRetention = hour }, token)).KeyRetention);
+        Assert.Equal(hour, (await topic.CreateAsync(cancellationToken: token)).KeyRetention);
+        var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(() =>
+            topic.CreateAsync(new() { KeyRetention = day }, token)
+        );
+        Assert.Contains("exists with a key retention of 3600000 ms", rejected.Message, StringComparison.Ordinal);
+
+        var limited = await topic.UpdateAsync(new() { Retention = new() { MaxMessages = 3 } }, token);
+        Assert.Equal(hour, limited.KeyRetention);
+        Assert.Equal(limited with { KeyRetention = day }, await topic.UpdateAsync(new() { KeyRetention = day }, token));
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>("keyRetention", () =>
+            topic.UpdateAsync(new() { KeyRetention = TimeSpan.Zero }, token)
+        );
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
     public async Task Trim_stops_at_the_checkpoint_and_rejects_the_cursor_of_another_topic(Transport transport)
     {
         var topic = clients.GetClient(transport).GetTopic($"trim-by-hand-{transport}");

@@ -15,7 +15,7 @@ public sealed class TopicEndpointsTests(SingleMemberFixture member) : IClassFixt
         Assert.Equal((HttpStatusCode.Created, false), (created.Status, (bool)created.BodyJson["alreadyExisted"]!));
         Assert.Equal((HttpStatusCode.OK, true), (retry.Status, (bool)retry.BodyJson["alreadyExisted"]!));
         Assert.Equal(
-            $$"""{"name":"news","id":{{created.BodyJson["id"]}},"firstOffset":1,"lastOffset":0,"bytes":0,"retention":{"maxMessages":3,"maxAge":"60s","requireCheckpoint":false},"consumerCount":0}""",
+            $$"""{"name":"news","id":{{created.BodyJson["id"]}},"firstOffset":1,"lastOffset":0,"bytes":0,"retention":{"maxMessages":3,"maxAge":"60s","requireCheckpoint":false},"keyRetention":"604800s","consumerCount":0}""",
             (await _api.GetAsync("/v1/topics/news")).BodyText
         );
         Assert.Equal("configuration-mismatch", (await _api.PutAsync("/v1/topics/news", "{}")).ErrorCode);
@@ -44,6 +44,7 @@ public sealed class TopicEndpointsTests(SingleMemberFixture member) : IClassFixt
     [InlineData("""{"retention":{"maxMessages":-3}}""", "Invalid maxMessages '-3'.")]
     [InlineData("""{"retention":{"maxMessages":0}}""", "must be positive")]
     [InlineData("""{"retention":{"maxBytes":1},"clear":["max-bytes"]}""", "does not also set it")]
+    [InlineData("""{"keyRetention":"0s"}""", "1 second to 30 days")]
     [InlineData("""{"clear":["all"]}""", "Use one of max-messages, max-bytes, max-age.")]
     public async Task Rejects_invalid_retention_settings(string body, string detail)
     {

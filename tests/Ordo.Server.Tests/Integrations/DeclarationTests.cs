@@ -89,6 +89,19 @@ public sealed class DeclarationTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Topic_with_another_key_retention_fails_the_start()
+    {
+        await _cluster.StartMemberAsync(1);
+        using var first = BuildHost(services => services.AddOrdoTopic("orders").AddOrdoClient());
+        await first.StartAsync(Cancellation);
+
+        var options = new TopicOptions { KeyRetention = TimeSpan.FromHours(1) };
+        using var second = BuildHost(services => services.AddOrdoTopic("orders", options).AddOrdoClient());
+        var failure = await Assert.ThrowsAsync<OrdoRejectedException>(() => second.StartAsync(Cancellation));
+        Assert.Contains("key retention", failure.InnerException?.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Requests_wait_for_the_declaration_even_before_the_host_and_the_cluster_start()
     {
         using var host = BuildHost(services => Declare(services).AddOrdoClient());

@@ -1,4 +1,9 @@
+using System.Diagnostics.Metrics;
+using Ordo.Primitives;
+using Ordo.Replication;
+using Ordo.Server.Runtime;
 using Ordo.Server.Tests.Hosting;
+using Ordo.StateMachine;
 
 namespace Ordo.Server.Tests.Metrics;
 
@@ -32,6 +37,37 @@ public sealed class ConsumerMetricsTests(SingleMemberFixture member) : IClassFix
         Assert.DoesNotContain(ages, line => line.EndsWith(" 0", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public void A_step_reads_a_slow_disk_only_once_and_survives_damage()
+    {
+        var state = new OrdoState();
+        foreach (var (topic, consumer) in new[] { ("a", "x"), ("a", "y"), ("b", "x") })
+        {
+            state.ApplyDuringRestore(new PublishCommand(topic, [new MessageContent(new byte[1])]), wallClockMs: 1);
+            state.ApplyDuringRestore(new CreateConsumerCommand(topic, consumer, TopicStart.Oldest), wallClockMs: 1);
+        }
+
+        var tail = Assert.Single(state.FreezeHistory().Tails);
+        var disk = new SlowHistory(tail.Items);
+        state.History.AttachStore(disk);
+        tail.MarkStored();
+        state.History.ReleaseStoredTails();
+        using var meter = new Meter(nameof(ConsumerMetricsTests));
+        var metrics = new ConsumerMetrics(meter, isRunning: () => true);
+
+        Assert.Equal([1, 2, 3, 3], Enumerable.Range(1, 4).Select(StepAndCountReads).ToList());
+
+        state.History.AttachStore(new MemoryHistory());
+        Assert.Equal(3, StepAndCountReads(minute: 5));
+
+        int StepAndCountReads(int minute)
+        {
+            var time = new StepTime(default(Instant) + TimeSpan.FromMinutes(minute), WallClockUnixMs: 1);
+            metrics.UpdateIfDue(state, isCaughtUp: true, time, clock: disk);
+            return disk.ReadCount;
+        }
+    }
+
     private static string Format(string metric, int consumer, int value) =>
         $$"""ordo_consumer_{{metric}}{consumer="c{{consumer}}",topic="orders"} {{value}}""";
 
@@ -49,5 +85,24 @@ public sealed class ConsumerMetricsTests(SingleMemberFixture member) : IClassFix
     {
         var lines = (await _api.GetAsync("/metrics")).BodyText.Split('\n');
         return [.. lines.Where(line => line.StartsWith($"ordo_consumer_{metric}{{", StringComparison.Ordinal))];
+    }
+
+    /// <summary>A store with a clock that advances by one second for each read.</summary>
+    private sealed class SlowHistory(MemoryHistory items) : TimeProvider, IHistoryReader
+    {
+        public int ReadCount { get; private set; }
+
+        public override long GetTimestamp() => ReadCount * TimestampFrequency;
+
+        public HistoryItem? Find(HistoryTable table, HistoryKey key)
+        {
+            ReadCount++;
+            return items.Find(table, key);
+        }
+
+        public IEnumerable<HistoryItem> Scan(HistoryTable table, HistoryKey start, bool isDescending) =>
+            throw new NotSupportedException();
+
+        public IEnumerable<HistoryItem> ReadAll(HistoryTable table) => throw new NotSupportedException();
     }
 }

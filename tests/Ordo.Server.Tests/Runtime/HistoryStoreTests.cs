@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Ordo.Primitives;
 using Ordo.Replication;
 using Ordo.Server.Runtime;
@@ -40,7 +41,13 @@ public sealed class RocksDbHistoryStoreTests() : HistoryStoreTests(path => Posix
 /// <summary>The contract of <see cref="IHistoryStore"/>. Each store is compared with a history in memory.</summary>
 public abstract class HistoryStoreTests : IDisposable
 {
-    private static readonly HistoryTable[] Tables = Enum.GetValues<HistoryTable>();
+    /// <summary>The tables that accept any key and stamp.</summary>
+    private static readonly HistoryTable[] Tables =
+    [
+        HistoryTable.Records,
+        HistoryTable.PermanentKeys,
+        HistoryTable.ExpiringKeys,
+    ];
 
     private readonly TemporaryFolder _folder = new();
     private readonly MemoryHistory _model = new();
@@ -56,8 +63,15 @@ public abstract class HistoryStoreTests : IDisposable
 
     protected IHistoryStore Store { get; private set; }
 
+    private long SavedBytes => _snapshots.Latest!.TotalBytes;
+
     private HistoryCounts Counts =>
-        new(Count(HistoryTable.Records), Count(HistoryTable.PermanentKeys), Count(HistoryTable.ExpiringKeys));
+        new(
+            Count(HistoryTable.Records),
+            Count(HistoryTable.PermanentKeys),
+            Count(HistoryTable.ExpiringKeys),
+            Count(HistoryTable.Messages)
+        );
 
     [Theory]
     [InlineData(1UL)]
@@ -85,14 +99,85 @@ public abstract class HistoryStoreTests : IDisposable
                 AssertMatches(table, reader => reader.ReadAll(table));
                 var keys = Enumerable.Range(0, 50).Select(_ => NextKey()).ToList();
                 AssertMatches(table, reader => keys.Select(key => reader.Find(table, key)).OfType<HistoryItem>());
-                AssertMatches(HistoryTable.Records, reader => reader.Scan(keys[0], isDescending: false));
-                AssertMatches(HistoryTable.Records, reader => reader.Scan(keys[0], isDescending: true));
+                AssertMatches(HistoryTable.Records, reader =>
+                    reader.Scan(HistoryTable.Records, keys[0], isDescending: false)
+                );
+                AssertMatches(HistoryTable.Records, reader =>
+                    reader.Scan(HistoryTable.Records, keys[0], isDescending: true)
+                );
             }
         }
 
         // The offsets include 0 and the largest value.
         HistoryKey NextKey() =>
             new((ulong)random.Next(2) + 1, (ulong)random.Next(2), unchecked((ulong)(random.Next(60) - 30)));
+    }
+
+    [Fact]
+    public void Messages_of_any_size_match_the_model()
+    {
+        const HistoryTable Table = HistoryTable.Messages;
+        const int SegmentLength = 3;
+        var random = new SeededRandom(1);
+        for (var round = 0; round < 20; round++)
+        {
+            var offset = round * SegmentLength;
+            AddSegment(scope: 1, offset, SegmentLength, valueBytes: round % 8 == 0 ? 1_000_000 : random.Next(70_000));
+            AddSegment(scope: 2, offset, SegmentLength, valueBytes: random.Next(40));
+            AddSegment(scope: 3, offset, SegmentLength, valueBytes: random.Next(2000));
+            RetainMessages(
+                new()
+                {
+                    [1] = Math.Max(0, offset - SegmentLength),
+                    [2] = 0,
+                    [3] = offset,
+                }
+            );
+            Save();
+            Store.ReclaimSpace();
+            if (round % 7 == 1)
+            {
+                Restart();
+            }
+
+            AssertMatches(Table, reader => reader.ReadAll(Table));
+            var middle = new HistoryKey(1, Partition: 0, (ulong)offset + 1);
+            HistoryKey[] keys = [middle, middle with { Offset = 1000 }, new(2, 0, 0), middle with { Scope = 3 }];
+            AssertMatches(Table, reader => keys.Select(key => reader.Find(Table, key)).OfType<HistoryItem>());
+            AssertMatches(Table, reader => keys.SelectMany(key => reader.Scan(Table, key, isDescending: false)));
+        }
+    }
+
+    [Theory]
+    [InlineData(1UL, 30)] // The first message after the trimmed ones.
+    [InlineData(3UL, 0)] // The first message after deleted scopes.
+    public async Task Saving_frees_a_file_of_trimmed_messages_but_keeps_one_at_the_boundary(ulong scope, int offset)
+    {
+        const int MessageBytes = 200_000;
+        AddSegment(scope: 1, offset: 0, count: 20, MessageBytes);
+        AddSegment(scope: 1, offset: 20, count: 10, MessageBytes);
+        AddSegment(scope, offset, count: 1, MessageBytes);
+        Save();
+
+        // RocksDB deletes only compacted files by range. This rewrite leaves one, and no other rewrite follows.
+        RetainMessages(new() { [1] = 20, [3] = 0 });
+        Save();
+        await ReclaimUntilAsync(12 * MessageBytes);
+        Restart();
+        Assert.False(Store.ReclaimSpace());
+
+        RetainMessages(new() { [scope] = offset });
+        Save();
+        Restart();
+        var kept = Store.Find(HistoryTable.Messages, new HistoryKey(scope, Partition: 0, (ulong)offset));
+        Assert.Equal(MessageBytes, kept?.Value.Length);
+
+        AddSegment(scope, offset + 1, count: 1, valueBytes: 10);
+        RetainMessages(new() { [scope] = offset + 1 });
+        Save();
+        Assert.InRange(SavedBytes, 0, MessageBytes);
+        Restart();
+        Assert.Equal(10, Assert.Single(Store.ReadAll(HistoryTable.Messages)).Value.Length);
     }
 
     [Fact]
@@ -134,20 +219,12 @@ public abstract class HistoryStoreTests : IDisposable
         AddItems(stamp: 1, count: 5000);
         AddItems(stamp: 5, count: 3);
         Save();
-        var bytesBefore = _snapshots.Latest!.TotalBytes;
+        var bytesBefore = SavedBytes;
         DeleteBefore(2);
         Save();
         Restart();
 
-        await Eventually.TrueAsync("a small snapshot", () =>
-        {
-            if (Store.ReclaimSpace())
-            {
-                Save();
-            }
-
-            return _snapshots.Latest!.TotalBytes < bytesBefore / 10;
-        });
+        await ReclaimUntilAsync(bytesBefore / 10);
 
         Restart();
         Assert.All(Tables, table => Assert.Equal(3, Store.ReadAll(table).Count()));
@@ -213,6 +290,36 @@ public abstract class HistoryStoreTests : IDisposable
             () => Store.Save(Freeze(), _snapshots, CancellationToken.None)
         );
 
+    private void AddSegment(ulong scope, int offset, int count, int valueBytes)
+    {
+        foreach (var next in Enumerable.Range(offset, count))
+        {
+            Add(HistoryTable.Messages, new HistoryKey(scope, Partition: 0, (ulong)next), stamp: offset, valueBytes);
+        }
+    }
+
+    /// <summary>Trims the scopes 1 to 3, and deletes those that have no watermark.</summary>
+    private void RetainMessages(Dictionary<ulong, long> watermarks) =>
+        _retention = new HistoryRetention
+        {
+            WatermarksByScope = watermarks,
+            LastScope = 3,
+            MessageBytes = _model
+                .ReadAll(HistoryTable.Messages)
+                .Where(item => item.Stamp >= watermarks.GetValueOrDefault(item.Key.Scope, long.MaxValue))
+                .Sum(item => item.Value.Length + RocksDbItems.KeyBytes),
+        };
+
+    private Task ReclaimUntilAsync(long maxBytes) => Eventually.TrueAsync("a small snapshot", () =>
+        {
+            if (Store.ReclaimSpace())
+            {
+                Save();
+            }
+
+            return SavedBytes < maxBytes;
+        });
+
     private void Add(HistoryTable table, HistoryKey key, long stamp, int valueBytes)
     {
         var item = new HistoryItem(key, stamp, Enumerable.Repeat((byte)stamp, valueBytes).ToArray());
@@ -243,6 +350,6 @@ public abstract class HistoryStoreTests : IDisposable
         [
             .. items
                 .Where(item => _retention.IsRetained(table, item.Key.Scope, item.Stamp))
-                .Select(item => $"{item.Key} {item.Stamp} {Convert.ToHexString(item.Value.Span)}"),
+                .Select(item => $"{item.Key} {item.Stamp} {Convert.ToHexString(SHA256.HashData(item.Value.Span))}"),
         ];
 }

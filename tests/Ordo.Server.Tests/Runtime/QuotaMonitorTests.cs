@@ -71,7 +71,7 @@ public sealed class QuotaMonitorTests : IDisposable
 
     [Theory]
     [InlineData(QuotaResource.Registers, "share of the cluster's quota 'memory'")]
-    [InlineData(QuotaResource.Messages, "quota 'low-priority-memory'")]
+    [InlineData(QuotaResource.Topics, "quota 'low-priority-memory'")]
     public void A_rejection_names_its_quota(QuotaResource kind, string expected)
     {
         var message = QuotaAdvice.FormatRejection(new ExceededQuota(kind, QuotaScope.Cluster, QuotaResource.Tree));

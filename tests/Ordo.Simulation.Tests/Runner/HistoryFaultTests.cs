@@ -21,6 +21,39 @@ public sealed class HistoryFaultTests
             SnapshotIntervalBytes = 4_000,
             MaxThinkTime = TimeSpan.FromMilliseconds(150),
         };
+        var world = RunWithFault(profile, faultName, usesEtcd, counters => counters.HistoryRepairs > 0);
+
+        Assert.NotEqual(0, world.Counters.KeysFoundOnDisk);
+        Assert.Equal(0, world.Counters.DirectoriesQuarantined);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Consumers_and_replicas_read_from_disk_while_reads_fail(bool usesEtcd)
+    {
+        var profile = LabExperiment.CreateProfile(memberCount: 3) with
+        {
+            HasPreparedDirectories = false,
+            HasConsumers = true,
+            SnapshotIntervalBytes = 2_000,
+            MinMessageSegmentBytes = 100,
+            MaxThinkTime = TimeSpan.FromMilliseconds(150),
+        };
+        var world = RunWithFault(profile, "failing history reads", usesEtcd, counters =>
+            counters is { HistoryRepairs: > 0, DeadLettersReplayed: > 0, CheckpointPartsReadFromDisk: > 0 }
+        );
+
+        Assert.NotEqual(0, world.Counters.MessagesReadFromDisk);
+    }
+
+    private static SimulationWorld RunWithFault(
+        SimulationProfile profile,
+        string faultName,
+        bool usesEtcd,
+        Func<SimulationCounters, bool> isDone
+    )
+    {
         var world = usesEtcd ? new SimulatedEtcd(seed: 1, profile).World : new SimulationWorld(seed: 1, profile);
         var fault = FaultKind.FromName(faultName);
         var context = new FaultContext(world, world.CreateNamedRandom("script"), fault);
@@ -28,7 +61,7 @@ public sealed class HistoryFaultTests
         world.StartClients();
 
         // A damaged file can become obsolete before the member reads it.
-        for (var injection = 0; injection < MaxInjections && world.Counters.HistoryRepairs == 0; injection++)
+        for (var injection = 0; injection < MaxInjections && !isDone(world.Counters); injection++)
         {
             world.RunUntil(world.EventQueue.Now + TimeSpan.FromSeconds(4));
             fault.Inject(context);
@@ -38,8 +71,7 @@ public sealed class HistoryFaultTests
         world.WaitForConvergence();
 
         world.CheckFinalHistory();
-        Assert.NotEqual(0, world.Counters.HistoryRepairs);
-        Assert.NotEqual(0, world.Counters.KeysFoundOnDisk);
-        Assert.Equal(0, world.Counters.DirectoriesQuarantined);
+        Assert.True(isDone(world.Counters), $"The expected events did not occur within {MaxInjections} faults.");
+        return world;
     }
 }

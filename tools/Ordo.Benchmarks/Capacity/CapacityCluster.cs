@@ -38,6 +38,10 @@ internal sealed class CapacityCluster : IAsyncDisposable
                 .Select(member => member with { Connection = member.Connection with { Token = _adminToken } }),
         ];
 
+    /// <remarks>The limit does not affect this process, whose runtime has already started.</remarks>
+    public static void LimitHeapOfNewMembers(long containerBytes) =>
+        Environment.SetEnvironmentVariable("DOTNET_GCHeapHardLimit", $"{containerBytes / 4 * 3:x}");
+
     public static async Task<CapacityCluster> StartAsync(
         string directory,
         int members,
@@ -100,6 +104,36 @@ internal sealed class CapacityCluster : IAsyncDisposable
         }
     }
 
+    /// <summary>Reads the files of the first member's snapshot, and returns their size.</summary>
+    public async Task<long> ReadSnapshotFilesAsync(CancellationToken stop)
+    {
+        long bytes = 0;
+        var folders = Directory.GetDirectories(_cluster.GetDataDirectory(_cluster.Members[0]), "snapshot");
+        foreach (var path in folders.SelectMany(folder => Directory.GetFiles(folder)))
+        {
+            try
+            {
+                await using var file = File.OpenRead(path);
+                await file.CopyToAsync(Stream.Null, (int)Mebibyte, stop);
+                bytes += file.Length;
+            }
+            catch (IOException)
+            {
+                // The member is writing the file, or has deleted it.
+            }
+        }
+
+        return bytes;
+    }
+
+    /// <summary>Returns by how much the term grows during an operation.</summary>
+    public async Task<long> CountElectionsAsync(Func<Task> operation, CancellationToken stop)
+    {
+        var termBefore = (await Client.GetClusterAsync(stop)).Term;
+        await operation();
+        return (await Client.GetClusterAsync(stop)).Term - termBefore;
+    }
+
     /// <summary>Returns the highest resident memory that any member has had.</summary>
     public long GetPeakResidentBytes() =>
         Math.Max(_peakBytesBeforeKill, Members.Max(member => ReadMemory(member).Peak));
@@ -111,6 +145,16 @@ internal sealed class CapacityCluster : IAsyncDisposable
     {
         await Task.Delay(IdleDuration, stop);
         Console.Out.WriteLine($"Resident memory of an idle member: {GetResidentBytes() / 1e6:F0} MB.");
+    }
+
+    public void ReportPeakMemory(long containerBytes)
+    {
+        var peakBytes = GetPeakResidentBytes();
+        Console.Out.WriteLine($"Peak resident memory of any member: {peakBytes / Mebibyte} MiB.");
+        if (peakBytes > containerBytes)
+        {
+            throw new CommandException("A member has used more memory than its container would allow.");
+        }
     }
 
     public void ReportMemory()

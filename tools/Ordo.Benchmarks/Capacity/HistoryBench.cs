@@ -65,9 +65,7 @@ internal sealed record HistoryBench(int Members, bool UsesEtcd, long Count, long
     private async Task RunAsync(string? dataDirectory, CancellationToken stop)
     {
         ReportHeader.Write([await ReportHeader.GetOrdoVersionAsync(OrdoEnsemble.Executable)]);
-
-        // The members inherit this limit. It does not affect this process, whose runtime has already started.
-        Environment.SetEnvironmentVariable("DOTNET_GCHeapHardLimit", $"{ContainerBytes / 4 * 3:x}");
+        CapacityCluster.LimitHeapOfNewMembers(ContainerBytes);
         using var directory = TemporaryDirectory.Create(dataDirectory, requireDisk: true);
         await using var etcd = UsesEtcd
             ? EtcdSystem.StartServers(directory.Path, "--auto-compaction-retention=5m")
@@ -104,12 +102,7 @@ internal sealed record HistoryBench(int Members, bool UsesEtcd, long Count, long
             await load.VerifyAsync();
         }
 
-        var peakBytes = cluster.GetPeakResidentBytes();
-        Console.Out.WriteLine($"Peak resident memory of any member: {peakBytes / CapacityCluster.Mebibyte} MiB.");
-        if (peakBytes > ContainerBytes)
-        {
-            throw new CommandException("A member has used more memory than its container would allow.");
-        }
+        cluster.ReportPeakMemory(ContainerBytes);
     }
 
     private async Task FillAsync(CapacityCluster cluster, KeyedLoad load, int partCount)

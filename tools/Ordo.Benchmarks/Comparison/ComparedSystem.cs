@@ -26,8 +26,6 @@ internal abstract class ComparedSystem(string name)
     /// <summary>How long a workload runs before it is measured.</summary>
     public virtual TimeSpan WarmUp => TimeSpan.FromSeconds(3);
 
-    protected static byte[] Message { get; } = [.. Enumerable.Range(0, 100).Select(value => (byte)value)];
-
     /// <summary>Lets a server in Go use its memory to collect garbage less often.</summary>
     protected static IReadOnlyDictionary<string, string> GoEnvironment { get; } =
         new Dictionary<string, string> { ["GOMEMLIMIT"] = $"{MemoryMebibytes * 9 / 10}MiB", ["GOGC"] = "400" };
@@ -58,6 +56,16 @@ internal abstract class ComparedSystem(string name)
             }
         }
     }
+
+    /// <summary>Returns 100 random bytes, so that no system gains from compression.</summary>
+    protected static byte[] CreateMessage()
+    {
+        var message = new byte[100];
+        Random.Shared.NextBytes(message);
+        return message;
+    }
+
+    protected static byte[][] CreateMessages(int count) => [.. Enumerable.Range(0, count).Select(_ => CreateMessage())];
 
     /// <summary>Returns the IDs of a batch from the counter's value after it.</summary>
     protected static long[] GetIdsEndingAt(long last, int count) =>

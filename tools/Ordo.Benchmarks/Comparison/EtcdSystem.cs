@@ -17,8 +17,6 @@ internal sealed class EtcdSystem() : ComparedSystem("etcd")
     private const byte CounterPrefix = (byte)'#';
     private const long LeaseTtlSeconds = 24 * 60 * 60;
 
-    private static readonly ByteString MessageValue = ByteString.CopyFrom(Message);
-
     private string _leaderUrl = "";
     private long _messageCount;
 
@@ -131,7 +129,7 @@ internal sealed class EtcdSystem() : ComparedSystem("etcd")
     private Task<long[]?> PublishAsync(KV.KVClient store, int count)
     {
         var puts = GetIdsEndingAt(Interlocked.Add(ref _messageCount, count), count)
-            .Select(number => Put(ByteString.CopyFromUtf8($"{number:D10}"), MessageValue));
+            .Select(number => Put(ByteString.CopyFromUtf8($"{number:D10}"), ByteString.CopyFrom(CreateMessage())));
         return CountAndCommitAsync(store, new TxnRequest { Success = { puts } });
     }
 }

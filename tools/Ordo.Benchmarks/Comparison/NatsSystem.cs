@@ -50,7 +50,7 @@ internal sealed class NatsSystem() : ComparedSystem("nats")
         return workload.Operation switch
         {
             Operation.NextId => async key => await PublishAsync(client, Subject, [], new() { MsgId = key }),
-            Operation.Publish => async _ => await PublishAsync(client, Subject, Message, options: null),
+            Operation.Publish => async _ => await PublishAsync(client, Subject, CreateMessage(), options: null),
             _ => LockAsync,
         };
 

@@ -42,7 +42,7 @@ internal sealed class OrdoSystem(string name, string? executable, bool usesEtcd 
         {
             Operation.NextId => async key => await sequence.NextAsync(key, CancellationToken.None),
             Operation.Publish => async _ =>
-                await topic.PublishAsync(Message, cancellationToken: CancellationToken.None),
+                await topic.PublishAsync(CreateMessage(), cancellationToken: CancellationToken.None),
             _ => LockAsync,
         };
 

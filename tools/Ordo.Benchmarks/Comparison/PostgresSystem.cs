@@ -105,7 +105,7 @@ internal sealed class PostgresSystem(string name, int standbys) : ComparedSystem
 
     private static async Task<long[]?> PublishAsync(NpgsqlConnection connection, int count)
     {
-        await using var command = CreateCommand(connection, Publish, Enumerable.Repeat(Message, count).ToArray());
+        await using var command = CreateCommand(connection, Publish, CreateMessages(count));
         return (long[])(await command.ExecuteScalarAsync())!;
     }
 

@@ -79,7 +79,7 @@ internal sealed class ValkeySystem(string name, int replicas) : ComparedSystem(n
 
     private async Task<long[]?> PublishAsync(IDatabase database, int count)
     {
-        var last = await RunDurablyAsync(database, Publish, keys: [], [.. Enumerable.Repeat(Message, count)]);
+        var last = await RunDurablyAsync(database, Publish, keys: [], [.. CreateMessages(count)]);
         return GetIdsEndingAt(ParseSuffix($"{last}"), count);
     }
 

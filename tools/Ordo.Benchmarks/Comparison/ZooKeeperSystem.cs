@@ -63,8 +63,9 @@ internal sealed class ZooKeeperSystem() : ComparedSystem("zookeeper")
 
     private static async Task<long[]?> PublishAsync(ZkConnection session, int count)
     {
-        var create = ZkRequest.Create($"{Parent}/m-", Message, CreateMode.PersistentSequential);
-        var results = await SendAsync(session, Enumerable.Repeat(create, count));
+        var creates = CreateMessages(count)
+            .Select(message => ZkRequest.Create($"{Parent}/m-", message, CreateMode.PersistentSequential));
+        var results = await SendAsync(session, creates);
         return [.. results.Select(result => ParseSuffix(result.Path!) + 1)];
     }
 

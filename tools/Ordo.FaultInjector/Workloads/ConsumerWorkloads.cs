@@ -13,7 +13,7 @@ internal static class ConsumerWorkloads
             .Client.GetTopic(topic.Name)
             .WatchAsync(start: 1, cancellationToken: client.Set.Aborted)
             .GetAsyncEnumerator();
-        await ConsumeAsync(client, topic, api, async deliveries =>
+        await ConsumeAsync(client, topic, api, lags: false, async deliveries =>
         {
             await messages.MoveNextAsync();
             deliveries.Add(new Delivery(messages.Current.Offset, messages.Current.Text));
@@ -21,11 +21,12 @@ internal static class ConsumerWorkloads
     }
 
     /// <summary>Reads each page from a random member, with the cursor of the previous page.</summary>
-    public static async Task RunHttpAsync(WorkloadClient client, Counter topic)
+    /// <param name="lags">Whether to stay in the middle of the topic, which is on disk, until the faults end.</param>
+    public static async Task RunHttpAsync(WorkloadClient client, Counter topic, bool lags = false)
     {
         await using var api = new HttpApi(client.Cluster, client.Cluster.Application);
         var cursor = "offset=1";
-        await ConsumeAsync(client, topic, api, async deliveries =>
+        await ConsumeAsync(client, topic, api, lags, async deliveries =>
         {
             await client.Set.PauseAsync();
             await client.TryAsync(() => ReadPageAsync(deliveries));
@@ -33,7 +34,8 @@ internal static class ConsumerWorkloads
 
         async Task<bool> ReadPageAsync(List<Delivery> deliveries)
         {
-            var page = await api.GetAsync($"/v1/topics/{topic.Name}/messages?{cursor}");
+            var limit = lags && !client.Set.IsStopping ? "&limit=50" : "";
+            var page = await api.GetAsync($"/v1/topics/{topic.Name}/messages?{cursor}{limit}");
             foreach (var message in page["messages"]!.AsArray())
             {
                 var text = (string?)message!["data"]
@@ -51,6 +53,7 @@ internal static class ConsumerWorkloads
         WorkloadClient client,
         Counter topic,
         IApi api,
+        bool lags,
         Func<List<Delivery>, Task> receive
     )
     {
@@ -61,12 +64,14 @@ internal static class ConsumerWorkloads
             await client.RepeatAsync(async () =>
             {
                 var end = await client.UntilSuccessAsync(() => client.ReadAsync(api, topic));
-                while (deliveries.LastOrDefault().Offset < end.Reply.Value)
+                var staysBehind = lags && !client.Set.IsStopping;
+                var lastOffset = staysBehind ? end.Reply.Value / 2 : end.Reply.Value;
+                while (deliveries.LastOrDefault().Offset < lastOffset)
                 {
                     await receive(deliveries);
                 }
 
-                completeAsOf = end.Start;
+                completeAsOf = staysBehind ? 0 : end.Start;
                 return true;
             });
         }

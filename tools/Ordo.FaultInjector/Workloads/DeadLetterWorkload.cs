@@ -8,7 +8,11 @@ namespace Ordo.FaultInjector;
 /// </summary>
 internal sealed class DeadLetterWorkload(WorkloadClient client, Counter topic)
 {
+    /// <summary>Replays are rare enough that a snapshot often moves the dead letters to disk first.</summary>
+    private const int StepsPerReplay = 20;
+
     private readonly List<Delivery> _processed = [];
+    private bool _hasDeadLetters;
 
     public async Task RunAsync()
     {
@@ -28,7 +32,7 @@ internal sealed class DeadLetterWorkload(WorkloadClient client, Counter topic)
         client.History.Add(new ConsumerLog(client.Name, topic.Name, deliveries, completeAsOf));
     }
 
-    /// <summary>Processes the messages that exist now, including those that first become dead letters.</summary>
+    /// <summary>Processes the messages that exist now. The first one becomes a dead letter.</summary>
     private async Task CatchUpAsync(ITopicConsumer consumer)
     {
         var page = await FetchAsync();
@@ -37,11 +41,17 @@ internal sealed class DeadLetterWorkload(WorkloadClient client, Counter topic)
         {
             // All workloads share the dead-letter topic, so each replay must pass over the letters of the others.
             await consumer.DeadLetterAsync(first.AckId!, $"{topic.Name}.failed", attempts: 1, "Failed on purpose.");
+            _hasDeadLetters = true;
             await client.Set.PauseAsync();
-            await consumer.ReplayAsync();
-            page = await FetchAsync();
         }
 
+        if (_hasDeadLetters && (client.Set.IsStopping || Random.Shared.OneIn(StepsPerReplay)))
+        {
+            await consumer.ReplayAsync();
+            _hasDeadLetters = false;
+        }
+
+        page = await FetchAsync();
         while (page.Consumer.Replaying || page.Consumer.NextOffset < endOffset)
         {
             if (!page.Consumer.Replaying && Random.Shared.OneIn(5))

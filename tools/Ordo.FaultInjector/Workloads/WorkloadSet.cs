@@ -81,6 +81,7 @@ internal sealed class WorkloadSet(Cluster cluster, History history, Func<DateOnl
         Start("http-lock", LockWorkloads.RunHttpAsync);
         Start("dotnet-consumer", client => ConsumerWorkloads.RunDotNetAsync(client, Topic));
         Start("http-consumer", client => ConsumerWorkloads.RunHttpAsync(client, Topic));
+        Start("lagging-consumer", client => ConsumerWorkloads.RunHttpAsync(client, Topic, lags: true));
         Start("dotnet-watch", WatchWorkloads.RunDotNetAsync);
         Start("zookeeper-watch", WatchWorkloads.RunZooKeeperAsync);
         Start("revoked-users", revokedUsers.RunAsync);

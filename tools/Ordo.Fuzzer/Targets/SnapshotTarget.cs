@@ -49,19 +49,31 @@ internal sealed class SnapshotTarget : FuzzTarget
             return false;
         }
 
-        var copy = Reload(state);
+        UseCopy(state, copy => StateMachineTarget.CheckSameReads(state, copy));
+        UseCopy(state, copy => ApplyAndReload(copy, StateExercises.UseConsumers(copy)));
+        UseCopy(state, copy =>
+        {
+            ApplyAndReload(copy, StateExercises.UseResources(copy));
+            ApplyAndReload(copy, StateExercises.RemoveNodesAndLeases(copy));
+        });
+        UseCopy(state, RestoreAndExpire);
+        return true;
+    }
+
+    private static void UseCopy(OrdoState state, Action<OrdoState> use)
+    {
         try
         {
-            StateMachineTarget.CheckSameReads(state, copy);
+            use(Reload(state));
         }
         catch (HistoryReadException)
         {
-            // The input has only the working state, so a read may find that a register's entries are missing.
+            // The input has only the working state, so register entries and messages are missing.
         }
+    }
 
-        ApplyAndReload(state, StateExercises.UseEverything(state));
-        ApplyAndReload(state, StateExercises.RemoveNodesAndLeases(state));
-
+    private static void RestoreAndExpire(OrdoState copy)
+    {
         // The time of this command makes everything expire that can expire.
         copy.PrepareForRestoredCluster(configuration: [], RestoreTimeMs);
         var origin = new Origin(new MemberId(1), Incarnation: 1, CommandNumber: 1);
@@ -75,7 +87,6 @@ internal sealed class SnapshotTarget : FuzzTarget
         );
         copy.Apply(CommandTarget.Encode(sweep));
         Reload(copy);
-        return true;
     }
 
     private static void ApplyAndReload(OrdoState state, IEnumerable<Command> commands)

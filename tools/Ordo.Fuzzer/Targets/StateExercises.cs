@@ -7,8 +7,8 @@ internal static class StateExercises
 {
     private const long TtlMs = 5000;
 
-    /// <summary>Reads every resource, and returns commands that change it. Some of them may be invalid.</summary>
-    public static IEnumerable<Command> UseEverything(IStateView state)
+    /// <summary>Returns commands that change every resource except consumers. Some of them may be invalid.</summary>
+    public static IEnumerable<Command> UseResources(IStateView state)
     {
         yield return new CreateSessionCommand();
         yield return new CreateLeaseCommand(TtlMs);
@@ -24,6 +24,23 @@ internal static class StateExercises
         }
 
         yield return new SweepLocksCommand();
+        foreach (var topic in state.Topics.List("", int.MaxValue))
+        {
+            // A trim reads the oldest remaining message, and only the new one is in the history.
+            yield return new PublishCommand(topic.Name, [new MessageContent(new byte[1])]);
+            yield return new TrimTopicCommand(topic.Name, topic.LastOffset + 1);
+        }
+
+        foreach (var path in ListChildrenFirst(state.Tree, TreePath.Root))
+        {
+            _ = new TreeAccess(null, AclIdentity.Anyone).GetVisibleAcl(state.Tree.Find(path)!);
+            yield return new UpdateTreeCommand([new SetNodeData(path, [1])], AclIdentity.Anyone);
+            yield return AsSuperUser(new CreateNode(Combine(path, "n"), [], IsSequential: true));
+        }
+    }
+
+    public static IEnumerable<Command> UseConsumers(IStateView state)
+    {
         foreach (var consumer in state.Consumers.EnumerateAll())
         {
             var (topic, name) = (consumer.TopicName, consumer.Name);
@@ -33,20 +50,6 @@ internal static class StateExercises
             }
 
             yield return new ReplayDeadLettersCommand(topic, name);
-        }
-
-        foreach (var topic in state.Topics.List("", int.MaxValue))
-        {
-            _ = state.Topics.ReadPage(topic.Name, default);
-            yield return new PublishCommand(topic.Name, [new MessageContent(new byte[1])]);
-            yield return new TrimTopicCommand(topic.Name, topic.LastOffset);
-        }
-
-        foreach (var path in ListChildrenFirst(state.Tree, TreePath.Root))
-        {
-            _ = new TreeAccess(null, AclIdentity.Anyone).GetVisibleAcl(state.Tree.Find(path)!);
-            yield return new UpdateTreeCommand([new SetNodeData(path, [1])], AclIdentity.Anyone);
-            yield return AsSuperUser(new CreateNode(Combine(path, "n"), [], IsSequential: true));
         }
     }
 

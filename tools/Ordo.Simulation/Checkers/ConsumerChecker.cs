@@ -13,6 +13,9 @@ internal sealed class ConsumerChecker(TopicOffsetChecker offsets, SimulationCoun
     /// <summary>All consumers share this topic, and nothing trims it.</summary>
     public const string DeadLetterTopic = "dead-letters";
 
+    /// <summary>How many messages of a page a consumer processes.</summary>
+    public const int MaxDeliveries = 20;
+
     private readonly Dictionary<AckId, (ulong Position, bool IsReplay)> _lastFetches = [];
     private readonly Dictionary<(string Topic, string Name), Consumer> _consumers = [];
     private long _deadLetterCount;
@@ -41,6 +44,19 @@ internal sealed class ConsumerChecker(TopicOffsetChecker offsets, SimulationCoun
             {
                 CheckNextPage(state.Consumers.Fetch(topic, name), consumer);
             }
+        }
+    }
+
+    /// <summary>Checks that the messages or replayed dead letters of a page are what the clients published.</summary>
+    public void CheckContents(ConsumerPage page)
+    {
+        foreach (var (message, topicId, _) in page.SelectDeliveries(MaxDeliveries).Deliveries)
+        {
+            Require(
+                TopicOffsetChecker.DecodeMessageText(message.Data) == offsets.FindMessage(topicId, message.Offset),
+                $"{page.Consumer.Name} receives the wrong content at offset {message.Offset}"
+            );
+            TopicReadChecker.CheckHeaders(message);
         }
     }
 
@@ -117,14 +133,7 @@ internal sealed class ConsumerChecker(TopicOffsetChecker offsets, SimulationCoun
             : deliveries.Select((_, index) => consumer.NextOffset + index);
         var actual = deliveries.Select(delivery => delivery.Message.Offset).ToList();
         Require(actual.SequenceEqual(expected), $"{page.Consumer} receives the offsets [{string.Join(", ", actual)}]");
-        foreach (var (message, topicId, _) in deliveries)
-        {
-            Require(
-                TopicOffsetChecker.DecodeMessageText(message.Data) == offsets.FindMessage(topicId, message.Offset),
-                $"{page.Consumer.Name} receives the wrong content at offset {message.Offset}"
-            );
-            TopicReadChecker.CheckHeaders(message);
-        }
+        CheckContents(page);
     }
 
     private sealed record DeadLetter(long Offset, long OriginalOffset);

@@ -37,12 +37,13 @@ internal sealed class InvariantCheckers
     /// </param>
     public InvariantCheckers(
         IReadOnlyList<MemberId> members,
+        ModuleSet modules,
         SimulationCounters counters,
         bool usesLocalLog,
         RestoredClusterInitialState? restored = null
     )
     {
-        _createInitialState = () => restored?.Backup.LoadState() ?? new OrdoState(CounterModule.Modules);
+        _createInitialState = () => restored?.Backup.LoadState() ?? new OrdoState(modules);
         _referenceState = _createInitialState();
         _batchedState = _createInitialState();
         _counters = counters;

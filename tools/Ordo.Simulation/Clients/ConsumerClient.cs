@@ -16,13 +16,22 @@ internal sealed class ConsumerClient(SimulationWorld world, int number, string t
 
     private Action Fetch(IStateView state)
     {
-        var commands = state.Consumers.Fetch(topic, _consumerName) switch
+        var page = state.Consumers.Fetch(topic, _consumerName);
+        var commands = page switch
         {
             null => [new CreateConsumerCommand(topic, _consumerName, PickStart())],
             { Consumer.TrimmedCount: > 0 } => [new MoveConsumerCommand(topic, _consumerName, PickStart())],
-            var page => Process(page, state.Position).ToArray(),
+            _ => Process(page, state.Position).ToArray(),
         };
-        return () => SendInTurn(commands);
+        return () =>
+        {
+            if (page is not null)
+            {
+                World.Checkers.ConsumerChecker.CheckContents(page);
+            }
+
+            SendInTurn(commands);
+        };
     }
 
     private IEnumerable<Command> Process(ConsumerPage page, ulong position)
@@ -33,7 +42,7 @@ internal sealed class ConsumerClient(SimulationWorld world, int number, string t
         }
 
         var fails = Random.NextBool(0.3);
-        if (page.SelectDeliveries(limit: fails ? 1 : 20) is not (var deliveries, { } ackId))
+        if (page.SelectDeliveries(limit: fails ? 1 : ConsumerChecker.MaxDeliveries) is not (var deliveries, { } ackId))
         {
             yield break;
         }

@@ -105,16 +105,19 @@ internal sealed class TopicReplicaClient(SimulationWorld world, int number)
     private void FetchAndRestoreCheckpoint() =>
         ReadTopics(topics =>
         {
-            var checkpoint = topics.FindCheckpoint(TopicName);
-            return () => RestoreFromCheckpoint(checkpoint);
+            var parts = Enumerable
+                .Range(0, CheckpointPartCount)
+                .Select(index => topics.ReadCheckpointPart(TopicName, index: index))
+                .ToArray();
+            return () => RestoreFromCheckpoint(parts);
         });
 
-    private void RestoreFromCheckpoint(TopicCheckpoint? checkpoint)
+    private void RestoreFromCheckpoint(StoredCheckpointPart?[] parts)
     {
         (_stateHash, NextReadCursor) = (0, new TopicCursor(0, 1));
-        if (checkpoint is not null)
+        if (parts[0] is { } checkpoint)
         {
-            _stateHash = BitConverter.ToUInt64([.. checkpoint.Parts.SelectMany(part => part.ToArray())]);
+            _stateHash = BitConverter.ToUInt64([.. parts.SelectMany(part => part!.Data.ToArray())]);
             NextReadCursor = new TopicCursor(checkpoint.TopicId, checkpoint.LastCoveredOffset + 1);
             World.Checkers.ReplicaStateChecker.CheckStateHash(
                 checkpoint.TopicId,

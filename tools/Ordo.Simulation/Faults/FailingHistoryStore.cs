@@ -19,17 +19,21 @@ internal sealed class FailingHistoryStore(IHistoryStore store, SimulationWorld w
     public HistoryItem? Find(HistoryTable table, HistoryKey key)
     {
         var item = store.Find(table, key);
-        var isStoredKey = item is not null && table != HistoryTable.Records;
+        var isStoredKey = item is not null && table is HistoryTable.PermanentKeys or HistoryTable.ExpiringKeys;
         FailSometimes(isStoredKey ? StoredKeyFailureChance : OtherFailureChance);
         world.Counters.KeysFoundOnDisk += isStoredKey ? 1 : 0;
+
+        // The stamp of a message is an offset, so it is never 0.
+        world.Counters.CheckpointPartsReadFromDisk += table == HistoryTable.Messages && item?.Stamp == 0 ? 1 : 0;
         return item;
     }
 
-    public IEnumerable<HistoryItem> Scan(HistoryKey start, bool isDescending)
+    public IEnumerable<HistoryItem> Scan(HistoryTable table, HistoryKey start, bool isDescending)
     {
-        foreach (var item in store.Scan(start, isDescending))
+        foreach (var item in store.Scan(table, start, isDescending))
         {
             FailSometimes(OtherFailureChance);
+            world.Counters.MessagesReadFromDisk += table == HistoryTable.Messages ? 1 : 0;
             yield return item;
         }
     }

@@ -89,7 +89,7 @@ internal sealed partial class CommandGenerator
                     )
                 )
             ),
-            (1, _ => new CreateTopicCommand(PickTopicName(), PickRetention())),
+            (1, _ => new CreateTopicCommand(PickTopicName(), PickRetention(), PickTopicKeyRetention())),
             (2, _ => GenerateUpdateRetention()),
             (1, _ => new DeleteTopicCommand(PickTopicName())),
             (7, GenerateConsumerCommand),
@@ -262,12 +262,14 @@ internal sealed partial class CommandGenerator
             _random.NextBool(0.7)
         );
 
+    private long? PickTopicKeyRetention() => PickOneOf<long?>(null, 1000, 5000);
+
     private UpdateRetentionCommand GenerateUpdateRetention()
     {
         var (maxMessages, maxBytes, maxAgeMs, requireCheckpoint) = PickRetention();
         return _random.NextBool(0.4)
             ? new(PickTopicName(), maxMessages)
-            : new(PickTopicName(), maxMessages, maxBytes, maxAgeMs, requireCheckpoint);
+            : new(PickTopicName(), maxMessages, maxBytes, maxAgeMs, requireCheckpoint, PickTopicKeyRetention());
     }
 
     private CreateSequenceCommand GenerateCreateSequence() =>

@@ -21,7 +21,7 @@ internal sealed class CounterModule(ModuleServices services) : StateModule, ICou
         OrdoModules.Default.With(RequiredFeatureLevel, services => new CounterModule(services)).WithLimits(SmallLimits);
 
     /// <summary>
-    /// Limits that let a few clients cause the eviction and throttling of sessions, and delay the removal of keys.
+    /// Limits that let a few clients cause the eviction and throttling of sessions, delay expiry, and fill segments.
     /// </summary>
     private static StateLimits SmallLimits =>
         new()
@@ -32,6 +32,8 @@ internal sealed class CounterModule(ModuleServices services) : StateModule, ICou
             SessionIdleAfterMs = 500,
             SessionAbandonedAfterMs = 1000,
             MaxKeyBucketsExpiredPerCommand = 1,
+            MaxTopicsExpiredPerCommand = 1,
+            MinSegmentBytes = 100,
         };
 
     public override string SectionName => "counter";

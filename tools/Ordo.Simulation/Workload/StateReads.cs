@@ -59,7 +59,10 @@ internal static class StateReads
             $"{state.Topics.Resolve(PickTopicName(random), new TopicStart.Since(state.ClusterTimeMs - 1000))}"
         ),
         new("ITopicsView.ReadPage", ReadTopicPageAsText),
-        new("ITopicsView.FindCheckpoint", FindCheckpointAsText),
+        new("ITopicsView.ReadCheckpointPart", (state, random) =>
+            $"{state.Topics.ReadCheckpointPart(PickTopicName(random), index: random.Next(2))}"
+        ),
+        new("ITopicsView.NextExpiryAtMs", (state, _) => $"{state.Topics.NextExpiryAtMs}"),
         new("IConsumersView.EnumerateAll", (state, _) => JoinWithCommas(state.Consumers.EnumerateAll())),
         new("IConsumersView.EnumerateAfter", (state, random) =>
             JoinWithCommas(state.Consumers.EnumerateAfter(PickTopicName(random), after: ""))
@@ -192,12 +195,6 @@ internal static class StateReads
             (message.Offset, message.IsSkippedByReplicas, message.Data.Length)
         );
         return $"{page?.Kind} {page?.NextCursor} {JoinWithCommas(messages)}";
-    }
-
-    private static string FindCheckpointAsText(IStateView state, SeededRandom random)
-    {
-        var checkpoint = state.Topics.FindCheckpoint(PickTopicName(random));
-        return $"{checkpoint?.LastCoveredOffset} {JoinWithCommas(checkpoint?.Parts.Select(part => part.Length))}";
     }
 
     private static string FindStoredResultAsText(IStateView state, SeededRandom random)

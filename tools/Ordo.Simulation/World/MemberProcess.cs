@@ -466,7 +466,7 @@ internal sealed class MemberProcess
         {
             try
             {
-                _storage = _directory!.OpenStorage(_world.Profile.CreateWalOptions(), CounterModule.Modules);
+                _storage = _directory!.OpenStorage(_world.Profile.CreateWalOptions(), _world.Modules);
             }
             catch (CorruptFileException exception) when (Host.IsDiskCorrupt)
             {

@@ -61,6 +61,8 @@ internal sealed class SimulationCounters
     public long HistoryReadsFailed;
     public long HistoryRepairs;
     public long KeysFoundOnDisk;
+    public long MessagesReadFromDisk;
+    public long CheckpointPartsReadFromDisk;
     public long DocumentRetriesAfterRetention;
     public long DocumentKeysTrimmed;
     public long DocumentKeysFreedAndUsedAgain;

@@ -100,16 +100,16 @@ internal sealed record SimulationProfile
     /// </summary>
     public required bool HasRollingUpgrade { get; init; }
 
-    /// <summary>
-    /// A memory budget that the clients can fill, or null for the default. The cluster then deletes old messages and
-    /// rejects requests.
-    /// </summary>
+    /// <inheritdoc cref="StateLimits.MinSegmentBytes"/>
+    public int MinMessageSegmentBytes { get; init; } = StateLimits.Default.MinSegmentBytes;
+
+    /// <summary>A memory budget that the clients can fill, or null for the default.</summary>
     public long? SmallBudgetBytes { get; init; }
 
     /// <summary>The budget that the members support. The checkers for locks and the tree expect enough space.</summary>
     public long BudgetBytes => SmallBudgetBytes is { } small && !HasLockClients ? small : MemoryBudget.DefaultBytes;
 
-    /// <summary>A disk budget that keys and document numbers can fill, or null for no limit.</summary>
+    /// <summary>A disk budget that keys, messages and document numbers can fill, or null for no limit.</summary>
     public long? SmallDiskBudgetBytes { get; init; }
 
     public long DiskBudgetBytes => SmallDiskBudgetBytes is { } small && !HasLockClients ? small : DiskBudget.MaxBytes;
@@ -200,6 +200,7 @@ internal sealed record SimulationProfile
             MaxCachedLogBytes = random.NextBool(0.6) ? random.NextInRange(1_000, 20_000) : long.MaxValue,
             HasBatches = random.NextBool(0.5),
             SmallDiskBudgetBytes = random.NextBool(0.4) ? random.NextInRange(10_000, 80_000) : null,
+            MinMessageSegmentBytes = (int)random.NextInRange(1, 1_000),
         };
     }
 

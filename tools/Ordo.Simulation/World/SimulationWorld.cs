@@ -53,7 +53,15 @@ internal sealed partial class SimulationWorld
         Trace = new SimulationTrace(trace, EventQueue);
         Profile = profile;
         MemberIds = [.. Enumerable.Range(1, Profile.MemberCount).Select(number => new MemberId(number))];
-        Checkers = new InvariantCheckers(MemberIds, Counters, usesLocalLog: externalLogBackend is null, restored)
+        var limits = CounterModule.Modules.Limits with { MinSegmentBytes = profile.MinMessageSegmentBytes };
+        Modules = CounterModule.Modules.WithLimits(limits);
+        Checkers = new InvariantCheckers(
+            MemberIds,
+            Modules,
+            Counters,
+            usesLocalLog: externalLogBackend is null,
+            restored
+        )
         {
             LockCheckers = profile.HasLockClients ? new LockCheckers(Counters) : null,
         };
@@ -81,6 +89,8 @@ internal sealed partial class SimulationWorld
     public SimulationCounters Counters { get; } = new();
 
     public SimulationProfile Profile { get; }
+
+    public ModuleSet Modules { get; }
 
     public IReadOnlyList<MemberId> MemberIds { get; }
 
@@ -192,8 +202,8 @@ internal sealed partial class SimulationWorld
         readinessProber.CheckAllMembersAreReady();
         RunUntil(EarliestEndTime);
         _finalChecks.ForEach(check => check());
-        CheckFinalTopics();
         CheckFinalHistory();
+        CheckFinalTopics();
         Checkers.ExactlyOnceChecker.CheckFinalState();
         Checkers.ClusterTimeChecker.CheckFinalState();
         if (Profile.HasRandomCommandClients)
@@ -465,7 +475,7 @@ internal sealed partial class SimulationWorld
         }
     }
 
-    /// <summary>Checks that no member has lost a register entry, a void or the key of an entry.</summary>
+    /// <summary>Checks that no member has lost a register entry, a void, the key of an entry or a message.</summary>
     public void CheckFinalHistory()
     {
         foreach (var host in Hosts)

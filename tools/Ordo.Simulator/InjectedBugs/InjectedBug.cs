@@ -22,6 +22,7 @@ internal sealed record InjectedBug(string Name, string? FaultThemeName = null)
         new("published-again-after-a-retry"),
         new("batch-shares-one-position", "locks"),
         new("retention-ignores-checkpoint"),
+        new("trim-drops-retained-segment"),
         new("acknowledgment-undoes-move"),
         new("replay-includes-other-consumers"),
         new("level-raised-before-all-know-it"),

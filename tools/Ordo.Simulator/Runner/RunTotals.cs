@@ -35,6 +35,8 @@ internal sealed class RunTotals
         nameof(SimulationCounters.HistoryReadsFailed),
         nameof(SimulationCounters.HistoryRepairs),
         nameof(SimulationCounters.KeysFoundOnDisk),
+        nameof(SimulationCounters.MessagesReadFromDisk),
+        nameof(SimulationCounters.CheckpointPartsReadFromDisk),
         nameof(SimulationCounters.DocumentRetriesAfterRetention),
         nameof(SimulationCounters.DocumentKeysTrimmed),
         nameof(SimulationCounters.DocumentKeysFreedAndUsedAgain),

@@ -189,8 +189,16 @@ internal static class ConsumerOperations
             return TopicErrors.TopicNotFound(request.Topic);
         }
 
-        var page = Page.Take(state.Consumers.EnumerateAfter(request.Topic, request.After), request.Limit, row =>
-            row.Name
+        // Each lagging consumer may read the disk, and the event loop waits for that.
+        const int MinPageSize = 3;
+        const int MaxPageMs = 10;
+        var startedAt = call.Clock.GetTimestamp();
+        var page = Page.Take(
+            state.Consumers.EnumerateAfter(request.Topic, request.After),
+            request.Limit,
+            row => row.Name,
+            endsEarly: count =>
+                count >= MinPageSize && call.Clock.GetElapsedTime(startedAt).TotalMilliseconds >= MaxPageMs
         );
         return new ListConsumersResponse
         {

@@ -50,10 +50,6 @@ internal static class CheckpointOperations
     };
 
     /// <summary>Sends the parts of the newest checkpoint.</summary>
-    /// <remarks>
-    /// Each part is looked up again. If a download kept a reference to the checkpoint, clients that stop reading could
-    /// keep any number of replaced checkpoints in memory.
-    /// </remarks>
     private static async IAsyncEnumerable<OperationResult<CheckpointPart>> DownloadAsync(
         GetCheckpointRequest request,
         OperationCall call,
@@ -87,8 +83,8 @@ internal static class CheckpointOperations
         int index,
         IStateView state
     ) =>
-        state.Topics.FindCheckpoint(topic, previous.Offset) is { } checkpoint && checkpoint.TopicId == previous.TopicId
-            ? ToPart(checkpoint, index)
+        state.Topics.ReadCheckpointPart(topic, previous.Offset, index) is { } part && part.TopicId == previous.TopicId
+            ? ToDto(part)
             : new OperationError(
                 NotFound,
                 $"The checkpoint of topic '{topic}' was replaced or deleted during the download. Download it again."
@@ -96,9 +92,9 @@ internal static class CheckpointOperations
 
     private static OperationResult<CheckpointPart> ReadFirstPart(string topic, IStateView state)
     {
-        if (state.Topics.FindCheckpoint(topic, 0) is { } newest)
+        if (state.Topics.ReadCheckpointPart(topic) is { } part)
         {
-            return ToPart(newest, index: 0);
+            return ToDto(part);
         }
 
         return state.Topics.Contains(topic)
@@ -106,13 +102,13 @@ internal static class CheckpointOperations
             : TopicErrors.TopicNotFound(topic);
     }
 
-    private static CheckpointPart ToPart(TopicCheckpoint checkpoint, int index) =>
+    private static CheckpointPart ToDto(StoredCheckpointPart part) =>
         new()
         {
-            TopicId = checkpoint.TopicId,
-            Offset = checkpoint.LastCoveredOffset,
-            PartCount = (uint)checkpoint.Parts.Count,
-            Data = UnsafeByteOperations.UnsafeWrap(checkpoint.Parts[index]),
-            TotalBytes = checkpoint.Parts.TotalBytes,
+            TopicId = part.TopicId,
+            Offset = part.LastCoveredOffset,
+            PartCount = (uint)part.PartCount,
+            Data = UnsafeByteOperations.UnsafeWrap(part.Data),
+            TotalBytes = part.TotalBytes,
         };
 }

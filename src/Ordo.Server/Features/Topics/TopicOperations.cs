@@ -12,7 +12,11 @@ internal static class TopicOperations
     public static readonly CommandOperation<CreateTopicRequest, Topic> Create = new()
     {
         Validate = request => ValidateLimits(request.Retention),
-        ToCommand = request => new CreateTopicCommand(request.Name, ToRetention(request.Retention ?? new())),
+        ToCommand = request => new CreateTopicCommand(
+            request.Name,
+            ToRetention(request.Retention ?? new()),
+            request.KeyRetention?.ToMs()
+        ),
         ToReply = (request, result) =>
             new Topic(ToDeletedTopic(request.Name))
             {
@@ -49,7 +53,8 @@ internal static class TopicOperations
             GetNewLimit(request, RetentionLimit.MaxMessages),
             GetNewLimit(request, RetentionLimit.MaxBytes),
             GetNewLimit(request, RetentionLimit.MaxAge),
-            request.Retention is { HasRequireCheckpoint: true } ? request.Retention.RequireCheckpoint : null
+            request.Retention is { HasRequireCheckpoint: true } ? request.Retention.RequireCheckpoint : null,
+            request.KeyRetention?.ToMs()
         ),
         ToReply = (request, _) => ToDeletedTopic(request.Name),
         CompleteReply = (request, _, state, _) => Find(request.Name, state),
@@ -114,6 +119,7 @@ internal static class TopicOperations
             Name = name,
             FirstOffset = 1,
             Retention = new(),
+            KeyRetention = new(),
         };
 
     private static OperationResult<Topic> Find(string name, IStateView state) =>
@@ -137,6 +143,7 @@ internal static class TopicOperations
                 MaxAge = topic.Retention.MaxAgeMs == 0 ? null : ProtobufTime.ToDuration(topic.Retention.MaxAgeMs),
                 RequireCheckpoint = topic.Retention.RequireCheckpoint,
             }.WithoutEmptyFields(),
+            KeyRetention = ProtobufTime.ToDuration(topic.KeyRetentionMs),
             CheckpointOffset = topic.CheckpointOffset,
             ConsumerCount = (uint)topic.ConsumerCount,
         }.WithoutEmptyFields();

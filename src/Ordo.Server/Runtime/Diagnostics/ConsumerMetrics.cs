@@ -19,9 +19,14 @@ internal sealed class ConsumerMetrics
 
     private const int MinIntervalMs = 1000;
 
+    /// <summary>A pause is this many times as long as the work before it, so a slow disk only delays samples.</summary>
+    private const int PauseFactor = 10;
+
+    private static readonly TimeSpan TimePerStep = TimeSpan.FromMilliseconds(2);
     private static readonly TimeSpan MaxUpdateDelay = TimeSpan.FromSeconds(15);
 
     private volatile Sample? _sample;
+    private Sample? _partialSample;
     private Instant _nextUpdateAt = Instant.DistantPast;
 
     /// <param name="isRunning">Whether the member is running. A stopped member reports no values.</param>
@@ -56,7 +61,7 @@ internal sealed class ConsumerMetrics
     }
 
     /// <summary>Only the event loop may call this method.</summary>
-    public void UpdateIfDue(Member member, StepTime time)
+    public void UpdateIfDue(IStateView state, bool isCaughtUp, StepTime time, TimeProvider clock)
     {
         if (time.Now < _nextUpdateAt)
         {
@@ -65,18 +70,27 @@ internal sealed class ConsumerMetrics
 
         // A member that is replaying its log would report lag that the consumers no longer have. A busy
         // member is often briefly behind, though, and gaps in its series would restart the timers of alerts.
-        if (!member.IsCaughtUp)
+        if (!isCaughtUp)
         {
-            _sample = time.Now - _nextUpdateAt < MaxUpdateDelay ? _sample : null;
+            if (time.Now - _nextUpdateAt >= MaxUpdateDelay)
+            {
+                (_sample, _partialSample) = (null, null);
+            }
+
             return;
         }
 
-        var sample = new Sample([.. member.State.Consumers.EnumerateAll()], time.WallClockUnixMs);
-        _sample = sample;
-
-        // Waiting a millisecond for each record keeps the cost small in a cluster with thousands of them.
-        var recordCount = Math.Max(sample.Consumers.Count, member.State.Topics.Count);
-        _nextUpdateAt = time.Now + TimeSpan.FromMilliseconds(Math.Max(MinIntervalMs, recordCount));
+        try
+        {
+            var pause = ContinueSample(state, time.WallClockUnixMs, clock);
+            _nextUpdateAt = time.Now + pause;
+        }
+        catch (HistoryReadException)
+        {
+            // The consumer's next fetch or the scrub starts the repair.
+            (_sample, _partialSample) = (null, null);
+            _nextUpdateAt = time.Now + MaxUpdateDelay;
+        }
     }
 
     /// <summary>Returns a label that stands for a name on all members, but does not reveal the name.</summary>
@@ -86,6 +100,30 @@ internal sealed class ConsumerMetrics
         var key = _sample?.TopicIds[topic].Select(BitConverter.GetBytes).FirstOrDefault()
             ?? RandomNumberGenerator.GetBytes(sizeof(ulong));
         return $"#{Convert.ToHexStringLower(HMACSHA256.HashData(key, Encoding.UTF8.GetBytes(name)), 0, 6)}";
+    }
+
+    /// <summary>Describes consumers for a short time only, because each one may read the disk.</summary>
+    /// <returns>The pause before the next call.</returns>
+    private TimeSpan ContinueSample(IStateView state, long wallClockMs, TimeProvider clock)
+    {
+        var startedAt = clock.GetTimestamp();
+        var sample = _partialSample ??= new Sample([], wallClockMs);
+        var last = sample.Consumers.LastOrDefault();
+        foreach (var consumer in state.Consumers.EnumerateAll(last?.TopicName ?? "", last?.Name ?? ""))
+        {
+            sample.Consumers.Add(consumer);
+            var elapsed = clock.GetElapsedTime(startedAt);
+            if (elapsed >= TimePerStep)
+            {
+                return elapsed * PauseFactor;
+            }
+        }
+
+        (_sample, _partialSample) = (sample, null);
+
+        // Waiting a millisecond for each record keeps the cost small in a cluster with thousands of them.
+        var recordCount = Math.Max(sample.Consumers.Count, state.Topics.Count);
+        return TimeSpan.FromMilliseconds(Math.Max(MinIntervalMs, recordCount));
     }
 
     private IEnumerable<Measurement<long>> Measure(Func<ConsumerDescription, long, long> getValue)

@@ -327,7 +327,7 @@ internal sealed class MemberMetrics : IDisposable
         );
         AddLabeledGauge(
             "ordo.data.size",
-            "The size of each kind of data. Keys and registers are on disk, and the other kinds are in memory.",
+            "The size of each kind of data. Keys, registers and messages are on disk, and the rest is in memory.",
             _ =>
                 Features
                     .Quotas.Where(quota => quota is { User: null, Resource: not null })

@@ -68,7 +68,7 @@ internal sealed class MemberEventLoop(
                 _quotaMonitor.UpdateIfDue(member, time.Now);
             }
 
-            services.Metrics.Consumers.UpdateIfDue(member, time);
+            services.Metrics.Consumers.UpdateIfDue(member.State, member.IsCaughtUp, time, services.Clock);
             ReportToSupervisor();
             var duration = services.Clock.GetInstant() - time.Now;
             if (nextStepAt > time.Now)

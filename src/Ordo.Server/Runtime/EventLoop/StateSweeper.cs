@@ -3,7 +3,7 @@ using Ordo.StateMachine;
 namespace Ordo.Server.Runtime;
 
 /// <summary>
-/// Proposes the deletion of empty containers, expired TTL nodes, ended lock reservations and expired idempotency keys.
+/// Proposes the deletion of empty containers, ended lock reservations, and expired TTL nodes, keys and messages.
 /// </summary>
 /// <remarks>
 /// The state machine decides what is due, by the cluster time of the command. The time in the state advances only with
@@ -17,15 +17,16 @@ internal static class StateSweeper
     /// <summary>A waiter gets a lock up to this long after its reservation has ended.</summary>
     private static readonly TimeSpan LockSweepInterval = TimeSpan.FromMilliseconds(500);
 
-    private static readonly TimeSpan KeySweepInterval = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan HistorySweepInterval = TimeSpan.FromSeconds(20);
 
     /// <summary>Runs until the member has stopped.</summary>
     public static Task RunAsync(MemberHost host, TimeSpan interval) =>
         Task.WhenAll(
             SweepAsync(host, interval, new SweepTreeCommand(), state => state.Tree.NextSweepAtMs),
             SweepAsync(host, LockSweepInterval, new SweepLocksCommand(), state => state.Locks.NextSweepAtMs),
-            // Every command removes expired keys, so the command that sweeps locks also serves for keys.
-            SweepAsync(host, KeySweepInterval, new SweepLocksCommand(), state => state.NextKeyExpiryAtMs)
+            // Every command removes expired history, so the command that sweeps locks also serves for that.
+            SweepAsync(host, HistorySweepInterval, new SweepLocksCommand(), state => state.NextKeyExpiryAtMs),
+            SweepAsync(host, HistorySweepInterval, new SweepLocksCommand(), state => state.Topics.NextExpiryAtMs)
         );
 
     /// <param name="getDueAtMs">Returns the cluster time at which the command has work to do, or null.</param>

@@ -74,11 +74,14 @@ public record MemberSettings
     public long EffectiveMemoryBytes => MemoryBytes > 0 ? MemoryBytes : GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
 
     /// <summary>
-    /// The disk budget for registers and idempotency keys, in bytes (<c>quotas:diskBytes</c>). The default, 0, means a
-    /// quarter of the volume that holds the data directory.
+    /// The disk budget for registers, messages and idempotency keys, in bytes (<c>quotas:diskBytes</c>). The default,
+    /// 0, means a quarter of the volume that holds the data directory, but at most 1 TiB.
     /// </summary>
     /// <remarks>The cluster uses the smallest value of any voter. Set it if the member shares its volume.</remarks>
-    [Setting("quotas:diskBytes"), Range(0, 1L << 50, ErrorMessage = "{1} to {2} bytes")]
+    [
+        Setting("quotas:diskBytes"),
+        Range(0, StateMachine.DiskBudget.MaxBytes, ErrorMessage = "{1} to {2} bytes (1 TiB)")
+    ]
     public long DiskBytes { get; set; }
 
     /// <summary>

@@ -71,7 +71,7 @@ internal static class QuotaAdvice
         quota.Kind switch
         {
             QuotaKind.LowPriorityMemory => "add to topics, the tree or the keys of plain sequences",
-            QuotaKind.LowPriorityDisk => "add keys to plain sequences or topics",
+            QuotaKind.LowPriorityDisk => "add messages or the keys of plain sequences",
             _ => "need more",
         };
 
@@ -85,7 +85,7 @@ internal static class QuotaAdvice
 
     private static string DescribeMostKeys(QuotaStatus quota)
     {
-        if (quota.MostKeys is not var (scope, count))
+        if (quota.LargestResource == QuotaResource.Messages || quota.MostKeys is not var (scope, count))
         {
             return "";
         }
@@ -106,7 +106,7 @@ internal static class QuotaAdvice
 
     /// <remarks>Expiring keys is the quickest way to free disk space, even if registers take more of it.</remarks>
     private static string GetRemedy(BudgetKind kind, QuotaResource largest) =>
-        kind == BudgetKind.Disk
+        kind == BudgetKind.Disk && largest != QuotaResource.Messages
             ? "Expire keys with 'ordo seq expire-keys NAME' or 'ordo topic expire-keys NAME', raise quotas:diskBytes, "
                 + "or delete old periods with 'ordo seq trim NAME --through PERIOD'."
             : GetRemedy(largest);

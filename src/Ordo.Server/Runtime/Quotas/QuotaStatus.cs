@@ -54,9 +54,14 @@ internal sealed record QuotaStatus(string? User, QuotaKind Kind, long Count, lon
     private bool HasNoFreeBytes =>
         MaxBytes > 0 && (GetPercent(Bytes, MaxBytes) >= FullPercent || MaxBytes - Bytes < MinFreeBytes);
 
-    /// <remarks>Keys and registers also take a little memory, which only the memory quotas include.</remarks>
+    /// <remarks>Data on disk also takes a little memory, which only the memory quotas include.</remarks>
     public static BudgetKind GetBudget(QuotaKind kind) =>
-        kind is QuotaKind.Disk or QuotaKind.LowPriorityDisk or QuotaKind.Keys or QuotaKind.Registers
+        kind
+            is QuotaKind.Disk
+                or QuotaKind.LowPriorityDisk
+                or QuotaKind.Keys
+                or QuotaKind.Registers
+                or QuotaKind.Messages
             ? BudgetKind.Disk
             : BudgetKind.Memory;
 

@@ -15,6 +15,12 @@ public enum HistoryTable : byte
 
     /// <summary>The idempotency keys of plain sequences and topics, by their digests.</summary>
     ExpiringKeys,
+
+    /// <summary>
+    /// Records with consecutive offsets in partition 0: the messages of topics, and the parts of checkpoints. All
+    /// offsets below the watermark of their scope are deleted, so a store can drop them by range.
+    /// </summary>
+    Messages,
 }
 
 /// <summary>Identifies an item within its table. Keys are ordered by their three fields.</summary>
@@ -61,6 +67,10 @@ public readonly record struct HistoryKey(ulong Scope, ulong Partition, ulong Off
 /// <param name="Value">The bytes that the item's module has stored. They never change.</param>
 public readonly record struct HistoryItem(HistoryKey Key, long Stamp, ReadOnlyMemory<byte> Value)
 {
+    /// <summary>Returns the value in an array of its own, so that a slow client cannot keep a tail in memory.</summary>
+    internal ReadOnlyMemory<byte> DetachValue() =>
+        MemoryMarshal.TryGetArray(Value, out var bytes) && bytes.Count == bytes.Array?.Length ? Value : Value.ToArray();
+
     internal ulong ComputeHash()
     {
         ReadOnlySpan<ulong> header = [Key.Scope, Key.Partition, Key.Offset, (ulong)Stamp];

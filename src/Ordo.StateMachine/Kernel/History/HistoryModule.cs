@@ -5,15 +5,16 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>Stores the records and idempotency keys that are too many for memory, on behalf of other modules.</summary>
+/// <summary>Stores the records, keys and messages that are too many for memory, on behalf of other modules.</summary>
 /// <remarks>
 /// <para>The items of one resource form a <em>scope</em>, which modules address by a name that is unique among all
-/// modules. A scope holds either expiring keys, or records and permanent keys.</para>
+/// modules. A scope holds expiring keys, or messages, or records and permanent keys.</para>
 /// <para>The working state has only the totals of the items, and the limits below which they are deleted. Quotas,
 /// hashes and results follow from those alone, so they do not depend on when a store reclaims space. Every read can
 /// throw <see cref="HistoryReadException"/>.</para>
 /// </remarks>
-internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, CoreModule core) : StateModule
+internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, CoreModule core, QuotaTable quotas)
+    : StateModule
 {
     /// <summary>An expired key counts against its quota for at most this fraction of its retention.</summary>
     private const int MinBucketsPerRetention = 8;
@@ -49,6 +50,55 @@ internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, C
     {
         var key = new HistoryKey(GetOrCreateScope(scope), partition, offset);
         Add(HistoryTable.Records, new HistoryItem(key, stamp, value), stamp, owner);
+    }
+
+    /// <summary>Appends messages or checkpoint parts. The caller must have checked the quota.</summary>
+    /// <param name="stamp">The lowest offset of the messages that are deleted together with these.</param>
+    /// <param name="values">Where each message is in <paramref name="buffer"/>.</param>
+    public void AddMessages(
+        string scope,
+        long offset,
+        long stamp,
+        ReadOnlyMemory<byte> buffer,
+        ReadOnlySpan<Range> values,
+        ulong owner
+    )
+    {
+        var id = new BucketId(GetOrCreateScope(scope), stamp, owner);
+        var hashSum = 0UL;
+        foreach (var value in values)
+        {
+            var item = new HistoryItem(new HistoryKey(id.Scope, Partition: 0, (ulong)offset++), stamp, buffer[value]);
+            Layers.Tail.Add(HistoryTable.Messages, item);
+            hashSum += item.ComputeHash();
+        }
+
+        tracker.Work.CountRecords(values.Length);
+        tracker.Work.CountBytes(buffer.Length);
+        AddToBucket(new UsageBucket(id, new HistoryCounts { Messages = values.Length }, buffer.Length, hashSum));
+    }
+
+    /// <summary>Reads a message that must exist.</summary>
+    public HistoryItem ReadMessage(string scope, long offset)
+    {
+        var item = Layers.Reader.Find(HistoryTable.Messages, GetMessageKey(scope, offset))
+            ?? throw MissingMessage(scope, offset);
+        tracker.Work.CountDiskRead();
+        tracker.Work.CountBytes(item.Value.Length);
+        return item;
+    }
+
+    /// <summary>Lazily reads consecutive messages that must exist.</summary>
+    public IEnumerable<HistoryItem> ReadMessages(string scope, long first, long count)
+    {
+        tracker.Work.CountDiskRead();
+        var start = GetMessageKey(scope, first);
+        using var items = Layers.Reader.Scan(HistoryTable.Messages, start, isDescending: false).GetEnumerator();
+        for (var offset = first; offset < first + count; offset++)
+        {
+            var isPresent = items.MoveNext() && items.Current.Key.Offset == (ulong)offset;
+            yield return isPresent ? items.Current : throw MissingMessage(scope, offset);
+        }
     }
 
     /// <summary>Adds a key that <see cref="FindPermanentKey"/> does not find, with the stamp of its record.</summary>
@@ -95,7 +145,13 @@ internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, C
         }
 
         tracker.Work.CountDiskRead();
-        foreach (var record in Layers.Reader.Scan(new HistoryKey(row.Id, partition, from), isDescending))
+        foreach (
+            var record in Layers.Reader.Scan(
+                HistoryTable.Records,
+                new HistoryKey(row.Id, partition, from),
+                isDescending
+            )
+        )
         {
             if (record.Stamp < row.Watermark)
             {
@@ -143,7 +199,7 @@ internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, C
     {
         var retention = CaptureRetention();
         var (count, hashSum) = (0L, 0UL);
-        foreach (var table in new[] { HistoryTable.Records, HistoryTable.PermanentKeys })
+        foreach (var table in new[] { HistoryTable.Records, HistoryTable.PermanentKeys, HistoryTable.Messages })
         {
             foreach (
                 var item in Layers
@@ -157,14 +213,14 @@ internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, C
             }
         }
 
-        var expectedCount = Counts.Records + Counts.PermanentKeys;
+        var expectedCount = Counts.Records + Counts.PermanentKeys + Counts.Messages;
         var expectedSum = _buckets
             .Values.Where(static bucket => !bucket.IsExpiring)
             .Aggregate(0UL, static (sum, bucket) => sum + bucket.HashSum);
         if (count != expectedCount || hashSum != expectedSum)
         {
             throw new HistoryReadException(
-                $"The history does not match its hash. It has {count} records and keys, and should have {expectedCount}."
+                $"The history does not match its hash. It has {count} items, and should have {expectedCount}."
             );
         }
     }
@@ -223,6 +279,12 @@ internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, C
 
     private static HistoryKey ToKey(ulong scope, KeyDigest digest) =>
         new(scope, (ulong)(digest.Value >> 64), (ulong)digest.Value);
+
+    private static HistoryReadException MissingMessage(string scope, long offset) =>
+        new($"The history lacks offset {offset} of '{scope}'.");
+
+    private HistoryKey GetMessageKey(string scope, long offset) =>
+        new(_scopes.GetValueOrDefault(scope).Id, Partition: 0, (ulong)offset);
 
     private HistoryItem? FindKey(HistoryTable table, string scope, KeyDigest digest)
     {
@@ -324,6 +386,7 @@ internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, C
         new()
         {
             WatermarksByScope = _scopes.Values.ToDictionary(static row => row.Id, static row => row.Watermark),
+            MessageBytes = quotas.GetUsage(QuotaResource.Messages).DiskBytes,
             LastScope = _lastScope.Row.Id,
             ClusterTimeMs = core.Progress.ClusterTimeMs,
         };

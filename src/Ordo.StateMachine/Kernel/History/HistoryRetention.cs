@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.Linq;
 
 namespace Ordo.StateMachine;
 
@@ -20,6 +21,28 @@ public sealed class HistoryRetention
 
     public long ClusterTimeMs { get; init; }
 
+    /// <summary>What the retained <see cref="HistoryTable.Messages"/> take of the disk budget.</summary>
+    public long MessageBytes { get; init; }
+
+    /// <summary>Returns the ranges in which all messages are deleted. Each range includes both of its ends.</summary>
+    public IEnumerable<(HistoryKey First, HistoryKey Last)> GetDeletedMessageRanges()
+    {
+        var previous = 0UL;
+        foreach (var scope in WatermarksByScope.Keys.Order().Append(LastScope + 1))
+        {
+            var first = new HistoryKey(previous + 1, Partition: 0, Offset: 0);
+            var last = WatermarksByScope.GetValueOrDefault(scope) is > 0 and var watermark
+                ? new HistoryKey(scope, Partition: 0, (ulong)watermark - 1)
+                : new HistoryKey(scope - 1, Partition: 0, ulong.MaxValue);
+            if (first <= last)
+            {
+                yield return (first, last);
+            }
+
+            previous = scope;
+        }
+    }
+
     public bool IsRetained(HistoryTable table, ulong scope, long stamp)
     {
         if (table == HistoryTable.ExpiringKeys && stamp <= ClusterTimeMs)
@@ -32,14 +55,15 @@ public sealed class HistoryRetention
 }
 
 /// <summary>Numbers of items in the tables of the history.</summary>
-public readonly record struct HistoryCounts(long Records, long PermanentKeys, long ExpiringKeys)
+public readonly record struct HistoryCounts(long Records, long PermanentKeys, long ExpiringKeys, long Messages = 0)
 {
     public long Get(HistoryTable table) =>
         table switch
         {
             HistoryTable.Records => Records,
             HistoryTable.PermanentKeys => PermanentKeys,
-            _ => ExpiringKeys,
+            HistoryTable.ExpiringKeys => ExpiringKeys,
+            _ => Messages,
         };
 
     internal static HistoryCounts One(HistoryTable table) =>
@@ -47,12 +71,23 @@ public readonly record struct HistoryCounts(long Records, long PermanentKeys, lo
         {
             HistoryTable.Records => new() { Records = 1 },
             HistoryTable.PermanentKeys => new() { PermanentKeys = 1 },
-            _ => new() { ExpiringKeys = 1 },
+            HistoryTable.ExpiringKeys => new() { ExpiringKeys = 1 },
+            _ => new() { Messages = 1 },
         };
 
     internal HistoryCounts Plus(HistoryCounts other) =>
-        new(Records + other.Records, PermanentKeys + other.PermanentKeys, ExpiringKeys + other.ExpiringKeys);
+        new(
+            Records + other.Records,
+            PermanentKeys + other.PermanentKeys,
+            ExpiringKeys + other.ExpiringKeys,
+            Messages + other.Messages
+        );
 
     internal HistoryCounts Minus(HistoryCounts other) =>
-        new(Records - other.Records, PermanentKeys - other.PermanentKeys, ExpiringKeys - other.ExpiringKeys);
+        new(
+            Records - other.Records,
+            PermanentKeys - other.PermanentKeys,
+            ExpiringKeys - other.ExpiringKeys,
+            Messages - other.Messages
+        );
 }

@@ -64,8 +64,15 @@ internal readonly record struct UsageBucket(BucketId Id, HistoryCounts Counts, l
 
     public bool IsExpiring => Counts.ExpiringKeys > 0;
 
-    public Charge Charge =>
-        new(IsExpiring ? QuotaResource.Keys : QuotaResource.Registers, Id.OwnerUserId, GetUsage(Counts, ValueBytes));
+    public Charge Charge => new(Resource, Id.OwnerUserId, GetUsage(Counts, ValueBytes));
+
+    private QuotaResource Resource =>
+        Counts switch
+        {
+            { ExpiringKeys: > 0 } => QuotaResource.Keys,
+            { Messages: > 0 } => QuotaResource.Messages,
+            _ => QuotaResource.Registers,
+        };
 
     /// <summary>Returns the usage of a bucket with these items. Adding them to any bucket needs no more.</summary>
     public static QuotaUsage GetUsage(HistoryCounts counts, long valueBytes)
@@ -74,14 +81,19 @@ internal readonly record struct UsageBucket(BucketId Id, HistoryCounts Counts, l
         return new QuotaUsage(
             RecordCount: counts.Records + counts.ExpiringKeys,
             MemoryBytes: BytesPerBucket + (keyCount * IndexBytesPerKey),
-            DiskBytes: valueBytes + ((counts.Records + keyCount) * DiskBytesPerItem)
+            DiskBytes: valueBytes + ((counts.Records + counts.Messages + keyCount) * DiskBytesPerItem)
         );
     }
 
     public static UsageBucket Read(ref ByteReader reader) =>
         new(
             new BucketId(reader.ReadVarUInt64(), reader.ReadVarInt64(), reader.ReadVarUInt64()),
-            new HistoryCounts(ReadTotal(ref reader), ReadTotal(ref reader), ReadTotal(ref reader)),
+            new HistoryCounts(
+                ReadTotal(ref reader),
+                ReadTotal(ref reader),
+                ReadTotal(ref reader),
+                ReadTotal(ref reader)
+            ),
             ReadTotal(ref reader),
             reader.ReadUInt64()
         );
@@ -95,6 +107,7 @@ internal readonly record struct UsageBucket(BucketId Id, HistoryCounts Counts, l
         writer.WriteVarUInt64((ulong)Counts.Records);
         writer.WriteVarUInt64((ulong)Counts.PermanentKeys);
         writer.WriteVarUInt64((ulong)Counts.ExpiringKeys);
+        writer.WriteVarUInt64((ulong)Counts.Messages);
         writer.WriteVarUInt64((ulong)ValueBytes);
         writer.WriteUInt64(HashSum);
     }

@@ -14,10 +14,10 @@ public interface IHistoryReader
     HistoryItem? Find(HistoryTable table, HistoryKey key);
 
     /// <summary>
-    /// Lazily reads the <see cref="HistoryTable.Records"/> of one partition. The first result is the record at
+    /// Lazily reads the records or messages of one partition. The first result is the record at
     /// <paramref name="start"/>, or else the nearest one in the direction of the scan.
     /// </summary>
-    IEnumerable<HistoryItem> Scan(HistoryKey start, bool isDescending);
+    IEnumerable<HistoryItem> Scan(HistoryTable table, HistoryKey start, bool isDescending);
 
     /// <summary>Lazily reads a whole table in the order of its keys.</summary>
     IEnumerable<HistoryItem> ReadAll(HistoryTable table);

@@ -7,8 +7,11 @@ public sealed class LayeredHistory(IHistoryReader newer, IHistoryReader older) :
 {
     public HistoryItem? Find(HistoryTable table, HistoryKey key) => newer.Find(table, key) ?? older.Find(table, key);
 
-    public IEnumerable<HistoryItem> Scan(HistoryKey start, bool isDescending) =>
-        Merge(newer.Scan(start, isDescending), older.Scan(start, isDescending), isDescending);
+    /// <remarks>Messages are only appended, so a reader at the end of a topic never needs the older part.</remarks>
+    public IEnumerable<HistoryItem> Scan(HistoryTable table, HistoryKey start, bool isDescending) =>
+        table == HistoryTable.Messages && !isDescending && newer.Find(table, start) is not null
+            ? newer.Scan(table, start, isDescending)
+            : Merge(newer.Scan(table, start, isDescending), older.Scan(table, start, isDescending), isDescending);
 
     public IEnumerable<HistoryItem> ReadAll(HistoryTable table) =>
         Merge(newer.ReadAll(table), older.ReadAll(table), isDescending: false);

@@ -16,7 +16,7 @@ public sealed class MemoryHistory : IHistoryReader
     private const int BytesPerItem = 64;
     private const int BytesPerPartition = 256;
 
-    private readonly Dictionary<(ulong Scope, ulong Partition), List<RecordSlot>> _partitions = [];
+    private readonly Dictionary<(HistoryTable Table, ulong Scope, ulong Partition), List<RecordSlot>> _partitions = [];
     private readonly Dictionary<HistoryKey, Slot> _permanentKeys = [];
     private readonly Dictionary<HistoryKey, Slot> _expiringKeys = [];
     private readonly List<byte[]> _blocks =
@@ -33,17 +33,17 @@ public sealed class MemoryHistory : IHistoryReader
     {
         var slot = CopyValue(item);
         SizeBytes += BytesPerItem + item.Value.Length;
-        if (table != HistoryTable.Records)
+        if (IsKeyTable(table))
         {
             GetKeys(table)[item.Key] = slot;
             return;
         }
 
         var (scope, partition, offset) = item.Key;
-        if (!_partitions.TryGetValue((scope, partition), out var records))
+        if (!_partitions.TryGetValue((table, scope, partition), out var records))
         {
             records = [];
-            _partitions.Add((scope, partition), records);
+            _partitions.Add((table, scope, partition), records);
             SizeBytes += BytesPerPartition;
         }
 
@@ -60,20 +60,20 @@ public sealed class MemoryHistory : IHistoryReader
 
     public HistoryItem? Find(HistoryTable table, HistoryKey key)
     {
-        if (table != HistoryTable.Records)
+        if (IsKeyTable(table))
         {
             return GetKeys(table).TryGetValue(key, out var slot) ? ToItem(key, slot) : null;
         }
 
-        var index = _partitions.TryGetValue((key.Scope, key.Partition), out var records)
+        var index = _partitions.TryGetValue((table, key.Scope, key.Partition), out var records)
             ? Search(records, key.Offset)
             : -1;
         return index >= 0 ? ToItem(key, records![index].Slot) : null;
     }
 
-    public IEnumerable<HistoryItem> Scan(HistoryKey start, bool isDescending)
+    public IEnumerable<HistoryItem> Scan(HistoryTable table, HistoryKey start, bool isDescending)
     {
-        if (!_partitions.TryGetValue((start.Scope, start.Partition), out var records))
+        if (!_partitions.TryGetValue((table, start.Scope, start.Partition), out var records))
         {
             yield break;
         }
@@ -92,10 +92,12 @@ public sealed class MemoryHistory : IHistoryReader
 
     public IEnumerable<HistoryItem> ReadAll(HistoryTable table)
     {
-        if (table == HistoryTable.Records)
+        if (!IsKeyTable(table))
         {
-            var starts = _partitions.Keys.Select(static id => new HistoryKey(id.Scope, id.Partition, Offset: 0));
-            return starts.Order().SelectMany(start => Scan(start, isDescending: false));
+            var starts = _partitions
+                .Keys.Where(id => id.Table == table)
+                .Select(static id => new HistoryKey(id.Scope, id.Partition, Offset: 0));
+            return starts.Order().SelectMany(start => Scan(table, start, isDescending: false));
         }
 
         HistoryKey[] keys = [.. GetKeys(table).Keys];
@@ -103,6 +105,9 @@ public sealed class MemoryHistory : IHistoryReader
         Array.Sort(keys, slots);
         return keys.Zip(slots, ToItem);
     }
+
+    private static bool IsKeyTable(HistoryTable table) =>
+        table is HistoryTable.PermanentKeys or HistoryTable.ExpiringKeys;
 
     /// <summary>Returns the index of an offset, or the bitwise complement of the index at which it belongs.</summary>
     private static int Search(List<RecordSlot> records, ulong offset)
@@ -122,7 +127,8 @@ public sealed class MemoryHistory : IHistoryReader
         if (_usedBytesOfLastBlock + length > _blocks[^1].Length)
         {
             var blockBytes = Math.Clamp(2 * _blocks[^1].Length, MinBlockBytes, MaxBlockBytes);
-            _blocks.Add(new byte[Math.Max(blockBytes, length)]);
+            SizeBytes += _blocks[^1].Length - _usedBytesOfLastBlock;
+            _blocks.Add(GC.AllocateUninitializedArray<byte>(length > blockBytes / 4 ? length : blockBytes));
             _usedBytesOfLastBlock = 0;
         }
 

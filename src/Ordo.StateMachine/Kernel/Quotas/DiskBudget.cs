@@ -5,8 +5,9 @@ namespace Ordo.StateMachine;
 /// <summary>How large the history may become. It counts logical bytes, which are equal on all members.</summary>
 public static class DiskBudget
 {
-    /// <summary>The largest budget, 1 PiB. A new cluster has it until its members have lowered it.</summary>
-    public const long MaxBytes = 1L << 50;
+    /// <summary>The largest budget, 1 TiB. A new cluster has it until its members have lowered it.</summary>
+    /// <remarks>A larger history could have more files than the manifest of a snapshot can list.</remarks>
+    public const long MaxBytes = 1L << 40;
 
     /// <summary>Returns the default budget for a volume. Both sizes are in bytes.</summary>
     /// <remarks>

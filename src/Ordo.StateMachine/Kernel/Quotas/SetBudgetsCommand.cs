@@ -16,7 +16,7 @@ public sealed record SetBudgetsCommand(long MemoryBytes, long DiskBytes = DiskBu
     public override string? Validate() =>
         MemoryBudget.IsValid(MemoryBytes) && DiskBudget.IsValid(DiskBytes)
             ? null
-            : "A memory budget must be 0 bytes to 1 TiB, and a disk budget 0 bytes to 1 PiB.";
+            : "A memory or disk budget must be 0 bytes to 1 TiB.";
 
     public override IEnumerable<(string Name, object Value)> DescribeFields() =>
         [("memoryBytes", MemoryBytes), ("diskBytes", DiskBytes)];

@@ -39,7 +39,8 @@ internal sealed class RecordTracker
     public void ReportChargesTo(Action<QuotaResource, ulong, QuotaUsage> handler) => _totals.OnCharge = handler;
 
     /// <summary>Creates a tracker for the records of one resource, which can be removed together.</summary>
-    public RecordTracker CreateScope(ulong hashSeed) => new(_totals, new Scope(_scope), hashSeed);
+    /// <remarks>Scopes do not nest.</remarks>
+    public RecordTracker CreateScope(ulong hashSeed) => new(_totals, new Scope(), hashSeed);
 
     /// <summary>Removes all records of a scope without reading them. Its tables must not change afterward.</summary>
     public void DeleteScope()
@@ -106,10 +107,7 @@ internal sealed class RecordTracker
     {
         Work.CountRecords(1);
         _totals.ContentHash += change;
-        for (var scope = _scope; scope is not null; scope = scope.Parent)
-        {
-            scope.HashSum += change;
-        }
+        _scope?.HashSum += change;
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -122,10 +120,7 @@ internal sealed class RecordTracker
 
         var usage = charge.Usage.Times(factor);
         _totals.OnCharge?.Invoke(charge.Resource, charge.OwnerUserId, usage);
-        for (var scope = _scope; scope is not null; scope = scope.Parent)
-        {
-            scope.Add(charge.Resource, charge.OwnerUserId, usage);
-        }
+        _scope?.Add(charge.Resource, charge.OwnerUserId, usage);
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -150,15 +145,13 @@ internal sealed class RecordTracker
         public ByteWriter Scratch { get; } = new();
     }
 
-    private sealed class Scope(Scope? parent)
+    private sealed class Scope
     {
         private Dictionary<(QuotaResource Resource, ulong Owner), Charge>? _settled;
 
         /// <summary>The sum of the latest charges. It saves lookups until the resource or owner changes.</summary>
         private QuotaUsage _recentUsage;
         private (QuotaResource Resource, ulong Owner) _recentKey;
-
-        public Scope? Parent => parent;
 
         public ulong HashSum { get; set; }
 

@@ -3,12 +3,16 @@ using System.Collections.Generic;
 namespace Ordo.StateMachine;
 
 /// <summary>Read-only access to the topics.</summary>
+/// <remarks>Reading or searching messages and checkpoints can throw <see cref="HistoryReadException"/>.</remarks>
 public interface ITopicsView
 {
     int Count { get; }
 
-    /// <summary>The size of all messages and checkpoints, in bytes.</summary>
+    /// <summary>What all messages and checkpoints take of the disk budget, in bytes.</summary>
     long TotalSizeBytes { get; }
+
+    /// <summary>The cluster time from which a command would trim expired messages, or null.</summary>
+    long? NextExpiryAtMs { get; }
 
     bool Contains(string name);
 
@@ -38,8 +42,8 @@ public interface ITopicsView
     /// </summary>
     TopicPage? ReadPage(string name, TopicCursor cursor, int limit = TopicRules.MaxPageMessages);
 
-    /// <summary>Returns the checkpoint at an offset, or null. The offset 0 selects the newest checkpoint.</summary>
-    TopicCheckpoint? FindCheckpoint(string name, long offset = 0);
+    /// <summary>Reads a part of the checkpoint at an offset, or returns null. The offset 0 selects the newest.</summary>
+    StoredCheckpointPart? ReadCheckpointPart(string name, long offset = 0, int index = 0);
 }
 
 /// <summary>Adds the topics to <see cref="IStateView"/>.</summary>

@@ -101,6 +101,9 @@ internal readonly ref struct MessageFields
 
     public ReadOnlySpan<byte> Data { get; private init; }
 
+    /// <summary>What the message adds to the size of its topic.</summary>
+    public int SizeBytes => TopicRules.MessageOverheadBytes + ContentType.Length + Headers.Length + Data.Length;
+
     public bool IsValid =>
         TopicRules.IsValidContentType(ContentType)
         && MessageHeaders.MeasureEncoded(Headers) <= MessageHeaders.MaxBytes

@@ -5,7 +5,7 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>A stored message. Its data refers to immutable memory of the state, so any thread may read it.</summary>
+/// <summary>A stored message. Its data never changes, so any thread may read it.</summary>
 /// <param name="PublishedAtMs">
 /// When the message was published, in Unix milliseconds, according to the member that received the request.
 /// </param>
@@ -19,110 +19,80 @@ public readonly record struct StoredMessage(
     bool IsSkippedByReplicas
 )
 {
-    /// <summary>
-    /// The maximum encoded size of a message's record kind, offset, wall clock, cluster time and owner.
-    /// </summary>
-    internal const int MaxPrefixBytes = 1 + 9 + 7 + 7 + 8;
-
     public Dictionary<string, string> DecodeHeaders() => MessageHeaders.Decode(EncodedHeaders.Span);
 
-    /// <summary>Writes the kind, offset, wall clock, cluster time, owner, content type, headers and data.</summary>
-    internal static void WriteRecord(
-        ByteWriter writer,
-        long offset,
-        long wallClockMs,
-        long timeMs,
-        ulong owner,
-        in MessageFields message
-    )
+    internal static void Write(ByteWriter writer, in MessagePrefix prefix, in MessageFields message)
     {
-        writer.WriteByte((byte)TopicRecordKind.Message);
-        writer.WriteVarUInt64((ulong)offset);
-        writer.WriteVarUInt64((ulong)wallClockMs);
-        writer.WriteVarUInt64((ulong)timeMs);
-        writer.WriteVarUInt64(owner);
+        prefix.WriteTo(writer);
         writer.WriteLengthPrefixedBytes(message.ContentType);
         writer.WriteLengthPrefixedBytes(message.Headers);
         writer.WriteBytes(message.Data);
     }
 
-    internal static StoredMessage FromRecord(ReadOnlyMemory<byte> record, bool skipped)
+    internal static StoredMessage Of(in HistoryItem item, bool isSkipped)
     {
-        var fields = CreateFieldReader(record.Span);
-        var offset = (long)fields.ReadVarUInt64();
-        var wallClockMs = (long)fields.ReadVarUInt64();
-        fields.ReadVarUInt64(); // The cluster time.
-        fields.ReadVarUInt64(); // The owner.
+        var record = item.DetachValue();
+        var fields = new ByteReader(record.Span);
+        var prefix = MessagePrefix.Read(ref fields);
         var type = fields.ReadLengthPrefixedBytes();
         var headersLength = fields.ReadLengthPrefixedBytes().Length;
-        var dataStart = record.Length - fields.RemainingBytes;
+        if (fields.HasFailed)
+        {
+            throw new HistoryReadException($"The message at {item.Key} is malformed.");
+        }
+
+        var dataStart = fields.Position;
         return new StoredMessage(
-            offset,
-            wallClockMs,
+            (long)item.Key.Offset,
+            prefix.PublishedAtMs,
             DecodeContentType(type),
             record[(dataStart - headersLength)..dataStart],
             record[dataStart..],
-            skipped
+            isSkipped
         );
     }
-
-    internal static Charge GetCharge(ReadOnlySpan<byte> record) => GetCharge(ReadOwnerUserId(record), record.Length);
-
-    internal static Charge GetCharge(ulong owner, int recordLength) =>
-        new(QuotaResource.Messages, owner, TopicFootprint.ForMessages(recordLength));
-
-    internal static long ReadPublishedAtMs(ReadOnlySpan<byte> record)
-    {
-        var fields = CreateFieldReader(record);
-        fields.ReadVarUInt64();
-        return (long)fields.ReadVarUInt64();
-    }
-
-    /// <summary>Returns the cluster time at which a message was published.</summary>
-    internal static long ReadClusterTimeMs(ReadOnlySpan<byte> record)
-    {
-        var fields = CreateFieldReader(record);
-        fields.ReadVarUInt64();
-        fields.ReadVarUInt64();
-        return (long)fields.ReadVarUInt64();
-    }
-
-    /// <summary>
-    /// Returns the ID of the user whose quota a message counts against, or 0 if the message has no owner.
-    /// </summary>
-    internal static ulong ReadOwnerUserId(ReadOnlySpan<byte> record)
-    {
-        var fields = CreateFieldReader(record);
-        fields.ReadVarUInt64();
-        fields.ReadVarUInt64();
-        fields.ReadVarUInt64();
-        return fields.ReadVarUInt64();
-    }
-
-    /// <summary>
-    /// Returns the topic offset of the message in a snapshot record, or 0 if the record is not a valid message.
-    /// </summary>
-    internal static long ReadOffsetOrZeroIfInvalid(ReadOnlySpan<byte> record)
-    {
-        var fields = CreateFieldReader(record);
-        var offset = (long)fields.ReadVarUInt64();
-        var hasValidTimes =
-            fields.ReadVarUInt64() <= CommandCodec.MaxUnixTimeMs
-            && fields.ReadVarUInt64() <= CommandCodec.MaxUnixTimeMs;
-        fields.ReadVarUInt64(); // The owner.
-        var isValid =
-            hasValidTimes
-            && TopicRules.IsValidContentType(fields.ReadLengthPrefixedBytes())
-            && MessageHeaders.MeasureEncoded(fields.ReadLengthPrefixedBytes()) is not null
-            && !fields.HasFailed
-            && fields.RemainingBytes <= TopicRules.MaxMessageBytes;
-        return isValid ? offset : 0;
-    }
-
-    private static ByteReader CreateFieldReader(ReadOnlySpan<byte> record) => new(record[1..]);
 
     private static string DecodeContentType(ReadOnlySpan<byte> type) =>
         type.IsEmpty ? ""
         : type.SequenceEqual("text/plain"u8) ? "text/plain"
         : Encoding.ASCII.GetString(type);
+}
+
+/// <summary>The first fields of a stored message, by which a topic is searched.</summary>
+/// <param name="StartByte">See <see cref="MessagePosition.Byte"/>.</param>
+/// <param name="MaxPublishedAtMs">
+/// The highest timestamp up to this message. The timestamps themselves are not sorted, because each member stamps the
+/// messages that it receives.
+/// </param>
+internal readonly record struct MessagePrefix(
+    long StartByte,
+    long ClusterTimeMs,
+    long PublishedAtMs,
+    long MaxPublishedAtMs
+)
+{
+    public const int MaxBytes = 9 + 7 + 7 + 7;
+
+    public static MessagePrefix Of(in HistoryItem item)
+    {
+        var fields = new ByteReader(item.Value.Span);
+        var prefix = Read(ref fields);
+        return fields.HasFailed ? throw new HistoryReadException($"The message at {item.Key} is malformed.") : prefix;
+    }
+
+    public static MessagePrefix Read(ref ByteReader reader)
+    {
+        var startByte = (long)reader.ReadVarUInt64();
+        var clusterTimeMs = (long)reader.ReadVarUInt64();
+        var publishedAtMs = (long)reader.ReadVarUInt64();
+        return new MessagePrefix(startByte, clusterTimeMs, publishedAtMs, publishedAtMs + (long)reader.ReadVarUInt64());
+    }
+
+    public void WriteTo(ByteWriter writer)
+    {
+        writer.WriteVarUInt64((ulong)StartByte);
+        writer.WriteVarUInt64((ulong)ClusterTimeMs);
+        writer.WriteVarUInt64((ulong)PublishedAtMs);
+        writer.WriteVarUInt64((ulong)(MaxPublishedAtMs - PublishedAtMs));
+    }
 }

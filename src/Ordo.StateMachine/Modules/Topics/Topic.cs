@@ -5,39 +5,45 @@ using System.Linq;
 
 namespace Ordo.StateMachine;
 
-/// <summary>One topic in memory. Only <see cref="TopicTable"/> and <see cref="ConsumerTable"/> change it.</summary>
+/// <summary>One topic. Only <see cref="TopicTable"/> and <see cref="ConsumerTable"/> change it.</summary>
 internal sealed class Topic : StoredRow<TopicRow>
 {
-    /// <summary>How many messages before the result of a search by time are checked for a later timestamp.</summary>
-    private const int MaxReorderedMessages = 1000;
-
     private readonly RecordTracker _scope;
-    private readonly List<Checkpoint> _checkpoints = [];
+    private readonly HistoryModule _history;
+    private readonly OptionalRow<CheckpointRow> _olderCheckpoint;
+    private readonly OptionalRow<CheckpointRow> _newestCheckpoint;
+    private readonly OptionalRow<CheckpointRow> _upload;
 
-    public Topic(RecordTracker tracker, TopicRow row)
-        : base(tracker, row)
+    public Topic(ModuleServices services, TopicRow row)
+        : base(services.Tracker, row)
     {
         KeyScope = "/" + row.Name;
-        _scope = tracker.CreateScope(RecordTracker.ComputeHashSeed(KeyScope));
-        Messages = new RecordLog(_scope, StoredMessage.GetCharge, row.FirstRetainedOffset);
+        _scope = services.Tracker.CreateScope(RecordTracker.ComputeHashSeed(KeyScope));
+        _history = services.History;
+        _olderCheckpoint = new(_scope);
+        _newestCheckpoint = new(_scope);
+        _upload = new(_scope);
+        Messages = new MessageLog(_scope, services, row.Name);
         Consumers = new(_scope, StringComparer.Ordinal);
         SkippedMessages = new(_scope);
     }
 
-    public RecordLog Messages { get; }
+    public MessageLog Messages { get; }
 
     /// <summary>The consumers, by name.</summary>
     public RowTable<string, ConsumerState> Consumers { get; }
 
     public SortedRows<SkippedMessageRow> SkippedMessages { get; }
 
-    /// <summary>Up to two of the most recent checkpoints, the older one first.</summary>
-    public IReadOnlyList<Checkpoint> Checkpoints => _checkpoints;
+    /// <summary>Up to two complete checkpoints, the older one first, followed by the <see cref="Upload"/>.</summary>
+    public IEnumerable<CheckpointRow> Checkpoints =>
+        new[] { _olderCheckpoint.Row, _newestCheckpoint.Row, Upload }.OfType<CheckpointRow>();
 
-    /// <summary>
-    /// The checkpoint whose upload has not been completed by a <see cref="SealCheckpointCommand"/> yet, or null.
-    /// </summary>
-    public Checkpoint? UploadingCheckpoint { get; private set; }
+    /// <summary>The checkpoint that no <see cref="SealCheckpointCommand"/> has completed yet, or null.</summary>
+    public CheckpointRow? Upload => _upload.Row;
+
+    /// <summary>The last offset that the newest complete checkpoint covers, or 0 if there is none.</summary>
+    public long CheckpointOffset => _newestCheckpoint.Row?.LastCoveredOffset ?? 0;
 
     /// <summary>
     /// The name under which the history stores the topic's idempotency keys. A topic and a sequence may have the same
@@ -57,72 +63,72 @@ internal sealed class Topic : StoredRow<TopicRow>
     /// <summary>The offset of the last published message, or 0 if nothing has been published.</summary>
     public long LastOffset => Messages.NextOffset - 1;
 
-    /// <summary>
-    /// The size of this topic's messages and checkpoints, in bytes.
-    /// </summary>
-    public long SizeBytes =>
-        Messages.SizeBytes
-        + Checkpoints.Sum(static checkpoint => checkpoint.SizeBytes)
-        + (UploadingCheckpoint?.SizeBytes ?? 0);
+    /// <summary>The size of this topic's messages and checkpoints, in bytes.</summary>
+    public long SizeBytes => Messages.SizeBytes + Checkpoints.Sum(static checkpoint => checkpoint.SizeBytes);
 
     /// <summary>
-    /// The highest offset that may be trimmed. A replica that starts from the older checkpoint needs all later
-    /// messages, so they are kept regardless of retention and quotas.
+    /// The lowest offset that must not be trimmed. A replica that starts from the older checkpoint needs all later
+    /// messages, so they are kept regardless of the retention limits.
     /// </summary>
-    public long MaxTrimmableOffset =>
-        Row.Retention.RequireCheckpoint ? _checkpoints.FirstOrDefault()?.LastCoveredOffset ?? 0 : long.MaxValue;
-
-    /// <summary>Whether a checkpoint replaces the messages up to <see cref="MaxTrimmableOffset"/>.</summary>
-    public bool IsCheckpointed => Row.Retention.RequireCheckpoint && Checkpoints.Count > 0;
+    public long KeepFromOffset => (Row.Retention.RequireCheckpoint ? OldestCheckpointOffset : LastOffset) + 1;
 
     public TopicReference Reference => new(Row.Name, Row.Id);
 
-    public long GetPublishedAtMs(long offset) => StoredMessage.ReadPublishedAtMs(Messages[offset].Span);
+    private long OldestCheckpointOffset => _olderCheckpoint.Row?.LastCoveredOffset ?? CheckpointOffset;
 
     public bool IsSkipped(long offset) => SkippedMessages.Rows.Contains(new SkippedMessageRow { Offset = offset });
 
-    public void RemoveOldestMessages(int count)
+    public void TrimBefore(long offset)
     {
-        Messages.RemoveFirst(count);
-        Update(Row with { FirstRetainedOffset = Messages.FirstOffset });
-        while (SkippedMessages.Rows is [var oldest, ..] && oldest.Offset < Messages.FirstOffset)
+        Messages.TrimBefore(Math.Min(offset, KeepFromOffset));
+        RemoveRowsOfTrimmedMessages();
+    }
+
+    /// <summary>Trims the messages that exceed a retention limit.</summary>
+    /// <param name="timeMs">The cluster time, or null to ignore the age limit.</param>
+    public void ApplyRetention(long? timeMs)
+    {
+        var retention = Row.Retention;
+        if (retention.MaxMessages > 0)
         {
-            SkippedMessages.Remove(oldest);
+            Messages.TrimToCount(retention.MaxMessages, KeepFromOffset);
         }
 
-        // Without RequireCheckpoint, trimming can pass a checkpoint, which makes it useless.
-        while (_checkpoints is [var checkpoint, ..] && checkpoint.LastCoveredOffset < Messages.FirstOffset - 1)
+        if (retention.MaxAgeMs > 0 && timeMs is { } nowMs)
         {
-            RemoveOldestCheckpoint();
+            Messages.TrimToAge(retention.MaxAgeMs, nowMs, KeepFromOffset);
         }
-    }
 
-    public void AddCheckpointPart(ulong uploadId, byte[] record)
-    {
-        UploadingCheckpoint ??= new Checkpoint(_scope.CreateScope(HashSeed), uploadId);
-        UploadingCheckpoint.AddPart(record);
-    }
-
-    public void CompleteUpload(long lastCoveredOffset)
-    {
-        var upload = UploadingCheckpoint ?? throw new UnreachableException("No checkpoint is being uploaded.");
-        upload.Seal(lastCoveredOffset);
-        UploadingCheckpoint = null;
-        _checkpoints.Add(upload);
-        if (_checkpoints.Count > 2)
+        if (retention.MaxBytes > 0 && Messages.SizeBytes > retention.MaxBytes)
         {
-            RemoveOldestCheckpoint();
+            Messages.TrimToSize(retention.MaxBytes, KeepFromOffset);
         }
+
+        RemoveRowsOfTrimmedMessages();
     }
 
-    public void DiscardUpload()
+    /// <summary>Stores the progress of an upload. A complete checkpoint replaces the older one of two.</summary>
+    public void SetCheckpoint(CheckpointRow checkpoint)
     {
-        UploadingCheckpoint?.Delete();
-        UploadingCheckpoint = null;
+        if (checkpoint.LastCoveredOffset == 0)
+        {
+            _upload.Set(checkpoint);
+            return;
+        }
+
+        DeleteCheckpoint(_olderCheckpoint);
+        _olderCheckpoint.Set(_newestCheckpoint.Row);
+        _newestCheckpoint.Set(checkpoint);
+        _upload.Set(null);
     }
+
+    public void DiscardUpload() => DeleteCheckpoint(_upload);
 
     public override void Delete()
     {
+        Messages.TrimBefore(Messages.NextOffset);
+        Array.ForEach([_olderCheckpoint, _newestCheckpoint, _upload], DeleteCheckpoint);
+        _history.Delete(KeyScope);
         _scope.DeleteScope();
         base.Delete();
     }
@@ -133,7 +139,7 @@ internal sealed class Topic : StoredRow<TopicRow>
         {
             TopicStart.At(var (id, offset)) => new(id == 0 ? Row.Id : id, offset == 0 ? Messages.FirstOffset : offset),
             TopicStart.Last last => new(Row.Id, Messages.NextOffset - Math.Min(last.Count, Messages.Count)),
-            TopicStart.Since since => new(Row.Id, FindFirstOffsetSince(since.UnixMs)),
+            TopicStart.Since since => new(Row.Id, Messages.FindFirstOffsetSince(since.UnixMs)),
             _ => throw new UnreachableException(),
         };
 
@@ -146,26 +152,26 @@ internal sealed class Topic : StoredRow<TopicRow>
             _ => CursorError.None,
         };
 
-    private void RemoveOldestCheckpoint()
+    private void RemoveRowsOfTrimmedMessages()
     {
-        _checkpoints[0].Delete();
-        _checkpoints.RemoveAt(0);
-    }
-
-    /// <remarks>
-    /// Timestamps are only roughly sorted, because each member stamps the messages that it receives. The binary search
-    /// can therefore end too late, and a scan of the preceding messages corrects it.
-    /// </remarks>
-    private long FindFirstOffsetSince(long unixMs)
-    {
-        var first = Messages.FirstOffset;
-        var found = first + Messages.CountFirstWhile(index => GetPublishedAtMs(first + index) < unixMs);
-        var offset = Math.Max(first, found - MaxReorderedMessages);
-        while (offset < found && GetPublishedAtMs(offset) < unixMs)
+        while (SkippedMessages.Rows is [var oldest, ..] && oldest.Offset < Messages.FirstOffset)
         {
-            offset++;
+            SkippedMessages.Remove(oldest);
         }
 
-        return offset;
+        // Without RequireCheckpoint, trimming can pass a checkpoint, which makes it useless.
+        while (CheckpointOffset > 0 && OldestCheckpointOffset < Messages.FirstOffset - 1)
+        {
+            DeleteCheckpoint(_olderCheckpoint.Row is null ? _newestCheckpoint : _olderCheckpoint);
+        }
+    }
+
+    private void DeleteCheckpoint(OptionalRow<CheckpointRow> checkpoint)
+    {
+        if (checkpoint.Row is { } row)
+        {
+            _history.Delete(row.Scope);
+            checkpoint.Set(null);
+        }
     }
 }

@@ -24,6 +24,21 @@ public readonly record struct MessageContent(
 public abstract record TopicCommand(string TopicName) : Command
 {
     public override string TargetName => TopicName;
+
+    private protected static string? ValidateKeyRetention(long? retentionMs) =>
+        retentionMs is { } value ? IdempotencyKeyRules.ValidateRetention(value) : null;
+
+    private protected static long? ReadLimit(ref ByteReader reader) =>
+        reader.ReadBool() ? (long)reader.ReadVarUInt64() : null;
+
+    private protected static void WriteLimit(ByteWriter writer, long? limit)
+    {
+        writer.WriteBool(limit.HasValue);
+        if (limit is { } value)
+        {
+            writer.WriteVarUInt64((ulong)value);
+        }
+    }
 }
 
 /// <summary>
@@ -143,10 +158,14 @@ public sealed record PublishCommand(
 /// <summary>Creates a topic, or confirms that it exists with this retention.</summary>
 /// <remarks>
 /// The write permission is enough to confirm an existing topic, or to create a topic with
-/// <see cref="TopicRetention.RequireCheckpoint"/>. Creating any other topic requires the
+/// <see cref="TopicRetention.RequireCheckpoint"/> and no key retention. Creating any other topic requires the
 /// admin permission. The payload of a success is <see cref="CreatedTopic"/>.
 /// </remarks>
-public sealed record CreateTopicCommand(string TopicName, TopicRetention Retention) : TopicCommand(TopicName)
+/// <param name="KeyRetentionMs">
+/// How long idempotency keys are kept. Null selects the default, and confirms any existing value.
+/// </param>
+public sealed record CreateTopicCommand(string TopicName, TopicRetention Retention, long? KeyRetentionMs = null)
+    : TopicCommand(TopicName)
 {
     internal static CommandDefinition<CreateTopicCommand> Definition { get; } =
         new(kind: 49, Permission.Write, static (name, ref reader) =>
@@ -157,18 +176,20 @@ public sealed record CreateTopicCommand(string TopicName, TopicRetention Retenti
                     (long)reader.ReadVarUInt64(),
                     (long)reader.ReadVarUInt64(),
                     reader.ReadBool()
-                )
+                ),
+                ReadLimit(ref reader)
             )
         );
 
     // Retention needs an admin, because it can delete messages. The topic of a replica is an exception, because it
     // deletes only messages that a checkpoint covers, and its writers control the replicated state anyway.
     public override IReadOnlyList<(Permission Permission, string Name)> ExtraPermissions =>
-        !Retention.RequireCheckpoint ? [(Permission.Admin, TopicName)] : [];
+        !Retention.RequireCheckpoint || KeyRetentionMs is not null ? [(Permission.Admin, TopicName)] : [];
 
     public override bool OnlyConfirms(IStateView state) => state.Topics.Contains(TopicName);
 
-    public override string? Validate() => TopicRules.ValidateName(TopicName) ?? Retention.Validate();
+    public override string? Validate() =>
+        TopicRules.ValidateName(TopicName) ?? Retention.Validate() ?? ValidateKeyRetention(KeyRetentionMs);
 
     public override long EstimateWork(IStateView state) => CommandWork.IndexChange;
 
@@ -180,16 +201,19 @@ public sealed record CreateTopicCommand(string TopicName, TopicRetention Retenti
         writer.WriteVarUInt64((ulong)Retention.MaxBytes);
         writer.WriteVarUInt64((ulong)Retention.MaxAgeMs);
         writer.WriteBool(Retention.RequireCheckpoint);
+        WriteLimit(writer, KeyRetentionMs);
     }
 }
 
 /// <summary>Changes some retention limits of a topic. A limit that is null keeps its value.</summary>
+/// <param name="KeyRetentionMs">How long new idempotency keys are kept. Existing keys keep their expiry.</param>
 public sealed record UpdateRetentionCommand(
     string TopicName,
     long? MaxMessages = null,
     long? MaxBytes = null,
     long? MaxAgeMs = null,
-    bool? RequireCheckpoint = null
+    bool? RequireCheckpoint = null,
+    long? KeyRetentionMs = null
 ) : TopicCommand(TopicName)
 {
     internal static CommandDefinition<UpdateRetentionCommand> Definition { get; } =
@@ -199,11 +223,13 @@ public sealed record UpdateRetentionCommand(
                 ReadLimit(ref reader),
                 ReadLimit(ref reader),
                 ReadLimit(ref reader),
-                reader.ReadBool() ? reader.ReadBool() : null
+                reader.ReadBool() ? reader.ReadBool() : null,
+                ReadLimit(ref reader)
             )
         );
 
-    public override string? Validate() => TopicRules.ValidateName(TopicName) ?? ApplyTo(default).Validate();
+    public override string? Validate() =>
+        TopicRules.ValidateName(TopicName) ?? ApplyTo(default).Validate() ?? ValidateKeyRetention(KeyRetentionMs);
 
     internal TopicRetention ApplyTo(TopicRetention current) =>
         new(
@@ -212,8 +238,6 @@ public sealed record UpdateRetentionCommand(
             MaxAgeMs ?? current.MaxAgeMs,
             RequireCheckpoint ?? current.RequireCheckpoint
         );
-
-    public override long EstimateWork(IStateView state) => CommandWork.Moderate;
 
     internal override CommandDefinition GetDefinition() => Definition;
 
@@ -227,17 +251,8 @@ public sealed record UpdateRetentionCommand(
         {
             writer.WriteBool(isRequired);
         }
-    }
 
-    private static long? ReadLimit(ref ByteReader reader) => reader.ReadBool() ? (long)reader.ReadVarUInt64() : null;
-
-    private static void WriteLimit(ByteWriter writer, long? limit)
-    {
-        writer.WriteBool(limit.HasValue);
-        if (limit is { } value)
-        {
-            writer.WriteVarUInt64((ulong)value);
-        }
+        WriteLimit(writer, KeyRetentionMs);
     }
 }
 

@@ -1,3 +1,4 @@
+using System;
 using System.Collections.Generic;
 
 namespace Ordo.StateMachine;
@@ -20,7 +21,8 @@ public sealed record TopicDescription(
     long SizeBytes,
     TopicRetention Retention,
     long CheckpointOffset,
-    int ConsumerCount
+    int ConsumerCount,
+    long KeyRetentionMs = IdempotencyKeyRules.DefaultRetentionMs
 );
 
 /// <summary>
@@ -88,7 +90,12 @@ public enum TopicPageKind
     OffsetOutOfRange,
 }
 
-/// <summary>
-/// A completely uploaded checkpoint of an application's state. Its data is the concatenation of the parts.
-/// </summary>
-public sealed record TopicCheckpoint(ulong TopicId, long LastCoveredOffset, CheckpointPartCollection Parts);
+/// <summary>One part of a complete checkpoint. The application's state is the concatenation of all parts.</summary>
+/// <param name="TotalBytes">The size of the data in all parts.</param>
+public sealed record StoredCheckpointPart(
+    ulong TopicId,
+    long LastCoveredOffset,
+    int PartCount,
+    long TotalBytes,
+    ReadOnlyMemory<byte> Data
+);

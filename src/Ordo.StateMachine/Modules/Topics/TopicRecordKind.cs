@@ -4,9 +4,8 @@ namespace Ordo.StateMachine;
 internal enum TopicRecordKind : byte
 {
     Topic = 1,
-    Message = 2,
+    MessageLog = 2,
     Consumer = 3,
     SkippedMessage = 4,
-    CheckpointPart = 5,
-    CheckpointSeal = 6,
+    Checkpoint = 5,
 }

@@ -6,13 +6,10 @@ namespace Ordo.StateMachine;
 /// <summary>
 /// The snapshot record of a topic. Its ID comes from <see cref="TopicIds"/>.
 /// </summary>
-/// <param name="FirstRetainedOffset">
-/// The offset of the oldest message, or of the next message if the topic is empty. Only trimming changes it.
-/// </param>
 internal readonly record struct TopicRow(
     string Name,
     ulong Id,
-    long FirstRetainedOffset,
+    long KeyRetentionMs,
     TopicRetention Retention,
     ulong OwnerUserId
 ) : IStateRecord
@@ -25,7 +22,7 @@ internal readonly record struct TopicRow(
         writer.WriteByte((byte)Name.Length);
         Encoding.ASCII.GetBytes(Name, writer.AppendSpan(Name.Length));
         writer.WriteUInt64(Id);
-        writer.WriteUInt64((ulong)FirstRetainedOffset);
+        writer.WriteUInt64((ulong)KeyRetentionMs);
         writer.WriteUInt64((ulong)Retention.MaxMessages);
         writer.WriteUInt64((ulong)Retention.MaxBytes);
         writer.WriteUInt64((ulong)Retention.MaxAgeMs);
@@ -51,7 +48,7 @@ internal readonly record struct TopicRow(
         if (
             !ResourceNameRules.IsValid(name)
             || row.Id is 0 or > TopicIds.Max
-            || row.FirstRetainedOffset is < 1 or > StateSnapshot.MaxCounter
+            || IdempotencyKeyRules.ValidateRetention(row.KeyRetentionMs) is not null
             || row.Retention.Validate() is not null
         )
         {

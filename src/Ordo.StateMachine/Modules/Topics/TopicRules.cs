@@ -16,13 +16,16 @@ public static class TopicRules
     /// </summary>
     public const int MaxBatchBytes = 1_010_000;
 
+    /// <summary>What each message adds to the size of its topic, besides its data, content type and headers.</summary>
+    public const int MessageOverheadBytes = 48;
+
     public const int MaxMessagesPerPublish = 1000;
 
     public const int MaxCheckpointBytes = 64 * 1024 * 1024;
 
     public const int MaxCheckpointPartBytes = 512 * 1024;
 
-    /// <summary>The maximum number of parts of a checkpoint. It bounds the work of removing the checkpoint.</summary>
+    /// <summary>The maximum number of parts of a checkpoint.</summary>
     public const int MaxCheckpointParts = 16_384;
 
     /// <summary>The maximum number of messages that one read returns.</summary>

@@ -41,6 +41,9 @@ public abstract record TopicStart
         }
     }
 
+    /// <summary>Searching by time reads dozens of messages, which may be large.</summary>
+    internal long EstimateWork() => this is Since ? CommandWork.Expensive : CommandWork.Moderate;
+
     internal abstract void WriteTo(ByteWriter writer);
 
     /// <summary>Starts at a cursor.</summary>

@@ -32,7 +32,7 @@ internal sealed partial class TopicTable
         var error = topic.ValidateCursor(cursor);
         if (error != CursorError.None)
         {
-            var checkpoint = topic.Checkpoints.Count > 0 ? topic.Checkpoints[^1].LastCoveredOffset : 0;
+            var checkpoint = topic.CheckpointOffset;
             return new TopicPage(TopicPageKind.OffsetOutOfRange, topic.Row.Id, [])
             {
                 NextCursor = new TopicCursor(topic.Row.Id, Math.Max(checkpoint + 1, log.FirstOffset)),
@@ -48,20 +48,18 @@ internal sealed partial class TopicTable
 
         var messages = new List<StoredMessage>();
         var next = cursor.NextOffset;
-        for (
-            long bytes = 0;
-            next < log.NextOffset
-                && messages.Count < Math.Min(limit, TopicRules.MaxPageMessages)
-                && bytes < MaxPageBytes;
-            next++
-        )
+        long bytes = 0;
+        foreach (var item in log.Read(cursor.NextOffset, Math.Min(limit, TopicRules.MaxPageMessages)))
         {
-            var record = log[next];
-            var message = StoredMessage.FromRecord(record, topic.IsSkipped(next));
+            var message = StoredMessage.Of(item, topic.IsSkipped(next++));
             messages.Add(message);
 
             // Headers count again with their overhead, because each of them becomes several objects in the reply.
-            bytes += record.Length + MessageHeaders.MeasureEncoded(message.EncodedHeaders.Span).GetValueOrDefault();
+            bytes += item.Value.Length + MessageHeaders.MeasureEncoded(message.EncodedHeaders.Span).GetValueOrDefault();
+            if (bytes >= MaxPageBytes)
+            {
+                break;
+            }
         }
 
         return new TopicPage(TopicPageKind.Messages, topic.Row.Id, messages)
@@ -70,12 +68,23 @@ internal sealed partial class TopicTable
         };
     }
 
-    public TopicCheckpoint? FindCheckpoint(string name, long offset = 0) =>
-        _topics.TryGet(name, out var topic)
-        && topic.Checkpoints.LastOrDefault(checkpoint => offset == 0 || checkpoint.LastCoveredOffset == offset)
-            is { } found
-            ? new TopicCheckpoint(topic.Row.Id, found.LastCoveredOffset, new CheckpointPartCollection(found))
-            : null;
+    public StoredCheckpointPart? ReadCheckpointPart(string name, long offset = 0, int index = 0)
+    {
+        if (FindTopic(name) is not { CheckpointOffset: > 0 } topic)
+        {
+            return null;
+        }
+
+        offset = offset == 0 ? topic.CheckpointOffset : offset;
+        var checkpoint = topic.Checkpoints.FirstOrDefault(row => row.LastCoveredOffset == offset);
+        if (index < 0 || index >= checkpoint.PartCount)
+        {
+            return null;
+        }
+
+        var data = services.History.ReadMessage(checkpoint.Scope, index).DetachValue();
+        return new StoredCheckpointPart(topic.Row.Id, offset, checkpoint.PartCount, checkpoint.SizeBytes, data);
+    }
 
     public bool Contains(string name) => _topics.TryGet(name, out _);
 
@@ -93,8 +102,9 @@ internal sealed partial class TopicTable
             topic.LastOffset,
             topic.SizeBytes,
             topic.Row.Retention,
-            topic.Checkpoints.Count > 0 ? topic.Checkpoints[^1].LastCoveredOffset : 0,
-            topic.Consumers.Count
+            topic.CheckpointOffset,
+            topic.Consumers.Count,
+            topic.Row.KeyRetentionMs
         );
 
     public override CommandResult? FindResultByIdempotencyKey(Command command, long clusterTimeMs)
@@ -123,18 +133,14 @@ internal sealed partial class TopicTable
         }
     }
 
-    /// <summary>
-    /// Checks the order of snapshot records. Within a topic, records must be sorted by kind. Checkpoints are the
-    /// exception. Each one ends with a seal record, which marks it as complete. The parts of the next checkpoint may
-    /// follow that record.
-    /// </summary>
+    /// <summary>Within a topic, records are sorted by kind. Its one message log comes first.</summary>
     public override bool CanRecordFollow(byte previousKind, byte kind) =>
-        kind >= previousKind
-        || ((TopicRecordKind)previousKind, (TopicRecordKind)kind)
-            is
-                (_, TopicRecordKind.Topic)
-                or
-                (TopicRecordKind.CheckpointSeal, TopicRecordKind.CheckpointPart);
+        (TopicRecordKind)kind switch
+        {
+            TopicRecordKind.Topic => true,
+            TopicRecordKind.MessageLog => previousKind == (byte)TopicRecordKind.Topic,
+            _ => kind >= previousKind,
+        };
 
     public override bool TryLoadRecord(
         byte kind,
@@ -151,17 +157,20 @@ internal sealed partial class TopicTable
         return _lastLoadedTopic is { } topic
             && (TopicRecordKind)kind switch
             {
-                TopicRecordKind.Message => TryLoadMessage(topic, record, ref fields),
+                TopicRecordKind.MessageLog => TryLoadMessageLog(topic, MessageLogRow.Read(ref fields)),
                 TopicRecordKind.Consumer => ConsumerTable.TryLoad(topic, ref fields),
                 TopicRecordKind.SkippedMessage => TryLoadSkippedOffset(topic, ref fields),
-                TopicRecordKind.CheckpointPart => TryLoadCheckpointPart(topic, record, ref fields),
-                TopicRecordKind.CheckpointSeal => TryLoadCheckpointSeal(
-                    topic,
-                    fields.ReadUInt64(),
-                    (long)fields.ReadUInt64()
-                ),
+                TopicRecordKind.Checkpoint => TryLoadCheckpoint(topic, CheckpointRow.Read(ref fields)),
                 _ => false,
             };
+    }
+
+    public override void FinishLoading()
+    {
+        foreach (var topic in All)
+        {
+            ScheduleExpiry(topic);
+        }
     }
 
     private bool TryLoadTopic(TopicRow row)
@@ -177,23 +186,10 @@ internal sealed partial class TopicTable
         return isValid;
     }
 
-    private bool TryLoadMessage(Topic topic, ReadOnlySpan<byte> record, ref ByteReader fields)
+    private static bool TryLoadMessageLog(Topic topic, MessageLogRow row)
     {
-        fields.ReadBytes(fields.RemainingBytes);
-        var offset = StoredMessage.ReadOffsetOrZeroIfInvalid(record);
-        var isFirst = topic.Messages.Count == 0;
-        if (offset != topic.Messages.NextOffset)
-        {
-            return false;
-        }
-
-        topic.Messages.Add(record);
-        if (isFirst)
-        {
-            UpdateTrimSchedule(topic);
-        }
-
-        return true;
+        topic.Messages.Update(row);
+        return row.IsValid;
     }
 
     private static bool TryLoadSkippedOffset(Topic topic, ref ByteReader fields)
@@ -213,36 +209,15 @@ internal sealed partial class TopicTable
         return isValid;
     }
 
-    private static bool TryLoadCheckpointPart(Topic topic, ReadOnlySpan<byte> record, ref ByteReader fields)
+    private static bool TryLoadCheckpoint(Topic topic, CheckpointRow row)
     {
-        var (uploadId, partIndex) = (fields.ReadUInt64(), fields.ReadUInt32());
-        fields.ReadUInt64(); // Skip the ID of the user who uploaded the part.
-        fields.ReadBytes(fields.RemainingBytes);
-        var isValid =
-            !fields.HasFailed
-            && partIndex == (topic.UploadingCheckpoint?.PartRecords.Count ?? 0)
-            && (topic.UploadingCheckpoint is not { } pendingUpload || pendingUpload.UploadId == uploadId);
+        var offset = row.LastCoveredOffset;
+        var canBeComplete =
+            offset > topic.CheckpointOffset && offset <= topic.LastOffset && topic.Checkpoints.Count() < 2;
+        var isValid = topic.Upload is null && row.PartCount > 0 && (offset == 0 || canBeComplete);
         if (isValid)
         {
-            topic.AddCheckpointPart(uploadId, record.ToArray());
-        }
-
-        return isValid;
-    }
-
-    private bool TryLoadCheckpointSeal(Topic topic, ulong uploadId, long offset)
-    {
-        var isValid =
-            topic.UploadingCheckpoint is { } pendingUpload
-            && pendingUpload.UploadId == uploadId
-            && offset > 0
-            && offset <= topic.LastOffset
-            && topic.Checkpoints.Count < 2
-            && (topic.Checkpoints.Count == 0 || topic.Checkpoints[^1].LastCoveredOffset < offset);
-        if (isValid)
-        {
-            topic.CompleteUpload(offset);
-            UpdateTrimSchedule(topic);
+            topic.SetCheckpoint(row);
         }
 
         return isValid;

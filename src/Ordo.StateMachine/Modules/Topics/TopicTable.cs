@@ -1,7 +1,6 @@
 using System;
 using System.Collections.Generic;
 using System.Diagnostics.CodeAnalysis;
-using System.Linq;
 using System.Text;
 using Ordo.Primitives;
 
@@ -16,12 +15,6 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
     /// The topics whose oldest message has an expiry time, ordered from the earliest expiry to the latest.
     /// </summary>
     private readonly SortedSet<ExpiryQueueEntry> _messageExpiryQueue = [];
-
-    /// <summary>
-    /// The topics whose oldest message may be trimmed to free quota, because a checkpoint already includes the effect
-    /// of that message.
-    /// </summary>
-    private readonly SortedSet<string> _trimmableTopicNames = new(StringComparer.Ordinal);
     private readonly ByteWriter _scratch = new();
     private readonly StateLimits _limits = services.Limits;
     private readonly QuotaTable _quotas = services.Quotas;
@@ -31,7 +24,9 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
 
     public int Count => _topics.Count;
 
-    public long TotalSizeBytes => _quotas.GetUsage(QuotaResource.Messages).MemoryBytes;
+    public long TotalSizeBytes => _quotas.GetUsage(QuotaResource.Messages).DiskBytes;
+
+    public long? NextExpiryAtMs => _messageExpiryQueue.Count > 0 ? _messageExpiryQueue.Min.ExpiresAtMs : null;
 
     /// <summary>The topics, in the ordinal order of their names.</summary>
     public IEnumerable<Topic> All => _topics.EnumerateAfter("");
@@ -49,16 +44,10 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
 
     public override void RemoveExpired(CommandContext context)
     {
-        for (
-            var remaining = _limits.MaxMessagesExpiredPerCommand;
-            remaining > 0
-                && _messageExpiryQueue.Count > 0
-                && _messageExpiryQueue.Min.ExpiresAtMs <= context.ClusterTimeMs;
-            remaining--
-        )
+        var remaining = _limits.MaxTopicsExpiredPerCommand;
+        while (remaining-- > 0 && NextExpiryAtMs <= context.ClusterTimeMs)
         {
-            _topics.TryGet(_messageExpiryQueue.Min.TopicName, out var topic);
-            TrimMessages(topic!, 1);
+            ApplyRetention(FindTopic(_messageExpiryQueue.Min.TopicName)!, context.ClusterTimeMs);
         }
     }
 
@@ -139,73 +128,47 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
             return CommandResult.FromStatus(CommandStatus.TopicNotFound);
         }
 
-        // The order of the checks matters. The idempotency key comes first, so that a retry succeeds even though its
-        // first attempt advanced the offset. The expected offset comes next. The quota comes last, because that check
-        // can trim messages.
+        // The key was checked first, so that a retry succeeds even though its first attempt advanced the offset.
         var first = topic?.Messages.NextOffset ?? 1;
         if (request.ExpectedOffset is { } expected && expected != first)
         {
             return CommandResult.FromStatus(CommandStatus.OffsetMismatch, new NearestOffset(first));
         }
 
-        var keyUsage = key is null ? default : IdempotencyKeyStore.UsagePerKey;
-        var topicUsage = topic is null ? TopicFootprint.ForTopic(name.Length) : default;
-
-        // The memory is checked last, together with the messages, because trimming frees it.
-        var quotaResult = _quotas.CheckQuota(QuotaResource.Keys, context.User, keyUsage with { MemoryBytes = 0 })
-            ?? _quotas.CheckQuota(QuotaResource.Topics, context.User, topicUsage with { MemoryBytes = 0 })
-            ?? FreeSpaceForPublish(topic, request, keyUsage.Plus(topicUsage).MemoryBytes, context);
-        if (quotaResult is { } rejection)
+        if (
+            CheckPublishQuota(topic is null ? TopicFootprint.ForTopic(name.Length) : default, request, context) is
+            { } rejection
+        )
         {
             return rejection;
         }
 
-        topic ??= AddNewTopic(Encoding.ASCII.GetString(name), retention: default, context);
-        AppendMessages(topic, request, context);
-        var excess = CountMessagesExceedingRetention(topic, 0, 0, context.ClusterTimeMs);
-        if (excess > 0 || topic.Messages.Count == request.MessageCount)
-        {
-            // If the topic was empty, call TrimMessages even when there is nothing to trim. That method also schedules
-            // the expiry of the oldest message.
-            TrimMessages(topic, excess);
-        }
+        topic ??= AddNewTopic(new CreateTopicCommand(Encoding.ASCII.GetString(name), Retention: default), context);
+        topic.Messages.Append(request, _scratch, context);
+        ApplyRetention(topic, timeMs: null);
 
-        var keyExpiresAtMs = key is null ? 0 : StoreIdempotencyKey(topic, key.Value, request, fingerprint, context);
+        var keyExpiresAtMs = key is null
+            ? 0
+            : _idempotencyKeys.Add(topic.KeyScope, key.Value, fingerprint, first, topic.Row.KeyRetentionMs, context);
         context.Emit(new MessagesPublished(topic.Row.Name, first, request.MessageCount));
         return CommandResult.Ok(new PublishedOffsets(first, topic.LastOffset, keyExpiresAtMs));
     }
 
-    private CommandResult? CheckTopicQuota(int nameLength, CommandContext context) =>
-        _quotas.CheckQuota(QuotaResource.Topics, context.User, TopicFootprint.ForTopic(nameLength));
-
-    private void AppendMessages(Topic topic, in PublishFields request, CommandContext context)
+    /// <summary>Checks that the messages fit together with their key and a new topic.</summary>
+    private CommandResult? CheckPublishQuota(QuotaUsage newTopic, in PublishFields request, CommandContext context)
     {
-        var reader = new ByteReader(request.Payload);
-        for (var remaining = request.MessageCount; remaining > 0; remaining--)
-        {
-            _scratch.Clear();
-            StoredMessage.WriteRecord(
-                _scratch,
-                topic.Messages.NextOffset,
-                context.WallClockMs,
-                context.ClusterTimeMs,
-                context.OwnerUserId,
-                MessageFields.Read(ref reader)
-            );
-            topic.Messages.Add(_scratch.WrittenSpan, StoredMessage.GetCharge(context.OwnerUserId, _scratch.Length));
-        }
+        var key = request.IdempotencyKey.IsEmpty ? default : IdempotencyKeyStore.UsagePerKey;
+        var total = MessageLog.GetUsage(request).Plus(key).Plus(newTopic);
+        return _quotas.CheckQuota(QuotaResource.Topics, context.User, newTopic)
+            ?? _quotas.CheckQuota(QuotaResource.Messages, context.User, total);
     }
 
-    /// <summary>
-    /// Creates a topic, checks that the existing one has the requested retention, or changes the retention. A change
-    /// can trim messages at once.
-    /// </summary>
+    /// <summary>Creates a topic, or checks that the existing one has the requested settings.</summary>
     private CommandResult CreateOrConfirm(CreateTopicCommand request, CommandContext context)
     {
-        var name = request.TopicName;
-        if (!_topics.TryGet(name, out var topic))
+        if (!_topics.TryGet(request.TopicName, out var topic))
         {
-            return Create(name, request.Retention, context);
+            return Create(request, context);
         }
 
         var (existing, requested) = (topic.Row.Retention, request.Retention);
@@ -216,6 +179,11 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
                 ResourceSetting.RequireCheckpoint,
                 existing.RequireCheckpoint,
                 requested.RequireCheckpoint
+            )
+            ?? SettingMismatch.Find(
+                ResourceSetting.KeyRetentionMs,
+                topic.Row.KeyRetentionMs,
+                request.KeyRetentionMs ?? topic.Row.KeyRetentionMs
             );
         return mismatch?.ToResult() ?? CommandResult.Ok(new CreatedTopic(AlreadyExisted: true));
     }
@@ -227,24 +195,32 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
             return notFound;
         }
 
-        topic.Update(topic.Row with { Retention = request.ApplyTo(topic.Row.Retention) });
+        var keyRetentionMs = request.KeyRetentionMs ?? topic.Row.KeyRetentionMs;
+        topic.Update(
+            topic.Row with
+            {
+                Retention = request.ApplyTo(topic.Row.Retention),
+                KeyRetentionMs = keyRetentionMs,
+            }
+        );
         if (!topic.Row.Retention.RequireCheckpoint)
         {
             topic.DiscardUpload();
         }
 
-        TrimMessages(topic, CountMessagesExceedingRetention(topic, 0, 0, context.ClusterTimeMs));
+        ApplyRetention(topic, context.ClusterTimeMs);
         return CommandResult.Ok();
     }
 
-    private CommandResult Create(string name, TopicRetention retention, CommandContext context)
+    private CommandResult Create(CreateTopicCommand request, CommandContext context)
     {
-        if (CheckTopicQuota(name.Length, context) is { } rejection)
+        var usage = TopicFootprint.ForTopic(request.TopicName.Length);
+        if (_quotas.CheckQuota(QuotaResource.Topics, context.User, usage) is { } rejection)
         {
             return rejection;
         }
 
-        AddNewTopic(name, retention, context);
+        AddNewTopic(request, context);
         return CommandResult.Ok(new CreatedTopic(AlreadyExisted: false));
     }
 
@@ -266,8 +242,6 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
             return notFound;
         }
 
-        services.History.Delete(topic.KeyScope);
-        _trimmableTopicNames.Remove(topic.Row.Name);
         if (topic.NextMessageExpiry is { } expiry)
         {
             _messageExpiryQueue.Remove(expiry);
@@ -291,9 +265,8 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
             return CommandResult.FromStatus(CommandStatus.OffsetBeyondEnd, new NearestOffset(messages.NextOffset));
         }
 
-        // A replica rebuilds its state from a checkpoint and all later messages, so those messages must not be trimmed.
-        var lastOffsetToTrim = Math.Min(request.BeforeOffset - 1, topic.MaxTrimmableOffset);
-        TrimMessages(topic, (int)Math.Max(0, lastOffsetToTrim - messages.FirstOffset + 1));
+        topic.TrimBefore(request.BeforeOffset);
+        ScheduleExpiry(topic);
         return CommandResult.Ok();
     }
 
@@ -315,7 +288,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
             return CommandResult.Ok();
         }
 
-        if (topic.Checkpoints.Count > 0 && offset <= topic.Checkpoints[^1].LastCoveredOffset)
+        if (offset <= topic.CheckpointOffset)
         {
             return CommandResult.FromStatus(CommandStatus.MessageAlreadyApplied);
         }
@@ -343,65 +316,39 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
             return CommandResult.FromStatus(CommandStatus.CheckpointsDisabled);
         }
 
-        var pendingUpload = request.PartIndex == 0 ? null : topic.UploadingCheckpoint;
-        if (
-            request.PartIndex > 0
-            && (pendingUpload?.UploadId != request.UploadId || pendingUpload.PartRecords.Count != request.PartIndex)
-        )
+        var pending = request.PartIndex == 0 ? new CheckpointRow(context.LogPosition, request.UploadId) : topic.Upload;
+        if (pending is not { } upload || upload.UploadId != request.UploadId || upload.PartCount != request.PartIndex)
         {
             return CommandResult.FromStatus(CommandStatus.CheckpointIncomplete);
         }
 
-        long bytes = Checkpoint.PartHeaderBytes + request.Data.Length;
-        if (
-            request.PartIndex >= TopicRules.MaxCheckpointParts
-            || (pendingUpload?.SizeBytes ?? 0) + bytes
-                > TopicRules.MaxCheckpointBytes + TopicRules.MaxCheckpointPartBytes
-        )
+        upload = upload with { PartCount = upload.PartCount + 1, SizeBytes = upload.SizeBytes + request.Data.Length };
+        if (upload.PartCount > TopicRules.MaxCheckpointParts || upload.SizeBytes > TopicRules.MaxCheckpointBytes)
         {
             return CommandResult.FromStatus(CommandStatus.CheckpointTooLarge);
         }
 
-        bytes += TopicFootprint.PerCheckpointPart.MemoryBytes;
-        if (pendingUpload is null && topic.UploadingCheckpoint is { } abandoned)
-        {
-            // Part 0 starts a new checkpoint upload and discards the unfinished one. Count this user's discarded parts
-            // as free space.
-            services.Work.CountScan(abandoned.PartRecords.Count);
-            bytes -= abandoned
-                .PartRecords.Where(part => Checkpoint.ReadOwnerUserId(part) == context.OwnerUserId)
-                .Sum(part => part.Length + TopicFootprint.PerCheckpointPart.MemoryBytes);
-        }
-
-        // First try to free space by trimming messages whose effect a checkpoint already includes. If the part still
-        // does not fit, check it again with the higher priority of checkpoints.
-        if (
-            TrimToFitQuota(topic, bytes, bytes, context) is not null
-            && _quotas.CheckQuota(
-                QuotaResource.Messages,
-                context.User,
-                TopicFootprint.ForMessages(bytes),
-                QuotaPriority.Checkpoint
-            )
-                is { } rejection
-        )
-        {
-            return rejection;
-        }
-
-        if (pendingUpload is null)
+        // This comes before the quota, because the unfinished upload may be what has filled it.
+        if (request.PartIndex == 0)
         {
             topic.DiscardUpload();
         }
 
-        var record = Checkpoint.CreatePartRecord(
-            _scratch,
-            request.UploadId,
+        var usage = UsageBucket.GetUsage(HistoryCounts.One(HistoryTable.Messages), request.Data.Length);
+        if (_quotas.CheckQuota(QuotaResource.Messages, context.User, usage, QuotaPriority.Checkpoint) is { } rejection)
+        {
+            return rejection;
+        }
+
+        services.History.AddMessages(
+            upload.Scope,
             request.PartIndex,
-            context.OwnerUserId,
-            request.Data.Span
+            stamp: 0,
+            request.Data,
+            [Range.All],
+            context.OwnerUserId
         );
-        topic.AddCheckpointPart(request.UploadId, record);
+        topic.SetCheckpoint(upload);
         return CommandResult.Ok();
     }
 
@@ -413,9 +360,9 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         }
 
         if (
-            topic.UploadingCheckpoint is not { } upload
+            topic.Upload is not { } upload
             || upload.UploadId != request.UploadId
-            || upload.PartRecords.Count != request.PartCount
+            || upload.PartCount != request.PartCount
         )
         {
             return CommandResult.FromStatus(CommandStatus.CheckpointIncomplete);
@@ -426,10 +373,10 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
             return CommandResult.FromStatus(CommandStatus.MessageNotFound);
         }
 
-        if (topic.Checkpoints.Count > 0 && request.LastCoveredOffset <= topic.Checkpoints[^1].LastCoveredOffset)
+        if (request.LastCoveredOffset <= topic.CheckpointOffset)
         {
             topic.DiscardUpload();
-            return request.LastCoveredOffset == topic.Checkpoints[^1].LastCoveredOffset
+            return request.LastCoveredOffset == topic.CheckpointOffset
                 ? CommandResult.Ok() // The same checkpoint was sent again.
                 : CommandResult.FromStatus(CommandStatus.CheckpointOutdated);
         }
@@ -440,192 +387,25 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
             return CommandResult.FromStatus(CommandStatus.MessageNotFound);
         }
 
-        topic.CompleteUpload(request.LastCoveredOffset);
-
-        TrimMessages(topic, CountMessagesExceedingRetention(topic, 0, 0, context.ClusterTimeMs));
+        topic.SetCheckpoint(upload with { LastCoveredOffset = request.LastCoveredOffset });
+        ApplyRetention(topic, context.ClusterTimeMs);
         return CommandResult.Ok();
     }
 
-    /// <summary>
-    /// Counts the oldest messages that the retention limits would trim once the new messages are added. The limits on
-    /// count and size never trim the newest message.
-    /// </summary>
-    private static int CountMessagesExceedingRetention(Topic topic, int added, long addedBytes, long timeMs) =>
-        topic.Row.Retention is { MaxMessages: 0, MaxBytes: 0, MaxAgeMs: 0 }
-            ? 0
-            : topic.Messages.CountFirstWhile(CreateRetentionTest(topic, added, addedBytes, timeMs));
-
-    /// <summary>Creates a test of whether a message must be trimmed. The oldest message has index 0.</summary>
-    private static Func<int, bool> CreateRetentionTest(Topic topic, int added, long addedBytes, long timeMs) =>
-        index =>
-        {
-            var (log, retention) = (topic.Messages, topic.Row.Retention);
-            var offset = log.FirstOffset + index;
-            var remaining = log.Count - index + added;
-            var exceedsCount = retention.MaxMessages > 0 && remaining > retention.MaxMessages;
-            var exceedsSize =
-                retention.MaxBytes > 0
-                && remaining > 1
-                && log.SizeBytes - log.GetSizeOfFirst(index) + addedBytes > retention.MaxBytes;
-            var exceedsAge =
-                retention.MaxAgeMs > 0
-                && StoredMessage.ReadClusterTimeMs(log[offset].Span) + retention.MaxAgeMs <= timeMs;
-            return offset <= topic.MaxTrimmableOffset && (exceedsCount || exceedsSize || exceedsAge);
-        };
-
-    /// <summary>
-    /// Checks that new messages fit the quota. Old messages that retention would trim after this publish count as free
-    /// space.
-    /// </summary>
-    /// <param name="otherBytes">The memory for a new key and a new topic. Trimming makes space for these too.</param>
-    /// <returns>The result that rejects the command, or null if the messages fit.</returns>
-    private CommandResult? FreeSpaceForPublish(
-        Topic? topic,
-        in PublishFields request,
-        long otherBytes,
-        CommandContext context
-    )
+    /// <inheritdoc cref="Topic.ApplyRetention"/>
+    private void ApplyRetention(Topic topic, long? timeMs)
     {
-        var bytes = otherBytes + request.Payload.Length + (request.MessageCount * StoredMessage.MaxPrefixBytes);
-        if (topic is null)
-        {
-            return TrimToFitQuota(topic, bytes, bytes, context);
-        }
-
-        var excess = CountMessagesExceedingRetention(
-            topic,
-            request.MessageCount,
-            request.Payload.Length,
-            context.ClusterTimeMs
-        );
-        if (topic.IsCheckpointed)
-        {
-            // A checkpoint already includes the effect of these messages, so trimming them is safe even if the command
-            // is then rejected.
-            TrimMessages(topic, excess);
-            return TrimToFitQuota(topic, bytes, bytes, context);
-        }
-
-        if (_quotas.CheckQuota(QuotaResource.Messages, context.User, TopicFootprint.ForMessages(bytes)) is null)
-        {
-            return null;
-        }
-
-        // For the user's own limit, subtract only the trimmed messages that this user owns. Trimming the messages of
-        // other users frees only the cluster's quota.
-        var ownBytes = bytes - CountOwnedBytesInOldestMessages(context.OwnerUserId, topic, excess);
-        return TrimToFitQuota(topic, ownBytes, bytes - topic.Messages.GetSizeOfFirst(excess), context);
+        topic.ApplyRetention(timeMs);
+        ScheduleExpiry(topic);
     }
 
-    /// <summary>
-    /// Examines the oldest <paramref name="messageCount"/> messages of a topic, and returns the total size of those
-    /// that belong to <paramref name="owner"/>.
-    /// </summary>
-    private static long CountOwnedBytesInOldestMessages(ulong owner, Topic topic, int messageCount) =>
-        topic
-            .Messages.SummarizeFirst(messageCount)
-            .Where(summary => summary.Charge.OwnerUserId == owner)
-            .Sum(static summary => summary.Charge.Usage.MemoryBytes);
-
-    /// <summary>
-    /// Frees memory for new data by trimming old messages whose effect a checkpoint already includes.
-    /// </summary>
-    /// <remarks>
-    /// If the cluster's quota is exceeded, the given topic is trimmed before other topics. If the user's own limit is
-    /// exceeded, only that user's messages in the given topic are trimmed.
-    /// </remarks>
-    /// <param name="ownBytes">How much the user's data will grow.</param>
-    /// <param name="bytes">How much the cluster's data will grow.</param>
-    /// <returns>The result that rejects the command, or null if the bytes fit.</returns>
-    private CommandResult? TrimToFitQuota(Topic? topic, long ownBytes, long bytes, CommandContext context)
+    /// <summary>Records when the oldest message of a topic expires.</summary>
+    private void ScheduleExpiry(Topic topic)
     {
-        var (ownGrowth, clusterGrowth) = (TopicFootprint.ForMessages(ownBytes), TopicFootprint.ForMessages(bytes));
-        while (_quotas.CheckGrowth(QuotaResource.Messages, context.User, ownGrowth, clusterGrowth) is { } rejection)
-        {
-            var isUserQuota = rejection.GetPayload<ExceededQuota>().Scope == QuotaScope.User;
-            var freeBytes =
-                _quotas.Memory.GetMaxBytes(QuotaResource.Messages, context.User)
-                - _quotas.Memory.GetUsedBytes(context.User);
-
-            // A user's share stays 0 while the others exceed a lowered budget, so it does not show how much is missing.
-            var bytesOverBudget = _quotas.Memory.UsedBytes + bytes - _quotas.Memory.Bytes;
-            var missingBytes = isUserQuota ? ownBytes - freeBytes : Math.Max(bytes - freeBytes, bytesOverBudget);
-            if (missingBytes > TotalSizeBytes)
-            {
-                return rejection; // Even trimming all messages would not help.
-            }
-
-            var isTrimmable = topic is not null && _trimmableTopicNames.Contains(topic.Row.Name);
-            if (
-                isTrimmable
-                && (!isUserQuota || CountOwnedBytesInOldestMessages(context.OwnerUserId, topic!, messageCount: 1) > 0)
-            )
-            {
-                TrimMessages(topic!, CountMessagesToFreeQuota(topic!, missingBytes, isUserQuota ? context.User : null));
-            }
-            else if (!isUserQuota && _trimmableTopicNames.Min is { } name && _topics.TryGet(name, out var other))
-            {
-                TrimMessages(other, CountMessagesToFreeQuota(other, missingBytes, user: null));
-            }
-            else
-            {
-                return rejection;
-            }
-        }
-
-        return null;
-    }
-
-    /// <summary>
-    /// Counts the oldest messages that together have at least <paramref name="bytes"/> bytes. The count ends early at a
-    /// message that must stay.
-    /// </summary>
-    /// <param name="user">The user whose limit is exceeded, or null for the cluster's quota.</param>
-    private static int CountMessagesToFreeQuota(Topic topic, long bytes, AccessUser? user)
-    {
-        var log = topic.Messages;
-        var count = log.CountFirstWhile(index =>
-            log.FirstOffset + index <= topic.MaxTrimmableOffset && log.GetSizeOfFirst(index) < bytes
-        );
-        return MayTrim(count) ? count : log.CountFirstWhile(index => MayTrim(index + 1));
-
-        bool MayTrim(int messageCount) =>
-            user is null
-            || CountOwnedBytesInOldestMessages(user.Id, topic, messageCount) == log.GetSizeOfFirst(messageCount);
-    }
-
-    private void TrimMessages(Topic topic, int count)
-    {
-        if (count > 0)
-        {
-            topic.RemoveOldestMessages(count);
-        }
-
-        UpdateTrimSchedule(topic);
-    }
-
-    /// <summary>
-    /// Records when the oldest message of a topic expires, and whether it may be trimmed to free quota.
-    /// </summary>
-    private void UpdateTrimSchedule(Topic topic)
-    {
-        var (log, maxAgeMs) = (topic.Messages, topic.Row.Retention.MaxAgeMs);
-        var canTrim = log.Count > 0 && log.FirstOffset <= topic.MaxTrimmableOffset;
-        if (canTrim && topic.IsCheckpointed)
-        {
-            _trimmableTopicNames.Add(topic.Row.Name);
-        }
-        else
-        {
-            _trimmableTopicNames.Remove(topic.Row.Name);
-        }
-
+        var maxAgeMs = topic.Row.Retention.MaxAgeMs;
         ExpiryQueueEntry? expiry =
-            canTrim && maxAgeMs > 0
-                ? new ExpiryQueueEntry(
-                    StoredMessage.ReadClusterTimeMs(log[log.FirstOffset].Span) + maxAgeMs,
-                    topic.Row.Name
-                )
+            maxAgeMs > 0 && topic.Messages.FirstOffset < topic.KeepFromOffset
+                ? new ExpiryQueueEntry(topic.Messages.GetExpiryMs(maxAgeMs), topic.Row.Name)
                 : null;
         if (expiry == topic.NextMessageExpiry)
         {
@@ -645,32 +425,19 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         topic.NextMessageExpiry = expiry;
     }
 
-    private Topic AddNewTopic(string name, TopicRetention retention, CommandContext context)
+    private Topic AddNewTopic(CreateTopicCommand request, CommandContext context)
     {
         var id = TopicIds.Create(context.LogPosition, context.WallClockMs);
-        context.Emit(new TopicCreated(name));
-        return Add(new TopicRow(name, id, FirstRetainedOffset: 1, retention, context.OwnerUserId));
+        var keyRetentionMs = request.KeyRetentionMs ?? IdempotencyKeyRules.DefaultRetentionMs;
+        context.Emit(new TopicCreated(request.TopicName));
+        return Add(new TopicRow(request.TopicName, id, keyRetentionMs, request.Retention, context.OwnerUserId));
     }
 
     private Topic Add(TopicRow row)
     {
-        var topic = new Topic(services.Tracker, row);
+        var topic = new Topic(services, row);
         _topics.Add(row.Name, topic);
         return topic;
-    }
-
-    /// <summary>Stores the key of the messages that were just appended, and returns its expiry time.</summary>
-    private long StoreIdempotencyKey(
-        Topic topic,
-        KeyDigest key,
-        in PublishFields request,
-        ulong fingerprint,
-        CommandContext context
-    )
-    {
-        var retentionMs = IdempotencyKeyRules.DefaultRetentionMs;
-        var first = topic.Messages.NextOffset - request.MessageCount;
-        return _idempotencyKeys.Add(topic.KeyScope, key, fingerprint, first, retentionMs, context);
     }
 
     private static CommandResult CreateReplayedResult(IdempotencyRecord keyRecord, int count)

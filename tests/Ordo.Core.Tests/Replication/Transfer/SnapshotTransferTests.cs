@@ -6,10 +6,10 @@ namespace Ordo.Replication.Tests;
 /// <summary>Tests how a follower catches up after it was isolated while the state grew to 4 MB.</summary>
 public sealed class SnapshotTransferTests
 {
-    private const int MessageBytes = 50_000;
+    private const int PayloadBytes = 50_000;
     private const int WrittenBytesPerMillisecond = 500;
 
-    private static readonly PublishCommand Publish = new("t", [new MessageContent(new byte[MessageBytes])]);
+    private static readonly PublishCommand Publish = new("t", [new MessageContent(new byte[PayloadBytes])]);
 
     private readonly ThreeMemberCluster _cluster = new(snapshotIntervalBytes: 1024 * 1024);
     private readonly MemberId _leader;
@@ -23,8 +23,9 @@ public sealed class SnapshotTransferTests
         _cluster.IsolatedMemberIds.Add(_follower);
         for (var i = 0; i < 80; i++)
         {
-            var published = _cluster.SubmitCommand(_leader, Publish);
-            _cluster.RunUntil(() => published.Result is not null);
+            var node = new CreateNode($"/{i}", new byte[PayloadBytes]);
+            var created = _cluster.SubmitCommand(_leader, new UpdateTreeCommand([node], AclIdentity.Anyone));
+            _cluster.RunUntil(() => created.Result is not null);
         }
 
         _cluster.EnqueueInput(_leader, new SnapshotDueInput());
@@ -128,8 +129,8 @@ public sealed class SnapshotTransferTests
             Assert.True(count < 600, "The condition was not met within a simulated minute.");
 
             // The wrong offset makes the command fail, so that the log grows but the state does not.
-            _cluster.SubmitCommand(_leader, Publish with { ExpectedOffset = 1 });
-            _cluster.RunFor(MessageBytes / WrittenBytesPerMillisecond);
+            _cluster.SubmitCommand(_leader, Publish with { ExpectedOffset = 2 });
+            _cluster.RunFor(PayloadBytes / WrittenBytesPerMillisecond);
             if (count % 10 == 0)
             {
                 _cluster.EnqueueInput(_leader, new SnapshotDueInput());

@@ -147,6 +147,17 @@ internal static unsafe partial class RocksDbApi
         nint endLength
     );
 
+    [LibraryImport(Library, EntryPoint = "rocksdb_delete_file_in_range_cf")]
+    public static partial void DeleteFilesInRange(
+        nint database,
+        nint family,
+        ReadOnlySpan<byte> first,
+        nint firstLength,
+        ReadOnlySpan<byte> last,
+        nint lastLength,
+        ref nint error
+    );
+
     [LibraryImport(Library, EntryPoint = "rocksdb_disable_manual_compaction")]
     public static partial void CancelManualCompaction(nint database);
 

@@ -12,7 +12,9 @@ internal sealed class RocksDbDatabase : IDisposable
     /// <summary>More than the overlap markers of a table that compacts normally.</summary>
     private const int MaxIgnoredDeletions = 1000;
 
-    private static readonly string[] FamilyNames = ["default", "permanent-keys", "expiring-keys"];
+    private const int MaxBatchBytes = 128 * 1024;
+
+    private static readonly string[] FamilyNames = ["default", "permanent-keys", "expiring-keys", "messages"];
 
     private readonly RocksDbOptions _shared = RocksDbOptions.Load();
     private readonly RocksDbDirectory _directory;
@@ -58,9 +60,10 @@ internal sealed class RocksDbDatabase : IDisposable
 
     /// <summary>
     /// A key below all others, which every ingested file deletes. RocksDB would put a file that overlaps no other on
-    /// the last level, and would never merge such files.
+    /// the last level, and would never merge such files. The key fills over 1% of a block of messages. With the
+    /// <c>block_size_deviation</c> in <see cref="RocksDbOptions"/>, a large message then starts a new block.
     /// </summary>
-    private static ReadOnlySpan<byte> OverlapMarker => [0];
+    private static byte[] OverlapMarker { get; } = new byte[400];
 
     public HistoryItem? Find(HistoryTable table, HistoryKey key)
     {
@@ -79,7 +82,7 @@ internal sealed class RocksDbDatabase : IDisposable
         RocksDbApi.Check(error);
         try
         {
-            return value == 0 ? null : RocksDbItems.Read(bytes, RocksDbApi.AsSpan(value, length));
+            return value == 0 ? null : RocksDbItems.Read(key, RocksDbApi.AsSpan(value, length));
         }
         finally
         {
@@ -88,7 +91,13 @@ internal sealed class RocksDbDatabase : IDisposable
     }
 
     /// <summary>Reads the first items of a range that includes both ends. The range may run backward.</summary>
-    public List<HistoryItem> Read(HistoryTable table, HistoryKey start, HistoryKey to, int maxCount)
+    /// <returns>The items, and the key of the following item if there is one.</returns>
+    public (List<HistoryItem> Items, HistoryKey? Next) Read(
+        HistoryTable table,
+        HistoryKey start,
+        HistoryKey to,
+        int maxCount
+    )
     {
         // The iterator keeps pointers to its bounds, so they are on the stack. The upper bound is exclusive.
         var isDescending = start > to;
@@ -105,17 +114,23 @@ internal sealed class RocksDbDatabase : IDisposable
             Action<nint> seek = isDescending ? RocksDbApi.SeekToLast : RocksDbApi.SeekToFirst;
             Action<nint> move = isDescending ? RocksDbApi.MoveToPrevious : RocksDbApi.MoveToNext;
             List<HistoryItem> items = [];
-            for (seek(iterator); items.Count < maxCount && RocksDbApi.IsValid(iterator) != 0; move(iterator))
+            long bytes = 0;
+            for (seek(iterator); RocksDbApi.IsValid(iterator) != 0; move(iterator))
             {
-                var key = RocksDbApi.GetKey(iterator, out var keyLength);
-                var value = RocksDbApi.GetValue(iterator, out var valueLength);
-                items.Add(RocksDbItems.Read(RocksDbApi.AsSpan(key, keyLength), RocksDbApi.AsSpan(value, valueLength)));
+                var key = RocksDbItems.ReadKey(RocksDbApi.AsSpan(RocksDbApi.GetKey(iterator, out var length), length));
+                if (items.Count == maxCount || bytes >= MaxBatchBytes)
+                {
+                    return (items, key);
+                }
+
+                items.Add(RocksDbItems.Read(key, RocksDbApi.AsSpan(RocksDbApi.GetValue(iterator, out length), length)));
+                bytes += length;
             }
 
             nint error = 0;
             RocksDbApi.GetIteratorError(iterator, ref error);
             RocksDbApi.Check(error);
-            return items;
+            return (items, null);
         }
         finally
         {
@@ -166,6 +181,26 @@ internal sealed class RocksDbDatabase : IDisposable
         }
     }
 
+    /// <summary>Deletes the files that lie within a range, except those that await or undergo a compaction.</summary>
+    public void DeleteFiles(HistoryTable table, HistoryKey first, HistoryKey last)
+    {
+        nint error = 0;
+        Span<byte> lower = stackalloc byte[RocksDbItems.KeyBytes];
+        Span<byte> upper = stackalloc byte[RocksDbItems.KeyBytes];
+        RocksDbItems.WriteKey(lower, first);
+        RocksDbItems.WriteKey(upper, last);
+        RocksDbApi.DeleteFilesInRange(
+            _handle,
+            _families[(int)table],
+            lower,
+            lower.Length,
+            upper,
+            upper.Length,
+            ref error
+        );
+        RocksDbApi.Check(error);
+    }
+
     /// <summary>Puts a consistent set of the database's files in the snapshot directory.</summary>
     public List<SnapshotFile> Checkpoint(SnapshotStore snapshots, CancellationToken stop)
     {
@@ -190,12 +225,13 @@ internal sealed class RocksDbDatabase : IDisposable
         }
     }
 
-    /// <summary>Counts the entries in a table's files, including deleted items. It does not read the disk.</summary>
-    public long CountEntries(HistoryTable table)
+    /// <summary>Measures the entries in a table's files, including deleted items. It does not read the disk.</summary>
+    public (long Count, long Bytes) Measure(HistoryTable table)
     {
         var text = RocksDbApi.GetProperty(_handle, _families[(int)table], "rocksdb.aggregated-table-properties");
         var properties = RocksDbApi.TakeString(text).Split("; ");
-        return GetCount("# entries=") - Math.Min(GetCount("# deletions="), MaxIgnoredDeletions);
+        var count = GetCount("# entries=") - Math.Min(GetCount("# deletions="), MaxIgnoredDeletions);
+        return (count, GetCount("raw value size=") + (count * RocksDbItems.KeyBytes));
 
         long GetCount(string prefix) =>
             properties

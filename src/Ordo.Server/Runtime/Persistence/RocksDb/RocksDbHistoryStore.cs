@@ -57,8 +57,8 @@ internal sealed class RocksDbHistoryStore : IHistoryStore
     public HistoryItem? Find(HistoryTable table, HistoryKey key) =>
         Read((Table: table, Key: key), static (database, wanted) => database?.Find(wanted.Table, wanted.Key));
 
-    public IEnumerable<HistoryItem> Scan(HistoryKey start, bool isDescending) =>
-        ReadRange(HistoryTable.Records, start, start with { Offset = isDescending ? 0 : ulong.MaxValue });
+    public IEnumerable<HistoryItem> Scan(HistoryTable table, HistoryKey start, bool isDescending) =>
+        ReadRange(table, start, start with { Offset = isDescending ? 0 : ulong.MaxValue });
 
     public IEnumerable<HistoryItem> ReadAll(HistoryTable table) =>
         ReadRange(table, default, new HistoryKey(ulong.MaxValue, ulong.MaxValue, ulong.MaxValue));
@@ -183,6 +183,11 @@ internal sealed class RocksDbHistoryStore : IHistoryStore
             }
         }
 
+        foreach (var (first, last) in update.Retention.GetDeletedMessageRanges())
+        {
+            database.DeleteFiles(HistoryTable.Messages, first, last);
+        }
+
         // Count first. If a compaction ended between the checkpoint and the count, the saved surplus would be missed.
         SetRetention(update.Retention, update.Counts);
         _savedFiles = database.Checkpoint(snapshots, stop);
@@ -192,13 +197,18 @@ internal sealed class RocksDbHistoryStore : IHistoryStore
         _isWritable = true;
     }
 
-    private bool HasSurplus(HistoryTable table) =>
-        _database is not null && IHistoryStore.HasSurplus(table, _database.CountEntries(table), _retainedCounts);
+    private bool HasSurplus(HistoryTable table)
+    {
+        var (count, bytes) = _database?.Measure(table) ?? default;
+        return table == HistoryTable.Messages
+            ? IHistoryStore.HasSurplus(table, bytes, _retention.MessageBytes)
+            : IHistoryStore.HasSurplus(table, count, _retainedCounts.Get(table));
+    }
 
     /// <summary>Keeps a series of small deletions from rewriting the registers of all users again and again.</summary>
     private bool IsRewriteDue(HistoryTable table)
     {
-        var itemCount = table == HistoryTable.ExpiringKeys ? 0 : _retainedCounts.Get(table);
+        var itemCount = table is HistoryTable.ExpiringKeys or HistoryTable.Messages ? 0 : _retainedCounts.Get(table);
         var pause = Math.Max(MinPauseCalls, itemCount / ItemsPerPauseCall);
         return !_callOfLastRewrite.TryGetValue(table, out var last) || _reclaimCallCount - last >= pause;
     }
@@ -222,21 +232,16 @@ internal sealed class RocksDbHistoryStore : IHistoryStore
     /// <summary>Reads in batches, so that no native iterator can outlive its database.</summary>
     private IEnumerable<HistoryItem> ReadRange(HistoryTable table, HistoryKey start, HistoryKey to)
     {
-        for (var count = MinBatchItems; ; count = Math.Min(4 * count, MaxBatchItems))
+        // A register often needs only one record, but messages are read in pages.
+        var count = table == HistoryTable.Messages ? MaxBatchItems : MinBatchItems;
+        for (HistoryKey? next = start; next is { } key; count = Math.Min(4 * count, MaxBatchItems))
         {
-            // One more item shows where the next batch starts.
-            var items = Read(count + 1, (database, maxCount) => database?.Read(table, start, to, maxCount)) ?? [];
-            foreach (var item in items.Take(count))
+            (var items, next) = Read(count, (database, maxCount) => database?.Read(table, key, to, maxCount))
+                ?? ([], null);
+            foreach (var item in items)
             {
                 yield return item;
             }
-
-            if (items.Count <= count)
-            {
-                yield break;
-            }
-
-            start = items[count].Key;
         }
     }
 

@@ -26,21 +26,22 @@ internal static class RocksDbItems
         writer.WriteBytes(item.Value.Span);
     }
 
-    public static HistoryItem Read(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    public static HistoryKey ReadKey(ReadOnlySpan<byte> key) =>
+        key.Length == KeyBytes
+            ? new HistoryKey(
+                BinaryPrimitives.ReadUInt64BigEndian(key),
+                BinaryPrimitives.ReadUInt64BigEndian(key[8..]),
+                BinaryPrimitives.ReadUInt64BigEndian(key[16..])
+            )
+            : throw new HistoryReadException("The history store contains an invalid key.");
+
+    public static HistoryItem Read(HistoryKey key, ReadOnlySpan<byte> value)
     {
         var reader = new ByteReader(value);
         var stamp = reader.ReadVarInt64();
-        if (key.Length != KeyBytes || reader.HasFailed)
-        {
-            throw new HistoryReadException("The history store contains an invalid item.");
-        }
-
-        var decodedKey = new HistoryKey(
-            BinaryPrimitives.ReadUInt64BigEndian(key),
-            BinaryPrimitives.ReadUInt64BigEndian(key[8..]),
-            BinaryPrimitives.ReadUInt64BigEndian(key[16..])
-        );
-        return new HistoryItem(decodedKey, stamp, value[reader.Position..].ToArray());
+        return reader.HasFailed
+            ? throw new HistoryReadException("The history store contains an invalid item.")
+            : new HistoryItem(key, stamp, value[reader.Position..].ToArray());
     }
 
     /// <summary>Creates a compaction filter, which must outlive its database.</summary>

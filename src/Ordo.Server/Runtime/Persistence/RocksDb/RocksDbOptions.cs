@@ -15,13 +15,22 @@ internal sealed class RocksDbOptions
         "create_if_missing=true;create_missing_column_families=true;disable_auto_compactions=true;"
         + "max_open_files=-1;max_file_opening_threads=2;avoid_unnecessary_blocking_io=true;"
         + "allow_fallocate=false;bytes_per_sync=1M;max_manifest_file_size=64K;write_buffer_size=1M;"
+        + "level0_slowdown_writes_trigger=1000;level0_stop_writes_trigger=1000;periodic_compaction_seconds=0;ttl=0;"
         + "stats_dump_period_sec=0;stats_persist_period_sec=0;file_checksum_gen_factory=FileChecksumGenCrc32cFactory;";
 
     // Universal compaction rewrites the least. It limits the size of a run's files only if the run has its own level.
-    private const string CompactionSettings =
+    private const string UniversalCompaction =
         "compaction_style=kCompactionStyleUniversal;num_levels=20;level0_file_num_compaction_trigger=6;"
-        + "level0_slowdown_writes_trigger=1000;level0_stop_writes_trigger=1000;"
-        + "compaction_options_universal={size_ratio=20;max_read_amp=10};periodic_compaction_seconds=0;ttl=0;";
+        + "compaction_options_universal={size_ratio=20;max_read_amp=10};";
+
+    // Leveled compaction sorts the new messages by topic. Files of a busy topic then move down without a rewrite.
+    // Indexes are in the cache, so memory does not grow with the messages. They hold the first key of each block, and
+    // a large message starts a block. A read therefore does not load a large message from every file that it searches.
+    private const string MessageSettings =
+        "num_levels=10;level0_file_num_compaction_trigger=16;max_bytes_for_level_multiplier=4;"
+        + "target_file_size_base=256M;max_compaction_bytes=1G;compression=kNoCompression;"
+        + "block_based_table_factory={block_size=32K;block_size_deviation=99;index_type=kBinarySearchWithFirstKey;"
+        + "cache_index_and_filter_blocks=true;block_cache={capacity=16M;num_shard_bits=0}}";
 
     private const string RecordSettings =
         "target_file_size_base=256M;compression=kZSTD;compression_opts={level=1};"
@@ -76,8 +85,13 @@ internal sealed class RocksDbOptions
     {
         nint error = 0;
         var options = RocksDbApi.CreateOptions();
-        var tableSettings = table == HistoryTable.Records ? RecordSettings : KeySettings;
-        RocksDbApi.ParseOptions(options, DatabaseSettings + CompactionSettings + tableSettings, options, ref error);
+        var tableSettings = table switch
+        {
+            HistoryTable.Messages => MessageSettings,
+            HistoryTable.Records => UniversalCompaction + RecordSettings,
+            _ => UniversalCompaction + KeySettings,
+        };
+        RocksDbApi.ParseOptions(options, DatabaseSettings + tableSettings, options, ref error);
         RocksDbApi.Check(error);
         RocksDbApi.SetLogger(options, _logger);
         RocksDbApi.SetFilter(options, filter);

@@ -29,7 +29,7 @@ public sealed record CreateConsumerCommand(string TopicName, string ConsumerName
             new(name, reader.ReadString(), TopicStart.Read(ref reader))
         );
 
-    public override long EstimateWork(IStateView state) => CommandWork.Moderate;
+    public override long EstimateWork(IStateView state) => Start.EstimateWork();
 
     public override string? Validate() => base.Validate() ?? Start.Validate();
 
@@ -54,7 +54,7 @@ public sealed record MoveConsumerCommand(string TopicName, string ConsumerName, 
             NotifiesAllMembers = true,
         };
 
-    public override long EstimateWork(IStateView state) => CommandWork.Moderate;
+    public override long EstimateWork(IStateView state) => Start.EstimateWork();
 
     public override string? Validate() => base.Validate() ?? Start.Validate();
 

@@ -38,8 +38,10 @@ internal sealed class ConsumerTable(ModuleServices services, TopicTable topics) 
     public IEnumerable<ConsumerDescription> EnumerateAfter(string topicName, string after) =>
         topics.FindTopic(topicName) is { } topic ? DescribeAfter(topic, after) : [];
 
-    public IEnumerable<ConsumerDescription> EnumerateAll() =>
-        topics.All.Where(topic => topic.Consumers.Count > 0).SelectMany(topic => DescribeAfter(topic, after: ""));
+    public IEnumerable<ConsumerDescription> EnumerateAll(string topicName = "", string after = "") =>
+        topics
+            .All.Where(topic => topic.Consumers.Count > 0 && string.CompareOrdinal(topic.Row.Name, topicName) >= 0)
+            .SelectMany(topic => DescribeAfter(topic, topic.Row.Name == topicName ? after : ""));
 
     public ConsumerPage? Fetch(
         string topicName,
@@ -415,7 +417,9 @@ internal sealed class ConsumerTable(ModuleServices services, TopicTable topics) 
             nextOffset,
             Lag: topic.Messages.NextOffset - nextOffset,
             TrimmedCount: firstPending - nextOffset,
-            OldestPendingMs: firstPending <= topic.LastOffset ? topic.GetPublishedAtMs(firstPending) : null,
+            OldestPendingMs: firstPending <= topic.LastOffset
+                ? topic.Messages.ReadPrefix(firstPending).PublishedAtMs
+                : null,
             IsNext(consumer.AttemptedMessage, consumer) ? consumer.Attempts : DeliveryAttempts.None,
             backlog?.Topic.Name,
             CountDeadLetters(consumer),

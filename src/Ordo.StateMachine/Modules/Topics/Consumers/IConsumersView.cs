@@ -3,6 +3,7 @@ using System.Collections.Generic;
 namespace Ordo.StateMachine;
 
 /// <summary>Read-only access to the consumers of topics.</summary>
+/// <remarks>Describing a lagging consumer reads a message, and can throw <see cref="HistoryReadException"/>.</remarks>
 public interface IConsumersView
 {
     ConsumerDescription? Find(string topicName, string name);
@@ -12,7 +13,8 @@ public interface IConsumersView
     /// </summary>
     IEnumerable<ConsumerDescription> EnumerateAfter(string topicName, string after);
 
-    IEnumerable<ConsumerDescription> EnumerateAll();
+    /// <summary>Works like <see cref="EnumerateAfter"/>, and continues with all following topics.</summary>
+    IEnumerable<ConsumerDescription> EnumerateAll(string topicName = "", string after = "");
 
     /// <summary>
     /// Reads what a consumer has not acknowledged. Replayed dead letters come before the messages of its own topic.

@@ -74,6 +74,7 @@ const summary = topic =>
     Offsets: messageCount(topic) > 0 && `${topic.firstOffset} to ${topic.lastOffset}`,
     Size: formatBytes(topic.bytes),
     Retention: retention(topic),
+    'Key retention': formatDuration(topic.keyRetention),
     'Newest checkpoint': topic.checkpointOffset ? `at offset ${topic.checkpointOffset}` : 'none',
   });
 
