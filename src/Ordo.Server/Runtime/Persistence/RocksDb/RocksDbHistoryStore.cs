@@ -27,7 +27,7 @@ internal sealed class RocksDbHistoryStore : IHistoryStore
     private readonly Lock _readLock = new();
     private readonly Lock _writeLock = new();
     private readonly PosixDisk _disk;
-    private readonly Dictionary<HistoryTable, long> _callOfLastRewrite = [];
+    private readonly Dictionary<HistoryTable, long> _pauseStartByTable = [];
     private RocksDbDatabase? _database; // Null until the first item is saved.
     private IReadOnlyList<SnapshotFile> _savedFiles;
     private IDisposable _savedFilesHold;
@@ -85,6 +85,12 @@ internal sealed class RocksDbHistoryStore : IHistoryStore
             _retention = retention;
             _retainedCounts = counts;
             _savedTablesWithSurplus = [.. Tables.Where(HasSurplus)];
+
+            // A busy topic often has a brief surplus, which ends without a rewrite when its oldest file is deleted.
+            if (!_savedTablesWithSurplus.Contains(HistoryTable.Messages))
+            {
+                _pauseStartByTable[HistoryTable.Messages] = _reclaimCallCount;
+            }
         }
     }
 
@@ -110,7 +116,7 @@ internal sealed class RocksDbHistoryStore : IHistoryStore
 
             if (_savedTablesWithSurplus.FindAll(IsRewriteDue) is { Count: > 0 } tables)
             {
-                tables.ForEach(table => _callOfLastRewrite[table] = _reclaimCallCount);
+                tables.ForEach(table => _pauseStartByTable[table] = _reclaimCallCount);
                 database.StartCompaction(tables);
             }
 
@@ -210,7 +216,7 @@ internal sealed class RocksDbHistoryStore : IHistoryStore
     {
         var itemCount = table is HistoryTable.ExpiringKeys or HistoryTable.Messages ? 0 : _retainedCounts.Get(table);
         var pause = Math.Max(MinPauseCalls, itemCount / ItemsPerPauseCall);
-        return !_callOfLastRewrite.TryGetValue(table, out var last) || _reclaimCallCount - last >= pause;
+        return !_pauseStartByTable.TryGetValue(table, out var last) || _reclaimCallCount - last >= pause;
     }
 
     private void OpenSavedFiles(SnapshotStore snapshots) =>

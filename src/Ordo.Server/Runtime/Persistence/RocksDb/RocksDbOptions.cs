@@ -27,10 +27,10 @@ internal sealed class RocksDbOptions
     // Indexes are in the cache, so memory does not grow with the messages. They hold the first key of each block, and
     // a large message starts a block. A read therefore does not load a large message from every file that it searches.
     private const string MessageSettings =
-        "num_levels=10;level0_file_num_compaction_trigger=16;max_bytes_for_level_multiplier=4;"
-        + "target_file_size_base=256M;max_compaction_bytes=1G;compression=kNoCompression;"
+        "num_levels=16;level0_file_num_compaction_trigger=16;max_bytes_for_level_base=128M;"
+        + "max_bytes_for_level_multiplier=2;target_file_size_base=160M;max_compaction_bytes=1G;"
         + "block_based_table_factory={block_size=32K;block_size_deviation=99;index_type=kBinarySearchWithFirstKey;"
-        + "cache_index_and_filter_blocks=true;block_cache={capacity=16M;num_shard_bits=0}}";
+        + "cache_index_and_filter_blocks=true;block_cache={capacity=16M;num_shard_bits=0}};compression=kNoCompression";
 
     private const string RecordSettings =
         "target_file_size_base=256M;compression=kZSTD;compression_opts={level=1};"
