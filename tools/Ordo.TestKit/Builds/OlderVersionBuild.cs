@@ -4,7 +4,7 @@ namespace Ordo.TestKit;
 public static class OlderVersionBuild
 {
     /// <summary>The commit to upgrade from. It must use the current storage and peer formats.</summary>
-    private const string BaselineCommit = "55008a553aef32dcdc9c2b34bd2145266e168afc";
+    private const string BaselineCommit = "6ffe837dfe1567ff533cc2bd3faabaa7949fbf98";
 
     /// <summary>
     /// Returns the path of the older executable, and builds it if necessary. As a <see cref="Prerequisite"/>, the Git
