@@ -43,7 +43,7 @@ internal static class Maintenance
 
     /// <summary>
     /// Restarts a member with a heap limit, which is how .NET applies the memory limit of a container. Then tries to
-    /// fill that heap. The cluster must reject messages before the member runs out of memory.
+    /// fill that heap. The cluster must reject nodes before the member runs out of memory.
     /// </summary>
     public static async Task LimitMemoryAsync(ActionContext context)
     {
@@ -54,14 +54,17 @@ internal static class Maintenance
         await RestartAsync(context, member.Host);
 
         await using var admin = new DotNetApi(context.Cluster, context.Cluster.Admin);
-        var topic = admin.Client.GetTopic("memory");
+        var parent = admin.Client.GetNode("/memory");
+        await parent.CreateAsync(cancellationToken: context.Deadline);
         var megabyte = new byte[1_000_000];
         var stored = 0;
         try
         {
             for (; stored < HeapLimitMiB; stored++)
             {
-                await topic.PublishAsync(megabyte, cancellationToken: context.Deadline);
+                await admin
+                    .Client.GetNode($"/memory/{stored}")
+                    .CreateAsync(megabyte, cancellationToken: context.Deadline);
             }
 
             throw new InvalidOperationException($"The cluster stored as much as the whole heap of {member.Host}.");
@@ -72,7 +75,7 @@ internal static class Maintenance
             await RestartAsync(context, member.Host);
         }
 
-        await topic.DeleteAsync(context.Deadline);
+        await parent.DeleteRecursiveAsync(context.Deadline);
         context.Cluster.Configure(member);
         await RestartAsync(context, member.Host);
         context.Record("memory limit", $"{member.Host}, heap of {HeapLimitMiB} MiB, {stored} MB accepted", start);

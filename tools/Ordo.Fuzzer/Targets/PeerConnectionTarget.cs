@@ -56,7 +56,7 @@ internal sealed class PeerConnectionTarget : AsyncFuzzTarget
             handler.OnConnectedAsync
         );
 
-        Check(host.IsAccepted == host.WasCloseReported, "Only the end of an accepted connection must be reported.");
+        Check(host.CarriesMessages == host.WasCloseReported, "Only the end of a link for messages must be reported.");
         if (host.HasReceivedHandshake)
         {
             Check(Decode(response) is not null, "A handshake was not answered with a handshake.");
@@ -94,7 +94,7 @@ internal sealed class PeerConnectionTarget : AsyncFuzzTarget
 
         public bool HasReceivedHandshake { get; private set; }
 
-        public bool IsAccepted { get; private set; }
+        public bool CarriesMessages { get; private set; }
 
         public bool WasCloseReported { get; private set; }
 
@@ -130,9 +130,9 @@ internal sealed class PeerConnectionTarget : AsyncFuzzTarget
             _member.OnStorageOpened(_member.Identity);
             var rejection = _member.HandleHandshake(handshake);
             SampleCluster.CheckUsable(_member.Identity);
-            IsAccepted = rejection is null;
+            CarriesMessages = rejection is null && !handshake.IsSnapshotTransfer;
             Check(
-                !IsAccepted || handshake.SenderConfiguration?.ClusterId == SampleCluster.Id,
+                rejection is not null || handshake.SenderConfiguration?.ClusterId == SampleCluster.Id,
                 "A member of another cluster was accepted."
             );
             return rejection?.Reason;
@@ -143,7 +143,7 @@ internal sealed class PeerConnectionTarget : AsyncFuzzTarget
 
         public ValueTask HandleMessageAsync(MemberId from, PeerMessage message)
         {
-            Check(IsAccepted, "A message was delivered without an accepted handshake.");
+            Check(CarriesMessages, "A message was delivered without an accepted handshake.");
             return ValueTask.CompletedTask;
         }
 

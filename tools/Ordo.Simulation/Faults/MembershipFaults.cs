@@ -20,8 +20,8 @@ internal sealed partial class MembershipFaults(SimulationWorld world)
         new("disk replaced", context => InjectIfNoMemberIsDown(context, ReplaceDisk)),
         new("replaced disk remounted", context => InjectIfNoMemberIsDown(context, ReplaceThenRemountOldDisk)),
         new("member removed and added", context => InjectIfNoMemberIsDown(context, RemoveAndReAdd)),
-        new("bit rot while running", context => InjectIfNoMemberIsDown(context, InjectBitRot)),
-        new("bit rot at rest", context => InjectIfNoMemberIsDown(context, InjectBitRotWhileStopped)),
+        new("bit rot while running", context => InjectIfNoMemberIsDown(context, InjectBitRot, KnowsThreeVoters)),
+        new("bit rot at rest", context => InjectIfNoMemberIsDown(context, InjectBitRotWhileStopped, KnowsThreeVoters)),
         new("failing history reads", context => InjectIfNoMemberIsDown(context, FailHistoryReads)),
         new("history file damaged", context => InjectHistoryFileFault(context, deletesFile: false)),
         new("history file missing", context => InjectHistoryFileFault(context, deletesFile: true)),
@@ -140,6 +140,12 @@ internal sealed partial class MembershipFaults(SimulationWorld world)
                     RejoinAsVoter(context, host);
                 })
         );
+
+    /// <summary>
+    /// A damaged member stops for an operator if its saved configuration has no quorum without it. That configuration
+    /// may still lack the promotion that ended the previous fault.
+    /// </summary>
+    private static bool KnowsThreeVoters(SimulatedHost host) => host.Process!.Identity.Configuration!.Voters.Count >= 3;
 
     private static void InjectBitRotWhileStopped(FaultContext context, SimulatedHost host)
     {
