@@ -121,8 +121,8 @@ internal static class QuotaAdvice
             QuotaResource.Responses => "Confirm the received responses, in HTTP with the Ordo-Lowest-Pending header.",
             QuotaResource.Topics => "Delete unused topics with 'ordo topic delete NAME'.",
             QuotaResource.Consumers => "Delete unused consumers with 'ordo consumer delete TOPIC NAME'.",
-            QuotaResource.Messages => "Raise the budget, or find a large topic with 'ordo topic list'. Shrinking it "
-                + "with 'ordo topic update NAME --max-bytes N' also deletes unread messages.",
+            QuotaResource.Messages => "Raise the budget, or shrink a large topic "
+                + "with 'ordo topic update NAME --max-bytes N', which also deletes unread messages.",
             QuotaResource.Leases => "End unused leases with 'ordo lease revoke ID'.",
             QuotaResource.Locks => "Release some of the locks that 'ordo lock list' shows.",
             QuotaResource.Tree => "Delete unused nodes with 'ordo node delete PATH'.",
