@@ -190,9 +190,8 @@ public sealed class ConsoleDataTests(ChromiumFixture chromium) : ConsoleTest(chr
         await CallAsync("PUT topics/orders/consumers/mailer?offset=5");
         await CallAsync("PATCH topics/orders?maxMessages=1000&requireCheckpoint=true");
         await CallAsync("PUT topics/orders/checkpoint?offset=1", "state");
-        await console.ShowsAsync(
-            "Retention 1,000 messages, and at least until a checkpoint Newest checkpoint at offset 1"
-        );
+        await console.ShowsAsync("Retention 1,000 messages, and at least until a checkpoint");
+        await console.ShowsAsync("Newest checkpoint at offset 1");
         await console.ShowsAsync("mailer behind 5 20");
         await console.RunAsync("Move mailer", ("Next offset", "2"), ("confirm", "mailer"));
         await console.ShowsAsync("mailer behind 2 23");
