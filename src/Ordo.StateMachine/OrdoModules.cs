@@ -18,15 +18,17 @@ public static class OrdoModules
     private static StateModule[] CreateModules(ModuleServices services)
     {
         var sequences = new SequenceTable(services);
+        var topics = new TopicTable(services);
         var leases = new LeaseTable(services);
         return
         [
             sequences,
             new RegisterTable(services, sequences),
-            new TopicTable(services),
+            topics,
             leases,
             new LockTable(services, leases),
             new TreeModule(services, leases),
+            new AuditModule(services, topics),
         ];
     }
 }

@@ -34,4 +34,7 @@ public enum QuotaResource
 
     /// <summary>The nodes of the tree. Only their bytes are counted.</summary>
     Tree,
+
+    /// <summary>The records of the audit log.</summary>
+    Audit,
 }

@@ -31,6 +31,7 @@ public sealed class OrdoState : IStateView
     private readonly SessionTable _sessions;
     private readonly AccessTable _access;
     private readonly StateModule[] _modules;
+    private readonly IAuditor? _auditor;
 
     /// <summary>Creates an empty state with the default modules.</summary>
     public OrdoState()
@@ -56,6 +57,7 @@ public sealed class OrdoState : IStateView
         var services = new ModuleServices(_tracker, limits, _quotas, _history, keys, _access);
         _modules = [_core, _quotas, _history, _access, _sessions, .. modules.CreateModules(services)];
         Array.ForEach(_modules, Registry.AddModule);
+        _auditor = _modules.OfType<IAuditor>().SingleOrDefault();
     }
 
     /// <summary>The feature modules that this state was created with.</summary>
@@ -377,7 +379,7 @@ public sealed class OrdoState : IStateView
             return CommandResult.Forbidden;
         }
 
-        context = context with { User = user };
+        context = context with { User = user, IsAnonymous = sender == Principal.Anonymous };
         var registration = Registry.GetCommand(definition);
         return command.SessionRequestId is { } request
             ? ExecuteInSession(request, registration, command, context)
@@ -421,7 +423,9 @@ public sealed class OrdoState : IStateView
     {
         if (command.Fence is not { } fence || GetView<ILockFenceView>().IsHeld(fence))
         {
-            return registration.Execute(command, context);
+            return _auditor is null
+                ? registration.Execute(command, context)
+                : _auditor.Execute(registration, command, this, context);
         }
 
         // An earlier attempt may have succeeded while the lock was held. A rejection would wrongly imply that the

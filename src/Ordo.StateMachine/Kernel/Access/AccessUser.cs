@@ -83,6 +83,12 @@ public readonly record struct AccessRule(Permission Permission, string NamePrefi
             return false;
         }
 
+        // A shorter prefix, such as the empty one, does not reach the audit log, unless it makes a cluster admin.
+        if (AuditRules.IsReserved(name) && !AuditRules.IsReserved(NamePrefix))
+        {
+            return Permission == Permission.Admin && NamePrefix.Length == 0;
+        }
+
         if (IsForConsumers)
         {
             return permission == Permission.Write && ConsumerAccess.Matches(NamePrefix, name);

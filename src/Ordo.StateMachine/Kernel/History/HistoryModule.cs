@@ -8,7 +8,7 @@ namespace Ordo.StateMachine;
 /// <summary>Stores the records, keys and messages that are too many for memory, on behalf of other modules.</summary>
 /// <remarks>
 /// <para>The items of one resource form a <em>scope</em>, which modules address by a name that is unique among all
-/// modules. A scope holds expiring keys, or messages, or records and permanent keys.</para>
+/// modules. A scope holds expiring keys, or messages and their index, or records and permanent keys.</para>
 /// <para>The working state has only the totals of the items, and the limits below which they are deleted. Quotas,
 /// hashes and results follow from those alone, so they do not depend on when a store reclaims space. Every read can
 /// throw <see cref="HistoryReadException"/>.</para>
@@ -38,7 +38,7 @@ internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, C
     public long? NextExpiryAtMs => _bucketsByExpiry.Count > 0 ? _bucketsByExpiry.Min.Stamp : null;
 
     /// <summary>Adds a record at an offset that has none. The caller must have checked the quota.</summary>
-    /// <param name="stamp">What <see cref="Trim"/> compares. It must be equal for all records of a partition.</param>
+    /// <param name="stamp">What <see cref="Trim"/> compares. It must not decrease within a partition.</param>
     public void AddRecord(
         string scope,
         ulong partition,
@@ -137,6 +137,7 @@ internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, C
     }
 
     /// <inheritdoc cref="IHistoryReader.Scan"/>
+    /// <remarks>The scan ends at the first trimmed record.</remarks>
     public IEnumerable<HistoryItem> Scan(string scope, ulong partition, ulong from, bool isDescending = false)
     {
         if (!_scopes.TryGetValue(scope, out var row))
@@ -386,7 +387,7 @@ internal sealed class HistoryModule(RecordTracker tracker, StateLimits limits, C
         new()
         {
             WatermarksByScope = _scopes.Values.ToDictionary(static row => row.Id, static row => row.Watermark),
-            MessageBytes = quotas.GetUsage(QuotaResource.Messages).DiskBytes,
+            MessageBytes = quotas.GetUsage(QuotaResource.Messages).Plus(quotas.GetUsage(QuotaResource.Audit)).DiskBytes,
             LastScope = _lastScope.Row.Id,
             ClusterTimeMs = core.Progress.ClusterTimeMs,
         };

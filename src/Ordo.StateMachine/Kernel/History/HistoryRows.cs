@@ -70,6 +70,7 @@ internal readonly record struct UsageBucket(BucketId Id, HistoryCounts Counts, l
         Counts switch
         {
             { ExpiringKeys: > 0 } => QuotaResource.Keys,
+            { Messages: > 0, Records: > 0 } => QuotaResource.Audit, // No other topic has an index.
             { Messages: > 0 } => QuotaResource.Messages,
             _ => QuotaResource.Registers,
         };

@@ -16,7 +16,7 @@ internal enum QuotaPriority
     /// <summary>Document numbers, sequences, leases and locks.</summary>
     Normal,
 
-    /// <summary>Sessions, which a client needs even to free space, and voids, which explain unused numbers.</summary>
+    /// <summary>Sessions and audit records, which freeing space needs, and voids, which explain gaps.</summary>
     Essential,
 }
 
@@ -103,7 +103,7 @@ public static class MemoryBudget
             or QuotaResource.Consumers
             or QuotaResource.Messages
             or QuotaResource.Tree => QuotaPriority.Low,
-            QuotaResource.Sessions => QuotaPriority.Essential,
+            QuotaResource.Sessions or QuotaResource.Audit => QuotaPriority.Essential,
             _ => QuotaPriority.Normal,
         };
 }

@@ -1,4 +1,5 @@
 using System;
+using System.Collections.Generic;
 
 namespace Ordo.StateMachine;
 
@@ -12,6 +13,9 @@ public interface IRegistersView
 
     /// <summary>Describes the register of a sequence. Returns null if it has none.</summary>
     RegisterDescription? DescribeRegister(string name);
+
+    /// <summary>Describes the counters of one period, ordered by series. An unused period may have none.</summary>
+    (CommandStatus Status, IReadOnlyList<PeriodDescription> Counters) DescribePeriod(string name, string period);
 
     /// <summary>Returns the newest format and the last number of a sequence, or null if it has no register.</summary>
     (string Format, string? LastNumber)? Summarize(string name);

@@ -13,4 +13,17 @@ public sealed record PeriodDescription(
     long VoidedCount,
     long ClosedAtMs,
     string Series = ""
-);
+)
+{
+    /// <summary>The first number, or null if the period is unused.</summary>
+    public string? FirstFormattedNumber { get; init; }
+
+    /// <inheritdoc cref="PeriodRow.SkippedCount"/>
+    public long SkippedCount { get; init; }
+
+    /// <inheritdoc cref="PeriodRow.RestoredCount"/>
+    public long RestoredCount { get; init; }
+
+    /// <summary>How many numbers were issued and are not void.</summary>
+    public long IssuedCount => LastIssuedId - StartId + 1 - VoidedCount - SkippedCount - RestoredCount;
+}

@@ -12,13 +12,7 @@ namespace Ordo.StateMachine;
 internal readonly record struct PeriodRow(PeriodKey Key, long StartId, ulong OwnerUserId)
 {
     /// <summary>An upper bound for the length of a record, without its series.</summary>
-    public const int MaxFixedLength = 80;
-
-    /// <summary>
-    /// The start with which the period was created. If an <see cref="AdvanceSequenceCommand"/> has moved
-    /// <see cref="StartId"/>, the numbers in between were issued elsewhere.
-    /// </summary>
-    public long DeclaredStartId { get; init; } = StartId;
+    public const int MaxFixedLength = 96;
 
     /// <summary>The last issued ID, or the start minus 1 if the period is unused.</summary>
     public long LastIssuedId { get; init; } = StartId - 1;
@@ -32,7 +26,15 @@ internal readonly record struct PeriodRow(PeriodKey Key, long StartId, ulong Own
     /// <summary>The document date of the last number, even if that number is void.</summary>
     public DateOnly LastNumberDate { get; init; }
 
+    public DateOnly FirstNumberDate { get; init; }
+
     public long VoidedCount { get; init; }
+
+    /// <summary>How many numbers are <see cref="RegisterEntryKind.Skipped"/> and not void.</summary>
+    public long SkippedCount { get; init; }
+
+    /// <summary>How many numbers are <see cref="RegisterEntryKind.Restored"/> and not void.</summary>
+    public long RestoredCount { get; init; }
 
     /// <summary>
     /// The cluster time at which the retention of all keys of the counter has ended. While a period is closed, its row
@@ -51,16 +53,28 @@ internal readonly record struct PeriodRow(PeriodKey Key, long StartId, ulong Own
 
     public bool HasIssued(long id) => id >= StartId && id <= LastIssuedId;
 
+    /// <summary>Changes the count of a kind. Issued numbers have no count of their own, as they are the rest.</summary>
+    public PeriodRow AddToCount(RegisterEntryKind kind, long change) =>
+        kind switch
+        {
+            RegisterEntryKind.Skipped => this with { SkippedCount = SkippedCount + change },
+            RegisterEntryKind.Restored => this with { RestoredCount = RestoredCount + change },
+            RegisterEntryKind.Void => this with { VoidedCount = VoidedCount + change },
+            _ => this,
+        };
+
     /// <remarks>
     /// Most fields are differences, which are small. A register keeps this record for as long as it exists.
     /// </remarks>
     public void WriteTo(ByteWriter writer)
     {
         Key.Encode(SortedRecords.WriteHeader(writer, (byte)RegisterRecordKind.RegisterPeriod, Key.EncodedLength));
-        writer.WriteVarUInt64((ulong)DeclaredStartId);
-        writer.WriteVarUInt64((ulong)(StartId - DeclaredStartId));
+        writer.WriteVarUInt64((ulong)StartId);
         writer.WriteVarUInt64((ulong)(LastIssuedId + 1 - StartId));
         writer.WriteVarUInt64((ulong)VoidedCount);
+        writer.WriteVarUInt64((ulong)SkippedCount);
+        writer.WriteVarUInt64((ulong)RestoredCount);
+        WriteDate(writer, FirstNumberDate);
         WriteDate(writer, LastDocumentDate);
         WriteDate(writer, LastNumberDate);
         writer.WriteVarUInt64((ulong)KeysExpireAtMs);
@@ -84,16 +98,17 @@ internal readonly record struct PeriodRow(PeriodKey Key, long StartId, ulong Own
             return default;
         }
 
-        var declaredStartId = ReadAtMost(long.MaxValue, ref reader);
-        var startId = declaredStartId + ReadAtMost(long.MaxValue - declaredStartId, ref reader);
+        var startId = ReadAtMost(long.MaxValue, ref reader);
         var count = ReadAtMost(long.MaxValue - startId, ref reader);
         return new PeriodRow
         {
             Key = key.Value,
-            DeclaredStartId = declaredStartId,
             StartId = startId,
             LastIssuedId = startId + count - 1,
             VoidedCount = ReadAtMost(count, ref reader),
+            SkippedCount = ReadAtMost(count, ref reader),
+            RestoredCount = ReadAtMost(count, ref reader),
+            FirstNumberDate = ReadDate(key.Value.StartDate, ref reader),
             LastDocumentDate = ReadDate(key.Value.StartDate, ref reader),
             LastNumberDate = ReadDate(key.Value.StartDate, ref reader),
             KeysExpireAtMs = ReadAtMost(CommandCodec.MaxUnixTimeMs + IdempotencyKeyRules.MaxRetentionMs, ref reader),

@@ -8,9 +8,10 @@ namespace Ordo.StateMachine;
 /// <summary>One number of a register, with its counter and the entry that contains it.</summary>
 internal readonly record struct RegisterNumber(PeriodRow Period, long Id, RegisterEntry Entry);
 
-// This file stores the entries, voids and keys of a register in the history. Each counter has one partition for its
-// entries and one for its voids. The stamp of every item is the first day of its period, so a trim deletes whole
-// periods. The value of a key is the series index and the last ID of its entry.
+// This file stores the entries, voids and keys of a register in the history. Each counter has three partitions: its
+// entries, its voids, and a copy of the entries that are ranges, so that exceptions are found without a scan. The stamp
+// of every item is the first day of its period, so a trim deletes whole periods. The value of a key is the series index
+// and the last ID of its entry.
 internal sealed partial class Register
 {
     /// <summary>The most voids at the end of a period that are skipped to find its last valid number.</summary>
@@ -24,12 +25,13 @@ internal sealed partial class Register
     public bool IsTrimmed(DateOnly periodStart) => periodStart < Row.TrimmedBefore;
 
     /// <summary>Raises a counter to the end of its next entry. The caller has checked the series and quota.</summary>
-    public void AddEntry(in PeriodRow period, in RegisterEntry entry, KeyDigest? key, ByteWriter scratch)
+    public void AddEntry(in PeriodRow period, in RegisterEntry entry, KeyDigest? key, ulong user, ByteWriter scratch)
     {
         var date = entry.DocumentDate;
         SetPeriod(
-            period with
+            period.AddToCount(entry.Kind, entry.Count) with
             {
+                FirstNumberDate = period.HasIssuedNumbers ? period.FirstNumberDate : date,
                 LastIssuedId = entry.LastId,
                 LastNumberDate = date,
                 LastDocumentDate = date > period.LastDocumentDate ? date : period.LastDocumentDate,
@@ -41,10 +43,15 @@ internal sealed partial class Register
             return; // An operator has raised the counter. A trimmed period stores nothing else.
         }
 
-        var (name, stamp, user) = (Row.RegisterName, period.PeriodStartDate.DayNumber, entry.Origin.UserId);
+        var (name, stamp) = (Row.RegisterName, period.PeriodStartDate.DayNumber);
         scratch.Clear();
         entry.WriteTo(scratch);
         _history.AddRecord(name, GetEntryPartition(period), (ulong)entry.LastId, stamp, scratch.WrittenMemory, user);
+        if (entry.IsRange)
+        {
+            _history.AddRecord(name, GetRangePartition(period), (ulong)entry.LastId, stamp, scratch.WrittenMemory, user);
+        }
+
         if (key is { } digest)
         {
             scratch.Clear();
@@ -55,7 +62,7 @@ internal sealed partial class Register
     }
 
     /// <summary>Raises a period to a higher number, and stores one record for all numbers up to that one.</summary>
-    public void AddRange(PeriodKey key, ParsedNumber last, CommandContext context, ByteWriter scratch)
+    public void AddRange(PeriodKey key, ParsedNumber last, RegisterEntryKind kind, string reason, CommandContext context, ByteWriter scratch)
     {
         // The parsed date is the earliest one that fits the text. A void can make the date of the range the period's
         // last date, so keep the current last date if it fits too. Otherwise, chronological dates could go backward.
@@ -66,9 +73,9 @@ internal sealed partial class Register
             last = last with { Date = lastDate };
         }
 
-        var count = (int)(last.Id - period.LastIssuedId);
-        var range = new RegisterEntry(RegisterEntryKind.Range, EntryOrigin.Of(context), last.Id, count, last.Date);
-        AddEntry(period, range, key: null, scratch);
+        var count = last.Id - period.LastIssuedId;
+        var range = new RegisterEntry(kind, EntryOrigin.Of(context), last.Id, count, last.Date) { Reason = reason };
+        AddEntry(period, range, key: null, context.OwnerUserId, scratch);
     }
 
     /// <summary>Voids a number. With date order, the period's last date is reset to that of a valid number.</summary>
@@ -78,13 +85,13 @@ internal sealed partial class Register
     /// March dates possible again. If the period ends with more than <see cref="MaxTrailingVoids"/> (1,000) voids, the
     /// date stays unchanged, unless all of its numbers are void.
     /// </remarks>
-    public void AddVoid(PeriodRow period, in VoidEntry entry, ByteWriter scratch)
+    public void AddVoid(in RegisterNumber number, in VoidEntry entry, ulong user, ByteWriter scratch)
     {
-        var (name, stamp, user) = (Row.RegisterName, period.PeriodStartDate.DayNumber, entry.Origin.UserId);
+        var period = number.Period.AddToCount(number.Entry.Kind, -1).AddToCount(RegisterEntryKind.Void, 1);
+        var (name, stamp) = (Row.RegisterName, period.PeriodStartDate.DayNumber);
         scratch.Clear();
         entry.WriteTo(scratch);
         _history.AddRecord(name, GetVoidPartition(period), (ulong)entry.Id, stamp, scratch.WrittenMemory, user);
-        period = period with { VoidedCount = period.VoidedCount + 1 };
         SetPeriod(Row.EnforcesDateOrder ? period with { LastDocumentDate = FindLastValidDate(period) } : period);
     }
 
@@ -121,12 +128,11 @@ internal sealed partial class Register
 
     /// <summary>Reads the entry of an ID that has been issued and is not trimmed.</summary>
     public RegisterEntry GetEntry(PeriodRow period, long id) =>
-        ReadNumbers(period, id, id, isDescending: false).First().Entry;
+        ReadEntries(period, id, isDescending: false).First();
 
-    /// <summary>Lazily reads a nonempty range of IDs that have been issued and are not trimmed.</summary>
-    public IEnumerable<RegisterNumber> ReadNumbers(PeriodRow period, long firstId, long lastId, bool isDescending)
+    /// <summary>Lazily reads entries, starting with that of an ID. The caller must stop at the last one.</summary>
+    public IEnumerable<RegisterEntry> ReadEntries(PeriodRow period, long id, bool isDescending)
     {
-        var (id, endId, step) = isDescending ? (lastId, firstId, -1) : (firstId, lastId, 1);
         var offset = isDescending ? GetEntry(period, id).LastId : id;
         foreach (var record in _history.Scan(Row.RegisterName, GetEntryPartition(period), (ulong)offset, isDescending))
         {
@@ -136,14 +142,8 @@ internal sealed partial class Register
                 break;
             }
 
-            for (; entry.Contains(id); id += step)
-            {
-                yield return new RegisterNumber(period, id, entry);
-                if (id == endId)
-                {
-                    yield break;
-                }
-            }
+            yield return entry;
+            id = isDescending ? entry.FirstId - 1 : entry.LastId + 1;
         }
 
         var periodName = Row.PeriodRule.GetPeriodName(period.PeriodStartDate);
@@ -166,6 +166,27 @@ internal sealed partial class Register
 
     public VoidEntry? FindVoid(in RegisterNumber number) => FindFirst(ReadVoids(number.Period, number.Id, number.Id));
 
+    /// <summary>Finds the nearest ID that is in a range, starting at an ID that has an entry.</summary>
+    public long? FindIdInRange(PeriodRow period, long id, bool isDescending)
+    {
+        if (period.SkippedCount + period.RestoredCount == 0)
+        {
+            return null;
+        }
+
+        // A range is stored under its last ID, so only an ascending scan finds one that contains the ID.
+        var following = FindRange(descending: false);
+        if (following?.Contains(id) == true)
+        {
+            return id;
+        }
+
+        return isDescending ? FindRange(descending: true)?.LastId : following?.FirstId;
+
+        RegisterEntry? FindRange(bool descending) =>
+            FindFirst(_history.Scan(Row.RegisterName, GetRangePartition(period), (ulong)id, descending).Select(RegisterEntry.Read));
+    }
+
     private DateOnly FindLastValidDate(PeriodRow period)
     {
         if (period.VoidedCount > period.LastIssuedId - period.StartId)
@@ -186,7 +207,9 @@ internal sealed partial class Register
     }
 
     private ulong GetEntryPartition(in PeriodRow period) =>
-        ((ulong)period.PeriodStartDate.DayNumber << 32) + (2 * (ulong)Series.FindIndex(period.Series));
+        ((ulong)period.PeriodStartDate.DayNumber << 32) + (3 * (ulong)Series.FindIndex(period.Series));
 
     private ulong GetVoidPartition(in PeriodRow period) => GetEntryPartition(period) + 1;
+
+    private ulong GetRangePartition(in PeriodRow period) => GetEntryPartition(period) + 2;
 }

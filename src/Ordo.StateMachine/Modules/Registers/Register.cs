@@ -96,20 +96,25 @@ internal sealed partial class Register : StoredRow<RegisterRow>
     /// </summary>
     public DateOnly FindNextUnusedPeriodStart()
     {
-        var used = Periods.Descending.Where(static row => row.LastIssuedId >= row.DeclaredStartId + row.VoidedCount);
+        var used = Periods.Descending.Where(static row => row.LastIssuedId >= row.StartId + row.VoidedCount);
         return FindFirst(used) is { } last ? Row.PeriodRule.GetNextPeriodStartDate(last.PeriodStartDate) : default;
     }
 
-    /// <summary>
-    /// Returns the first days of the periods from a date on that have issued a number, or that continue numbers that
-    /// were issued elsewhere.
-    /// </summary>
-    public IEnumerable<DateOnly> FindPeriodsWithNumbers(DateOnly from) =>
-        FindPeriods(from, static row => row.LastIssuedId >= row.DeclaredStartId);
+    /// <summary>Returns the first days of the periods from a date on that have numbers, in order.</summary>
+    public IEnumerable<DateOnly> FindPeriodsWithNumbers(DateOnly from)
+    {
+        // A period can have thousands of series, so seek to the next day instead of reading all rows.
+        while (FindFirst(Periods.EnumerateFrom(new(from, Series: "")).Where(row => row.HasIssuedNumbers)) is { } used)
+        {
+            Tracker.Work.CountRecords(1);
+            yield return used.PeriodStartDate;
+            from = used.PeriodStartDate.AddDays(1);
+        }
+    }
 
     /// <summary>Returns the first days of the periods that have entries, in order.</summary>
     public IEnumerable<DateOnly> FindPeriodsWithEntries() =>
-        FindPeriods(Row.TrimmedBefore, static row => row.HasIssuedNumbers);
+        FindPeriodsWithNumbers(Row.TrimmedBefore);
 
     /// <summary>
     /// Sets the format for one period and all later periods. It replaces any formats that were scheduled for those
@@ -177,20 +182,31 @@ internal sealed partial class Register : StoredRow<RegisterRow>
         return candidates.Count > 1 ? CommandStatus.NumberAmbiguous : FindNumber(FindFirst(candidates), id, out number);
     }
 
-    public IssuedNumberDescription DescribeNumber(in RegisterNumber number, VoidEntry? voidEntry)
+    /// <summary>Describes one number, or several consecutive numbers of a range.</summary>
+    public IssuedNumberDescription DescribeNumber(in RegisterNumber number, VoidEntry? voidEntry, long count = 1)
     {
         var (period, id, entry) = number;
+        var template = GetNumberTemplate(number);
         return new IssuedNumberDescription(
             Row.PeriodRule.GetPeriodName(period.PeriodStartDate),
             id,
-            GetNumberTemplate(number).Format(id),
+            template.Format(id),
             entry.IsRange ? null : entry.DocumentDate,
-            entry.IsRange ? 0 : entry.Origin.WallClockMs,
+            entry.Origin.WallClockMs,
             entry.IdempotencyKey,
             voidEntry?.Origin.WallClockMs ?? 0,
             voidEntry?.Reason,
             period.Series
-        );
+        )
+        {
+            Kind = voidEntry is null ? entry.Kind : RegisterEntryKind.Void,
+            LastId = id + count - 1,
+            LastFormattedNumber = count > 1 ? template.Format(id + count - 1) : null,
+            CreatedBy = entry.Origin.UserName,
+            Reference = entry.Reference,
+            Reason = entry.Reason,
+            VoidedBy = voidEntry?.Origin.UserName ?? "",
+        };
     }
 
     /// <summary>Captures the register in constant time.</summary>
@@ -212,18 +228,6 @@ internal sealed partial class Register : StoredRow<RegisterRow>
 
         number = new RegisterNumber(period, id, GetEntry(period, id));
         return CommandStatus.Ok;
-    }
-
-    /// <summary>Returns the first days of the periods in which some counter meets a condition, in order.</summary>
-    private IEnumerable<DateOnly> FindPeriods(DateOnly from, Func<PeriodRow, bool> condition)
-    {
-        // A period can have thousands of series, so seek to the next day instead of reading all rows.
-        while (FindFirst(Periods.EnumerateFrom(new PeriodKey(from, Series: "")).Where(condition)) is { } row)
-        {
-            Tracker.Work.CountRecords(1);
-            yield return row.PeriodStartDate;
-            from = row.PeriodStartDate.AddDays(1);
-        }
     }
 
     private string Format(ParsedNumber number) => GetNumberTemplate(number.Date, number.Series).Format(number.Id);

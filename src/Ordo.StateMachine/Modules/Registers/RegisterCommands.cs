@@ -15,7 +15,6 @@ public abstract record RegisterCommand(string RegisterName) : Command
     /// </summary>
     public const int MaxNumbersPerCommand = 1000;
 
-    private const int MaxVoidReasonLength = 500;
 
     public override string TargetName => RegisterName;
 
@@ -23,13 +22,6 @@ public abstract record RegisterCommand(string RegisterName) : Command
         name is { Length: > 0 and <= NumberFormat.MaxPatternLength }
             ? null
             : "The period name is missing or too long. Specify the period that the numbers belong to, such as 2026.";
-
-    private protected static string? ValidateVoidReason(string? reason) =>
-        reason is { Length: > 0 and <= MaxVoidReasonLength }
-        && !string.IsNullOrWhiteSpace(reason)
-        && !reason.Any(char.IsControl)
-            ? null
-            : $"The reason for voiding a number must be 1 to {MaxVoidReasonLength} characters on one line.";
 }
 
 /// <summary>Creates a sequence with a register, or confirms that it exists with the same settings.</summary>
@@ -198,12 +190,14 @@ public sealed record ChangeFormatCommand(string RegisterName, string FormatPatte
 /// the payload is <see cref="IssuedIds"/>.
 /// </summary>
 /// <param name="Series">The series whose counter to use, or an empty string if the format has no series.</param>
+/// <param name="Reference">A short text that names the document in the register, such as the ID of an order.</param>
 public sealed record IssueNumbersCommand(
     string RegisterName,
     DateOnly DocumentDate,
     int Count = 1,
     string? IdempotencyKey = null,
-    string Series = ""
+    string Series = "",
+    string? Reference = null
 ) : RegisterCommand(RegisterName)
 {
     internal static CommandDefinition<IssueNumbersCommand> Definition { get; } =
@@ -226,6 +220,7 @@ public sealed record IssueNumbersCommand(
                 : $"A count must be 1 to {MaxNumbersPerCommand} for formatted numbers."
         )
         ?? (IdempotencyKey is null ? null : IdempotencyKeyRules.Validate(IdempotencyKey))
+        ?? (Reference is null ? null : SequenceRules.ValidateReference(Reference))
         ?? SeriesRules.Validate(Series);
 
     public override long EstimateWork(IStateView state) => CommandWork.Simple + (CommandWork.PerItem * Count);
@@ -238,6 +233,7 @@ public sealed record IssueNumbersCommand(
         writer.WriteVarUInt64((ulong)Count);
         KeyDigest.WriteKey(writer, IdempotencyKey);
         writer.WriteString(Series);
+        writer.WriteString(Reference ?? "");
     }
 }
 
@@ -250,7 +246,7 @@ public sealed record VoidNumberCommand(string RegisterName, string FormattedNumb
     internal static CommandDefinition<VoidNumberCommand> Definition { get; } = new(kind: 83, Permission.Write, Read);
 
     public override string? Validate() =>
-        SequenceRules.ValidateName(RegisterName) ?? ValidateNumber() ?? ValidateVoidReason(Reason);
+        SequenceRules.ValidateName(RegisterName) ?? ValidateNumber() ?? SequenceRules.ValidateReason(Reason);
 
     public override long EstimateWork(IStateView state) => CommandWork.Moderate;
 
@@ -338,8 +334,11 @@ internal readonly ref struct IssueNumbersFields
 
     public KeyDigest? IdempotencyKeyDigest { get; private init; }
 
-    /// <summary>The series, or an empty string. It is the only field that allocates.</summary>
+    /// <summary>The series, or an empty string. Only this field and the reference allocate.</summary>
     public string Series { get; private init; }
+
+    /// <summary>The reference, or an empty string.</summary>
+    public string Reference { get; private init; }
 
     public static IssueNumbersFields Read(scoped ref ByteReader reader) =>
         new()
@@ -349,6 +348,7 @@ internal readonly ref struct IssueNumbersFields
             IdempotencyKey = KeyDigest.ReadKey(ref reader, out var digest),
             IdempotencyKeyDigest = digest,
             Series = SeriesRules.Read(ref reader),
+            Reference = reader.ReadString(),
         };
 
     public static bool IsValid(ReadOnlySpan<byte> name, ReadOnlySpan<byte> fields)
@@ -359,6 +359,7 @@ internal readonly ref struct IssueNumbersFields
             && ResourceNameRules.IsValid(name)
             && PeriodRule.ValidateDate(request.DocumentDate) is null
             && request.Count > 0
+            && (request.Reference.Length == 0 || SequenceRules.ValidateReference(request.Reference) is null)
             && (request.IdempotencyKey.IsEmpty || IdempotencyKeyRules.IsValid(request.IdempotencyKey));
     }
 
@@ -368,6 +369,7 @@ internal readonly ref struct IssueNumbersFields
             DocumentDate,
             Count,
             IdempotencyKey.IsEmpty ? null : Encoding.ASCII.GetString(IdempotencyKey),
-            Series
+            Series,
+            Reference.Length == 0 ? null : Reference
         );
 }

@@ -3,14 +3,18 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>The first byte of each record that a register stores in the history.</summary>
-internal enum RegisterEntryKind : byte
+/// <summary>What became of a number. It is also the first byte of each record that a register stores.</summary>
+public enum RegisterEntryKind : byte
 {
-    Issued = 1,
+    Issued,
 
-    /// <summary>The numbers that a counter passed when an operator raised it.</summary>
-    Range = 2,
-    Void = 3,
+    /// <summary>An operator has advanced the counter past the number.</summary>
+    Skipped,
+
+    /// <summary>A restore has lost the entry, and an operator has reported this or a higher number as used.</summary>
+    Restored,
+
+    Void,
 }
 
 /// <summary>The numbers of one request or range. The history stores the record under its last ID.</summary>
@@ -20,15 +24,21 @@ internal readonly record struct RegisterEntry(
     RegisterEntryKind Kind,
     EntryOrigin Origin,
     long LastId,
-    int Count,
+    long Count,
     DateOnly DocumentDate,
     string IdempotencyKey = "",
     long KeyExpiresAtMs = 0
 )
 {
+    /// <summary>What the request said about its document, or empty.</summary>
+    public string Reference { get; init; } = "";
+
+    /// <summary>Why a range was added, or empty.</summary>
+    public string Reason { get; init; } = "";
+
     public long FirstId => LastId - Count + 1;
 
-    public bool IsRange => Kind == RegisterEntryKind.Range;
+    public bool IsRange => Kind is RegisterEntryKind.Skipped or RegisterEntryKind.Restored;
 
     public bool Contains(long id) => id >= FirstId && id <= LastId;
 
@@ -39,12 +49,12 @@ internal readonly record struct RegisterEntry(
             (RegisterEntryKind)reader.ReadByte(),
             EntryOrigin.Read(ref reader),
             (long)record.Key.Offset,
-            reader.ReadBoundedVarInt32(RegisterRules.MaxNumbersPerRange),
+            (long)reader.ReadVarUInt64(),
             NumberFormatRow.ReadDate(ref reader),
             reader.ReadString(),
             (long)reader.ReadVarUInt64()
-        );
-        return reader.IsFullyConsumed && entry.Kind is RegisterEntryKind.Issued or RegisterEntryKind.Range
+        ) { Reference = reader.ReadString(), Reason = reader.ReadString() };
+        return reader.IsFullyConsumed && (entry.IsRange || entry.Kind == RegisterEntryKind.Issued)
             ? entry
             : throw new HistoryReadException($"The register entry at {record.Key} is malformed.");
     }
@@ -57,6 +67,8 @@ internal readonly record struct RegisterEntry(
         writer.WriteVarUInt64((ulong)DocumentDate.DayNumber);
         writer.WriteString(IdempotencyKey);
         writer.WriteVarUInt64((ulong)KeyExpiresAtMs);
+        writer.WriteString(Reference);
+        writer.WriteString(Reason);
     }
 }
 
@@ -84,19 +96,19 @@ internal readonly record struct VoidEntry(EntryOrigin Origin, long Id, string Re
 /// <summary>Which command added a record.</summary>
 /// <param name="LogPosition">Lets a paged read ignore the records that are newer than its first page.</param>
 /// <param name="WallClockMs">The time in Unix milliseconds, according to the member that received the request.</param>
-/// <param name="UserId">The sender, whose quota the record counts against, or 0.</param>
-internal readonly record struct EntryOrigin(ulong LogPosition, long WallClockMs, ulong UserId)
+/// <param name="UserName">The sender, or empty if that was no user. Unlike an ID, a name outlives its user.</param>
+internal readonly record struct EntryOrigin(ulong LogPosition, long WallClockMs, string UserName)
 {
     public static EntryOrigin Of(CommandContext context) =>
-        new(context.LogPosition, context.WallClockMs, context.OwnerUserId);
+        new(context.LogPosition, context.WallClockMs, context.User?.Name ?? "");
 
     public static EntryOrigin Read(ref ByteReader reader) =>
-        new(reader.ReadVarUInt64(), (long)reader.ReadVarUInt64(), reader.ReadVarUInt64());
+        new(reader.ReadVarUInt64(), (long)reader.ReadVarUInt64(), reader.ReadString());
 
     public void WriteTo(ByteWriter writer)
     {
         writer.WriteVarUInt64(LogPosition);
         writer.WriteVarUInt64((ulong)WallClockMs);
-        writer.WriteVarUInt64(UserId);
+        writer.WriteString(UserName);
     }
 }

@@ -5,7 +5,7 @@ namespace Ordo.StateMachine;
 /// <summary>Estimates how much space the records of registers use. See <see cref="MemoryFootprint"/>.</summary>
 internal static class RegisterFootprint
 {
-    /// <summary>An upper bound for a record and its index value in the history, without the key or reason.</summary>
+    /// <summary>An upper bound for a record and its index value in the history, without its texts.</summary>
     private const int MaxFixedValueBytes = 60;
 
     /// <summary>A register without formats and periods. This includes its cached template.</summary>
@@ -25,14 +25,10 @@ internal static class RegisterFootprint
     public static QuotaUsage ForCounterChange(PeriodKey key) =>
         ForPeriod(PeriodRow.MaxFixedLength + key.Series.Length).Plus(ForSeries(key.Series.Length));
 
-    /// <summary>An upper bound for one entry and its key.</summary>
-    public static QuotaUsage ForEntry(int keyLength) =>
+    /// <summary>An upper bound for one entry or void with its reference or reason, and for its key.</summary>
+    public static QuotaUsage ForRecord(in CommandContext context, string text, int keyLength = 0) =>
         UsageBucket.GetUsage(
             new HistoryCounts { Records = 1, PermanentKeys = keyLength > 0 ? 1 : 0 },
-            MaxFixedValueBytes + keyLength
+            MaxFixedValueBytes + (context.User?.Name.Length ?? 0) + Encoding.UTF8.GetByteCount(text) + keyLength
         );
-
-    /// <summary>An upper bound for one void.</summary>
-    public static QuotaUsage ForVoid(string reason) =>
-        UsageBucket.GetUsage(new() { Records = 1 }, MaxFixedValueBytes + Encoding.UTF8.GetByteCount(reason));
 }

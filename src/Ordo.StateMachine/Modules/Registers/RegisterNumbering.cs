@@ -1,3 +1,4 @@
+using System;
 using System.Collections.Generic;
 
 namespace Ordo.StateMachine;
@@ -13,11 +14,16 @@ internal sealed class RegisterNumbering(RegisterTable table, Register register) 
 
     public bool HasIssuedNumbers => register.HasIssuedNumbers;
 
-    public CommandResult Advance(string afterNumber, CommandContext context) =>
-        table.Advance(register, afterNumber, context);
+    public CommandResult PreviewAdvance(string afterNumber) => table.PreviewAdvance(register, afterNumber);
 
-    public CommandResult RecordUsedNumbers(IReadOnlyList<string> numbers, CommandContext context) =>
-        table.RecordUsedNumbers(register, numbers, context);
+    public CommandResult Skip(IReadOnlyList<string> numbers, string reason, CommandContext context) =>
+        table.AddRanges(register, numbers, RegisterEntryKind.Skipped, reason, context);
+
+    public CommandResult AccountFor(IReadOnlyList<string> numbers, long backupTimeMs, CommandContext context)
+    {
+        var reason = $"In use, but missing from the backup of {DateTimeOffset.FromUnixTimeMilliseconds(backupTimeMs):s}Z.";
+        return table.AddRanges(register, numbers, RegisterEntryKind.Restored, reason, context);
+    }
 
     public bool TryGetIdempotencyKeyInfo(string key, out IdempotencyKeyInfo info) =>
         RegisterTable.TryGetIdempotencyKeyInfo(register, key, out info);

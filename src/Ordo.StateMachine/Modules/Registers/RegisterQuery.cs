@@ -22,6 +22,12 @@ public sealed record RegisterQuery(
     /// <summary>Selects only the void numbers, or only the others. Null selects both.</summary>
     public bool? IsVoid { get; init; }
 
+    /// <summary>Selects only the numbers that are void, skipped or restored. An index finds them.</summary>
+    public bool OnlyExceptions { get; init; }
+
+    /// <summary>If not empty, selects the numbers with this reference. Finding them takes a scan.</summary>
+    public string Reference { get; init; } = "";
+
     /// <summary>Whether to start with the last number of the newest period.</summary>
     public bool IsDescending { get; init; }
 
@@ -29,11 +35,16 @@ public sealed record RegisterQuery(
     public string AfterNumber { get; init; } = "";
 
     internal bool MayMatch(in PeriodRow period) =>
-        (Series.Length == 0 || period.Series == Series) && (IsVoid != true || period.VoidedCount > 0);
+        (Series.Length == 0 || period.Series == Series) && (IsVoid != true || period.VoidedCount > 0) && (!OnlyExceptions || period.VoidedCount + period.SkippedCount + period.RestoredCount > 0);
 
+    /// <remarks>A restored number normally has its own row, because it belongs to a document.</remarks>
+    internal bool ShowsAsOneRow(in RegisterEntry entry) =>
+        OnlyExceptions ? entry.IsRange : entry.Kind == RegisterEntryKind.Skipped;
+
+    /// <remarks>A range has no dates. It matches all dates of its period, so that no gap is unexplained.</remarks>
     internal bool Matches(in RegisterEntry entry, bool isVoid) =>
-        (IsVoid is null || IsVoid == isVoid) && MatchesDate(entry.IsRange ? default : entry.DocumentDate);
+        (IsVoid is null || IsVoid == isVoid) && (!OnlyExceptions || isVoid || entry.IsRange) && (Reference.Length == 0 || entry.Reference == Reference) && (entry.IsRange || MatchesDate(entry.DocumentDate));
 
     private bool MatchesDate(DateOnly date) =>
-        (FromDate is not { } from || date >= from) && (ToDate is not { } to || (date <= to && date != default));
+        (FromDate is not { } from || date >= from) && (ToDate is not { } to || date <= to);
 }

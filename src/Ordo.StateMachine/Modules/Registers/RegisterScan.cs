@@ -5,11 +5,12 @@ using System.Linq;
 namespace Ordo.StateMachine;
 
 /// <summary>Reads one page of a register. The read runs on the event loop, so it has limits on all its work.</summary>
-/// <param name="limit">The most numbers to examine.</param>
+/// <param name="limit">The most rows to examine.</param>
 internal sealed class RegisterScan(Register register, RegisterQuery query, RegisterCursor start, int limit)
 {
     private const int MaxVisitedCounters = 4096;
     private const int MaxSeeks = 64;
+    private const int SeeksPerException = 4;
 
     /// <summary>No series sorts after this text.</summary>
     private const string AfterAllSeries = "~";
@@ -81,32 +82,51 @@ internal sealed class RegisterScan(Register register, RegisterQuery query, Regis
             return false;
         }
 
-        return query.IsVoid == true ? TryReadVoids(period, above + 1, last) : TryReadNumbers(period, above + 1, last);
+        var remaining = new IdRange(above + 1, last, query.IsDescending);
+        return query.IsVoid == true || query.OnlyExceptions ? TryReadExceptions(period, remaining) : TryReadAll(period, remaining);
     }
 
-    private bool TryReadVoids(PeriodRow period, long firstId, long lastId)
+    /// <summary>Jumps from one void or range to the next, without reading the issued numbers between them.</summary>
+    private bool TryReadExceptions(PeriodRow period, IdRange remaining)
     {
-        foreach (var entry in register.ReadVoids(period, firstId, lastId, query.IsDescending))
+        while (!remaining.IsEmpty)
         {
-            _seekCount++;
+            _seekCount += SeeksPerException;
             if (IsFull)
             {
                 return false;
             }
 
-            Examine(new RegisterNumber(period, entry.Id, register.GetEntry(period, entry.Id)), entry);
+            var nextVoid = ReadVoids(period, remaining).Cast<VoidEntry?>().FirstOrDefault();
+            var nextInRange = query.IsVoid == true ? null : register.FindIdInRange(period, remaining.Next, query.IsDescending);
+            long?[] candidates = [nextVoid?.Id, nextInRange];
+            var nearest = query.IsDescending ? candidates.Max() : candidates.Min();
+            if (nearest is not { } id || remaining.From(id).IsEmpty)
+            {
+                break;
+            }
+
+            remaining = ExamineRow(period, remaining.From(id), register.GetEntry(period, id), nextVoid);
         }
 
         return true;
     }
 
-    private bool TryReadNumbers(PeriodRow period, long firstId, long lastId)
+    private bool TryReadAll(PeriodRow period, IdRange remaining)
     {
-        using var voids = register.ReadVoids(period, firstId, lastId, query.IsDescending).GetEnumerator();
+        using var entries = register.ReadEntries(period, remaining.Next, query.IsDescending).GetEnumerator();
+        using var voids = ReadVoids(period, remaining).GetEnumerator();
+        entries.MoveNext();
         var hasVoid = voids.MoveNext();
-        foreach (var number in register.ReadNumbers(period, firstId, lastId, query.IsDescending))
+        while (!remaining.IsEmpty)
         {
-            if (!query.IsDescending && !IsVisible(number.Entry.Origin))
+            var id = remaining.Next;
+            if (!entries.Current.Contains(id))
+            {
+                entries.MoveNext();
+            }
+
+            if (!query.IsDescending && !IsVisible(entries.Current.Origin))
             {
                 break;
             }
@@ -116,9 +136,8 @@ internal sealed class RegisterScan(Register register, RegisterQuery query, Regis
                 return false;
             }
 
-            var isVoid = hasVoid && voids.Current.Id == number.Id;
-            Examine(number, isVoid ? voids.Current : null);
-            if (isVoid)
+            remaining = ExamineRow(period, remaining, entries.Current, hasVoid ? voids.Current : null);
+            if (hasVoid && voids.Current.Id == id)
             {
                 hasVoid = voids.MoveNext();
             }
@@ -127,17 +146,33 @@ internal sealed class RegisterScan(Register register, RegisterQuery query, Regis
         return true;
     }
 
-    private void Examine(in RegisterNumber number, VoidEntry? voidEntry)
+    /// <summary>Adds the row that starts at the next ID, if it matches. Returns the IDs that remain after it.</summary>
+    /// <remarks>A void is always a row of its own, so it splits the row of a range.</remarks>
+    private IdRange ExamineRow(in PeriodRow period, IdRange remaining, in RegisterEntry entry, VoidEntry? nextVoid)
     {
-        var (period, id, entry) = number;
+        var (startId, endId) = (remaining.Next, remaining.Next);
+        var voidEntry = nextVoid?.Id == startId ? nextVoid : null;
+        if (voidEntry is null && query.ShowsAsOneRow(entry))
+        {
+            endId = query.IsDescending
+                ? Math.Max(entry.FirstId, (nextVoid?.Id + 1) ?? remaining.First)
+                : Math.Min(entry.LastId, (nextVoid?.Id - 1) ?? remaining.Last);
+        }
+
         _examinedCount++;
-        MoveCursor(period, id);
+        MoveCursor(period, endId);
         var visibleVoid = voidEntry is { } found && IsVisible(found.Origin) ? voidEntry : null;
         if (IsVisible(entry.Origin) && query.Matches(entry, isVoid: visibleVoid is not null))
         {
-            _numbers.Add(register.DescribeNumber(number, visibleVoid));
+            var first = new RegisterNumber(period, Math.Min(startId, endId), entry);
+            _numbers.Add(register.DescribeNumber(first, visibleVoid, count: Math.Abs(endId - startId) + 1));
         }
+
+        return remaining.After(endId);
     }
+
+    private IEnumerable<VoidEntry> ReadVoids(PeriodRow period, IdRange ids) =>
+        register.ReadVoids(period, ids.First, ids.Last, ids.IsDescending);
 
     private bool IsVisible(EntryOrigin origin) => origin.LogPosition <= _cursor.AsOfLogPosition;
 
@@ -148,4 +183,16 @@ internal sealed class RegisterScan(Register register, RegisterQuery query, Regis
             Series = period.Series,
             LastNumberId = lastId,
         };
+
+    /// <summary>The IDs of a counter that are still to be examined. Both bounds are inclusive.</summary>
+    private readonly record struct IdRange(long First, long Last, bool IsDescending)
+    {
+        public bool IsEmpty => First > Last;
+
+        public long Next => IsDescending ? Last : First;
+
+        public IdRange From(long id) => IsDescending ? this with { Last = id } : this with { First = id };
+
+        public IdRange After(long id) => From(IsDescending ? id - 1 : id + 1);
+    }
 }

@@ -12,7 +12,7 @@ internal sealed partial class RegisterTable
             command is not IssueNumbersCommand { IdempotencyKey: { } key } issue
             || _sequences.Find(issue.RegisterName) is not { NumberRegister: { } register }
             || register.FindByKey(KeyDigest.Of(key)) is not { } stored
-            || !IsRetry(register, stored, issue.DocumentDate, issue.Series, issue.Count, clusterTimeMs)
+            || !IsRetry(register, stored, issue, clusterTimeMs)
         )
         {
             return null;
@@ -62,7 +62,7 @@ internal sealed partial class RegisterTable
             return null;
         }
 
-        if (IsRetry(register, stored, request.DocumentDate, request.Series, request.Count, timeMs))
+        if (IsRetry(register, stored, request.ToCommand(register.Row.RegisterName), timeMs))
         {
             return CreateStoredResult(register, stored) with { Replay = ReplaySource.IdempotencyKey };
         }
@@ -73,26 +73,26 @@ internal sealed partial class RegisterTable
 
     /// <summary>Returns whether a request repeats the one that first used its key.</summary>
     /// <remarks>
-    /// Another series suggests another document, such as order 1 of another branch. During the key retention, the date
-    /// may differ, as in a retry after midnight. After it, a date that could not have produced the entry also suggests
-    /// another document, such as order 1 of the next year.
+    /// Another series or reference suggests another document, such as order 1 of another branch. During the key
+    /// retention, the date may differ, as in a retry after midnight. After it, a date that could not have produced the
+    /// entry also suggests another document, such as order 1 of the next year.
     /// </remarks>
     private static bool IsRetry(
         Register register,
         in RegisterNumber stored,
-        DateOnly date,
-        string series,
-        int count,
+        IssueNumbersCommand request,
         long timeMs
     )
     {
         var (period, _, entry) = stored;
+        var (_, date, count, _, series, reference) = request;
         var mayHaveBeenMovedForward =
             register.Row.EnforcesDateOrder
             && date < entry.DocumentDate
             && register.GetPeriodKey(date, series) == period.Key;
         return entry.Count == count
             && period.Series == series
+            && (reference is null || entry.Reference.Length == 0 || entry.Reference == reference)
             && (timeMs < entry.KeyExpiresAtMs || date == entry.DocumentDate || mayHaveBeenMovedForward);
     }
 

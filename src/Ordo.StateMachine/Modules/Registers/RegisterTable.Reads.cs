@@ -1,4 +1,5 @@
 using System;
+using System.Collections.Generic;
 using System.Linq;
 
 namespace Ordo.StateMachine;
@@ -38,6 +39,18 @@ internal sealed partial class RegisterTable
             register.Row.MaxLength,
             Math.Max(0, register.Periods.Count - MaxDescribedPeriods)
         );
+    }
+
+    public (CommandStatus Status, IReadOnlyList<PeriodDescription> Counters) DescribePeriod(string name, string period)
+    {
+        if (_sequences.Find(name)?.NumberRegister is not { } register)
+        {
+            return (GetMissingStatus(name), []);
+        }
+
+        return register.Row.PeriodRule.TryParsePeriodName(period, out var start)
+            ? (CommandStatus.Ok, [.. register.Periods.EnumerateSeries(start).Select(row => DescribePeriod(register, row))])
+            : (CommandStatus.PeriodNotFound, []);
     }
 
     public (string Name, int SeriesCount)? FindRegisterWithMostSeries()
@@ -94,10 +107,7 @@ internal sealed partial class RegisterTable
     {
         if (_sequences.Find(name) is not { NumberRegister: { } register })
         {
-            return (
-                _sequences.Find(name) is null ? CommandStatus.SequenceNotFound : CommandStatus.RegisterNotFound,
-                null
-            );
+            return (GetMissingStatus(name), null);
         }
 
         var hasPeriod = register.Row.PeriodRule.TryParsePeriodName(query.PeriodName, out var periodStart);
@@ -143,6 +153,9 @@ internal sealed partial class RegisterTable
         return (CommandStatus.Ok, ScanPage(register, query, start, limit));
     }
 
+    private CommandStatus GetMissingStatus(string name) =>
+        _sequences.Find(name) is null ? CommandStatus.SequenceNotFound : CommandStatus.RegisterNotFound;
+
     private static RegisterPage ScanPage(Register register, RegisterQuery query, RegisterCursor cursor, int limit)
     {
         var narrowed = query.IdempotencyKey.Length > 0 ? NarrowToKey(register, query) : query;
@@ -187,5 +200,12 @@ internal sealed partial class RegisterTable
             row.VoidedCount,
             register.GetClosedAtMs(row.PeriodStartDate),
             row.Series
-        );
+        )
+        {
+            FirstFormattedNumber = row.HasIssuedNumbers
+                ? register.GetNumberTemplate(row.FirstNumberDate, row.Series).Format(row.StartId)
+                : null,
+            SkippedCount = row.SkippedCount,
+            RestoredCount = row.RestoredCount,
+        };
 }

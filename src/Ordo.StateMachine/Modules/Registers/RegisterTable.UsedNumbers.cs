@@ -1,3 +1,4 @@
+using System;
 using System.Collections.Generic;
 using System.Linq;
 
@@ -8,87 +9,59 @@ namespace Ordo.StateMachine;
 // 43. A closed period is raised too, because it can be reopened. A rejected command changes nothing.
 internal sealed partial class RegisterTable
 {
-    internal CommandResult Advance(Register register, string text, CommandContext context)
+    internal CommandResult PreviewAdvance(Register register, string text)
     {
-        if (ParseUsedNumber(register, text, out var number) is { } invalid)
+        if (ParseEndOfRange(register, text, RegisterEntryKind.Skipped, out var number) is { } invalid)
         {
             return invalid;
         }
 
-        var key = register.GetPeriodKey(number.Date, number.Series);
-        var previousId = register.GetLastIssuedId(key);
-        var result = register.Periods.Find(key) is { HasIssuedNumbers: true }
-            ? RecordUsedNumbers(register, [text], context)
-            : MoveStart(register, key, number.Id, context);
-        if (result.Status != CommandStatus.Ok)
-        {
-            return result;
-        }
-
+        var previousId = register.GetLastIssuedId(register.GetPeriodKey(number.Date, number.Series));
+        var lastId = Math.Max(previousId, number.Id);
         var template = register.GetNumberTemplate(number.Date, number.Series);
-        var nextId = register.GetLastIssuedId(key) + 1;
-        return CommandResult.Ok(new AdvancedSequence(template.Format(previousId + 1), template.Format(nextId)));
+        return CommandResult.Ok(
+            new AdvancedSequence(template.Format(previousId + 1), template.Format(lastId + 1), lastId - previousId)
+        );
     }
 
-    internal CommandResult RecordUsedNumbers(Register register, IReadOnlyList<string> numbers, CommandContext context)
+    internal CommandResult AddRanges(Register register, IReadOnlyList<string> numbers, RegisterEntryKind kind, string reason, CommandContext context)
     {
         // The order decides which index each new series gets, so it must be the same on all members.
         var raises = new SortedDictionary<PeriodKey, ParsedNumber>();
         foreach (var text in numbers)
         {
-            if (ParseUsedNumber(register, text, out var number) is { } invalid)
+            if (ParseEndOfRange(register, text, kind, out var number) is { } invalid)
             {
                 return invalid;
             }
 
             var key = register.GetPeriodKey(number.Date, number.Series);
             var lastId = register.GetLastIssuedId(key);
-            if (number.Id - lastId > RegisterRules.MaxNumbersPerRange)
-            {
-                var template = register.GetNumberTemplate(number.Date, number.Series);
-                var distant = new DistantNumber(text, template.Format(lastId + RegisterRules.MaxNumbersPerRange));
-                return CommandResult.FromStatus(CommandStatus.NumberTooFarAhead, distant);
-            }
-
             if (number.Id > (raises.TryGetValue(key, out var highest) ? highest.Id : lastId))
             {
                 raises[key] = number;
             }
         }
 
-        var usage = RegisterFootprint.ForEntry(keyLength: 0).Times(raises.Count);
-        if (CheckSpace(register, raises.Keys, usage, context) is { } rejection)
+        // A range is stored twice. See Register.AddEntry.
+        var usage = RegisterFootprint.ForRecord(context, reason).Times(2 * raises.Count);
+        usage = raises.Keys.Aggregate(usage, static (sum, key) => sum.Plus(RegisterFootprint.ForCounterChange(key)));
+        string[] series = [.. raises.Keys.Select(static key => key.Series)];
+        if ((register.Series.Check(series) ?? CheckQuota(usage, context)) is { } rejection)
         {
             return rejection;
         }
 
         foreach (var (key, number) in raises)
         {
-            register.AddRange(key, number, context, _scratch);
+            register.AddRange(key, number, kind, reason, context, _scratch);
         }
 
         return CommandResult.Ok(new ResumeOutcome(HasChanged: raises.Count > 0));
     }
 
-    private CommandResult MoveStart(Register register, PeriodKey key, long afterId, CommandContext context)
-    {
-        if (afterId <= register.GetLastIssuedId(key))
-        {
-            return CommandResult.Ok();
-        }
-
-        if (CheckSpace(register, [key], usage: default, context) is { } rejection)
-        {
-            return rejection;
-        }
-
-        var period = register.GetOrDraftPeriod(key, context.OwnerUserId);
-        register.SetPeriod(period with { StartId = afterId + 1, LastIssuedId = afterId });
-        return CommandResult.Ok();
-    }
-
-    /// <summary>Returns a rejection unless the register could have issued a number with this text.</summary>
-    private CommandResult? ParseUsedNumber(Register register, string text, out ParsedNumber number)
+    /// <summary>Returns a rejection unless a range may end at the number with this text.</summary>
+    private CommandResult? ParseEndOfRange(Register register, string text, RegisterEntryKind kind, out ParsedNumber number)
     {
         services.Work.CountRecords(register.FormatRows.Count);
         var parsed = register.ParseNumber(text);
@@ -100,22 +73,22 @@ internal sealed partial class RegisterTable
                 new UnrecognizedNumber(text, register.FormatRows[^1].FormatPattern)
             ),
             { Id: long.MaxValue } => CommandResult.FromStatus(CommandStatus.SequenceExhausted),
-            _ => CheckLength(register, text) ?? register.Series.Check(number.Series),
+            _ => CheckLength(register, text) ?? register.Series.Check(number.Series) ?? CheckDistance(register, text, kind, number),
         };
     }
 
-    /// <summary>Returns a rejection unless the given counters can change, with some further usage.</summary>
-    private CommandResult? CheckSpace(
-        Register register,
-        IEnumerable<PeriodKey> keys,
-        QuotaUsage usage,
-        CommandContext context
-    )
+    private static CommandResult? CheckDistance(Register register, string text, RegisterEntryKind kind, ParsedNumber number)
     {
-        string[] series = [.. keys.Select(static key => key.Series)];
-        usage = keys.Aggregate(usage, static (sum, key) => sum.Plus(RegisterFootprint.ForCounterChange(key)));
+        // An unused period may continue the counter of another system, however high that is.
+        var period = register.GetOrDraftPeriod(register.GetPeriodKey(number.Date, number.Series), owner: 0);
+        var isUnlimited = kind == RegisterEntryKind.Skipped && period.LastIssuedId < period.StartId + period.SkippedCount;
+        if (isUnlimited || number.Id - period.LastIssuedId <= RegisterRules.MaxNumbersPerRange)
+        {
+            return null;
+        }
 
-        // A command that adds nothing succeeds even if the quota was lowered below the current usage.
-        return usage == default ? null : register.Series.Check(series) ?? CheckQuota(usage, context);
+        var template = register.GetNumberTemplate(number.Date, number.Series);
+        var farthest = template.Format(period.LastIssuedId + RegisterRules.MaxNumbersPerRange);
+        return CommandResult.FromStatus(CommandStatus.NumberTooFarAhead, new DistantNumber(text, farthest));
     }
 }

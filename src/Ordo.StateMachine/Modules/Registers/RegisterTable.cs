@@ -86,7 +86,7 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
         var periodKey = register.GetPeriodKey(request.DocumentDate, request.Series);
         var period = register.GetOrDraftPeriod(periodKey, context.OwnerUserId);
         var usage = RegisterFootprint
-            .ForEntry(request.IdempotencyKey.Length)
+            .ForRecord(context, request.Reference, request.IdempotencyKey.Length)
             .Plus(RegisterFootprint.ForCounterChange(periodKey));
         var failure = CheckNextNumbers(sequence, register, period, request.DocumentDate, request.Count)
             ?? CheckQuota(usage, context);
@@ -105,8 +105,8 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
             date,
             Encoding.ASCII.GetString(request.IdempotencyKey),
             KeyExpiresAtMs: request.IdempotencyKey.IsEmpty ? 0 : context.ClusterTimeMs + retentionMs
-        );
-        register.AddEntry(period, entry, request.IdempotencyKeyDigest, _scratch);
+        ) { Reference = request.Reference };
+        register.AddEntry(period, entry, request.IdempotencyKeyDigest, context.OwnerUserId, _scratch);
         context.Emit(new IdsIssued(sequence.Row.Name, request.Count));
         var template = register.GetNumberTemplate(date, request.Series);
         return CreateSuccessResult(period.LastIssuedId + 1, request.Count, entry.KeyExpiresAtMs, template);
@@ -203,7 +203,7 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
         foreach (var (name, requested) in startIds.OrderBy(start => start.Key, StringComparer.Ordinal))
         {
             var existing = create.PeriodRule.TryParsePeriodName(name, out var periodStart)
-                ? register.FindSharedPeriod(periodStart)?.DeclaredStartId
+                ? register.FindSharedPeriod(periodStart)?.StartId
                 : null;
             if (existing != requested)
             {
@@ -278,13 +278,14 @@ internal sealed partial class RegisterTable(ModuleServices services, SequenceTab
         }
 
         // A number without a document must be explained to auditors, so a user who can issue no more may still void.
-        var usage = RegisterFootprint.ForVoid(command.Reason);
+        var usage = RegisterFootprint.ForRecord(context, command.Reason);
         if (_quotas.CheckQuota(QuotaResource.Registers, context.User, usage, QuotaPriority.Essential) is { } rejection)
         {
             return rejection;
         }
 
-        register.AddVoid(number.Period, new VoidEntry(EntryOrigin.Of(context), number.Id, command.Reason), _scratch);
+        var entry = new VoidEntry(EntryOrigin.Of(context), number.Id, command.Reason);
+        register.AddVoid(number, entry, context.OwnerUserId, _scratch);
         return CommandResult.Ok(new VoidedNumber(number.Id, context.WallClockMs, template));
     }
 

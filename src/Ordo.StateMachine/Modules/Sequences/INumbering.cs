@@ -13,11 +13,14 @@ internal interface INumbering
 
     bool HasIssuedNumbers { get; }
 
-    /// <summary>Executes an <see cref="AdvanceSequenceCommand"/>.</summary>
-    CommandResult Advance(string afterNumber, CommandContext context);
+    /// <inheritdoc cref="ISequencesView.PreviewAdvance"/>
+    CommandResult PreviewAdvance(string afterNumber);
 
-    /// <summary>Raises the counters past numbers that are in use.</summary>
-    CommandResult RecordUsedNumbers(IReadOnlyList<string> numbers, CommandContext context);
+    /// <summary>Raises the counters past some numbers, and records the passed ones as skipped.</summary>
+    CommandResult Skip(IReadOnlyList<string> numbers, string reason, CommandContext context);
+
+    /// <summary>Raises the counters past numbers that were issued after the restored backup was taken.</summary>
+    CommandResult AccountFor(IReadOnlyList<string> numbers, long backupTimeMs, CommandContext context);
 
     /// <summary>Finds the numbers of an idempotency key. Returns false if the key is unknown or trimmed.</summary>
     bool TryGetIdempotencyKeyInfo(string key, out IdempotencyKeyInfo info);

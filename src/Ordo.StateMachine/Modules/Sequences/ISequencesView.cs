@@ -37,6 +37,9 @@ public interface ISequencesView
     /// </summary>
     bool TryGetIdempotencyKeyInfo(string name, string key, long timeMs, out IdempotencyKeyInfo info);
 
+    /// <summary>Returns what a valid <see cref="AdvanceSequenceCommand"/> would return now, ignoring quotas.</summary>
+    CommandResult PreviewAdvance(string name, string afterNumber);
+
     /// <summary>Returns the sequences whose names follow <paramref name="after"/>, in ordinal order.</summary>
     IReadOnlyList<SequenceState> List(string after, int limit);
 

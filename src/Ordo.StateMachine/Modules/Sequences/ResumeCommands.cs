@@ -6,25 +6,26 @@ namespace Ordo.StateMachine;
 /// Raises a counter so that it continues after a number. The command never lowers a counter or resumes a sequence. On
 /// success, the payload is <see cref="AdvancedSequence"/>.
 /// </summary>
-/// <remarks>
-/// If the number's period and series have no numbers yet, their start moves. This continues the numbering of another
-/// system. Otherwise, the register lists the passed numbers without their details.
-/// </remarks>
 /// <param name="AfterNumber">A formatted number, or a decimal ID if the sequence has no format.</param>
-public sealed record AdvanceSequenceCommand(string Name, string AfterNumber) : Command
+/// <param name="Reason">Why the numbers are skipped, or empty. The register and the audit log show it.</param>
+public sealed record AdvanceSequenceCommand(string Name, string AfterNumber, string Reason = "") : Command
 {
     public override string TargetName => Name;
 
     internal static CommandDefinition<AdvanceSequenceCommand> Definition { get; } =
-        new(kind: 7, Permission.Admin, static (name, ref reader) => new(name, reader.ReadString()));
+        new(kind: 7, Permission.Admin, static (name, ref reader) => new(name, reader.ReadString(), reader.ReadString()));
 
-    public override string? Validate() => SequenceRules.ValidateName(Name) ?? SequenceRules.ValidateNumber(AfterNumber);
+    public override string? Validate() => SequenceRules.ValidateName(Name) ?? SequenceRules.ValidateNumber(AfterNumber) ?? (Reason.Length > 0 ? SequenceRules.ValidateReason(Reason) : null);
 
     public override long EstimateWork(IStateView state) => CommandWork.Moderate;
 
     internal override CommandDefinition GetDefinition() => Definition;
 
-    internal override void WriteFields(ByteWriter writer) => writer.WriteString(AfterNumber);
+    internal override void WriteFields(ByteWriter writer)
+    {
+        writer.WriteString(AfterNumber);
+        writer.WriteString(Reason);
+    }
 }
 
 /// <summary>

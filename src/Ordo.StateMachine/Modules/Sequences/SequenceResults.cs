@@ -110,7 +110,7 @@ public sealed record SuspendedSequence(long BackupTimeMs, bool Exists) : ResultP
 }
 
 /// <summary>The next number of a counter before and after an <see cref="AdvanceSequenceCommand"/>.</summary>
-public sealed record AdvancedSequence(string PreviousNextNumber, string NextNumber) : ResultPayload
+public sealed record AdvancedSequence(string PreviousNextNumber, string NextNumber, long SkippedCount) : ResultPayload
 {
     internal static ResultDefinition Definition { get; } = new(kind: 21, Read);
 
@@ -120,9 +120,10 @@ public sealed record AdvancedSequence(string PreviousNextNumber, string NextNumb
     {
         writer.WriteString(PreviousNextNumber);
         writer.WriteString(NextNumber);
+        writer.WriteVarInt64(SkippedCount);
     }
 
-    private static AdvancedSequence Read(ref ByteReader reader) => new(reader.ReadString(), reader.ReadString());
+    private static AdvancedSequence Read(ref ByteReader reader) => new(reader.ReadString(), reader.ReadString(), reader.ReadVarInt64());
 }
 
 /// <summary>Whether a command has raised a counter or ended a suspension.</summary>

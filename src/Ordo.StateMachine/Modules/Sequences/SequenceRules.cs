@@ -1,5 +1,6 @@
 using System;
 using System.Globalization;
+using System.Linq;
 
 namespace Ordo.StateMachine;
 
@@ -18,6 +19,9 @@ public static class SequenceRules
 
     /// <summary>An upper bound for the length of an ID or a formatted number.</summary>
     internal const int MaxNumberLength = 200;
+
+    private const int MaxReasonLength = 500;
+    private const int MaxReferenceLength = 100;
 
     /// <summary>Parses an ID. Returns null unless the text has only decimal digits and the ID is in range.</summary>
     public static long? ParseId(ReadOnlySpan<char> text) =>
@@ -41,4 +45,13 @@ public static class SequenceRules
 
     public static string? ValidateStep(long step) =>
         step is >= 1 and <= MaxStep ? null : "A step must be 1 to 1000000000.";
+
+    public static string? ValidateReason(string? reason) => ValidateLine(reason, "reason", MaxReasonLength);
+
+    public static string? ValidateReference(string? text) => ValidateLine(text, "reference", MaxReferenceLength);
+
+    private static string? ValidateLine(string? text, string subject, int maxLength) =>
+        !string.IsNullOrWhiteSpace(text) && text.Length <= maxLength && !text.Any(char.IsControl)
+            ? null
+            : $"A {subject} must be 1 to {maxLength} characters on one line.";
 }

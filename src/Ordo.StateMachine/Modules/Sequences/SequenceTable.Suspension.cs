@@ -1,4 +1,5 @@
 using System;
+using System;
 using System.Collections.Generic;
 using System.Diagnostics;
 using System.Globalization;
@@ -10,6 +11,9 @@ namespace Ordo.StateMachine;
 // changes nothing.
 internal sealed partial class SequenceTable
 {
+    /// <summary>Without a suspension, nothing shows that a restore has lost the numbers.</summary>
+    private const string ResumeWithoutSuspensionReason = "Reported as in use while the sequence was not suspended.";
+
     private readonly OptionalRow<SuspendedNamesRow> _suspendedNames = new(services.Tracker);
 
     private Suspension InitialSuspension => _suspendedNames.Row?.Suspension ?? Suspension.None;
@@ -48,22 +52,39 @@ internal sealed partial class SequenceTable
         return CommandResult.FromStatus(CommandStatus.SequenceSuspended, new SuspendedSequence(backupTimeMs, exists));
     }
 
-    private CommandResult Advance(AdvanceSequenceCommand command, CommandContext context)
+    public CommandResult PreviewAdvance(string name, string afterNumber)
     {
-        if (Find(command.Name) is not { } sequence)
+        if (Find(name) is not { } sequence)
         {
-            return DescribeMissing(command.Name);
+            return DescribeMissing(name);
         }
 
         if (sequence.Numbering is not null)
         {
-            return sequence.Numbering.Advance(command.AfterNumber, context);
+            return sequence.Numbering.PreviewAdvance(afterNumber);
         }
 
-        var previousNext = sequence.Row.NextId.ToString(CultureInfo.InvariantCulture);
-        var result = RecordUsedIds(sequence, [command.AfterNumber]);
-        var next = sequence.Row.NextId.ToString(CultureInfo.InvariantCulture);
-        return result.Status == CommandStatus.Ok ? CommandResult.Ok(new AdvancedSequence(previousNext, next)) : result;
+        var row = sequence.Row;
+        return SkipPastIds(row, [afterNumber], out var raised)
+            ?? CommandResult.Ok(
+                new AdvancedSequence(
+                    row.NextId.ToString(CultureInfo.InvariantCulture),
+                    raised.NextId.ToString(CultureInfo.InvariantCulture),
+                    SkippedCount: long.CreateSaturating(((Int128)raised.LastId - row.LastId) / row.Step)
+                )
+            );
+    }
+
+    private CommandResult Advance(AdvanceSequenceCommand command, CommandContext context)
+    {
+        var preview = PreviewAdvance(command.Name, command.AfterNumber);
+        if (preview.Status != CommandStatus.Ok)
+        {
+            return preview;
+        }
+
+        var result = Skip(Find(command.Name)!, [command.AfterNumber], command.Reason, context);
+        return result.Status == CommandStatus.Ok ? preview : result;
     }
 
     private CommandResult Resume(ResumeSequenceCommand command, CommandContext context)
@@ -75,9 +96,9 @@ internal sealed partial class SequenceTable
 
         var result = command.Evidence switch
         {
-            ResumeEvidence.UsedNumbers used => sequence.Numbering is { } numbering
-                ? numbering.RecordUsedNumbers(used.Numbers, context)
-                : RecordUsedIds(sequence, used.Numbers),
+            ResumeEvidence.UsedNumbers used when sequence is { Row.IsSuspended: true, Numbering: { } numbering } =>
+                numbering.AccountFor(used.Numbers, BackupTimeMs!.Value, context),
+            ResumeEvidence.UsedNumbers used => Skip(sequence, used.Numbers, ResumeWithoutSuspensionReason, context),
             _ when !sequence.Row.IsSuspended => ResumeOutcome.Unchanged,
             ResumeEvidence.NoNumbers => sequence.HasIssuedNumbers
                 ? CommandResult.FromStatus(CommandStatus.SequenceAlreadyUsed)
@@ -129,8 +150,15 @@ internal sealed partial class SequenceTable
             : CommandResult.FromStatus(CommandStatus.SequenceExhausted);
     }
 
-    private CommandResult RecordUsedIds(Sequence sequence, IReadOnlyList<string> numbers)
+    private CommandResult Skip(Sequence sequence, IReadOnlyList<string> numbers, string reason, CommandContext context) =>
+        sequence.Numbering is { } numbering
+            ? numbering.Skip(numbers, reason, context)
+            : SkipPastIds(sequence.Row, numbers, out var raised) ?? Raise(sequence, raised);
+
+    /// <summary>Computes the row that continues after the highest of some IDs, or returns a rejection.</summary>
+    private CommandResult? SkipPastIds(in SequenceState row, IReadOnlyList<string> numbers, out SequenceState raised)
     {
+        raised = row;
         services.Work.CountScan(numbers.Count);
         var highestId = 0L;
         foreach (var number in numbers)
@@ -143,8 +171,8 @@ internal sealed partial class SequenceTable
             highestId = Math.Max(highestId, id);
         }
 
-        return sequence.Row.TrySkipPastId(highestId, out var raised)
-            ? Raise(sequence, raised)
+        return row.TrySkipPastId(highestId, out raised)
+            ? null
             : CommandResult.FromStatus(CommandStatus.SequenceExhausted);
     }
 

@@ -2,7 +2,7 @@ using System.Collections.Generic;
 
 namespace Ordo.StateMachine;
 
-/// <summary>Read-only access to the topics.</summary>
+/// <summary>Read-only access to the topics. Counts and lists omit the audit log.</summary>
 /// <remarks>Reading or searching messages and checkpoints can throw <see cref="HistoryReadException"/>.</remarks>
 public interface ITopicsView
 {

@@ -75,6 +75,14 @@ internal sealed class MessageLog(RecordTracker tracker, ModuleServices services,
             ? [services.History.ReadMessage(_scope, offset)]
             : services.History.ReadMessages(_scope, offset, Math.Min(limit, NextOffset - offset));
 
+    /// <summary>Lists the newest message under a key of the index. The item is deleted with the message.</summary>
+    public void IndexLastMessage(ulong key, ReadOnlyMemory<byte> value, ulong owner) =>
+        services.History.AddRecord(_scope, key, (ulong)NextOffset - 1, Row.Segment.Offset, value, owner);
+
+    /// <summary>Lazily reads the index items of a key, starting at a retained offset.</summary>
+    public IEnumerable<HistoryItem> ScanIndex(ulong key, long offset, bool isDescending) =>
+        services.History.Scan(_scope, key, (ulong)offset, isDescending);
+
     public MessagePrefix ReadPrefix(long offset) => MessagePrefix.Of(services.History.ReadMessage(_scope, offset));
 
     /// <summary>Returns an offset before which all messages were published before a time.</summary>

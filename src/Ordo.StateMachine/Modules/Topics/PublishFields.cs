@@ -59,6 +59,7 @@ internal readonly ref struct PublishFields
         return reader.IsFullyConsumed
             && messages.IsFullyConsumed
             && ResourceNameRules.IsValid(name)
+            && !Ascii.Equals(name, AuditRules.TopicName)
             && request is { ExpectedOffset: null or > 0, MessageCount: > 0 }
             && (request.IdempotencyKey.IsEmpty || IdempotencyKeyRules.IsValid(request.IdempotencyKey));
     }

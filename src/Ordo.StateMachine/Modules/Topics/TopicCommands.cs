@@ -70,7 +70,7 @@ public sealed record PublishCommand(
         Messages.Count <= BatchCommand.MaxRecordsPerItem && SumMessageSizes() <= BatchCommand.MaxPayloadBytesPerItem;
 
     public override string? Validate() =>
-        TopicRules.ValidateName(TopicName)
+        TopicRules.ValidateWritableName(TopicName)
         ?? (IdempotencyKey is null ? null : IdempotencyKeyRules.Validate(IdempotencyKey))
         ?? (
             Messages.Count is >= 1 and <= TopicRules.MaxMessagesPerPublish
@@ -189,7 +189,7 @@ public sealed record CreateTopicCommand(string TopicName, TopicRetention Retenti
     public override bool OnlyConfirms(IStateView state) => state.Topics.Contains(TopicName);
 
     public override string? Validate() =>
-        TopicRules.ValidateName(TopicName) ?? Retention.Validate() ?? ValidateKeyRetention(KeyRetentionMs);
+        TopicRules.ValidateWritableName(TopicName) ?? Retention.Validate() ?? ValidateKeyRetention(KeyRetentionMs);
 
     public override long EstimateWork(IStateView state) => CommandWork.IndexChange;
 
@@ -229,7 +229,7 @@ public sealed record UpdateRetentionCommand(
         );
 
     public override string? Validate() =>
-        TopicRules.ValidateName(TopicName) ?? ApplyTo(default).Validate() ?? ValidateKeyRetention(KeyRetentionMs);
+        TopicRules.ValidateName(TopicName) ?? ApplyTo(default).Validate() ?? ValidateKeyRetention(KeyRetentionMs) ?? (TopicName == AuditRules.TopicName ? ValidateForAuditLog() : null);
 
     internal TopicRetention ApplyTo(TopicRetention current) =>
         new(
@@ -254,6 +254,11 @@ public sealed record UpdateRetentionCommand(
 
         WriteLimit(writer, KeyRetentionMs);
     }
+
+    private string? ValidateForAuditLog() =>
+        ApplyTo(default) is { MaxMessages: 0, MaxBytes: 0, RequireCheckpoint: false, MaxAgeMs: 0 or >= AuditRules.MinRetentionMs }
+            ? null
+            : "The audit log can be limited only by age. Use a maximum age of at least 30 days, or none.";
 }
 
 /// <summary>Expires all idempotency keys of a topic. A later retry with one of them publishes again.</summary>
@@ -262,7 +267,7 @@ public sealed record ExpireTopicKeysCommand(string TopicName) : TopicCommand(Top
     internal static CommandDefinition<ExpireTopicKeysCommand> Definition { get; } =
         new(kind: 67, Permission.Admin, static (name, ref _) => new(name));
 
-    public override string? Validate() => TopicRules.ValidateName(TopicName);
+    public override string? Validate() => TopicRules.ValidateWritableName(TopicName);
 
     internal override CommandDefinition GetDefinition() => Definition;
 }
@@ -273,7 +278,7 @@ public sealed record DeleteTopicCommand(string TopicName) : TopicCommand(TopicNa
     internal static CommandDefinition<DeleteTopicCommand> Definition { get; } =
         new(kind: 50, Permission.Admin, static (name, ref _) => new(name));
 
-    public override string? Validate() => TopicRules.ValidateName(TopicName);
+    public override string? Validate() => TopicRules.ValidateWritableName(TopicName);
 
     internal override CommandDefinition GetDefinition() => Definition;
 }
@@ -287,7 +292,7 @@ public sealed record TrimTopicCommand(string TopicName, long BeforeOffset, ulong
             new(name, (long)reader.ReadVarUInt64(), reader.ReadVarUInt64())
         );
 
-    public override string? Validate() => TopicRules.ValidateName(TopicName) ?? TopicRules.ValidateOffset(BeforeOffset);
+    public override string? Validate() => TopicRules.ValidateWritableName(TopicName) ?? TopicRules.ValidateOffset(BeforeOffset);
 
     public override IEnumerable<(string Name, object Value)> DescribeFields() => [("before", BeforeOffset)];
 
@@ -311,7 +316,7 @@ public sealed record SkipMessageCommand(string TopicName, long Offset, ulong Top
             new(name, (long)reader.ReadVarUInt64(), reader.ReadVarUInt64())
         );
 
-    public override string? Validate() => TopicRules.ValidateName(TopicName) ?? TopicRules.ValidateOffset(Offset);
+    public override string? Validate() => TopicRules.ValidateWritableName(TopicName) ?? TopicRules.ValidateOffset(Offset);
 
     public override long EstimateWork(IStateView state) => CommandWork.IndexChange;
 
@@ -343,7 +348,7 @@ public sealed record CheckpointPartCommand(string TopicName, ulong UploadId, int
     public override IEnumerable<(string Name, object Value)> DescribeFields() => [("bytes", PayloadSizeBytes)];
 
     public override string? Validate() =>
-        TopicRules.ValidateName(TopicName)
+        TopicRules.ValidateWritableName(TopicName)
         ?? (
             PartIndex >= 0 && Data.Length <= TopicRules.MaxCheckpointPartBytes
                 ? null
@@ -389,7 +394,7 @@ public sealed record SealCheckpointCommand(
         );
 
     public override string? Validate() =>
-        TopicRules.ValidateName(TopicName)
+        TopicRules.ValidateWritableName(TopicName)
         ?? (PartCount >= 1 ? null : "A checkpoint is uploaded in parts. The part count must be at least 1.")
         ?? TopicRules.ValidateOffset(LastCoveredOffset);
 

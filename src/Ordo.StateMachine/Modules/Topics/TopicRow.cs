@@ -14,7 +14,9 @@ internal readonly record struct TopicRow(
     ulong OwnerUserId
 ) : IStateRecord
 {
-    public Charge Charge => new(QuotaResource.Topics, OwnerUserId, TopicFootprint.ForTopic(Name.Length));
+    public bool IsAuditLog => Name == AuditRules.TopicName;
+
+    public Charge Charge => IsAuditLog ? Charge.None : new(QuotaResource.Topics, OwnerUserId, TopicFootprint.ForTopic(Name.Length));
 
     public void WriteTo(ByteWriter writer)
     {

@@ -35,6 +35,12 @@ public static class TopicRules
 
     public static string? ValidateName(string? name) => ResourceNameRules.Validate(name, "topic");
 
+    /// <summary>Checks the name of a topic that a command creates, deletes or changes the messages of.</summary>
+    public static string? ValidateWritableName(string? name, string subject = "topic") =>
+        name == AuditRules.TopicName
+            ? $"The topic '{name}' is the audit log, which clients cannot change. Use another topic."
+            : ResourceNameRules.Validate(name, subject);
+
     public static string? ValidateConsumerName(string? name) => ResourceNameRules.Validate(name, "consumer");
 
     public static string? ValidateContentType(string? type) =>

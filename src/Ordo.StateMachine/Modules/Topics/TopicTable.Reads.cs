@@ -92,7 +92,7 @@ internal sealed partial class TopicTable
 
     public IReadOnlyList<TopicDescription> List(string after, int limit) => [.. EnumerateAfter(after).Take(limit)];
 
-    public IEnumerable<TopicDescription> EnumerateAfter(string after) => _topics.EnumerateAfter(after).Select(Describe);
+    public IEnumerable<TopicDescription> EnumerateAfter(string after) => _topics.EnumerateAfter(after).Where(static topic => !topic.Row.IsAuditLog).Select(Describe);
 
     private static TopicDescription Describe(Topic topic) =>
         new(
@@ -176,7 +176,7 @@ internal sealed partial class TopicTable
     private bool TryLoadTopic(TopicRow row)
     {
         var isValid =
-            Count < _limits.MaxTopics
+            (Count < _limits.MaxTopics || row.IsAuditLog)
             && (_lastLoadedTopic is not { } last || string.CompareOrdinal(last.Row.Name, row.Name) < 0);
         if (isValid)
         {

@@ -22,7 +22,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
 
     public override string SectionName => "topics";
 
-    public int Count => _topics.Count;
+    public int Count => _topics.Count - (Contains(AuditRules.TopicName) ? 1 : 0);
 
     public long TotalSizeBytes => _quotas.GetUsage(QuotaResource.Messages).DiskBytes;
 
@@ -41,6 +41,18 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         services.Work.CountBytes(command.PayloadSizeBytes);
         return Publish(Encoding.ASCII.GetBytes(command.TopicName), PublishFields.Of(command), context);
     }
+
+    /// <summary>Appends messages without any check.</summary>
+    public void Append(Topic topic, in PublishFields request, CommandContext context)
+    {
+        context.Emit(new MessagesPublished(topic.Row.Name, topic.Messages.NextOffset, request.MessageCount));
+        topic.Messages.Append(request, _scratch, context);
+        ApplyRetention(topic, timeMs: null);
+    }
+
+    public Topic GetOrCreateAuditTopic(CommandContext context) =>
+        FindTopic(AuditRules.TopicName)
+        ?? AddNewTopic(new(AuditRules.TopicName, new TopicRetention(MaxAgeMs: AuditRules.DefaultRetentionMs)), context);
 
     public override void RemoveExpired(CommandContext context)
     {
@@ -74,7 +86,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
     {
         // Each new topic ID needs a log position that no command uses. A restore leaves a range of positions unused,
         // just below the restored cluster's first position. Take one position per topic from that range.
-        var position = context.LogPosition - (ulong)Count;
+        var position = context.LogPosition - (ulong)_topics.Count;
         var restoredTopics = new Dictionary<TopicReference, TopicReference>();
         foreach (var topic in All)
         {
@@ -144,13 +156,11 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         }
 
         topic ??= AddNewTopic(new CreateTopicCommand(Encoding.ASCII.GetString(name), Retention: default), context);
-        topic.Messages.Append(request, _scratch, context);
-        ApplyRetention(topic, timeMs: null);
+        Append(topic, request, context);
 
         var keyExpiresAtMs = key is null
             ? 0
             : _idempotencyKeys.Add(topic.KeyScope, key.Value, fingerprint, first, topic.Row.KeyRetentionMs, context);
-        context.Emit(new MessagesPublished(topic.Row.Name, first, request.MessageCount));
         return CommandResult.Ok(new PublishedOffsets(first, topic.LastOffset, keyExpiresAtMs));
     }
 

@@ -196,7 +196,7 @@ public sealed record DeadLetterCommand(
     public override string? Validate() =>
         base.Validate()
         ?? Attempts.Validate()
-        ?? ResourceNameRules.Validate(DeadLetterTopic, subject: "dead-letter topic")
+        ?? TopicRules.ValidateWritableName(DeadLetterTopic, subject: "dead-letter topic")
         ?? (DeadLetterTopic == TopicName ? "A topic cannot be its own dead-letter topic. Use another topic." : null);
 
     internal override CommandDefinition GetDefinition() => Definition;

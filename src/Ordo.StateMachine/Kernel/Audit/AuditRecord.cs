@@ -1,0 +1,73 @@
+using System;
+using System.Buffers;
+using System.Collections.Generic;
+using System.Linq;
+using System.Text.Json;
+
+namespace Ordo.StateMachine;
+
+/// <summary>One administrative change.</summary>
+/// <param name="Action">The type of the resource and what happened to it, such as <c>sequence.purge</c>.</param>
+/// <param name="Name">The name of the resource, user or member. It is empty for the whole cluster.</param>
+/// <param name="Details">The arguments of the change. They never include secrets or stored data.</param>
+public sealed record AuditRecord(string Action, string Name, IReadOnlyList<(string Name, string Value)> Details)
+{
+    public string User { get; init; } = AuditRules.SystemUser;
+
+    /// <summary>The time in Unix milliseconds, according to the member that received the request.</summary>
+    public long TimeMs { get; init; }
+
+    /// <summary>The offset in the audit topic, or 0 if the record is not stored yet.</summary>
+    public long Offset { get; init; }
+
+    /// <exception cref="HistoryReadException">The bytes are not a record.</exception>
+    internal static AuditRecord FromJson(ReadOnlyMemory<byte> json, long offset)
+    {
+        try
+        {
+            using var document = JsonDocument.Parse(json);
+            var root = document.RootElement;
+            var details = root.GetProperty("details").EnumerateObject();
+            return new AuditRecord(
+                root.GetProperty("action").ToString(),
+                root.GetProperty("name").ToString(),
+                [.. details.Select(static detail => (detail.Name, detail.Value.ToString()))]
+            )
+            {
+                User = root.GetProperty("user").ToString(),
+                TimeMs = root.GetProperty("time").GetDateTimeOffset().ToUnixTimeMilliseconds(),
+                Offset = offset,
+            };
+        }
+        catch (Exception e)
+            when (e is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)
+        {
+            throw new HistoryReadException($"The audit record at offset {offset} is malformed.", e);
+        }
+    }
+
+    /// <remarks>
+    /// All members must write the same bytes. The default encoder escapes everything beyond ASCII, so its output does
+    /// not depend on the Unicode version of the runtime.
+    /// </remarks>
+    internal ReadOnlyMemory<byte> ToJson()
+    {
+        var buffer = new ArrayBufferWriter<byte>();
+        using var json = new Utf8JsonWriter(buffer);
+        json.WriteStartObject();
+        json.WriteString("time", DateTimeOffset.FromUnixTimeMilliseconds(TimeMs).UtcDateTime);
+        json.WriteString("user", User);
+        json.WriteString("action", Action);
+        json.WriteString("name", Name);
+        json.WriteStartObject("details");
+        foreach (var (name, value) in Details)
+        {
+            json.WriteString(name, value);
+        }
+
+        json.WriteEndObject();
+        json.WriteEndObject();
+        json.Flush();
+        return buffer.WrittenMemory;
+    }
+}

@@ -1,0 +1,179 @@
+using System;
+using System.Collections.Generic;
+using System.Linq;
+using System.Text;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>Appends a record to the audit topic for each administrative change, and finds records by name.</summary>
+/// <remarks>The topic holds all the state. Its index has an item for each record, whose value is the action.</remarks>
+internal sealed class AuditModule(ModuleServices services, TopicTable topics) : StateModule, IAuditor, IAuditView
+{
+    // A page is read on the event loop, so its work is limited.
+    private const int MaxReadsPerPage = 100;
+    private const int MaxIndexItemsPerPage = 2000;
+
+    /// <summary>An upper bound for what a record takes of the disk budget besides its JSON.</summary>
+    private const int MaxOverheadBytes = 128;
+
+    /// <summary>The actions on the resources that a permission for a name covers.</summary>
+    private static readonly string[] ResourceActionPrefixes = ["sequence.", "number.", "topic.", "consumer.", "lock."];
+
+    public override string SectionName => "audit";
+
+    public override void Register(ModuleRegistry registry) => registry.AddView<IAuditView>(this);
+
+    public CommandResult Execute(
+        CommandRegistration registration,
+        in EncodedCommand command,
+        IStateView state,
+        CommandContext context
+    )
+    {
+        // Frequent commands are not decoded, and none of them is administrative.
+        if (command.Decoded is not { } decoded)
+        {
+            return registration.Execute(command, context);
+        }
+
+        if (decoded is TopicCommand { TopicName: AuditRules.TopicName })
+        {
+            topics.GetOrCreateAuditTopic(context);
+        }
+
+        if (AuditPolicy.Describe(decoded, state, context) is not { } record)
+        {
+            return registration.Execute(command, context);
+        }
+
+        if (CheckQuota(record, context.User) is { } rejection)
+        {
+            return rejection;
+        }
+
+        var hashBefore = services.Tracker.ContentHash;
+        var result = registration.Execute(command, context);
+        if (result.Status == CommandStatus.Ok && services.Tracker.ContentHash != hashBefore)
+        {
+            Append(record, context);
+        }
+
+        return result;
+    }
+
+    public void Append(AuditRecord record, CommandContext context)
+    {
+        var topic = topics.GetOrCreateAuditTopic(context);
+        var publish = new PublishCommand(AuditRules.TopicName, [new(record.ToJson(), "application/json")]);
+        topics.Append(topic, PublishFields.Of(publish), context with { WallClockMs = record.TimeMs });
+        var action = Encoding.ASCII.GetBytes(record.Action);
+        topic.Messages.IndexLastMessage(GetIndexKey(record.Name), action, context.OwnerUserId);
+    }
+
+    public override void OnRestore(CommandContext context) => Append(AuditPolicy.DescribeRestore(context), context);
+
+    public AuditPage? ReadPage(Principal reader, AuditQuery query, int limit)
+    {
+        var mayReadAll = services.Access.IsAllowed(reader, Permission.Read, AuditRules.TopicName);
+        var mayReadName = query.Name.Length > 0 && services.Access.IsAllowed(reader, Permission.Read, query.Name);
+        if (!mayReadAll && !mayReadName)
+        {
+            return null;
+        }
+
+        var records = new List<AuditRecord>();
+        if (topics.FindTopic(AuditRules.TopicName)?.Messages is not { } log)
+        {
+            return new AuditPage(records, NextAfter: null);
+        }
+
+        var readCount = 0;
+        var lastOffset = query.After;
+        foreach (var (index, (offset, indexedAction)) in FindCandidates(log, query).Index())
+        {
+            if (records.Count == limit || readCount == MaxReadsPerPage || index == MaxIndexItemsPerPage)
+            {
+                return new AuditPage(records, lastOffset);
+            }
+
+            lastOffset = offset;
+            if (indexedAction is not null && !IsSelected(indexedAction))
+            {
+                continue;
+            }
+
+            readCount++;
+            var message = StoredMessage.Of(log.Read(offset, limit: 1).Single(), isSkipped: false);
+            var record = AuditRecord.FromJson(message.Data, offset);
+
+            // Two names can have the same index key.
+            var hasName = query.Name.Length == 0 || record.Name == query.Name;
+            if (hasName && IsSelected(record.Action) && record.TimeMs >= query.SinceMs)
+            {
+                records.Add(record);
+            }
+        }
+
+        return new AuditPage(records, NextAfter: null);
+
+        bool IsSelected(string action) =>
+            action.StartsWith(query.ActionPrefix, StringComparison.Ordinal)
+            && (mayReadAll || IsResourceAction(action));
+    }
+
+    public override void CaptureSnapshot(ICollection<ISnapshotPart> parts) { }
+
+    public override bool TryLoadRecord(
+        byte kind,
+        ref ByteReader fields,
+        ReadOnlySpan<byte> record,
+        CommandContext context
+    ) => false;
+
+    private static bool IsResourceAction(string action) =>
+        ResourceActionPrefixes.Any(prefix => action.StartsWith(prefix, StringComparison.Ordinal));
+
+    private static ulong GetIndexKey(string name) => (ulong)KeyDigest.Of(name).GetValueOrDefault().Value;
+
+    /// <summary>Lazily returns the offsets that may match, with their actions if they come from the index.</summary>
+    private static IEnumerable<(long Offset, string? Action)> FindCandidates(MessageLog log, AuditQuery query)
+    {
+        var (first, last) = (log.FindFirstOffsetSince(query.SinceMs), log.NextOffset - 1);
+        if (query.After is { } after)
+        {
+            after = Math.Clamp(after, first - 1, last + 1);
+            (first, last) = query.IsDescending ? (first, after - 1) : (after + 1, last);
+        }
+
+        if (first > last)
+        {
+            return [];
+        }
+
+        var (start, end, step) = query.IsDescending ? (last, first, -1L) : (first, last, 1L);
+        if (query.Name.Length == 0)
+        {
+            return Enumerable.Sequence(start, end, step).Select(static offset => (offset, (string?)null));
+        }
+
+        return log.ScanIndex(GetIndexKey(query.Name), start, query.IsDescending)
+            .TakeWhile(item => (long)item.Key.Offset >= first)
+            .Select(static item => ((long)item.Key.Offset, (string?)Encoding.ASCII.GetString(item.Value.Span)));
+    }
+
+    /// <remarks>
+    /// Deleting and trimming are recorded too, and must work in a full cluster. A record therefore has the highest
+    /// priority, its little memory is not checked, and a cluster admin is not limited.
+    /// </remarks>
+    private CommandResult? CheckQuota(AuditRecord record, AccessUser? user)
+    {
+        if (user is null or { IsClusterAdmin: true })
+        {
+            return null;
+        }
+
+        var usage = new QuotaUsage(RecordCount: 0, MemoryBytes: 0, record.ToJson().Length + MaxOverheadBytes);
+        return services.Quotas.CheckQuota(QuotaResource.Audit, user, usage);
+    }
+}
